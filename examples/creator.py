@@ -1,11 +1,11 @@
-"""The exercise's vote creator: log in, and create an election."""
+"""The exercise's vote creator: log in, create an election, and with --wait print its result."""
 
 import argparse
 import time
 
 from google.protobuf.timestamp_pb2 import Timestamp
 
-from course import Cluster, load_or_register, log_in, report, run
+from course import Cluster, load_or_register, log_in, report, run, show_result
 from quorate_proto import voting_pb2 as voting
 
 CREATE_ELECTION = {
@@ -24,6 +24,7 @@ def main() -> int:
     parser.add_argument("choices", nargs="*", help="the choices on the ballot")
     parser.add_argument("--group", default="students", help="who may vote (default: students)")
     parser.add_argument("--seconds", type=int, default=60, help="time to vote (default: 60)")
+    parser.add_argument("--wait", action="store_true", help="print the result, as in the exercise")
     args = parser.parse_args()
 
     cluster = Cluster()
@@ -40,7 +41,10 @@ def main() -> int:
     report("CreateElection", status.code, CREATE_ELECTION)
     if status.code != 0:
         return 1
-    print(f"Voting ends at {time.strftime('%X', time.localtime(election.end_date.seconds))}.")
+    end = time.localtime(election.end_date.seconds)
+    print(f"Voting ends at {time.strftime('%X', end)}.", flush=True)
+    if args.wait:
+        show_result(cluster, voting.ElectionName(name=args.election), "the election")
     return 0
 
 

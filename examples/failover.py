@@ -72,7 +72,7 @@ async def hold_election(folder: Path) -> bool:
             for name, ballot_id in ballot_ids.items()
         ]
 
-    counted = Counter({each.choice: each.count for each in results.counts})
+    counted = Counter({count.choice: count.count for count in results.counts})
     for choice in CHOICES:
         print(f"  {choice}: {acknowledged[choice]} acknowledged, {counted[choice]} counted")
     confirmed = sum(check.outcome == CheckBallotOutcome.COUNTED for check in checks)
@@ -130,7 +130,7 @@ def three_nodes() -> Generator[Path]:
         with subprocess.Popen([QUORATE, "up", folder, "--json"], stdout=subprocess.PIPE) as up:
             try:
                 events = map(json.loads, up.stdout or ())
-                event = next(each for each in events if each.get("event") not in STARTING)
+                event = next(event for event in events if event.get("event") not in STARTING)
                 if event.get("event") != "ready":
                     raise QuorateError(f"a node did not start: {event.get('why', event)}")
                 yield folder

@@ -4,6 +4,11 @@ isort:skip_file
 The course contract ("Online Electronic Voting", parts I to IV), served unchanged.
 proto2 on purpose: every singular field is `required` for its clients, so a code of 0
 must be on the wire. A proto3 field without presence would omit it.
+
+A client registers a voter, logs in with PreAuth and Auth, and then creates an election or
+votes. Challenges, tokens and elections are valid on every node. When a call fails with the
+gRPC status UNAVAILABLE, DEADLINE_EXCEEDED or RESOURCE_EXHAUSTED, repeat it on another node.
+examples/status_codes.py shows each code with its cause.
 """
 
 from collections import abc as _abc
@@ -24,6 +29,8 @@ DESCRIPTOR: _descriptor.FileDescriptor
 
 @_typing.final
 class Voter(_message.Message):
+    """An entry of the roll. Names are any UTF-8, and are compared exactly."""
+
     DESCRIPTOR: _descriptor.Descriptor
 
     NAME_FIELD_NUMBER: _builtins.int
@@ -31,6 +38,7 @@ class Voter(_message.Message):
     PUBLIC_KEY_FIELD_NUMBER: _builtins.int
     name: _builtins.str
     group: _builtins.str
+    """an election admits voters by their group"""
     public_key: _builtins.bytes
     """raw 32-byte Ed25519 public key"""
     def __init__(
@@ -88,6 +96,8 @@ Global___ElectionName: _TypeAlias = ElectionName  # noqa: Y015
 
 @_typing.final
 class Status(_message.Message):
+    """The outcome of a call. 0 is success; each call below lists its other codes."""
+
     DESCRIPTOR: _descriptor.Descriptor
 
     CODE_FIELD_NUMBER: _builtins.int
@@ -107,6 +117,8 @@ Global___Status: _TypeAlias = Status  # noqa: Y015
 
 @_typing.final
 class Challenge(_message.Message):
+    """Bytes for the voter to sign."""
+
     DESCRIPTOR: _descriptor.Descriptor
 
     VALUE_FIELD_NUMBER: _builtins.int
@@ -130,7 +142,7 @@ class Response(_message.Message):
 
     VALUE_FIELD_NUMBER: _builtins.int
     value: _builtins.bytes
-    """Ed25519 signature of the challenge, detached or combined"""
+    """The 64-byte Ed25519 signature of the challenge, alone or followed by the challenge."""
     def __init__(
         self,
         *,
@@ -146,6 +158,8 @@ Global___Response: _TypeAlias = Response  # noqa: Y015
 
 @_typing.final
 class AuthToken(_message.Message):
+    """Proof of a login. It ends after one hour, or when the voter is unregistered or replaced."""
+
     DESCRIPTOR: _descriptor.Descriptor
 
     VALUE_FIELD_NUMBER: _builtins.int
@@ -198,13 +212,21 @@ class Election(_message.Message):
     TOKEN_FIELD_NUMBER: _builtins.int
     name: _builtins.str
     @_builtins.property
-    def groups(self) -> _containers.RepeatedScalarFieldContainer[_builtins.str]: ...
+    def groups(self) -> _containers.RepeatedScalarFieldContainer[_builtins.str]:
+        """the groups that may vote; at least one"""
+
     @_builtins.property
-    def choices(self) -> _containers.RepeatedScalarFieldContainer[_builtins.str]: ...
+    def choices(self) -> _containers.RepeatedScalarFieldContainer[_builtins.str]:
+        """the ballot, in order; at least one"""
+
     @_builtins.property
-    def end_date(self) -> _timestamp_pb2.Timestamp: ...
+    def end_date(self) -> _timestamp_pb2.Timestamp:
+        """if it is past, the election is closed at once"""
+
     @_builtins.property
-    def token(self) -> Global___AuthToken: ...
+    def token(self) -> Global___AuthToken:
+        """the creator's"""
+
     def __init__(
         self,
         *,
@@ -232,7 +254,9 @@ class Vote(_message.Message):
     election_name: _builtins.str
     choice_name: _builtins.str
     @_builtins.property
-    def token(self) -> Global___AuthToken: ...
+    def token(self) -> Global___AuthToken:
+        """the voter's"""
+
     def __init__(
         self,
         *,
@@ -277,8 +301,11 @@ class ElectionResult(_message.Message):
     STATUS_FIELD_NUMBER: _builtins.int
     COUNTS_FIELD_NUMBER: _builtins.int
     status: _builtins.int
+    """see GetResult"""
     @_builtins.property
-    def counts(self) -> _containers.RepeatedCompositeFieldContainer[Global___VoteCount]: ...
+    def counts(self) -> _containers.RepeatedCompositeFieldContainer[Global___VoteCount]:
+        """with status 0: every choice in ballot order, zeros included"""
+
     def __init__(
         self,
         *,

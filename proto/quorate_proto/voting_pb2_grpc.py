@@ -26,7 +26,8 @@ if _version_not_supported:
 
 
 class eVotingStub:
-    """Missing associated documentation comment in .proto file."""
+    """Each call checks its conditions in the order in which they are listed.
+    """
 
     def __init__(self, channel):
         """Constructor.
@@ -72,46 +73,74 @@ class eVotingStub:
 
 
 class eVotingServicer:
-    """Missing associated documentation comment in .proto file."""
+    """Each call checks its conditions in the order in which they are listed.
+    """
 
     def PreAuth(self, request, context):
-        """Missing associated documentation comment in .proto file."""
+        """Begins a login. Every name gets a challenge, so that nobody learns who is registered.
+        """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def Auth(self, request, context):
-        """Missing associated documentation comment in .proto file."""
+        """Completes a login. A wrong response fails with the gRPC status UNAUTHENTICATED.
+        """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def CreateElection(self, request, context):
-        """Missing associated documentation comment in .proto file."""
+        """Creates an election, which is open until its end date.
+        0  the election is created
+        1  the token is invalid
+        2  groups or choices are missing
+        3  any other error, such as a name that is taken
+        """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def CastVote(self, request, context):
-        """Missing associated documentation comment in .proto file."""
+        """Casts the voter's one ballot in an election.
+        0  the vote is counted
+        1  the token is invalid
+        2  no election has this name
+        3  the voter's group is not allowed
+        2  the election has ended
+        4  the voter has voted already; also the answer to a repeat whose first reply was lost
+        5  any other error, such as a choice that is not on the ballot
+        """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def GetResult(self, request, context):
-        """Missing associated documentation comment in .proto file."""
+        """Returns the counts, once the election has ended. It needs no login.
+        0  the counts are in the reply
+        1  no election has this name
+        2  the election is still ongoing
+        """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def RegisterVoter(self, request, context):
-        """Missing associated documentation comment in .proto file."""
+        """Puts a voter on the roll. Outside a lab, it needs the registrar's certificate.
+        0  the voter is registered
+        1  the name existed: its key and group are replaced, and its tokens end
+        2  any other error, such as a key that does not have 32 bytes
+        """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def UnregisterVoter(self, request, context):
-        """Missing associated documentation comment in .proto file."""
+        """Takes a voter off the roll, under the same condition. Registering again gives no second ballot.
+        0  the voter is unregistered
+        1  no voter has this name
+        2  any other error; Quorate reports those as gRPC errors instead
+        """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
@@ -163,7 +192,8 @@ def add_eVotingServicer_to_server(servicer, server):
 
  # This class is part of an EXPERIMENTAL API.
 class eVoting:
-    """Missing associated documentation comment in .proto file."""
+    """Each call checks its conditions in the order in which they are listed.
+    """
 
     @staticmethod
     def PreAuth(request,

@@ -4,6 +4,11 @@ isort:skip_file
 The course contract ("Online Electronic Voting", parts I to IV), served unchanged.
 proto2 on purpose: every singular field is `required` for its clients, so a code of 0
 must be on the wire. A proto3 field without presence would omit it.
+
+A client registers a voter, logs in with PreAuth and Auth, and then creates an election or
+votes. Challenges, tokens and elections are valid on every node. When a call fails with the
+gRPC status UNAVAILABLE, DEADLINE_EXCEEDED or RESOURCE_EXHAUSTED, repeat it on another node.
+examples/status_codes.py shows each code with its cause.
 """
 
 from collections import abc as _abc
@@ -30,77 +35,179 @@ GRPC_GENERATED_VERSION: str
 GRPC_VERSION: str
 
 class eVotingStub:
+    """Each call checks its conditions in the order in which they are listed."""
+
     @_typing.overload
     def __new__(cls, channel: _grpc.Channel) -> _Self: ...
     @_typing.overload
     def __new__(cls, channel: _aio.Channel) -> eVotingAsyncStub: ...
     PreAuth: _grpc.UnaryUnaryMultiCallable[_voting_pb2.VoterName, _voting_pb2.Challenge]
+    """Begins a login. Every name gets a challenge, so that nobody learns who is registered."""
     Auth: _grpc.UnaryUnaryMultiCallable[_voting_pb2.AuthRequest, _voting_pb2.AuthToken]
+    """Completes a login. A wrong response fails with the gRPC status UNAUTHENTICATED."""
     CreateElection: _grpc.UnaryUnaryMultiCallable[_voting_pb2.Election, _voting_pb2.Status]
+    """Creates an election, which is open until its end date.
+      0  the election is created
+      1  the token is invalid
+      2  groups or choices are missing
+      3  any other error, such as a name that is taken
+    """
     CastVote: _grpc.UnaryUnaryMultiCallable[_voting_pb2.Vote, _voting_pb2.Status]
+    """Casts the voter's one ballot in an election.
+      0  the vote is counted
+      1  the token is invalid
+      2  no election has this name
+      3  the voter's group is not allowed
+      2  the election has ended
+      4  the voter has voted already; also the answer to a repeat whose first reply was lost
+      5  any other error, such as a choice that is not on the ballot
+    """
     GetResult: _grpc.UnaryUnaryMultiCallable[_voting_pb2.ElectionName, _voting_pb2.ElectionResult]
+    """Returns the counts, once the election has ended. It needs no login.
+      0  the counts are in the reply
+      1  no election has this name
+      2  the election is still ongoing
+    """
     RegisterVoter: _grpc.UnaryUnaryMultiCallable[_voting_pb2.Voter, _voting_pb2.Status]
+    """Puts a voter on the roll. Outside a lab, it needs the registrar's certificate.
+      0  the voter is registered
+      1  the name existed: its key and group are replaced, and its tokens end
+      2  any other error, such as a key that does not have 32 bytes
+    """
     UnregisterVoter: _grpc.UnaryUnaryMultiCallable[_voting_pb2.VoterName, _voting_pb2.Status]
+    """Takes a voter off the roll, under the same condition. Registering again gives no second ballot.
+      0  the voter is unregistered
+      1  no voter has this name
+      2  any other error; Quorate reports those as gRPC errors instead
+    """
 
 @_typing.type_check_only
 class eVotingAsyncStub(eVotingStub):
+    """Each call checks its conditions in the order in which they are listed."""
+
     def __init__(self, channel: _aio.Channel) -> None: ...
     PreAuth: _aio.UnaryUnaryMultiCallable[_voting_pb2.VoterName, _voting_pb2.Challenge]  # type: ignore[assignment]
+    """Begins a login. Every name gets a challenge, so that nobody learns who is registered."""
     Auth: _aio.UnaryUnaryMultiCallable[_voting_pb2.AuthRequest, _voting_pb2.AuthToken]  # type: ignore[assignment]
+    """Completes a login. A wrong response fails with the gRPC status UNAUTHENTICATED."""
     CreateElection: _aio.UnaryUnaryMultiCallable[_voting_pb2.Election, _voting_pb2.Status]  # type: ignore[assignment]
+    """Creates an election, which is open until its end date.
+      0  the election is created
+      1  the token is invalid
+      2  groups or choices are missing
+      3  any other error, such as a name that is taken
+    """
     CastVote: _aio.UnaryUnaryMultiCallable[_voting_pb2.Vote, _voting_pb2.Status]  # type: ignore[assignment]
+    """Casts the voter's one ballot in an election.
+      0  the vote is counted
+      1  the token is invalid
+      2  no election has this name
+      3  the voter's group is not allowed
+      2  the election has ended
+      4  the voter has voted already; also the answer to a repeat whose first reply was lost
+      5  any other error, such as a choice that is not on the ballot
+    """
     GetResult: _aio.UnaryUnaryMultiCallable[_voting_pb2.ElectionName, _voting_pb2.ElectionResult]  # type: ignore[assignment]
+    """Returns the counts, once the election has ended. It needs no login.
+      0  the counts are in the reply
+      1  no election has this name
+      2  the election is still ongoing
+    """
     RegisterVoter: _aio.UnaryUnaryMultiCallable[_voting_pb2.Voter, _voting_pb2.Status]  # type: ignore[assignment]
+    """Puts a voter on the roll. Outside a lab, it needs the registrar's certificate.
+      0  the voter is registered
+      1  the name existed: its key and group are replaced, and its tokens end
+      2  any other error, such as a key that does not have 32 bytes
+    """
     UnregisterVoter: _aio.UnaryUnaryMultiCallable[_voting_pb2.VoterName, _voting_pb2.Status]  # type: ignore[assignment]
+    """Takes a voter off the roll, under the same condition. Registering again gives no second ballot.
+      0  the voter is unregistered
+      1  no voter has this name
+      2  any other error; Quorate reports those as gRPC errors instead
+    """
 
 class eVotingServicer(metaclass=_abc_1.ABCMeta):
+    """Each call checks its conditions in the order in which they are listed."""
+
     @_abc_1.abstractmethod
     def PreAuth(
         self,
         request: _voting_pb2.VoterName,
         context: _ServicerContext,
-    ) -> _typing.Union[_voting_pb2.Challenge, _abc.Awaitable[_voting_pb2.Challenge]]: ...
+    ) -> _typing.Union[_voting_pb2.Challenge, _abc.Awaitable[_voting_pb2.Challenge]]:
+        """Begins a login. Every name gets a challenge, so that nobody learns who is registered."""
 
     @_abc_1.abstractmethod
     def Auth(
         self,
         request: _voting_pb2.AuthRequest,
         context: _ServicerContext,
-    ) -> _typing.Union[_voting_pb2.AuthToken, _abc.Awaitable[_voting_pb2.AuthToken]]: ...
+    ) -> _typing.Union[_voting_pb2.AuthToken, _abc.Awaitable[_voting_pb2.AuthToken]]:
+        """Completes a login. A wrong response fails with the gRPC status UNAUTHENTICATED."""
 
     @_abc_1.abstractmethod
     def CreateElection(
         self,
         request: _voting_pb2.Election,
         context: _ServicerContext,
-    ) -> _typing.Union[_voting_pb2.Status, _abc.Awaitable[_voting_pb2.Status]]: ...
+    ) -> _typing.Union[_voting_pb2.Status, _abc.Awaitable[_voting_pb2.Status]]:
+        """Creates an election, which is open until its end date.
+          0  the election is created
+          1  the token is invalid
+          2  groups or choices are missing
+          3  any other error, such as a name that is taken
+        """
 
     @_abc_1.abstractmethod
     def CastVote(
         self,
         request: _voting_pb2.Vote,
         context: _ServicerContext,
-    ) -> _typing.Union[_voting_pb2.Status, _abc.Awaitable[_voting_pb2.Status]]: ...
+    ) -> _typing.Union[_voting_pb2.Status, _abc.Awaitable[_voting_pb2.Status]]:
+        """Casts the voter's one ballot in an election.
+          0  the vote is counted
+          1  the token is invalid
+          2  no election has this name
+          3  the voter's group is not allowed
+          2  the election has ended
+          4  the voter has voted already; also the answer to a repeat whose first reply was lost
+          5  any other error, such as a choice that is not on the ballot
+        """
 
     @_abc_1.abstractmethod
     def GetResult(
         self,
         request: _voting_pb2.ElectionName,
         context: _ServicerContext,
-    ) -> _typing.Union[_voting_pb2.ElectionResult, _abc.Awaitable[_voting_pb2.ElectionResult]]: ...
+    ) -> _typing.Union[_voting_pb2.ElectionResult, _abc.Awaitable[_voting_pb2.ElectionResult]]:
+        """Returns the counts, once the election has ended. It needs no login.
+          0  the counts are in the reply
+          1  no election has this name
+          2  the election is still ongoing
+        """
 
     @_abc_1.abstractmethod
     def RegisterVoter(
         self,
         request: _voting_pb2.Voter,
         context: _ServicerContext,
-    ) -> _typing.Union[_voting_pb2.Status, _abc.Awaitable[_voting_pb2.Status]]: ...
+    ) -> _typing.Union[_voting_pb2.Status, _abc.Awaitable[_voting_pb2.Status]]:
+        """Puts a voter on the roll. Outside a lab, it needs the registrar's certificate.
+          0  the voter is registered
+          1  the name existed: its key and group are replaced, and its tokens end
+          2  any other error, such as a key that does not have 32 bytes
+        """
 
     @_abc_1.abstractmethod
     def UnregisterVoter(
         self,
         request: _voting_pb2.VoterName,
         context: _ServicerContext,
-    ) -> _typing.Union[_voting_pb2.Status, _abc.Awaitable[_voting_pb2.Status]]: ...
+    ) -> _typing.Union[_voting_pb2.Status, _abc.Awaitable[_voting_pb2.Status]]:
+        """Takes a voter off the roll, under the same condition. Registering again gives no second ballot.
+          0  the voter is unregistered
+          1  no voter has this name
+          2  any other error; Quorate reports those as gRPC errors instead
+        """
 
 def add_eVotingServicer_to_server(servicer: eVotingServicer, server: _typing.Union[_grpc.Server, _aio.Server]) -> None: ...

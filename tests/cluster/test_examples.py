@@ -17,10 +17,20 @@ pytestmark = [pytest.mark.cluster, pytest.mark.extended]
 
 EXAMPLES = Path(__file__).parents[2] / "examples"
 README = (EXAMPLES / "README.md").read_text()
-SERVER, CREATOR, VOTER, VENV, FAILOVER, GRPCURL = "".join(
+SERVER, CREATOR, VOTER, CODES, VENV, FAILOVER, KILL_NODES, GRPCURL = "".join(
     re.findall(r"(?ms)^```sh\n(.*?)^```$", README)
 ).splitlines()
-[VOTER_PRINTS] = re.findall(r"(?ms)^```text\n(.*?)^```$", README)
+[CREATOR_PRINTS] = re.findall(r"(?ms)^```text\n(.*?)^```$", README)
+WAITING_VOTER = VOTER.removesuffix(" --no-wait")
+VOTER_PRINTS = """\
+RegisterVoter: 0 (successful registration)
+CastVote: 0 (successful vote)
+GetResult: 2 (the election is still ongoing)
+Waiting for the end. Ctrl-C stops the wait, and your vote stays.
+GetResult: 0 (the result is available)
+  soup: 0
+  pizza: 1
+"""
 [KILL] = re.findall(r"`(\S*quorate chaos kill n1[^`]*)`", README)
 
 
@@ -56,9 +66,9 @@ def server() -> Generator[None]:
 def test_the_exercise_takes_three_commands_and_survives_a_dead_node_and_a_restart(first_port):
     assert "--seconds 60" in CREATOR
     with server():
-        status, screen = run(CREATOR.replace("--seconds 60", "--seconds 20"))
+        status, screen = run(CREATOR.replace("--seconds 60 --wait", "--seconds 20"))
         assert (status, "CreateElection: 0" in screen) == (0, True), screen
-        with Typist(VOTER) as bob:
+        with Typist(WAITING_VOTER) as bob:
             bob.until("Waiting for the end")
             assert run(KILL)[0] == 0  # the node that Bob is asking
             assert bob.end() == 0, bob.screen
@@ -68,10 +78,45 @@ def test_the_exercise_takes_three_commands_and_survives_a_dead_node_and_a_restar
     with server():
         status, screen = run(CREATOR)
         assert (status, "CreateElection: 3" in screen) == (1, True), screen
-        status, screen = run(VOTER)
+        status, screen = run(WAITING_VOTER)
         assert (status, "CastVote: 2" in screen) == (1, True), screen
         assert screen.endswith("  soup: 0\n  pizza: 1\n")
         assert "RegisterVoter" not in screen
+
+
+def test_the_creator_prints_the_result_and_the_voter_only_votes():
+    with server(), Typist(CREATOR.replace("--seconds 60", "--seconds 20")) as alice:
+        alice.until("Waiting for the end")
+        status, screen = run(VOTER)
+        assert (status, screen.splitlines()[-1]) == (0, "CastVote: 0 (successful vote)")
+        assert alice.end() == 0, alice.screen
+    assert alice.screen.endswith(CREATOR_PRINTS)
+
+
+def test_the_tour_shows_every_status_code_on_changing_nodes():
+    with server():
+        status, screen = run(CODES)
+    assert status == 0, screen
+    answers = re.findall(r"(?m)^(\S+)  (\w+): +(\d)  ", screen)
+    highest_code = {
+        "RegisterVoter": 2,
+        "UnregisterVoter": 1,
+        "CreateElection": 3,
+        "CastVote": 5,
+        "GetResult": 2,
+    }
+    assert {(call, int(code)) for _, call, code in answers} == {
+        (call, code) for call, highest in highest_code.items() for code in range(highest + 1)
+    }
+    assert len({address for address, _, _ in answers}) == 3
+
+
+def test_the_kill_node_script_passes_and_leaves_nothing_behind(tmp_path):
+    status, screen = run(f"{VENV} && {KILL_NODES}")
+    assert status == 0, screen
+    assert "a new `quorate up` runs in the background" in screen
+    assert "passed: " in screen
+    assert list((tmp_path / "tmp").iterdir()) == []
 
 
 def test_a_voter_without_a_server_is_told_how_to_start_it():
