@@ -84,9 +84,9 @@ def link(title: str) -> str:
     return f"[`{title}`](#{anchor})"
 
 
-def older_names(current_names: dict[str, str]) -> Blocks:
+def older_names(current_names: dict[str, str], heading: str = "## Older names") -> Blocks:
     """Yield the section that maps the names of earlier releases to the current ones."""
-    yield "## Older names"
+    yield heading
     yield "These names of earlier releases keep working."
     rows = ((f"`{old}`", f"`{current}`") for old, current in current_names.items())
     yield from table(("Older name", "Current name"), rows)
@@ -295,12 +295,21 @@ def value_type(schema: dict[str, Any]) -> str:
 # Python
 
 
-def python_page() -> Blocks:
-    """Describe everything that `quorate_client` exports."""
-    sections: dict[str, list[Any]] = {
-        title: [] for title in ("Clients", "Exceptions", "Classes", "Enums", "Functions")
-    }
-    older, type_aliases = {}, []
+PYTHON_PAGES = {
+    "Clients": "python/clients.md",
+    "Exceptions": "python/exceptions.md",
+    "Classes": "python/classes.md",
+    "Enums": "python/enums.md",
+    "Functions": "python/functions.md",
+}
+OLDER_PYTHON_NAMES = "python/older-names.md"
+
+
+def python_pages() -> Iterator[tuple[str, Blocks]]:
+    """Yield the pages that describe everything that `quorate_client` exports."""
+    sections: dict[str, list[Any]] = {title: [] for title in PYTHON_PAGES}
+    older = {}
+    type_aliases = []
     for name in quorate_client.__all__:
         item = getattr(quorate_client, name)
         if get_args(item):
@@ -312,16 +321,24 @@ def python_page() -> Blocks:
         sections[section_of(item)].append(item)
         if inspect.isclass(item) and item is not quorate_client.AsyncClient:  # same as Client's
             older |= {f"{name}.{old}": f"{name}.{new}" for old, new in aliases(item).items()}
-    for title, items in sections.items():
-        yield f"## {title}"
-        for item in items:
-            yield f"### `{item.__name__}`"
-            yield from python_class(item) if inspect.isclass(item) else function(item)
-    yield "## Type aliases"
-    yield from table(("Name", "Type"), type_aliases)
     for old, current in sorted((MOVED_MODULES | MOVED_NAMES).items()):
         older[old.replace(":", ".")] = current.replace(":", ".")
-    yield from older_names(older)
+
+    for title, items in sections.items():
+        blocks = python_section(title, items)
+        if title == "Classes":
+            blocks = chain(blocks, ["## Type aliases"], table(("Name", "Type"), type_aliases))
+        yield PYTHON_PAGES[title], blocks
+    yield OLDER_PYTHON_NAMES, older_names(older, heading="# Python API: older names")
+
+
+def python_section(title: str, items: Sequence[Any]) -> Blocks:
+    """Describe classes or functions on a page of their own."""
+    yield f"# Python API: {title.lower()}"
+    yield "Import these from `quorate_client`. [Python API](../python-api.md) has examples."
+    for item in items:
+        yield f"## `{item.__name__}`"
+        yield from python_class(item) if inspect.isclass(item) else function(item)
 
 
 def aliases(cls: type) -> dict[str, str]:
@@ -375,7 +392,7 @@ def python_class(cls: type) -> Blocks:
     for each, member in public.items():
         method = getattr(member, "__func__", member)
         if inspect.isfunction(method) and each not in mirrored:
-            yield f"#### `{name}.{each}`"
+            yield f"### `{name}.{each}`"
             yield from function(method)
 
 
@@ -455,7 +472,7 @@ def pages() -> Iterator[tuple[str, Blocks]]:
     yield from command_pages()
     yield "configuration.md", configuration_page()
     yield "grpc-api.md", grpc_page()
-    yield "python-api.md", python_page()
+    yield from python_pages()
 
 
 def main() -> None:

@@ -24,13 +24,14 @@ _sym_db = _symbol_database.Default()
 
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n!quorate_proto/v1/attachment.proto\x12\nquorate.v1\"\'\n\x14PutAttachmentRequest\x12\x0f\n\x07\x63ontent\x18\x01 \x01(\x0c\"\'\n\x15PutAttachmentResponse\x12\x0e\n\x06sha256\x18\x01 \x01(\x0c\":\n\x14GetAttachmentRequest\x12\x0e\n\x06sha256\x18\x01 \x01(\x0c\x12\x12\n\nread_token\x18\x02 \x01(\x0c\"(\n\x15GetAttachmentResponse\x12\x0f\n\x07\x63ontent\x18\x01 \x01(\x0c\x32\xbf\x01\n\x11\x41ttachmentService\x12T\n\rPutAttachment\x12 .quorate.v1.PutAttachmentRequest\x1a!.quorate.v1.PutAttachmentResponse\x12T\n\rGetAttachment\x12 .quorate.v1.GetAttachmentRequest\x1a!.quorate.v1.GetAttachmentResponseb\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n!quorate_proto/v1/attachment.proto\x12\nquorate.v1\"\'\n\x14PutAttachmentRequest\x12\x0f\n\x07\x63ontent\x18\x01 \x01(\x0c\"\'\n\x15PutAttachmentResponse\x12\x0e\n\x06sha256\x18\x01 \x01(\x0c\":\n\x14GetAttachmentRequest\x12\x0e\n\x06sha256\x18\x01 \x01(\x0c\x12\x12\n\nread_token\x18\x02 \x01(\x0c\"(\n\x15GetAttachmentResponse\x12\x0f\n\x07\x63ontent\x18\x01 \x01(\x0c\x32\xbf\x01\n\x11\x41ttachmentService\x12T\n\rPutAttachment\x12 .quorate.v1.PutAttachmentRequest\x1a!.quorate.v1.PutAttachmentResponse\x12T\n\rGetAttachment\x12 .quorate.v1.GetAttachmentRequest\x1a!.quorate.v1.GetAttachmentResponseB\x16Z\x14quorate/v1;quoratev1b\x06proto3')
 
 _globals = globals()
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, _globals)
 _builder.BuildTopDescriptorsAndMessages(DESCRIPTOR, 'quorate_proto.v1.attachment_pb2', _globals)
 if not _descriptor._USE_C_DESCRIPTORS:
-  DESCRIPTOR._loaded_options = None
+  _globals['DESCRIPTOR']._loaded_options = None
+  _globals['DESCRIPTOR']._serialized_options = b'Z\024quorate/v1;quoratev1'
   _globals['_PUTATTACHMENTREQUEST']._serialized_start=49
   _globals['_PUTATTACHMENTREQUEST']._serialized_end=88
   _globals['_PUTATTACHMENTRESPONSE']._serialized_start=90
