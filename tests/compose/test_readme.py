@@ -51,8 +51,11 @@ def readme_commands():
 
 def test_up_succeeds_and_ballots_through_each_node_outlive_the_leader_and_the_majority(project):
     up, status, down = readme_commands()
-    started = project.compose(*up)
-    lines = (started.stdout + started.stderr).splitlines()
+    nodes_alone = project.compose(*up)
+    assert len(project.containers("status=running")) == 3
+    started = project.compose(*(word for word in up if word not in project.names))
+    outputs = (nodes_alone.stdout, nodes_alone.stderr, started.stdout, started.stderr)
+    lines = "\n".join(outputs).splitlines()
     assert [line for line in lines if re.search("(?i)error|pulling|denied", line)] == []
     [leader] = re.findall(r"(?m)^\W*(n\d)\b.*\bleader\b", project.compose(*status).stdout)
 
