@@ -427,6 +427,8 @@ def _read_marker(disk: Disk, cluster_id: str, name: str) -> Mapping[str, Any]:
 
 def _validate_marker(content: object) -> Mapping[str, Any]:
     """Return the marker if its fields are valid. Raises ValueError, KeyError or TypeError."""
+    if not isinstance(content, dict):
+        raise TypeError("not an object")
     marker = cast(dict[str, Any], content)
     if not marker.keys() <= _MARKER_FIELDS:
         raise ValueError("fields that nobody knows")

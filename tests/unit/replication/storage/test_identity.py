@@ -603,3 +603,10 @@ def test_data_of_a_former_version_are_of_all_whom_they_name_or_know(folder: Path
     content = {"version": 1, **{key: former[key] for key in of_old}, "known": known}
     path.write_text(json.dumps(content))
     assert member(folder, listed=("n1", "n3")).config.names == ALL
+
+
+@pytest.mark.parametrize("content", ["[]", "null", '"n1"', "1"])
+def test_a_marker_that_is_not_a_json_object_is_refused(folder: Path, content: str) -> None:
+    (folder / "newborn.json").write_text(content)
+    with pytest.raises(EngineStartError, match=r"newborn\.json can't be read"):
+        member(folder)
