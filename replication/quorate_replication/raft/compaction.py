@@ -240,7 +240,7 @@ class Snapshotter:
         except (OSError, MemoryError) as error:
             if not is_resource_exhaustion(error):
                 raise
-            log.warning("no snapshot now, it is tried again: %s", error or "no memory left")
+            log.warning("no snapshot now, it is tried again: %s", _describe_exhaustion(error))
             return None
 
     def _is_due(self) -> bool:
@@ -405,7 +405,7 @@ class Snapshotter:
         except (OSError, MemoryError) as error:
             if not is_resource_exhaustion(error):
                 raise
-            log.warning("the leader's snapshot is not taken now: %s", error or "no memory left")
+            log.warning("the leader's snapshot is not taken now: %s", _describe_exhaustion(error))
             return None
 
     def _install(self, peer: str, message: SnapshotChunk, state: object) -> None:
@@ -435,3 +435,7 @@ class Snapshotter:
         reply = AppendReply(raft.term, message.index + 1, success=True, reset=False)
         if raft.leader == peer:
             raft.send(peer, reply)
+
+
+def _describe_exhaustion(error: Exception) -> str:
+    return str(error) or "no memory left"  # a MemoryError usually has no text

@@ -299,3 +299,23 @@ def test_a_damaged_snapshot_on_disk_is_refused_rather_than_an_empty_state(lone: 
     path.write_bytes(data)
     with pytest.raises((SnapshotDamaged, EngineStartError), match="snapshot"):
         member.reopen()
+
+
+def test_a_snapshot_that_lacks_memory_is_logged_with_that_reason(
+    lone: MakeLone, caplog: pytest.LogCaptureFixture
+) -> None:
+    member = lone(0, 1, term=1, snapshot_entries=2)
+    applied(member, 2)
+    with patch.object(member.disk, "create", side_effect=MemoryError):
+        member.later.finish()
+    assert "no snapshot now, it is tried again: no memory left" in caplog.text
+
+
+def test_an_incoming_snapshot_that_lacks_memory_is_refused_and_logged_with_that_reason(
+    lone: MakeLone, make_snapshot: MakeSnapshot, caplog: pytest.LogCaptureFixture
+) -> None:
+    member = lone(0, 1, term=2)
+    with patch.object(member.machine, "load", side_effect=MemoryError):
+        send(member, *chunks(make_snapshot(9, 2)[0], 9, 2, term=2))
+    assert member.sent(SnapshotReply)[-1] == SnapshotReply(2, 9, 0, refused=True)
+    assert "the leader's snapshot is not taken now: no memory left" in caplog.text
