@@ -149,3 +149,8 @@ def test_a_mistyped_or_misplaced_key_is_refused_without_showing_it():
 def test_a_key_that_was_saved_on_windows_is_read(encoding):
     text = f"# Schlüssel\n{IDENTITY.written.decode()}".replace("\n", "\r\n")
     assert Identity.parse(text.encode(encoding)) == IDENTITY
+
+
+def test_a_file_that_is_not_encrypted_with_age_is_refused():
+    with pytest.raises(AgeError, match=r"^not encrypted with age$"):
+        decrypt(b"PK\x03\x04 a zip file")

@@ -1,6 +1,8 @@
 """The user's cache is private, and everything works without it."""
 
 import os
+from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 
@@ -56,3 +58,18 @@ def test_a_service_uses_the_folder_that_systemd_gives_it(tmp_path, monkeypatch):
     monkeypatch.setenv("CACHE_DIRECTORY", str(tmp_path / "service"))
     save_cached("page", b"", b"code")
     assert [each.name for each in tmp_path.iterdir()] == ["service"]
+
+
+def test_a_private_folder_inside_another_users_folder_is_not_read(tmp_path, monkeypatch):
+    save_cached("page", b"", b"code")
+    real_stat = Path.stat
+
+    def stat_with_foreign_parent(path, **options):
+        if path == tmp_path:
+            return SimpleNamespace(st_uid=os.geteuid() + 1)
+        return real_stat(path, **options)
+
+    with monkeypatch.context() as patch:
+        patch.setattr(Path, "stat", stat_with_foreign_parent)
+        assert load_cached("page", b"") is None
+    assert load_cached("page", b"") == b"code"
