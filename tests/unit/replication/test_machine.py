@@ -9,9 +9,11 @@ from quorate_common.data_format import LATEST_FORMAT
 from quorate_proto.internal import command_pb2 as pb
 from quorate_replication.errors import DiskFailure, FailStop, RejectedByCluster
 from quorate_replication.machine_adapter import ElectionMachine
+from quorate_replication.runtime import run_job
 from quorate_replication.state import snapshot
 from quorate_replication.state.machine import Elections
 from quorate_replication.state.outcome import Outcome
+from quorate_replication.storage.snapshots import SnapshotDamaged
 
 REGISTER = pb.Command(
     register_voter=pb.RegisterVoter(
@@ -78,3 +80,8 @@ def test_a_node_that_must_end_does_so_with_its_status_and_says_why(kind: type[Fa
     assert ended.returncode == kind.exit_status
     assert "the reason" in ended.stderr
     assert ended.stdout == ""
+
+
+def test_a_snapshot_that_does_not_decode_is_reported_as_damaged() -> None:
+    with pytest.raises(SnapshotDamaged):
+        run_job(ElectionMachine().load([b"not a snapshot"]))

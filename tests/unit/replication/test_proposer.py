@@ -363,3 +363,16 @@ def test_an_answer_after_the_loop_is_closed_does_not_raise() -> None:
 async def _for_ever(step: Callable[[], Awaitable[None]]) -> None:
     while True:
         await step()
+
+
+async def test_nothing_is_proposed_before_the_node_has_checked_its_clock() -> None:
+    script = Script()
+    clock_read = asyncio.Event()
+    proposer = Proposer(script, "n1", clock_us=clock_read.set)  # it returns None
+    running_proposer = asyncio.create_task(proposer.run())
+    answer = begin(proposer, register("Ada"))
+    await clock_read.wait()
+    assert script.batches == []
+    answer.cancel()
+    running_proposer.cancel()
+    await asyncio.gather(answer, running_proposer, return_exceptions=True)

@@ -1,18 +1,21 @@
 """What a crash has left half-done is finished when the disk is opened."""
 
+import errno
 from dataclasses import replace
 from pathlib import Path
 from random import Random
+from unittest.mock import patch
 
 import pytest
 
-from quorate_replication.errors import RemovedError
+from quorate_replication.errors import DiskFailure, EngineStartError, RemovedError
 from quorate_replication.machine_adapter import ElectionMachine
 from quorate_replication.raft.bootstrap import OpenedStorage, open_storage
 from quorate_replication.runtime import PeerTls, RaftOptions
 from quorate_replication.storage.disk import OsDisk
+from quorate_replication.storage.wal import WriteAheadLog
 from quorate_replication.transport.messages import Standing
-from support.peers import ALL, CLUSTER_ID, roster_of
+from support.peers import ALL, CLUSTER_ID, found, roster_of
 
 
 def opened(folder: Path) -> OpenedStorage:
@@ -57,3 +60,24 @@ def test_a_disk_whose_snapshot_tells_of_its_replacement_does_not_start(tmp_path:
     first.wal.close()
     with pytest.raises(RemovedError, match="its disk replaced"):
         opened(tmp_path)
+
+
+@pytest.mark.parametrize("error", [OSError(errno.EIO, "broken"), DiskFailure("broken")])
+def test_a_disk_error_while_the_log_is_opened_refuses_the_start(
+    tmp_path: Path, error: Exception
+) -> None:
+    with (
+        patch.object(WriteAheadLog, "open", side_effect=error),
+        pytest.raises(EngineStartError, match=r"cannot use the data in .*broken"),
+    ):
+        opened(tmp_path)
+
+
+def test_members_in_the_data_take_precedence_over_the_settings_with_a_warning(
+    tmp_path: Path, caplog: pytest.LogCaptureFixture
+) -> None:
+    found(tmp_path, "n1", ["n1", "n2"])
+    storage = opened(tmp_path)
+    storage.wal.close()
+    assert storage.identity.config.names == ("n1", "n2")
+    assert "the settings list the members n1, n2, n3, but the data" in caplog.text

@@ -14,7 +14,7 @@ from quorate_replication.errors import EngineStartError
 from quorate_replication.machine_adapter import ElectionMachine
 from quorate_replication.state.snapshot import digest, load
 from quorate_replication.storage.disk import OsDisk
-from quorate_replication.storage.snapshots import SnapshotDamaged, SnapshotStore
+from quorate_replication.storage.snapshots import SnapshotDamaged, SnapshotStore, encode
 from quorate_replication.transport.messages import (
     AppendEntries,
     AppendReply,
@@ -319,3 +319,79 @@ def test_an_incoming_snapshot_that_lacks_memory_is_refused_and_logged_with_that_
         send(member, *chunks(make_snapshot(9, 2)[0], 9, 2, term=2))
     assert member.sent(SnapshotReply)[-1] == SnapshotReply(2, 9, 0, refused=True)
     assert "the leader's snapshot is not taken now: no memory left" in caplog.text
+
+
+# ------------------------------------------------------------------ failures
+
+
+def test_a_disk_error_while_a_snapshot_is_written_is_not_postponed(lone: MakeLone) -> None:
+    member = lone(0, 1, term=1, snapshot_entries=2)
+    applied(member, 2)
+    with (
+        patch.object(member.disk, "create", side_effect=OSError(errno.ENOSPC, "full")),
+        pytest.raises(OSError, match="full"),
+    ):
+        member.later.finish()
+
+
+def test_a_chunk_is_ignored_while_this_member_writes_a_snapshot(
+    lone: MakeLone, make_snapshot: MakeSnapshot
+) -> None:
+    member = lone(0, 1, term=1, snapshot_entries=2)
+    applied(member, 2)
+    first = chunks(make_snapshot(9, 1)[0], 9, 1, term=1)[0]
+    member.receive("n2", first)
+    assert member.sent(SnapshotReply) == []
+    member.later.finish()
+    member.receive("n2", first)
+    assert member.sent(SnapshotReply) == [SnapshotReply(1, 9, PIECE)]
+
+
+def test_a_chunk_is_ignored_without_a_descriptor_but_a_disk_error_is_raised(
+    lone: MakeLone, make_snapshot: MakeSnapshot
+) -> None:
+    member = lone(0, 1, term=2)
+    first = chunks(make_snapshot(9, 2)[0], 9, 2, term=2)[0]
+    errors = [OSError(errno.EMFILE, "none left"), OSError(errno.EIO, "broken")]
+    with patch.object(member.disk, "create", side_effect=errors):
+        member.receive("n2", first)
+        assert member.sent(SnapshotReply) == []
+        with pytest.raises(OSError, match="broken"):
+            member.receive("n2", first)
+
+
+def test_a_disk_error_while_an_incoming_snapshot_is_verified_is_raised(
+    lone: MakeLone, make_snapshot: MakeSnapshot
+) -> None:
+    member = lone(0, 1, term=2)
+    with (
+        patch.object(member.disk, "append_to", side_effect=OSError(errno.EIO, "broken")),
+        pytest.raises(OSError, match="broken"),
+    ):
+        send(member, *chunks(make_snapshot(9, 2)[0], 9, 2, term=2))
+
+
+def test_an_intact_snapshot_file_whose_state_does_not_decode_is_refused(lone: MakeLone) -> None:
+    member = lone(0, 1, term=2)
+    send(member, *chunks(b"".join(encode(9, 2, [b"no state"])), 9, 2, term=2))
+    assert member.sent(SnapshotReply)[-1] == SnapshotReply(2, 9, 0, refused=True)
+    assert member.store.header() is None
+
+
+def test_a_partial_snapshot_is_dropped_with_the_connection_to_its_sender(
+    lone: MakeLone, make_snapshot: MakeSnapshot
+) -> None:
+    member = lone(0, 1, term=2)
+    first, second, *_ = chunks(make_snapshot(9, 2)[0], 9, 2, term=2)
+    member.receive("n2", first)
+    member.member.disconnected("n2")
+    member.receive("n2", second)
+    assert [reply.offset for reply in member.sent(SnapshotReply)] == [PIECE, 0]
+
+
+def test_a_snapshot_from_before_the_log_is_answered_with_the_commit_index(lone: MakeLone) -> None:
+    member = lone(0, 1, term=1, snapshot_entries=2)
+    applied(member, 8)
+    member.later.finish()
+    member.receive("n2", SnapshotChunk(1, 3, 1, 0, 1, b"x"))
+    assert member.sent(AppendReply)[-1] == AppendReply(1, 11, success=False, reset=True)

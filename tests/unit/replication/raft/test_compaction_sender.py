@@ -3,6 +3,9 @@
 Hazards 1 and 21.
 """
 
+import errno
+from unittest.mock import patch
+
 import pytest
 
 from quorate_replication.raft import compaction
@@ -172,3 +175,86 @@ def test_a_snapshot_that_was_refused_is_not_sent_again_at_once(lone: MakeLone) -
         leader.pass_time(0.1)
         leader.receive("n2", AppendReply(2, 0, success=False, reset=False))  # still follows
     assert leader.sent(SnapshotChunk, "n3")[0].offset == 0
+
+
+# ------------------------------------------------------------------ failures
+
+NEEDS_SNAPSHOT = AppendReply(2, 2, success=False, reset=True)
+
+
+@pytest.fixture
+def leader(lone: MakeLone) -> Lone:
+    """Return a leader with a small snapshot, which a follower at entry 2 needs."""
+    member = lone(0, 1, term=1, snapshot_entries=4)
+    applied(member, 8)
+    member.later.finish()
+    member.lead()
+    return member
+
+
+def test_a_transfer_without_progress_is_ended(
+    leader: Lone, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(compaction, "STALL_TIMEOUT_S", 0.1)
+    leader.receive("n3", NEEDS_SNAPSHOT)
+    assert holds_the_log(leader)
+    leader.pass_time(0.2)
+    assert not holds_the_log(leader)
+
+
+def test_transfers_end_with_the_leadership(leader: Lone) -> None:
+    leader.receive("n3", NEEDS_SNAPSHOT)
+    leader.follow("n2", 3)
+    assert not holds_the_log(leader)
+
+
+def test_a_chunk_that_the_connection_did_not_take_is_sent_again(leader: Lone) -> None:
+    with patch.object(leader.network, "send", return_value=False):
+        leader.receive("n3", NEEDS_SNAPSHOT)
+    leader.step()
+    assert [chunk.offset for chunk in leader.sent(SnapshotChunk, "n3")] == [0]
+
+
+def test_a_reply_about_another_transfer_is_ignored(leader: Lone) -> None:
+    leader.receive("n3", NEEDS_SNAPSHOT)
+    index = leader.sent(SnapshotChunk, "n3")[-1].index
+    leader.receive("n3", SnapshotReply(2, index - 1, 0, refused=True))
+    leader.receive("n2", SnapshotReply(2, index, 0, refused=True))
+    assert holds_the_log(leader)
+    assert leader.later.jobs == []
+
+
+def test_nothing_is_sent_without_a_snapshot_file(leader: Lone) -> None:
+    (leader.folder / "snapshot").unlink()
+    leader.receive("n3", NEEDS_SNAPSHOT)
+    assert leader.sent(SnapshotChunk) == []
+
+
+def test_a_transfer_without_a_descriptor_is_not_retried_at_once(leader: Lone) -> None:
+    with patch.object(leader.disk, "open", side_effect=OSError(errno.EMFILE, "none left")):
+        leader.receive("n3", NEEDS_SNAPSHOT)
+    leader.pass_time(0.2)
+    assert leader.sent(SnapshotChunk) == []
+    follow_for(leader, compaction.RESEND_AFTER_S)
+    assert leader.sent(SnapshotChunk, "n3")
+
+
+def test_a_disk_error_at_the_start_of_a_transfer_is_raised(leader: Lone) -> None:
+    with (
+        patch.object(leader.disk, "open", side_effect=OSError(errno.EIO, "broken")),
+        pytest.raises(OSError, match="broken"),
+    ):
+        leader.receive("n3", NEEDS_SNAPSHOT)
+
+
+def test_a_log_beyond_its_limit_is_not_kept_for_a_follower(
+    leader: Lone, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(compaction, "MAX_RETAINED_BYTES", 1)
+    leader.receive("n3", NEEDS_SNAPSHOT)
+    for _ in range(4):
+        leader.member.proposals.propose(batch(), lambda _: None)
+    leader.step()
+    leader.receive("n2", AppendReply(2, leader.log[-1].index + 1, success=True, reset=False))
+    leader.later.finish()
+    assert len(leader.log) == 1

@@ -2,6 +2,7 @@
 
 import errno
 import os
+from unittest.mock import patch
 
 import pytest
 
@@ -14,7 +15,7 @@ from quorate_replication.transport.messages import (
     Standing,
     Vote,
 )
-from support.single_raft_node import MakeLone, entry
+from support.single_raft_node import MakeLone, batch, entry
 
 
 def test_entries_are_acknowledged_after_they_are_synced(lone: MakeLone) -> None:
@@ -106,3 +107,37 @@ def test_after_a_failed_sync_nothing_leaves(
 
 def broken(_descriptor: int) -> None:
     raise OSError(errno.EIO, os.strerror(errno.EIO))
+
+
+def test_entries_that_the_connection_did_not_take_are_sent_again(lone: MakeLone) -> None:
+    leader = lone(0, 1, term=1)
+    leader.lead()
+    leader.member.proposals.propose(batch(), lambda _: None)
+    with patch.object(leader.network, "send", return_value=False):
+        leader.step()
+    leader.step()
+    assert [message.entries for message in leader.sent(AppendEntries, "n2")] == [(leader.log[-1],)]
+
+
+def test_a_follower_is_sent_a_new_commit_index_on_request_and_only_once(lone: MakeLone) -> None:
+    leader = lone(0, 1, term=1)
+    leader.lead()
+    leader.receive("n2", AppendReply(2, 4, success=True, reset=False))
+    leader.forget()
+    leader.member.send_commit("n3")
+    leader.member.send_commit("n3")
+    assert [message.commit_index for message in leader.sent(AppendEntries, "n3")] == [3]
+
+
+def test_slow_syncs_in_a_row_are_logged_once(
+    lone: MakeLone, monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
+) -> None:
+    member = lone(0, 1, term=1)
+
+    def sync_slowly(_descriptor: int) -> None:
+        member.time.now += 0.3
+
+    monkeypatch.setattr(os, "fdatasync", sync_slowly)
+    for index in (3, 4):
+        member.receive("n2", AppendEntries(1, 1, index - 1, 1, (entry(index, 1),)))
+    assert caplog.text.count("the disk took 0.30 s to sync") == 1

@@ -331,3 +331,28 @@ def test_where_to_look_comes_from_the_log_the_settings_and_the_callers(lone: Mak
     assert whom["n2"] == ("localhost:1", "n2:7")
     assert whom["n4"] == ("n4:7",)
     assert member.member.handshake.peers_to_dial() is None  # nothing new
+
+
+def test_members_cannot_change_before_configurations_are_in_the_log(lone: MakeLone) -> None:
+    member = leader(lone, reads=0)
+    (result,) = ask(member, member.member.status.configuration.without("n3"))
+    assert isinstance(result, Dropped)
+    assert configs_in(member) == []
+
+
+def test_a_proposed_configuration_cannot_raise_the_format(lone: MakeLone) -> None:
+    member = leader(lone)
+    (result,) = ask(member, member.member.status.configuration.with_format(LATEST_FORMAT + 1))
+    assert isinstance(result, Dropped)
+    assert len(configs_in(member)) == 1
+
+
+def test_a_cluster_that_starts_in_the_latest_format_logs_its_initial_configuration(
+    lone: MakeLone,
+) -> None:
+    member = lone()
+    member.membership.save_config(replace(member.membership.config, format=LATEST_FORMAT))
+    member.reopen()
+    member.lead()
+    acknowledge(member, "n2")
+    assert [(config.number, config.format) for config in configs_in(member)] == [(1, LATEST_FORMAT)]

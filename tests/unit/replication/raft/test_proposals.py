@@ -6,6 +6,7 @@ from quorate_replication.engine import Committed, Dropped, Indeterminate, Propos
 from quorate_replication.raft import proposals
 from quorate_replication.state.outcome import Outcome
 from quorate_replication.transport.messages import (
+    MAX_PROPOSAL_BYTES,
     AppendEntries,
     AppendReply,
     Entry,
@@ -216,3 +217,29 @@ def test_entries_apply_once_across_a_restart(lone: MakeLone) -> None:
     member.receive("n2", AppendEntries(1, 4, 4, 1))
     assert [voter.name for voter in member.machine.state.roll] == ["ann"]
     assert member.member.raft.applied_index == 4
+
+
+@pytest.mark.parametrize("size", [0, MAX_PROPOSAL_BYTES + 1])
+def test_an_empty_or_oversized_entry_is_dropped(lone: MakeLone, size: int) -> None:
+    member = lone(0, 1, term=1)
+    member.lead()
+    assert propose(member, bytes(size)) == [
+        Dropped(f"an entry has 1 to {MAX_PROPOSAL_BYTES} bytes")
+    ]
+
+
+def test_a_proposal_that_cannot_be_forwarded_is_dropped(lone: MakeLone) -> None:
+    member = lone(0, 1, term=1)
+    member.follow("n2", 1)
+    member.network.full.add("n2")
+    assert propose(member) == [Dropped("the leader can't be reached")]
+
+
+def test_a_reply_to_an_unknown_proposal_is_ignored(
+    lone: MakeLone, caplog: pytest.LogCaptureFixture
+) -> None:
+    member = lone(0, 1, term=1)
+    member.follow("n2", 1)
+    member.receive("n2", Proposed(7, 1, 0))
+    member.receive("n2", NotProposed(7))
+    assert "callback raised" not in caplog.text

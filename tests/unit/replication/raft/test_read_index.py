@@ -218,3 +218,18 @@ def test_a_read_writes_nothing(lone: MakeLone) -> None:
     ask(member)
     member.receive("n3", LeaderConfirmed(2, member.sent(ConfirmLeader)[-1].round))
     assert (len(member.log), member.journal.dirty) == before
+
+
+def test_a_read_that_cannot_be_forwarded_fails_at_once(lone: MakeLone) -> None:
+    member = lone(0, 1, term=1)
+    member.follow("n2", 1)
+    member.network.full.add("n2")
+    assert ask(member) == [False]
+
+
+def test_a_leader_that_steps_down_fails_a_followers_open_request(lone: MakeLone) -> None:
+    member = leading(lone)
+    member.receive("n3", RequestReadIndex(2, 7))
+    member.receive("n2", AppendReply(3, 0, success=False, reset=False))
+    assert member.sent(NoReadIndex, "n3") == [NoReadIndex(7)]
+    assert member.sent(ReadIndex) == []

@@ -1,10 +1,15 @@
 """What is read from the disk of a member that is down, when a majority of the others is lost."""
 
+import errno
+from unittest.mock import patch
+
 import pytest
 
+from quorate_common.data_format import LATEST_FORMAT
 from quorate_replication.errors import EngineStartError
 from quorate_replication.machine_adapter import ElectionMachine
 from quorate_replication.raft.bootstrap import salvage_node
+from quorate_replication.raft.membership import CONFIG_ENTRY
 from quorate_replication.state.snapshot import digest
 from quorate_replication.storage.disk import OsDisk
 from quorate_replication.transport.messages import AppendEntries, Entry, RejectReason
@@ -70,3 +75,51 @@ def test_an_older_copy_counts_as_far_as_it_goes(lone: MakeLone) -> None:
 def test_a_folder_without_a_member_is_refused(tmp_path_factory: pytest.TempPathFactory) -> None:
     with pytest.raises(EngineStartError, match="no member's data"):
         salvage_node(OsDisk(tmp_path_factory.mktemp("empty")), ElectionMachine())
+
+
+def test_a_configuration_in_the_log_is_applied(lone: MakeLone) -> None:
+    member = lone(0, term=1)
+    config = member.roster.with_format(LATEST_FORMAT)
+    member.journal.append(Entry(CONFIG_ENTRY + config.encode(), 2, 1))
+    member.journal.close()
+    assert state_in(member).cluster_config == config
+
+
+def test_an_entry_of_an_unknown_kind_is_refused(lone: MakeLone) -> None:
+    member = lone(0, term=1)
+    member.journal.append(Entry(b"\x09", 2, 1))
+    member.journal.close()
+    with pytest.raises(EngineStartError, match="entry 2 of the log is of no kind that we know"):
+        state_in(member)
+
+
+def test_a_log_whose_snapshot_is_missing_is_refused(lone: MakeLone) -> None:
+    member = lone(0, term=1)
+    member.journal.reset(7, 1)
+    member.journal.close()
+    with pytest.raises(EngineStartError, match=r"begins with entry 7, but .*snapshot is missing"):
+        state_in(member)
+
+
+@pytest.mark.parametrize(
+    ("name", "message"),
+    [("member.json", r"member\.json can't be read"), ("snapshot", "snapshot is damaged")],
+)
+def test_a_damaged_member_file_or_snapshot_is_refused(
+    lone: MakeLone, name: str, message: str
+) -> None:
+    member = lone(0, term=1)
+    member.journal.close()
+    (member.folder / name).write_bytes(b"damaged")
+    with pytest.raises(EngineStartError, match=message):
+        state_in(member)
+
+
+def test_a_disk_that_cannot_be_read_is_refused(lone: MakeLone) -> None:
+    member = lone(0, term=1)
+    member.journal.close()
+    with (
+        patch.object(member.disk, "open", side_effect=OSError(errno.EIO, "broken")),
+        pytest.raises(EngineStartError, match=r"cannot read .*: broken"),
+    ):
+        state_in(member)

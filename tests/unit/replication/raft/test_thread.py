@@ -9,12 +9,14 @@ from collections.abc import AsyncGenerator, Callable
 from contextlib import asynccontextmanager
 from dataclasses import replace
 from pathlib import Path
+from unittest.mock import patch
 
 import pytest
 
 from quorate_replication.engine import Committed, ProposalResult
 from quorate_replication.errors import DiskFailure, EngineStartError, FailStop
 from quorate_replication.machine_adapter import ElectionMachine
+from quorate_replication.raft import thread
 from quorate_replication.raft.driver import Driver
 from quorate_replication.raft.thread import RaftEngine
 from quorate_replication.replica import Replica
@@ -402,3 +404,30 @@ async def settled_sizes(folder: Path) -> dict[str, int]:
 
 def no_space(_descriptor: int) -> None:
     raise OSError(errno.ENOSPC, os.strerror(errno.ENOSPC))
+
+
+async def test_a_background_job_that_fails_stops_the_node(alone: Alone) -> None:
+    failed = threading.Event()
+
+    def on_failure(failure: FailStop) -> None:
+        alone.failures.append(failure)
+        failed.set()
+
+    options = alone.options(snapshot_entries=1, election_timeout_s=(0.004, 0.005))
+    engine = RaftEngine(
+        replace(options, heartbeat_s=0.001), ElectionMachine(), lambda: None, on_failure
+    )
+    with patch.object(SnapshotStore, "write", side_effect=OSError(errno.ENOSPC, "full")):
+        await engine.start()
+        await asyncio.to_thread(failed.wait, TIMEOUT_S)
+        await engine.stop()
+    assert [type(failure) for failure in alone.failures] == [DiskFailure]
+
+
+async def test_a_thread_that_has_ended_is_not_reported_as_a_slow_disk(
+    alone: Alone, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    engine = await alone.start_only()
+    await engine.stop()
+    monkeypatch.setattr(thread, "HANG_TIMEOUT_S", -100.0)
+    assert (engine.status.leader, engine.status.slow_sync_s) == ("", 0)

@@ -148,3 +148,25 @@ def test_a_new_disk_does_not_confirm_the_vote_of_the_lost_one(lone):
     member.follow("n3", 2)
     member.receive("n2", ConfirmLeader(2, VOTE_ROUND))
     assert member.sent(LeaderConfirmed) == []
+
+
+def test_a_confirmation_of_another_term_does_not_count_a_late_vote(lone):
+    member = lone(0, 1, term=1)
+    term = stand(member, "n2")
+    member.pass_time(1.2)
+    member.receive("n2", Vote(term))
+    member.receive("n2", LeaderConfirmed(term - 1, VOTE_ROUND))
+    assert not member.member.raft.is_leader
+    member.receive("n2", LeaderConfirmed(term, VOTE_ROUND))
+    assert member.member.raft.is_leader
+
+
+def test_a_confirmation_that_was_not_asked_for_does_not_count_a_late_vote(lone):
+    member = lone(0, 1, term=1, names=FIVE)
+    term = stand(member, "n2", "n3")
+    member.pass_time(1.2)
+    member.receive("n2", Vote(term))
+    member.receive("n2", LeaderConfirmed(term, VOTE_ROUND))
+    member.receive("n3", Vote(term))
+    member.receive("n3", LeaderConfirmed(term, VOTE_ROUND))
+    assert not member.member.raft.is_leader

@@ -4,14 +4,18 @@ import json
 import re
 from collections.abc import Callable
 from pathlib import Path
+from unittest.mock import patch
 
 import pytest
 
+from quorate_replication.storage import check
 from quorate_replication.storage.check import as_dict, inspect_folder, render
 from quorate_replication.storage.disk import OsDisk
 from quorate_replication.storage.identity import NodeIdentity
 from quorate_replication.storage.snapshots import SnapshotStore
 from quorate_replication.storage.wal import WriteAheadLog
+from quorate_replication.storage.wal_format import crc_seed
+from quorate_replication.storage.wal_recovery import recover
 from quorate_replication.transport.messages import Entry, Hello, Standing
 from support.peers import found, greet, roster_of
 
@@ -165,3 +169,15 @@ def test_a_folder_in_use_can_be_looked_into(folder: Path) -> None:
         wal.sync()
         assert inspect_folder(OsDisk(folder)).ok
     wal.close()
+
+
+def test_a_segment_that_vanishes_once_is_read_again(folder: Path) -> None:
+    recovered = recover(OsDisk(folder), crc_seed(b"o" * 16))
+    with patch.object(check, "recover", side_effect=[FileNotFoundError, recovered]):
+        assert inspect_folder(OsDisk(folder)).ok
+
+
+def test_segments_that_keep_vanishing_are_reported(folder: Path) -> None:
+    with patch.object(check, "recover", side_effect=FileNotFoundError):
+        problems = inspect_folder(OsDisk(folder)).problems
+    assert problems == [f"{folder} changes while it is read; try again, or stop its node"]

@@ -311,3 +311,17 @@ def test_a_wal_that_begins_behind_the_snapshot_is_refused(
     with pytest.raises(WalError, match=f"begins with entry 4, .*{state}.*--replace"):
         reconcile(wal, header, "data")
     assert {name: bytes(inode.data) for name, inode in disk.files.items()} == before
+
+
+def test_installing_without_an_incoming_file_is_refused(store: SnapshotStore) -> None:
+    finish(store.write(5, 1, [b"state"]))
+    with pytest.raises(FileNotFoundError, match=f"{INCOMING} is gone"):
+        store.install_incoming()
+
+
+def test_a_snapshot_with_a_damaged_header_is_not_opened_for_sending(
+    disk: CrashingDisk, store: SnapshotStore
+) -> None:
+    put(disk, b"X" + file_of(5, 1, b"state")[1:])
+    with pytest.raises(SnapshotDamaged, match="its header can't be read"):
+        store.open()

@@ -1,13 +1,26 @@
 """The journal's recovery: a torn tail is cut, damage to what was synced is refused."""
 
 from random import Random
+from struct import pack
 
 import pytest
 from google_crc32c import value
 
+from quorate_replication.storage import wal_format
 from quorate_replication.storage.wal import WriteAheadLog
 from quorate_replication.storage.wal_format import HEADER_BYTES as RECORD
-from quorate_replication.storage.wal_format import WalError, encode_header
+from quorate_replication.storage.wal_format import (
+    MAGIC,
+    Begin,
+    Body,
+    SaveVote,
+    Truncate,
+    WalError,
+    encode,
+    encode_header,
+    segment_name,
+)
+from quorate_replication.storage.wal_recovery import recover, salvage
 from quorate_replication.transport.messages import Entry
 from support.crashing_disk import CrashingDisk, Inode
 
@@ -209,3 +222,96 @@ def test_a_wal_whose_only_segment_lost_its_beginning_is_corruption() -> None:
     for left in (b"", encode_header(int(last[8:]))):
         with pytest.raises(WalError, match="first record is damaged"):
             WriteAheadLog.open(with_content(disk, left, last))
+
+
+# ------------------------------------------------------------------ valid records that contradict
+
+VOTE = SaveVote(3, "n2")
+BEGIN = Begin(0, 0, 0, VOTE)
+
+
+def disk_with(*segments: list[Body]) -> CrashingDisk:
+    """Return a folder whose segments hold these records, each with a checksum that is right."""
+    disk = CrashingDisk()
+    sequence = 1
+    for bodies in segments:
+        name = segment_name(sequence)
+        data = encode_header(sequence)
+        for body in bodies:
+            data += encode(body, sequence, durable=0)
+            sequence += 1
+        disk.files[name] = Inode(bytearray(data), len(data))
+    return disk
+
+
+@pytest.mark.parametrize(
+    ("segments", "message"),
+    [
+        ([[entry(1)]], "it begins with another record than it must"),
+        ([[BEGIN, BEGIN]], "a segment begins within a segment"),
+        ([[BEGIN, entry(1), entry(3)]], "entry 3 can't follow entry 1"),
+        ([[BEGIN, entry(0)]], "entry 0 can't follow entry 0"),
+        ([[BEGIN, entry(1)], [Begin(2, 3, 0, VOTE)]], "it goes on after entry 2 of term 3"),
+        ([[BEGIN, entry(1)], [Begin(1, 2, 0, VOTE)]], "it goes on after entry 1 of term 2"),
+        ([[BEGIN], [Begin(0, 0, 0, SaveVote(3, "n3"))]], "its term and vote are not those"),
+    ],
+)
+def test_records_that_contradict_each_other_are_refused_and_end_a_salvage(
+    segments: list[list[Body]], message: str
+) -> None:
+    disk = disk_with(*segments)
+    with pytest.raises(WalError, match=message):
+        recover(disk)
+    assert message in salvage(disk, seed=0).damage
+
+
+def test_a_record_of_an_unknown_type_is_refused_with_its_offset() -> None:
+    disk = disk_with([BEGIN])
+    offset = len(content(disk))
+    fields = pack("<IQQB", 0, 2, 0, 99)
+    disk = with_content(disk, content(disk) + MAGIC + pack("<I", value(fields)) + fields)
+    with pytest.raises(
+        WalError, match=f"at offset {offset}: a record of unknown type 99"
+    ) as raised:
+        recover(disk)
+    assert salvage(disk, seed=0).damage == str(raised.value)
+
+
+def test_a_segment_beyond_the_size_limit_is_refused(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(wal_format, "MAX_SEGMENT_BYTES", 10)
+    with pytest.raises(WalError, match="bytes long, 10 are the limit"):
+        recover(disk_with([BEGIN]))
+
+
+def test_a_log_that_was_truncated_into_a_removed_segment_continues_from_the_next_one() -> None:
+    disk = disk_with([Begin(5, 3, 0, VOTE), Truncate(4)], [Begin(3, 3, 0, VOTE), entry(4)])
+    assert [kept.index for kept in recover(disk).state.log] == [3, 4]
+
+
+def test_a_salvage_without_segments_reports_the_missing_log() -> None:
+    disk = CrashingDisk()
+    assert salvage(disk, seed=0).damage == f"the log in {disk.path} is missing"
+
+
+def test_a_salvage_stops_at_a_missing_segment() -> None:
+    disk = disk_with([BEGIN, entry(1)], [Begin(1, 3, 0, VOTE)], [Begin(1, 3, 0, VOTE), entry(2)])
+    del disk.files[segment_name(3)]
+    salvaged = salvage(disk, seed=0)
+    assert salvaged.damage == f"what comes before {segment_name(4)} is missing"
+    assert salvaged.log.log == [entry(1)]
+
+
+def test_a_salvage_stops_at_a_torn_tail_in_an_older_segment() -> None:
+    disk = disk_with([BEGIN, entry(1)], [Begin(1, 3, 0, VOTE), entry(2)])
+    salvaged = salvage(with_content(disk, content(disk) + b"torn"), seed=0)
+    assert salvaged.damage == f"{FIRST} is damaged at offset {len(content(disk))}"
+    assert salvaged.log.log == [entry(1)]
+
+
+def test_a_salvage_ignores_a_newest_segment_that_was_being_created() -> None:
+    salvaged = salvage(disk_with([BEGIN, entry(1)], []), seed=0)
+    assert (salvaged.damage, salvaged.log.log) == ("", [entry(1)])
+
+
+def test_a_salvage_reports_an_only_segment_without_records() -> None:
+    assert salvage(disk_with([]), seed=0).damage.startswith(f"{FIRST} is damaged")

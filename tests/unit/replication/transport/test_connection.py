@@ -1,17 +1,21 @@
 """Addresses, listeners, and log lines about strangers."""
 
 import socket
+from unittest.mock import Mock
 
 import pytest
 
 from quorate_common.resolver import SocketAddress, resolve
+from quorate_replication.transport.codec import encode, framed
 from quorate_replication.transport.connection import (
+    Connection,
     bind_source,
     listen,
     reject_self_connection,
     set_socket_options,
     source_address,
 )
+from quorate_replication.transport.messages import Vote
 
 
 async def test_a_name_is_resolved_to_all_its_addresses() -> None:
@@ -89,3 +93,29 @@ def test_a_dead_link_is_noticed_within_seconds() -> None:
         assert sock.getsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY)
         assert sock.getsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE)
         assert sock.getsockopt(socket.IPPROTO_TCP, socket.TCP_USER_TIMEOUT) == 4000
+
+
+class RecordingConnection(Connection):
+    """A connection that only records its calls."""
+
+    def __init__(self) -> None:
+        super().__init__(Mock(), Mock(is_revoked=lambda _: False))
+        self.identified = Mock()
+        self.on_message = Mock()
+
+
+def test_a_connection_that_was_aborted_during_its_tls_handshake_is_not_identified() -> None:
+    connection = RecordingConnection()
+    transport = Mock()
+    connection.abort()
+    connection.connection_made(transport)
+    transport.abort.assert_called_once()
+    connection.identified.assert_not_called()
+
+
+def test_nothing_is_delivered_once_a_connection_is_closed() -> None:
+    connection = RecordingConnection()
+    connection.on_message.side_effect = lambda _: connection.abort()
+    connection.data_received(framed(encode(Vote(1))) + framed(encode(Vote(2))))
+    connection.data_received(framed(encode(Vote(3))))
+    connection.on_message.assert_called_once_with(Vote(1))

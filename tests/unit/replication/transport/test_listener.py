@@ -17,6 +17,7 @@ import pytest
 
 from quorate_operations.pki.ca import Identity
 from quorate_replication.runtime import RESERVED_DESCRIPTORS
+from quorate_replication.transport import listener
 from quorate_replication.transport.codec import encode, framed
 from quorate_replication.transport.connection import Timeouts
 from quorate_replication.transport.dialer import DIALER_DESCRIPTORS
@@ -299,3 +300,16 @@ async def test_running_out_of_file_descriptors_does_not_end_listening(
         caller.close()
     assert [record for record in caplog.records if record.levelname == "ERROR"] == []
     await one.network.stop()
+
+
+async def test_a_caller_beyond_the_limit_of_unauthenticated_ones_evicts_another(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
+) -> None:
+    monkeypatch.setattr(listener, "MAX_UNAUTHENTICATED", 1)
+    member = await Member("n1", tmp_path, Directory()).start()
+    first = await asyncio.open_connection("127.0.0.1", member.port)
+    second = await asyncio.open_connection("127.0.0.1", member.port)
+    await hung_up(first)
+    assert caplog.text.count("too many callers have not proven who they are") == 1
+    await close(second)
+    await member.network.stop()

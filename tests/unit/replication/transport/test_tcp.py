@@ -472,3 +472,38 @@ async def test_a_certificate_of_another_node_is_refused_at_start(tmp_path: Path)
     files(tmp_path / "n1", IDENTITIES["n2"])
     with pytest.raises(EngineStartError, match=r"node\.pem is not the certificate of node n1$"):
         await member.start()
+
+
+async def test_a_peer_without_an_address_is_logged_and_dialed_once_it_has_one(
+    start: Start, caplog: pytest.LogCaptureFixture
+) -> None:
+    timeouts = Timeouts(redial_s=(0.001, 0.001))
+    first = await start("n1", timeouts=timeouts)
+    first.network.set_peers({"n2": ()})
+    await until(lambda: "its address is not known yet" in caplog.text, "the reason is logged")
+    first.network.set_peers({"n2": ("n2:7000",)})
+    await connected(first, await start("n2", timeouts=timeouts))
+
+
+async def test_a_peer_that_hangs_up_during_the_tls_handshake_is_logged(
+    start: Start, caplog: pytest.LogCaptureFixture
+) -> None:
+    second = await start("n2")
+    second.network.set_peers({})
+    # asyncio may return from the handshake without ever having told the protocol of a connection.
+    with patch.object(
+        OutboundConnection, "connection_made", lambda _, transport: transport.abort()
+    ):
+        await start("n1")
+        await until(lambda: "n2 at n2:7000: it hung up" in caplog.text, "the reason is logged")
+
+
+async def test_a_network_that_is_not_running_dials_nobody(tmp_path: Path) -> None:
+    member = Member("n1", tmp_path, Directory())
+    tasks = asyncio.all_tasks()
+    member.network.set_peers({"n2": ("n2:7000",)})
+    assert asyncio.all_tasks() == tasks
+    await member.network.start(member.events)
+    await member.network.stop()
+    member.network.set_peers({"n2": ("n2:7000",)})
+    assert asyncio.all_tasks() == tasks
