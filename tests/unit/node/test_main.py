@@ -7,11 +7,12 @@ import socket
 import subprocess
 import sys
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
 
 from quorate_node import __main__ as command
-from quorate_node.config import NodeConfig
+from quorate_node.config import NodeConfig, load_config
 from quorate_node.errors import DiskError, SetupError, TransientSetupError, setup_error
 from quorate_operations.provision import plan_cluster, provision
 from support.levels import first_in_gate
@@ -135,3 +136,21 @@ def test_no_file_of_a_node_gets_the_number_of_an_output_that_was_closed() -> Non
         ["bash", "-c", f"'{sys.executable}' -c \"{program}\" <&- >&- 2>&-"], check=False
     )
     assert ran.returncode == 0
+
+
+def test_an_internal_error_is_one_line_and_exit_status_1(config, monkeypatch, capsys) -> None:
+    monkeypatch.delenv("QUORATE_DEBUG", raising=False)
+    monkeypatch.setattr(command, "load_config", Mock(side_effect=KeyError("a bug")))
+    assert command.main(["--config", config]) == 1
+    assert capsys.readouterr().err == "error: internal: KeyError: 'a bug'\n"
+    monkeypatch.setenv("QUORATE_DEBUG", "1")
+    with pytest.raises(KeyError):
+        command.main(["--config", config])
+
+
+def test_the_check_flag_verifies_the_setup_and_starts_no_node(config, monkeypatch, capsys) -> None:
+    monkeypatch.setattr(command, "serve", lambda *_, **__: pytest.fail("a node was started"))
+    assert command.main(["--config", config, "--check"]) == 0
+    assert capsys.readouterr().out == f"{config}: ok\n"
+    load_config(Path(config), {}).secret_file.unlink()
+    assert command.main(["--config", config, "--check"]) == 6

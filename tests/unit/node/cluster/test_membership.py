@@ -1,11 +1,25 @@
 """Membership changes as pure functions of the cluster configuration."""
 
+import asyncio
+import errno
+import socket
+from collections.abc import Sequence
 from dataclasses import replace
+from unittest.mock import AsyncMock
 
 import pytest
 
-from quorate_node.cluster.membership import ChangeRefused, check_majority, put, remove
+from quorate_node.cluster import membership
+from quorate_node.cluster.membership import (
+    ChangeRefused,
+    MembershipAdmin,
+    check_majority,
+    put,
+    remove,
+)
 from quorate_proto.v1 import members_pb2 as pb
+from quorate_proto.v1.cluster_pb2 import NodeStatus
+from quorate_replication import NotCommitted
 from quorate_replication.cluster_config import ClusterConfig, ClusterMember
 
 ADD, MOVE, REPLACE = (
@@ -90,3 +104,97 @@ def test_a_member_that_the_majority_needs_is_not_removed() -> None:
     check_majority(THREE, "n3", ["n1", "n2"])  # the one that is down
     check_majority(THREE, "n1", ["n1", "n2", "n3"])
     check_majority(put(THREE, member("n4"), ADD), "n4", [])  # a learner
+
+
+@pytest.fixture
+def replica() -> AsyncMock:
+    """The replica of n1 in `THREE`, which commits every change."""
+    replica = AsyncMock()
+    replica.read_latest.return_value = THREE
+    replica.change_members.side_effect = lambda change, *_, **__: change(THREE)
+    return replica
+
+
+def admin_of(replica: AsyncMock, running: Sequence[str] = ("n2", "n3")) -> MembershipAdmin:
+    """Return the admin of n1. Of the other members, those in `running` answer."""
+    reporter = AsyncMock(replica=replica)
+    reporter.name = "n1"
+    reporter.report.return_value = NodeStatus(name="n1", reachable=True, counts=True)
+    peers = AsyncMock()
+    peers.poll.return_value = [
+        NodeStatus(name=name, reachable=name in running, counts=name in running)
+        for name in ("n2", "n3")
+    ]
+    return MembershipAdmin(reporter, peers)
+
+
+async def test_no_member_is_changed_without_a_majority(replica) -> None:
+    replica.read_latest.side_effect = NotCommitted("no leader")
+    with pytest.raises(NotCommitted, match="no majority of the members answers"):
+        await admin_of(replica).remove("n3", [], 5)
+
+
+async def test_no_member_is_changed_before_the_members_are_in_the_log(replica) -> None:
+    replica.read_latest.return_value = None
+    with pytest.raises(NotCommitted, match="the members are not in the log yet"):
+        await admin_of(replica).remove("n3", [], 5)
+
+
+async def test_a_node_does_not_remove_itself(replica) -> None:
+    with pytest.raises(NotCommitted, match="this is the member that is to be removed"):
+        await admin_of(replica).remove("n1", [], 5)
+
+
+async def test_removing_an_unknown_member_is_refused(replica) -> None:
+    with refusal(pb.REMOVE_MEMBER_OUTCOME_MEMBER_NOT_FOUND):
+        await admin_of(replica).remove("n9", [], 5)
+
+
+async def test_a_removal_that_loses_the_majority_needs_the_operators_consent(replica) -> None:
+    admin = admin_of(replica, running=["n2"])
+    with refusal(pb.REMOVE_MEMBER_OUTCOME_NO_MAJORITY):
+        await admin.remove("n2", [], 5)
+    assert (await admin.remove("n2", [pb.RISK_NO_MAJORITY], 5)).names == ("n1", "n3")
+
+
+@pytest.mark.parametrize("name", ["n1", "n2"], ids=["this node", "another node"])
+async def test_only_a_stopped_members_disk_is_replaced(replica, name: str) -> None:
+    admin = admin_of(replica, running=["n2"])
+    with refusal(pb.PUT_MEMBER_OUTCOME_STILL_RUNNING):
+        await admin.put(ClusterMember(name), REPLACE, [], 5)
+    has_changed, _ = await admin.put(ClusterMember("n3"), REPLACE, [], 5)
+    assert has_changed
+
+
+@pytest.fixture
+def network(monkeypatch: pytest.MonkeyPatch) -> AsyncMock:
+    """Stands in for the resolver and for connecting, so that no test reaches a network."""
+    network = AsyncMock()
+    network.resolve.return_value = [(socket.AF_INET, ("127.0.0.1", 3))]
+    monkeypatch.setattr(membership, "resolve", network.resolve)
+    monkeypatch.setattr(asyncio, "open_connection", network.connect)
+    return network
+
+
+@pytest.mark.parametrize(
+    ("step", "error", "reason"),
+    [
+        ("resolve", socket.gaierror(), "the host name cannot be resolved"),
+        ("connect", OSError(errno.EHOSTUNREACH, "no route"), "no machine answers there"),
+    ],
+)
+async def test_an_unreachable_member_is_added_only_with_the_operators_consent(
+    replica, network, step, error, reason
+) -> None:
+    getattr(network, step).side_effect = error
+    with refusal(pb.PUT_MEMBER_OUTCOME_UNREACHABLE) as refused:
+        await admin_of(replica).put(member("n4"), ADD, [], 5)
+    assert str(refused.value).endswith(reason)
+    _, after = await admin_of(replica).put(member("n4"), ADD, [pb.RISK_UNREACHABLE], 5)
+    assert "n4" in after.names
+
+
+async def test_a_member_whose_machine_refuses_the_connection_is_added(replica, network) -> None:
+    network.connect.side_effect = ConnectionRefusedError
+    _, after = await admin_of(replica).put(member("n4"), ADD, [], 5)
+    assert "n4" in after.names

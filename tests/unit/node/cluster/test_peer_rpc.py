@@ -77,3 +77,10 @@ def test_oversized_payloads_are_not_sent() -> None:
         assert await asking.ask("n2", SIGN_BALLOTS, bytes(MAX_PAYLOAD_BYTES), 1) is None
 
     asyncio.run(talk())
+
+
+@pytest.mark.parametrize("notification", [b"", bytes([COMPARE_SIGNED]) + b"content"])
+def test_an_empty_or_unknown_notification_is_ignored(notification: bytes) -> None:
+    rpc, _, wire = _two()
+    rpc.on_notify(SIGN_BALLOTS, lambda _peer, _content: pytest.fail("it was delivered"))
+    wire.on_notification("n2", notification)

@@ -2,8 +2,10 @@
 
 import asyncio
 from collections.abc import Callable
+from dataclasses import replace
 from pathlib import Path
 from typing import Any, cast
+from unittest.mock import Mock
 
 import pytest
 import tomli_w
@@ -13,6 +15,7 @@ from quorate_node.cluster.state_export import StateDigest
 from quorate_node.cluster.status import StatusReporter
 from quorate_node.config import load_config
 from quorate_replication import EngineStatus, Replica
+from quorate_replication.cluster_config import ClusterConfig, ClusterMember
 from support.node_clock import believing
 
 CLIENT, PEER = "127.0.0.1:7401", "127.0.0.1:7601"
@@ -143,3 +146,57 @@ async def test_callers_share_a_digest_that_is_being_made() -> None:
     assert quiet.made == 1
     assert await digest.get(60) == (7, b"\7")  # nothing was applied since
     assert quiet.made == 1
+
+
+async def test_a_stopping_node_is_neither_ready_nor_starting(own_of: MakeOwn) -> None:
+    reporter = own_of(QuietReplica(SERVING))
+    reporter.stopping = True
+    report = await reporter.report()
+    assert (report.not_ready_reason, report.starting) == ("it is stopping", False)
+
+
+async def test_a_node_with_an_unusable_certificate_is_neither_ready_nor_starting(own_of) -> None:
+    reporter = own_of(QuietReplica(SERVING))
+    reporter.certificate_problem = lambda: "its certificate has expired"
+    report = await reporter.report()
+    assert (report.not_ready_reason, report.starting) == ("its certificate has expired", False)
+
+
+@pytest.mark.parametrize(
+    ("is_known", "is_start_checked", "reason"),
+    [
+        (False, True, "it has not compared its clock with the other members' yet"),
+        (True, False, "it has not compared its clock with the log yet"),
+        (True, True, "its clock is +5.0 s off the members' median"),
+    ],
+)
+def test_a_node_whose_clock_is_in_doubt_is_not_ready(is_known, is_start_checked, reason) -> None:
+    clock = Mock()
+    clock.peers = Mock(clock_is_known=is_known, clock_is_sane=lambda: False, offset_us=5_000_000)
+    clock.start_checked.is_set.return_value = is_start_checked
+    reporter = StatusReporter(Mock(), Mock(status=SERVING), clock, Mock())
+    if is_known:  # a skewed clock is blamed, and not the certificate that it makes look expired
+        reporter.certificate_problem = lambda: "its certificate has expired"
+    assert reporter.not_ready_reason() == reason
+
+
+async def test_a_node_that_lags_and_applies_nothing_is_not_ready(own_of, monkeypatch) -> None:
+    replica = QuietReplica(SERVING)
+    reporter = own_of(replica)
+    monkeypatch.setattr("quorate_node.cluster.status.monotonic", lambda: 100.0)
+    assert reporter.not_ready_reason() == ""
+    replica.status = replace(SERVING, caught_up=False)
+    assert reporter.not_ready_reason() == ""
+    monkeypatch.setattr("quorate_node.cluster.status.monotonic", lambda: 102.0)
+    assert reporter.not_ready_reason() == "it is catching up"
+
+
+@pytest.mark.parametrize(
+    ("number", "address", "endpoints"),
+    [(7, "host:1", "7 n1=host:1"), (0, "host:1", ""), (7, "bücher:1", "")],
+    ids=["in the log", "not in the log yet", "not ASCII"],
+)
+async def test_trailers_list_only_logged_ascii_endpoints(own_of, number, address, endpoints):
+    config = ClusterConfig((ClusterMember("n1", "host:2", address),), number=number)
+    reporter = own_of(QuietReplica(replace(SERVING, configuration=config)))
+    assert reporter.member_endpoints("client") == endpoints

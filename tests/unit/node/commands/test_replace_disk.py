@@ -6,8 +6,10 @@ from pathlib import Path
 import pytest
 
 from quorate_node.__main__ import main
-from quorate_node.config import lock_data_dir
+from quorate_node.config import load_config, lock_data_dir
 from quorate_operations.provision import plan_cluster, provision
+from support.peers import found
+from support.stopped_cluster import kept
 
 
 @pytest.fixture
@@ -54,3 +56,14 @@ def test_the_disk_of_a_node_that_runs_is_not_replaced(
         assert replace(folder) == 75
     assert "is its node running?" in capsys.readouterr().err
     assert not (folder / "data/member.json").exists()
+
+
+def test_a_disk_whose_node_votes_is_not_replaced(folder: Path, capsys) -> None:
+    identity_file = folder / "data/member.json"
+    config = load_config(folder / "node.toml", {})
+    found(folder / "data", "n2", ["n1", "n2", "n3"], config.cluster_id)
+    kept(folder.parents[1], "n2")
+    identity = identity_file.read_bytes()
+    assert replace(folder) == 6
+    assert "is not empty: it holds the data of n2" in capsys.readouterr().err
+    assert identity_file.read_bytes() == identity

@@ -2,9 +2,12 @@
 
 import json
 import threading
+import zlib
 from collections.abc import Callable
+from contextlib import nullcontext
 from hashlib import sha256
 from typing import Any, NoReturn, cast
+from unittest.mock import AsyncMock, Mock
 
 import pytest
 
@@ -17,6 +20,7 @@ from quorate_node.counting.cache import ResultCache
 from quorate_proto.internal import command_pb2 as pb
 from quorate_replication import Elections, Outcome, Replica
 from quorate_replication.errors import FailStop, NotCommitted
+from quorate_replication.state.election import Deletion
 from support.actions import announce, define, draft, result_in, vote
 from support.started import record_started
 from support.state_commands import END, NOON, Machine, register
@@ -166,3 +170,54 @@ async def test_a_count_that_fails_in_the_thread_is_left_to_a_child(alone, monkey
     assert len(started) == 1
     assert "MemoryError" in caplog.text
     assert "a choice" not in caplog.text
+
+
+async def test_an_unknown_or_annulled_election_has_no_result(alone):
+    alone.machine.read(END)
+    assert await ResultCache(alone).result("another") is None
+    alone.machine.election("board").annulled_because = "a mistake"
+    assert await ResultCache(alone).result("board") is None
+
+
+async def test_a_node_stops_if_another_result_is_committed_while_it_counts(alone):
+    alone.machine.read(END)
+    alone.propose = AsyncMock(return_value=Outcome.RESULT_DIFFERS)
+    with pytest.raises(Ended, match="70"):
+        await ResultCache(alone).run()
+
+
+async def test_a_deleted_election_has_its_kept_result_and_is_not_counted(alone):
+    alone.machine.election("board").deletion = Deletion(END, 1, result=zlib.compress(b"kept"))
+    assert await counted(alone) == b"kept"
+
+
+@pytest.mark.parametrize(("limit", "counts"), [(1, 1), (0, 2)])
+async def test_a_result_is_counted_again_only_beyond_the_caches_limit(
+    alone, monkeypatch, limit, counts
+):
+    result_of = Mock(return_value=b"a result")
+    monkeypatch.setattr(counting, "result_of", result_of)
+    monkeypatch.setattr(counting, "MAX_CACHED_RESULTS", limit)
+    alone.machine.read(END)
+    cache = ResultCache(alone)
+    assert [await cache.result("board"), await cache.result("board")] == [b"a result"] * 2
+    assert result_of.call_count == counts
+
+
+async def test_the_output_of_a_child_that_failed_is_no_result(alone, monkeypatch, caplog):
+    child = AsyncMock()
+    child.stdin = Mock(drain=AsyncMock())
+    child.stdout.read.side_effect = [b"half a res", b"a result"]
+    child.wait.side_effect = [1, 0]
+    monkeypatch.setattr(counting, "child_process", lambda *_: nullcontext(child))
+    monkeypatch.setattr(counting, "PAUSE_S", 0)
+    monkeypatch.setattr(counting, "result_of", Mock(side_effect=MemoryError("a choice")))
+    assert await counted(alone) == b"a result"
+    assert "counting an election failed" in caplog.text
+    assert "a choice" not in caplog.text
+
+
+def test_a_method_without_an_estimate_is_never_counted_in_a_thread():
+    question = Mock(choices=("a", "b"), seats=1)
+    question.counting_method.counter = "a new counter"
+    assert not work.is_small([(question, 1)], 1)

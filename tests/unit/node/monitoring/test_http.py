@@ -3,11 +3,13 @@
 import asyncio
 import socket
 from collections.abc import AsyncIterator
+from unittest.mock import Mock
 
 import pytest
+from prometheus_client import CollectorRegistry
 
 from quorate_node.monitoring import http
-from quorate_node.monitoring.http import HttpServer, Response, text_response
+from quorate_node.monitoring.http import HttpServer, MonitoringEndpoints, Response, text_response
 from support.cluster import eventually, free_ports
 
 
@@ -114,3 +116,30 @@ async def test_the_ipv6_wildcard_serves_ipv4_too():
     writer.close()
     task.cancel()
     await asyncio.wait([task])
+
+
+@pytest.mark.parametrize(
+    ("path", "is_healthy", "status", "body"),
+    [
+        ("/livez", True, 200, b"alive\n"),
+        ("/livez", False, 503, b"not alive: it is starting\n"),
+        ("/readyz", True, 200, b"ready\n"),
+        ("/readyz", False, 503, b"not ready: it knows no leader\n"),
+        ("/", True, 404, b"not found: try /metrics, /livez or /readyz\n"),
+    ],
+)
+async def test_the_health_endpoints_fail_with_the_reason(path, is_healthy, status, body) -> None:
+    reason = "" if is_healthy else "it knows no leader"
+    endpoints = MonitoringEndpoints(CollectorRegistry(), lambda: is_healthy, lambda: reason)
+    response = await endpoints.page(path)
+    assert (response.status, response.body) == (status, body)
+
+
+async def test_scrapes_share_a_rendering_until_it_is_old(monkeypatch) -> None:
+    monkeypatch.setattr(http, "generate_latest", Mock(side_effect=[b"first", b"second"]))
+    endpoints = MonitoringEndpoints(CollectorRegistry(), Mock(), Mock())
+    bodies = []
+    for now in (100.0, 100.1, 101.0):
+        monkeypatch.setattr(http, "monotonic", Mock(return_value=now))
+        bodies.append((await endpoints.page("/metrics")).body)
+    assert bodies == [b"first", b"first", b"second"]

@@ -5,12 +5,18 @@ import json
 from collections.abc import Iterable
 from dataclasses import replace
 from typing import cast
-from unittest.mock import AsyncMock
+from unittest.mock import AsyncMock, patch
 
 import pytest
+from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
 from quorate_node.sealed import attestation
-from quorate_node.sealed.attestation import ElectionAttester, NodeInfo
+from quorate_node.sealed.attestation import (
+    AttestationService,
+    ElectionAttester,
+    NodeInfo,
+    definition_problem,
+)
 from quorate_node.sealed.signed_log import SignedLog
 from quorate_proto.internal.command_pb2 import Attest
 from quorate_proto.signing.encoding import digest
@@ -19,12 +25,12 @@ from quorate_record.formats import archive
 from quorate_record.formats.ballots import Board
 from quorate_record.formats.signed_messages import Head
 from quorate_record.formats.tally import Opening
-from quorate_replication import Elections, Replica
-from quorate_replication.state.ballot_box.sealed import SealedBox
+from quorate_replication import Elections, Outcome, Replica
+from quorate_replication.state.ballot_box.sealed import Restored, SealedBox
 from quorate_replication.state.commands.sealed import history_of
 from support import trust
 from support.replay import Replay
-from support.signing_nodes import E, Node, among_three, ballots
+from support.signing_nodes import E, Node, OneState, among_three, ballots
 
 DEFINITION = Replay().definition
 
@@ -331,3 +337,185 @@ def test_a_node_signs_no_announcement_with_other_weights_than_the_rolls() -> Non
         assert not _sealed(state).pending
 
     among_three(state, talk)
+
+
+def _advance_first_node(state: Elections) -> ElectionAttester:
+    """Let node 1 take one step, and return its attester."""
+    attesters = []
+
+    async def talk(first: Node, *_: Node) -> None:
+        attesters.append(_election(first))
+        await attesters[0].advance()
+
+    among_three(state, talk)
+    return attesters[0]
+
+
+def _pending_kinds(state: Elections) -> list[int]:
+    return [kind for kind, _subject in _sealed(state).pending]
+
+
+OTHER_CLUSTER = "it names another cluster, or another authority"
+OTHER_NODE = "it lists this node with another name or key"
+OTHER_HOLDERS = "its numbers of voters by weight differ from the roll's"
+FIRST_NODE = DEFINITION.nodes[0]
+
+
+@pytest.fixture(scope="module")
+def announced() -> Replica:
+    return cast(Replica, OneState(_reach("announced"), lambda _: None))
+
+
+@pytest.mark.parametrize(
+    ("changes", "problem"),
+    [
+        ({}, ""),
+        ({"cluster": bytes(16)}, OTHER_CLUSTER),
+        ({"ca": bytes(32)}, OTHER_CLUSTER),
+        ({"nodes": (replace(FIRST_NODE, name="n9"),)}, OTHER_NODE),
+        ({"nodes": (replace(FIRST_NODE, key=bytes(32)),)}, OTHER_NODE),
+        ({"groups": ("nobody",)}, OTHER_HOLDERS),
+    ],
+)
+async def test_a_definition_must_match_this_nodes_cluster_key_and_roll(announced, changes, problem):
+    node_info = NodeInfo("n1", lambda: [DEFINITION.ca])
+    definition = replace(DEFINITION, **changes)
+    assert await definition_problem(definition, node_info, FIRST_NODE.key, announced) == problem
+
+
+@pytest.mark.parametrize("changes", [{"registered": False}, {"number": 0}])
+def test_a_voter_without_registration_or_number_is_no_holder_of_a_weight(changes, caplog):
+    state = _reach("announced")
+    state.roll.put(state.roll.get("voter 5")._replace(**changes))
+    _advance_first_node(state)
+    assert OTHER_HOLDERS in caplog.text
+    assert _pending_kinds(state) == []
+
+
+def test_an_attester_of_an_unknown_election_fails() -> None:
+    with pytest.raises(LookupError, match="a sealed election has gone"):
+        _advance_first_node(Elections())
+
+
+@pytest.mark.parametrize("stage", ["announced", "closed"])
+def test_an_annulled_election_gets_no_announcement_and_no_board(stage: str) -> None:
+    state = _reach(stage)
+    state.sealed(E).annulled_because = "a mistake"
+
+    async def talk(first: Node, *_: Node) -> None:
+        first.replica.propose = AsyncMock()
+        await _election(first).advance()
+        first.replica.propose.assert_not_called()
+
+    among_three(state, talk)
+
+
+def test_a_node_whose_key_is_not_in_the_definition_signs_nothing() -> None:
+    async def talk(first: Node, *_: Node) -> None:
+        first.replica.propose = AsyncMock()
+        await _election(first).advance()
+        first.replica.propose.assert_not_called()
+
+    among_three(_reach("layer 3"), talk, lambda _: Ed25519PrivateKey.from_private_bytes(bytes(32)))
+
+
+@pytest.mark.parametrize("is_attested", [False, True])
+def test_a_node_proposes_no_statement_twice_or_after_a_majority(is_attested: bool) -> None:
+    state = _reach("final" if is_attested else "announced")
+
+    async def talk(first: Node, *_: Node) -> None:
+        if not is_attested:
+            await _election(first).advance()
+        first.replica.propose = AsyncMock()
+        await _election(first).advance()
+        first.replica.propose.assert_not_called()
+
+    among_three(state, talk)
+
+
+def test_a_signature_that_the_cluster_refuses_is_not_proposed_again(caplog) -> None:
+    async def talk(first: Node, *_: Node) -> None:
+        first.replica.propose = AsyncMock(return_value=Outcome.MALFORMED)
+        attester = _election(first)
+        await attester.advance()
+        await attester.advance()
+        first.replica.propose.assert_called_once()
+
+    among_three(_reach("announced"), talk)
+    assert "signs no 'announced': the cluster refused its signature: MALFORMED" in caplog.text
+
+
+def test_the_final_statement_is_signed_until_a_majority_has() -> None:
+    state = Replay().all()
+    assert _advance_first_node(state).is_over
+    del _sealed(state).attested[Attest.KIND_FINAL]
+    assert not _advance_first_node(state).is_over
+    assert _pending_kinds(state) == [Attest.KIND_FINAL]
+
+
+@pytest.mark.parametrize(
+    ("stage", "changes", "kinds", "is_over"),
+    [
+        ("layer 3", {}, [Attest.KIND_OUTCOME], False),
+        ("closed", {}, [], False),
+        ("layer 3", {"is_held": True}, [], True),
+        ("layer 3", {"can_sign": False}, [], True),
+        ("final", {}, [], True),
+    ],
+)
+def test_a_restored_election_gets_no_board_and_an_outcome_only_once_resumed(
+    stage, changes, kinds, is_over
+):
+    state = _reach(stage)
+    rows = len(state.audit_log)
+    resumed = Restored(rows, (), rows, is_held=False, registrar=b"", can_sign=True, escrow=b"")
+    _sealed(state).restored = resumed._replace(**changes)
+
+    async def talk(first: Node, *_: Node) -> None:
+        first.replica.propose = AsyncMock(return_value=Outcome.ACCEPTED)
+        attester = _election(first)
+        await attester.advance()
+        proposed = [call.args[0].attest.kind for call in first.replica.propose.call_args_list]
+        assert (proposed, attester.is_over) == (kinds, is_over)
+
+    among_three(state, talk)
+
+
+def test_a_node_outside_the_definition_reports_no_loss() -> None:
+    async def talk(first: Node, *_: Node) -> None:
+        first.receipts.signed_log.begin([E])
+        first.replica.propose = AsyncMock()
+        await _election(first, name="n9").advance()
+        first.replica.propose.assert_not_called()
+
+    among_three(_reach("open"), talk)
+
+
+@pytest.mark.parametrize("is_clock_sane", [True, False])
+def test_the_service_attests_only_while_the_clock_is_sane(is_clock_sane: bool) -> None:
+    state = _reach("closed")
+
+    async def talk(first: Node, *_: Node) -> None:
+        first.receipts.signed_log.begin([])
+        attester_paused = asyncio.Event()
+
+        async def pause(*_: object) -> None:
+            if asyncio.current_task() is not running:
+                attester_paused.set()
+            await asyncio.Event().wait()
+
+        service = AttestationService(
+            NodeInfo("n1", lambda: [DEFINITION.ca]),
+            first.replica,
+            first.receipts,
+            first.comparing,
+            Documents(),
+            lambda: is_clock_sane,
+        )
+        with patch.object(attestation, "wait_for_change", pause):
+            running = asyncio.create_task(service.run())
+            await attester_paused.wait()
+            running.cancel()
+
+    among_three(state, talk)
+    assert _pending_kinds(state) == ([Attest.KIND_BOARD] if is_clock_sane else [])

@@ -2,7 +2,7 @@
 
 import asyncio
 import json
-from unittest.mock import Mock
+from unittest.mock import AsyncMock, Mock
 
 import pytest
 
@@ -11,6 +11,7 @@ from quorate_node.sealed import comparison
 from quorate_node.sealed.comparison import BallotIds, ballot_id
 from quorate_proto.signing.encoding import to_base64
 from quorate_record.formats import signed_messages
+from quorate_record.formats.signed_messages import Signer
 from quorate_replication.state.ballot_box.sealed import AcceptedBallot
 from support.replay import Replay
 from support.sealed.people import public, signing_key
@@ -118,3 +119,51 @@ def test_endless_responses_do_not_delay_the_board(monkeypatch: pytest.MonkeyPatc
         assert await lied_to.missing(E, two, _board(MANY)) is None
 
     among_three(Replay().all(), talk)
+
+
+@pytest.fixture(scope="module")
+def finished():
+    return Replay().all()
+
+
+def test_a_node_shows_no_ballot_that_it_has_not_logged_and_suspects_no_forgery(finished) -> None:
+    async def talk(first: Node, second: Node, _: Node) -> None:
+        second.receipts.signed_log.append([MANY[0]._replace(signature=bytes(64))])
+        summary = await first.questions.ask("n2", COMPARE_SIGNED, E, 15)
+        unknown_id = ballot_id(MANY[1].key, MANY[1].ballot)
+        assert await first.questions.ask("n2", COMPARE_SIGNED, E + unknown_id, 15) == b""
+        assert await first.questions.ask("n2", COMPARE_SIGNED, E, 15) == summary
+
+    among_three(finished, talk)
+
+
+def test_a_node_whose_key_is_not_in_the_definition_shows_no_ballot(finished) -> None:
+    async def talk(first: Node, second: Node, _: Node) -> None:
+        second.receipts.signed_log.append(MANY[:1])
+        logged_id = ballot_id(MANY[0].key, MANY[0].ballot)
+        assert await first.questions.ask("n2", COMPARE_SIGNED, E + logged_id, 15) == b""
+
+    among_three(finished, talk, lambda _: VOTER)
+
+
+@pytest.mark.parametrize("summary", [b"", b"x" + bytes(64), b"l" + bytes(31)])
+async def test_a_malformed_summary_shows_nothing_and_ends_the_comparison(summary: bytes) -> None:
+    ask = AsyncMock(return_value=summary)
+    comparer = comparison.BoardComparer(Mock(), ask, Mock())
+    assert await comparer.missing(E, Signer("n2", bytes(32)), _board([])) == []
+    ask.assert_called_once()
+
+
+async def test_a_node_is_asked_about_a_limited_number_of_prefixes(monkeypatch) -> None:
+    monkeypatch.setattr(comparison, "MAX_REQUESTS", 3)
+    ask = AsyncMock(return_value=b"c" + b"x" * 16 * 256)
+    comparer = comparison.BoardComparer(Mock(), ask, Mock())
+    assert await comparer.missing(E, Signer("n2", bytes(32)), _board([])) == []
+    assert ask.call_count == 3
+
+
+async def test_a_limited_number_of_missing_ballots_is_reported(monkeypatch) -> None:
+    monkeypatch.setattr(comparison, "MAX_REPORTED", 2)
+    ask = AsyncMock(side_effect=[_board(MANY[:3]).summary(b""), *[bytes(8) + b"{}"] * 3])
+    comparer = comparison.BoardComparer(Mock(), ask, Mock())
+    assert len(await comparer.missing(E, Signer("n2", bytes(32)), _board([]))) == 2

@@ -2,6 +2,7 @@
 
 import asyncio
 from dataclasses import replace
+from unittest.mock import Mock
 
 import pytest
 
@@ -168,3 +169,32 @@ def test_unclaimed_handoff_items_are_dropped() -> None:
     for number in range(receipts.MAX_HANDOFF_ITEMS + 1):
         shelf.put(number, "here")
     assert [shelf.take(0), shelf.take(1), shelf.take(1)] == [None, "here", None]
+
+
+def test_an_entry_with_only_forged_ballots_is_not_signed(state: Elections) -> None:
+    async def talk(first: Node, *_: Node) -> None:
+        forged = ballots()[0]._replace(signature=bytes(64))
+        assert first.receipts.sign_now(DEFINITION, [forged]) is None
+
+    _led_by_the_third(state, talk)
+
+
+async def test_nothing_is_signed_before_the_key_is_loaded() -> None:
+    assert receipts.ReceiptSigner(Mock()).sign_now(DEFINITION, ballots()) is None
+
+
+def test_an_entry_with_ballots_of_two_elections_is_only_logged(state: Elections) -> None:
+    async def talk(first: Node, *_: Node) -> None:
+        ballot, other, *_rest = ballots()
+        assert first.apply([ballot, other._replace(election=bytes(32))]) == []
+
+    _led_by_the_third(state, talk)
+
+
+@pytest.mark.parametrize("size", [95, 97])
+def test_a_pushed_signature_of_the_wrong_size_is_ignored(state: Elections, size: int) -> None:
+    async def talk(first: Node, _: Node, third: Node) -> None:
+        third.questions.notify("n1", SIGN_BALLOTS, bytes(size))
+        assert first.notary.signatures.take(("n3", bytes(32))) is None
+
+    _led_by_the_third(state, talk)

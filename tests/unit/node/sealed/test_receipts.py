@@ -4,12 +4,14 @@ The batcher and the worker thread.
 """
 
 import asyncio
+import errno
 import tracemalloc
 from collections.abc import Sequence
 from dataclasses import replace
 from functools import partial
 from threading import Event
 from typing import Any
+from unittest.mock import AsyncMock, Mock
 
 import pytest
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
@@ -22,7 +24,9 @@ from quorate_record.formats import signed_messages
 from quorate_record.formats.ballots import Receipt
 from quorate_record.formats.definition import Definition
 from quorate_replication import Elections
+from quorate_replication.errors import DiskFailure
 from quorate_replication.state.ballot_box.sealed import AcceptedBallot
+from quorate_replication.state.election import Deletion
 from support.cluster import eventually
 from support.replay import Replay
 from support.signing_nodes import VECTORS, E, Node, among_three, ballots
@@ -283,3 +287,59 @@ async def test_the_worker_skips_cancelled_work() -> None:
     await busy
     await worker.do(partial(done.append, "wanted"))
     assert done == ["wanted"]
+
+
+def test_a_node_whose_key_is_not_in_the_definition_signs_no_tree(state: Elections) -> None:
+    async def talk(first: Node, *_: Node) -> None:
+        request = E + u64(ballots()[0].number)
+        assert await first.questions.ask("n2", SIGN_BALLOTS, request, 15) == b""
+
+    among_three(state, talk, lambda _: Ed25519PrivateKey.from_private_bytes(bytes(32)))
+
+
+def test_a_request_for_an_empty_tree_is_refused(state: Elections) -> None:
+    async def talk(first: Node, *_: Node) -> None:
+        with pytest.raises(LookupError, match="a tree has 1 to"):
+            await first.reply(bytes([SIGN_BALLOTS]) + E, 15)
+
+    among_three(state, talk)
+
+
+def test_a_ballot_other_than_the_stored_one_gets_no_signature(state: Elections) -> None:
+    async def talk(first: Node, *_: Node) -> None:
+        altered = ballots()[0]._replace(ballot=b"another ballot")
+        assert not (await first.gathering.receipt(altered)).proofs
+
+    among_three(state, talk)
+
+
+def test_a_failed_write_to_the_signed_log_stops_the_node(state: Elections, monkeypatch) -> None:
+    def fail_stop(failure):
+        raise failure
+
+    monkeypatch.setattr(receipts, "fail_stop", fail_stop)
+
+    async def talk(first: Node, *_: Node) -> None:
+        first.receipts.signed_log.record_statement = Mock(side_effect=OSError(errno.EIO, "failing"))
+        with pytest.raises(DiskFailure, match="write down what this node signs"):
+            await first.receipts.sign_statement(1, E, b"a statement")
+
+    among_three(state, talk)
+
+
+def test_only_a_deleted_elections_ballots_leave_the_signed_log(monkeypatch) -> None:
+    state = Replay().all()
+    monkeypatch.setattr(receipts, "next_tick", AsyncMock(side_effect=EOFError("one round")))
+
+    async def count_after_one_round(node: Node) -> int:
+        with pytest.raises(EOFError):
+            await node.receipts.remove_deleted()
+        return node.receipts.signed_log.count(E)
+
+    async def talk(first: Node, *_: Node) -> None:
+        first.receipts.signed_log.append(ballots())
+        assert await count_after_one_round(first) == len(ballots())
+        state.sealed(E).deletion = Deletion(0, len(ballots()))
+        assert await count_after_one_round(first) == 0
+
+    among_three(state, talk)

@@ -5,6 +5,7 @@ from random import Random
 
 import pytest
 
+from quorate_node.sealed import signed_log
 from quorate_node.sealed.signed_log import LOST, SignedLog
 from quorate_replication.state.ballot_box.sealed import AcceptedBallot
 from support.crashing_disk import Crash, CrashingDisk
@@ -111,3 +112,41 @@ def test_a_deleted_elections_ballots_do_not_return_when_the_raft_log_is_replayed
     assert not memory.append([_ballot(1), _ballot(2, OTHER)])
     assert (memory.count(E), list(memory.ballots(E)), memory.count(OTHER)) == (0, [], 2)
     assert E.hex() not in disk.names()
+
+
+def test_try_append_gives_up_while_another_write_holds_the_lock(monkeypatch) -> None:
+    monkeypatch.setattr(signed_log, "LOCK_TIMEOUT_S", 0)
+    memory = SignedLog(CrashingDisk())
+    memory.append([_ballot(1)])
+
+    def ballots_read_under_the_lock():
+        assert not memory.try_append(E, [_ballot(2)])
+        yield _ballot(3)
+
+    memory.append(ballots_read_under_the_lock())
+    assert list(memory.ballots(E)) == [_ballot(1), _ballot(3)]
+    assert memory.try_append(E, [_ballot(2)])
+
+
+def test_a_sealed_log_confirms_its_ballots_but_takes_no_new_one() -> None:
+    memory = SignedLog(CrashingDisk())
+    memory.append([_ballot(1)])
+    memory.seal(E)
+    assert memory.append([_ballot(1)])
+    assert not memory.append([_ballot(1), _ballot(2)])
+    assert list(memory.ballots(E)) == [_ballot(1)]
+
+
+def test_looking_up_a_deleted_elections_ballot_creates_no_file() -> None:
+    disk = CrashingDisk()
+    memory = SignedLog(disk)
+    memory.delete(E)
+    assert not memory.contains(_ballot(1))
+    assert E.hex() not in disk.names()
+
+
+def test_a_tail_of_zeros_holds_no_ballots() -> None:
+    disk = CrashingDisk()
+    SignedLog(disk).append([_ballot(1)])
+    disk.files[E.hex()].data.extend(bytes(64))
+    assert list(SignedLog(disk).ballots(E)) == [_ballot(1)]
