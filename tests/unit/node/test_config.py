@@ -50,9 +50,7 @@ def test_paths_are_relative_to_the_file_and_absolute_ones_stay(tmp_path: Path) -
 
 
 @pytest.mark.parametrize("lab", [True, False])
-def test_a_node_has_its_certificate_beside_its_settings_in_lab_mode_too(
-    tmp_path: Path, lab: bool
-) -> None:
+def test_tls_paths_are_relative_to_the_file_also_in_lab_mode(tmp_path: Path, lab: bool) -> None:
     listen = LAB["listen"] if lab else {**LAB["listen"], "officer": "127.0.0.1:7501"}
     config = load_config(written(tmp_path, lab=lab, listen=listen), {})
     assert config.tls.ca == tmp_path / "ca.pem"
@@ -141,7 +139,7 @@ def test_several_errors_are_counted_and_values_are_not_repeated(tmp_path: Path) 
         (":7401", "must be host:port"),
     ],
 )
-def test_an_address_that_could_be_taken_for_another_is_refused_with_how_to_write_it(
+def test_an_ambiguous_address_is_refused_with_the_right_spelling(
     tmp_path: Path, address: str, advice: str
 ) -> None:
     listen = {**LAB["listen"], "client": address}
@@ -153,7 +151,7 @@ def test_an_address_that_could_be_taken_for_another_is_refused_with_how_to_write
 @pytest.mark.parametrize(
     "address", ["[::1]:7401", "0.0.0.0:1", "quorate_n1_1:7401", "n1.lan:65535"]
 )
-def test_addresses_are_taken_as_networks_have_them(tmp_path: Path, address: str) -> None:
+def test_host_names_and_ip_addresses_are_accepted(tmp_path: Path, address: str) -> None:
     listen = {**LAB["listen"], "client": address}
     assert load_config(written(tmp_path, listen=listen), {}).listen.client == address
 
@@ -214,7 +212,7 @@ def test_a_wrong_setting_in_the_environment_is_blamed_on_its_variable(
         ("LOG_LEVEL", {"log_level": "loud"}, "--log-level"),
     ],
 )
-def test_a_wrong_flag_is_blamed_even_where_the_environment_says_the_same(
+def test_a_wrong_flag_is_blamed_even_if_the_environment_sets_the_same_setting(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, variable: str, flags: dict[str, Any], flag: str
 ) -> None:
     monkeypatch.setenv(f"QUORATE_NODE_{variable}", "nowhere")
@@ -222,7 +220,7 @@ def test_a_wrong_flag_is_blamed_even_where_the_environment_says_the_same(
     assert first == flag
 
 
-def test_the_file_is_blamed_for_what_the_environment_says_nothing_of(
+def test_the_file_is_blamed_for_a_setting_that_the_environment_does_not_set(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("QUORATE_NODE_LISTEN", '{"client": "h:1"}')
@@ -232,7 +230,7 @@ def test_the_file_is_blamed_for_what_the_environment_says_nothing_of(
     assert error(path).startswith(f"{path}: listen.peer: ")
 
 
-def test_settings_that_do_not_go_together_are_blamed_on_the_file_and_what_overrides_it(
+def test_conflicting_settings_are_blamed_on_the_file_and_its_overrides(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("QUORATE_NODE_RAFT__HEARTBEAT_S", "0.4")

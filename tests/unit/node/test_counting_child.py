@@ -10,7 +10,7 @@ from quorate_proto.internal.snapshot_pb2 import ProfileChunk, ProfileEntry
 from quorate_proto.signing.encoding import to_json
 
 
-def test_the_number_of_ballots_alone_is_enough_for_an_election_without_rules():
+def test_the_child_counts_with_only_the_number_of_ballots_as_release_0_2_sends_it():
     definition = Definition.of_one_choice("Chair", ["Ann", "Ben"], ["members"], 1)
     answers = ProfileChunk(question=0, entries=[ProfileEntry(packed=b"\1", weight=3)])
     parts = [to_json(definition.as_json()), b"3", answers.SerializeToString()]

@@ -10,7 +10,7 @@ from quorate_node.errors import SetupError
 from support.users import NOBODY, folder_for, needs_root, rights_of
 
 
-def test_a_new_folder_is_made_its_owners_only_and_stays_empty_but_for_the_lock(
+def test_a_new_data_folder_is_private_and_holds_only_the_lock(
     tmp_path: Path,
 ) -> None:
     folder = tmp_path / "data"
@@ -26,7 +26,7 @@ def test_a_missing_parent_is_reported_and_not_created(tmp_path: Path) -> None:
     assert not list(tmp_path.iterdir())
 
 
-def test_it_is_opened_by_one_at_a_time_and_again_after(tmp_path: Path) -> None:
+def test_a_locked_data_folder_is_refused_until_it_is_released(tmp_path: Path) -> None:
     with (
         lock_data_dir(tmp_path),
         pytest.raises(SetupError, match="another process is using"),
@@ -35,7 +35,7 @@ def test_it_is_opened_by_one_at_a_time_and_again_after(tmp_path: Path) -> None:
     lock_data_dir(tmp_path).close()
 
 
-def test_a_path_that_can_be_no_folder_is_named(tmp_path: Path) -> None:
+def test_a_path_that_cannot_be_a_folder_is_named_in_the_error(tmp_path: Path) -> None:
     file = tmp_path / "file"
     file.touch()
     for path in (file, file / "below"):
@@ -64,7 +64,7 @@ def test_files_owned_by_root_get_a_hint_to_chown() -> None:
 # ------------------------------------------------------------------ the secret
 
 
-def test_the_secret_is_32_bytes_in_hex_and_may_end_with_a_line(tmp_path: Path) -> None:
+def test_the_secret_is_32_bytes_in_hex_and_may_end_with_a_newline(tmp_path: Path) -> None:
     path = tmp_path / "secret"
     path.touch(mode=0o600)
     for text in ("ab" * 32, "AB" * 32 + "\n"):
@@ -83,7 +83,7 @@ def test_a_bad_secret_is_refused_and_not_repeated(tmp_path: Path, text: str) -> 
 
 
 @pytest.mark.parametrize("mode", [0o640, 0o604, 0o620, 0o660, 0o644, 0o666, 0o601])
-def test_a_secret_that_others_can_reach_is_refused(tmp_path: Path, mode: int) -> None:
+def test_a_secret_that_other_users_can_access_is_refused(tmp_path: Path, mode: int) -> None:
     path = tmp_path / "secret"
     path.write_text("ab" * 32)
     path.chmod(mode)
@@ -91,7 +91,7 @@ def test_a_secret_that_others_can_reach_is_refused(tmp_path: Path, mode: int) ->
         read_secrets(path)
 
 
-def test_a_file_of_several_secrets_says_when_each_counts(tmp_path: Path) -> None:
+def test_a_file_of_several_secrets_gives_each_its_period_of_validity(tmp_path: Path) -> None:
     path = tmp_path / "secret"
     path.touch(mode=0o600)
     first, second, third = ("ab" * 32, "cd" * 32, "ef" * 32)
@@ -117,7 +117,7 @@ def test_a_file_of_several_secrets_says_when_each_counts(tmp_path: Path) -> None
         "cd" * 32 + "  ",
     ],
 )
-def test_one_wrong_line_spoils_the_file(tmp_path: Path, second: str) -> None:
+def test_a_file_of_secrets_with_one_invalid_line_is_refused(tmp_path: Path, second: str) -> None:
     path = tmp_path / "secret"
     path.touch(mode=0o600)
     path.write_text("ab" * 32 + "\n" + second + "\n")

@@ -71,7 +71,7 @@ def test_a_startup_error_is_one_line_and_an_exit_status(
 
 
 @pytest.mark.long
-def test_the_exit_status_is_the_same_where_the_disk_of_the_log_is_full(config: str) -> None:
+def test_a_setup_error_keeps_its_exit_status_if_standard_error_is_full(config: str) -> None:
     Path(config).unlink()
     command = [sys.executable, "-m", "quorate_node", "--config", config]
     with Path("/dev/full").open("w") as full:
@@ -91,7 +91,7 @@ def test_the_help_lists_every_exit_status_and_the_check_command(
 
 
 @pytest.mark.parametrize(("given", "then"), [(None, "NONE"), ("debug", "debug")])
-def test_the_log_of_grpcs_core_is_silenced_before_grpc_is_there_unless_it_is_asked_for(
+def test_grpc_core_logging_is_off_before_grpc_is_imported_unless_configured(
     given: str | None, then: str
 ) -> None:
     look = """
@@ -127,7 +127,7 @@ def test_a_failure_to_print_does_not_change_the_exit_status(config: str, outputs
     assert (b"Data folder" in ran.stderr) == (outputs in {">/dev/full", "| true"})
 
 
-def test_no_file_of_a_node_gets_the_number_of_an_output_that_was_closed() -> None:
+def test_no_file_gets_the_descriptor_of_a_closed_standard_stream() -> None:
     program = (
         "from quorate_node.commands import streams; streams.prepare(); "
         "open('/dev/zero').fileno() > 2 or 1/0"

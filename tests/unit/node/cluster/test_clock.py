@@ -108,7 +108,7 @@ def test_a_step_of_an_hour_or_a_step_back_is_believed_at_once(node, step_us):
     assert (node.clock.reading_us(), node.clock.wait) == (NOON + step_us, None)
 
 
-def test_sleep_is_no_leap(node):
+def test_time_that_the_uptime_also_counts_is_no_leap(node):
     node.start()
     node.pass_time(MONTH)
     assert (node.clock.reading_us(), node.clock.wait) == (NOON + MONTH, None)
@@ -132,7 +132,7 @@ async def test_a_clock_that_was_behind_is_not_believed_when_it_would_close_an_el
     assert node.clock.reading_us() == NOON - MONTH
 
 
-async def test_only_ballots_that_the_leap_decides_must_be_sent_again(node):
+async def test_during_a_wait_only_ballots_whose_outcome_depends_on_the_leap_are_put_off(node):
     opens_soon = define(CHAIR, opens_us=END, ends_us=NOON + 2 * MONTH)
     node.log.given(draft(opens_soon), announce(opens_soon))
     node.log.given(create("ann", "long", end_us=NOON + 2 * MONTH))

@@ -56,19 +56,21 @@ def test_a_skewed_clock_among_a_correct_majority_is_detected(
 
 
 @given(st.lists(SKEWED, max_size=9), st.randoms())
-def test_the_order_of_the_answers_does_not_matter(offsets: list[int], rng: object) -> None:
+def test_the_clock_offset_does_not_depend_on_the_order_of_the_answers(
+    offsets: list[int], rng: object
+) -> None:
     shuffled = offsets.copy()
     getattr(rng, "shuffle")(shuffled)  # noqa: B009 - Hypothesis's type of it is private
     assert own_offset_us(shuffled) == own_offset_us(offsets)
 
 
 @given(SKEWED)
-def test_alone_or_between_two_nobody_can_tell(offset: int) -> None:
+def test_with_one_or_two_members_the_clock_offset_is_zero(offset: int) -> None:
     assert own_offset_us([]) == 0
     assert own_offset_us([offset]) == 0
 
 
-def test_among_three_the_one_that_is_off_knows_by_how_much() -> None:
+def test_among_three_members_only_the_skewed_clock_has_an_offset() -> None:
     assert own_offset_us([90_000_000, 90_000_000]) == -90_000_000
     assert own_offset_us([0, 90_000_000]) == 0
     assert own_offset_us([-90_000_000, 90_000_000]) == 0
@@ -83,7 +85,7 @@ async def test_a_clock_is_not_trusted_before_a_majority_has_reported() -> None:
     assert not peers.clock_is_sane()
 
 
-async def test_a_malformed_response_counts_as_none() -> None:
+async def test_a_malformed_status_counts_as_no_response() -> None:
     async def garbage(_peer: str, _question: bytes, _timeout_s: float) -> bytes:
         return b"\xff\xff"
 
@@ -92,7 +94,7 @@ async def test_a_malformed_response_counts_as_none() -> None:
 
 
 @pytest.mark.parametrize(("free_bytes", "is_kept"), [(0, True), (50 * 10**9, False)])
-async def test_a_member_that_falls_silent_keeps_its_full_disk(free_bytes, is_kept) -> None:
+async def test_a_silent_members_status_still_shows_its_full_disk(free_bytes, is_kept) -> None:
     disk, is_up = {"free_bytes": free_bytes, "total_bytes": 10**11}, True
 
     async def ask(peer: str, _question: bytes, _timeout_s: float) -> bytes | None:
@@ -119,7 +121,7 @@ class Clocks:
 
 
 @pytest.mark.parametrize("learners_clock_us", [None, 90_000_000], ids=["never started", "mad"])
-async def test_learners_keep_no_member_from_trusting_its_clock(
+async def test_learners_do_not_count_when_clocks_are_compared(
     learners_clock_us: int | None,
 ) -> None:
     async def ask(name: str, _question: bytes, _within_s: float) -> bytes | None:
@@ -165,7 +167,7 @@ async def test_a_clock_jump_is_detected_before_the_next_poll() -> None:
         asking.cancel()
 
 
-async def test_where_two_clocks_differ_the_third_is_waited_for_at_the_start() -> None:
+async def test_a_starting_node_waits_for_the_third_clock_if_two_differ() -> None:
     """Else a skewed node would be ready until the last of the others has told the time."""
     asked: dict[str, int] = {"n2": 0, "n3": 0}
     third_answers = asyncio.Event()

@@ -33,7 +33,7 @@ async def test_the_last_reported_key_outlives_a_restart(tmp_path):
 
 
 @pytest.mark.parametrize("other", [{"member": replace(N2, since=5)}, {"cluster": "recovered"}])
-async def test_the_key_of_a_replaced_member_or_another_cluster_is_not_named(tmp_path, other):
+async def test_the_key_of_a_replaced_member_or_another_cluster_is_not_reported(tmp_path, other):
     await _poll_after_start(tmp_path, OLD)
     assert not (await _poll_after_start(tmp_path, None, **other)).last_receipt_key
 
@@ -42,14 +42,14 @@ async def test_the_key_of_a_replaced_member_or_another_cluster_is_not_named(tmp_
     "content",
     ["", "[]", '{"cluster": "club", "members": {"n2": [0, "ab"]}}', '{"cluster": "club"}'],
 )
-async def test_a_damaged_file_is_filled_again(tmp_path, content):
+async def test_a_damaged_file_of_peer_keys_is_filled_again(tmp_path, content):
     (tmp_path / NAME).write_text(content)
     assert not (await _poll_after_start(tmp_path, None)).last_receipt_key
     await _poll_after_start(tmp_path, OLD)
     assert (await _poll_after_start(tmp_path, None)).last_receipt_key == OLD
 
 
-async def test_a_failed_write_is_repeated(tmp_path, caplog):
+async def test_a_failed_write_of_peer_keys_is_repeated(tmp_path, caplog):
     keys = PeerKeys(folder := tmp_path / "receipts", "club")
     for _ in range(2):
         await keys.put(N2, OLD)
@@ -59,7 +59,7 @@ async def test_a_failed_write_is_repeated(tmp_path, caplog):
     assert PeerKeys(folder, "club").get(N2) == OLD
 
 
-async def test_a_silence_is_the_time_of_failed_attempts_since_any_response():
+async def test_a_members_silence_is_the_time_of_failed_requests_since_its_last_response():
     loop, channel, ahead_s = asyncio.get_running_loop(), RpcChannel(), 0
     channel.send = lambda _peer, message: channel.unsent(message)
     time, lengths = loop.time, []

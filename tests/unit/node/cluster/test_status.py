@@ -121,7 +121,7 @@ async def test_a_digest_comes_with_the_index_that_it_was_made_at(own_of: MakeOwn
     assert (report.applied_index, report.digest) == (7, b"\7")
 
 
-async def test_without_being_asked_no_digest_is_made(own_of: MakeOwn) -> None:
+async def test_a_status_has_no_digest_unless_one_is_requested(own_of: MakeOwn) -> None:
     quiet = QuietReplica(SERVING)
     report = await own_of(quiet).report()
     assert (report.applied_index, report.digest, quiet.made) == (7, b"", 0)

@@ -123,7 +123,7 @@ def test_intact_data_of_another_node_is_a_problem(
     assert f"{node / 'node.toml'} says {name} of cluster {cluster_id}" in problem
 
 
-def test_the_settings_of_the_very_node_or_of_other_data_are_no_problem(
+def test_settings_of_the_same_node_or_for_another_folder_are_no_problem(
     node: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     settings(node, "n1", CLUSTER)
@@ -134,7 +134,7 @@ def test_the_settings_of_the_very_node_or_of_other_data_are_no_problem(
     capsys.readouterr()
 
 
-def test_in_a_whole_clusters_folder_the_nodes_are_pointed_out(
+def test_checking_a_clusters_folder_lists_its_nodes_folders(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     for name in ("n1", "n2"):
@@ -146,7 +146,7 @@ def test_in_a_whole_clusters_folder_the_nodes_are_pointed_out(
     assert capsys.readouterr().err == f"error: {reported}\n"
 
 
-def test_nothing_is_changed_whatever_is_found(node: Path) -> None:
+def test_the_check_changes_no_file_even_in_a_damaged_folder(node: Path) -> None:
     flip_a_bit(node / "data" / WAL)
     with (node / "data" / WAL).open("ab") as wal:
         wal.write(b"\0" * 7)
@@ -155,7 +155,7 @@ def test_nothing_is_changed_whatever_is_found(node: Path) -> None:
     assert contents(node) == before
 
 
-def test_a_folder_that_init_has_just_made_is_whole(tmp_path: Path) -> None:
+def test_a_folder_that_init_has_just_made_is_intact(tmp_path: Path) -> None:
     (tmp_path / "newborn.json").write_text(json.dumps({"cluster_id": CLUSTER, "name": "n1"}))
     assert check(tmp_path) == 0
 
@@ -198,7 +198,7 @@ def test_a_folder_without_data_gets_one_line_and_exit_status_6(
     assert str(folder) in output(capsys)["error"]["message"]
 
 
-def test_the_data_folder_is_found_where_the_settings_say_however_wrong_they_are(
+def test_the_data_folder_is_found_even_if_other_settings_are_invalid(
     node: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     (node / "data").rename(node / "elsewhere")

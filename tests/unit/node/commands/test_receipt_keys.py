@@ -45,7 +45,7 @@ class Move:
         return load_or_create_key(self._nodes / name / "data").private_bytes_raw()
 
 
-def test_a_key_comes_back_to_a_node_with_a_new_disk(move: Move) -> None:
+def test_an_exported_key_is_imported_into_a_new_data_folder(move: Move) -> None:
     key = move.key("n1")
     assert move("export", "n1") == 0
     assert move.file.stat().st_mode & 0o077 == 0
@@ -67,7 +67,7 @@ def test_a_key_that_is_replaced_is_not_lost(move: Move, nodes: Path) -> None:
     assert move.key("n3") == own
 
 
-def test_nothing_is_changed_by_a_mistake(
+def test_a_refused_export_or_import_changes_nothing(
     move: Move, nodes: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     assert move("export", "n1") == 6

@@ -24,7 +24,7 @@ def replace(folder: Path) -> int:
     return main(["replace", "--config", str(folder / "node.toml")])
 
 
-def test_an_empty_folder_is_marked_and_stays_so(
+def test_an_empty_folder_is_marked_and_marking_it_again_changes_nothing(
     folder: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     assert replace(folder) == 0
@@ -35,14 +35,18 @@ def test_an_empty_folder_is_marked_and_stays_so(
     assert (folder / "data/member.json").read_bytes() == marked
 
 
-def test_a_folder_that_is_new_stays_so(folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_a_new_clusters_folder_is_not_marked_as_a_replacement(
+    folder: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
     (folder / "data/newborn.json").write_text("{}")
     assert replace(folder) == 6
     assert "is new and replaces no disk: just start n2" in capsys.readouterr().err
     assert not (folder / "data/member.json").exists()
 
 
-def test_a_log_is_not_replaced(folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_a_folder_with_a_log_is_not_marked_as_a_replacement(
+    folder: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
     (folder / "data/journal.00000001").write_bytes(b"entries")
     assert replace(folder) == 6
     assert capsys.readouterr().err.startswith("error: ")

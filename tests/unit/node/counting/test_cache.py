@@ -155,7 +155,9 @@ async def test_one_ballot_with_expensive_questions_is_counted_in_a_child(monkeyp
         (ask("dhondt/1", 200, seats=1000), 1, 1, False),
     ],
 )
-def test_the_bound_follows_method_choices_seats_and_weight(question, answers, weight, is_small):
+def test_the_estimate_of_a_count_depends_on_method_choices_seats_and_weight(
+    question, answers, weight, is_small
+):
     assert work.is_small([(question, answers)], weight) is is_small
 
 

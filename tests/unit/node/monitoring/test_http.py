@@ -62,13 +62,13 @@ async def ask(port: int, request: bytes) -> tuple[str, str]:
         (b"GET /x HTTP/1.0\r\n\r\n", "500 Internal Server Error", "internal error: see the log"),
     ],
 )
-async def test_a_get_is_answered_and_all_else_refused_in_a_line(
+async def test_get_and_head_are_answered_and_other_requests_refused_in_one_line(
     port: int, request_bytes: bytes, status: str, body: str
 ) -> None:
     assert await ask(port, request_bytes) == (f"HTTP/1.1 {status}", body)
 
 
-async def test_a_head_that_is_too_long_is_refused(port: int) -> None:
+async def test_overlong_request_headers_are_refused(port: int) -> None:
     reader, writer = await dial(port)
     writer.write(b"GET / HTTP/1.1\r\nx: " + b"x" * 3 * http.MAX_HEAD_BYTES)
     assert (await reader.readline()).startswith(b"HTTP/1.1 431 ")

@@ -45,7 +45,7 @@ def test_other_loggers_are_not_rate_limited(log: Log) -> None:
     assert len(log.lines) == 1000
 
 
-def test_grpcs_own_stack_is_not_shown(log: Log) -> None:
+def test_grpcs_tracebacks_are_not_logged(log: Log) -> None:
     try:
         int("x")
     except ValueError:

@@ -89,7 +89,7 @@ async def _remember(*nodes: Node) -> None:
         ("layer 3", Attest.KIND_OUTCOME),
     ],
 )
-def test_nodes_sign_what_those_of_another_implementation_have_signed(stage: str, kind: int) -> None:
+def test_attestations_equal_those_of_another_implementation(stage: str, kind: int) -> None:
     state = _reach(stage)
 
     async def talk(first: Node, second: Node, third: Node) -> None:
@@ -139,7 +139,7 @@ def test_a_ballot_omitted_by_the_leader_is_detected() -> None:
     among_three(state, talk)
 
 
-def test_a_board_is_signed_without_those_who_do_not_answer_for_a_minute(
+def test_a_board_is_signed_without_a_node_that_is_silent_for_a_minute(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     state = _reach("closed")
@@ -157,7 +157,9 @@ def test_a_board_is_signed_without_those_who_do_not_answer_for_a_minute(
 
 
 @pytest.mark.parametrize(("silent_s", "signs"), [(59, False), (60, True)])
-def test_the_minute_may_have_begun_before_the_close(silent_s: float, signs: bool) -> None:
+def test_a_nodes_silence_before_the_close_counts_towards_the_minute(
+    silent_s: float, signs: bool
+) -> None:
     state = _reach("closed")
 
     async def talk(first: Node, second: Node, third: Node) -> None:
@@ -246,7 +248,7 @@ def test_a_ballot_that_a_leader_slips_in_after_the_board_gets_no_receipt() -> No
     among_three(state, talk)
 
 
-def test_another_board_than_the_one_that_was_compared_is_compared_again(
+def test_a_board_that_has_changed_is_compared_again(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     state = _reach("closed")
@@ -272,7 +274,7 @@ class Losing(Documents):
         return [replace(account, surplus=4, taken=5)]
 
 
-def test_no_outcome_is_signed_after_great_losses_before_officers_let_it_go_on() -> None:
+def test_after_many_losses_no_outcome_is_signed_until_officers_allow_it() -> None:
     state = _reach("layer 3")
 
     async def talk(first: Node, second: Node, _: Node) -> None:
@@ -290,7 +292,7 @@ def test_no_outcome_is_signed_after_great_losses_before_officers_let_it_go_on() 
     among_three(state, talk)
 
 
-def test_a_node_signs_one_board_ever() -> None:
+def test_a_node_that_has_signed_a_board_signs_no_other() -> None:
     state = _reach("closed")
 
     async def talk(first: Node, *_: Node) -> None:

@@ -34,7 +34,7 @@ def _board(ballots: list[AcceptedBallot]) -> BallotIds:
     return BallotIds(ballot_id(cast.key, cast.ballot) for cast in ballots)
 
 
-def test_of_thousands_only_those_are_shown_that_the_board_lacks() -> None:
+def test_among_thousands_of_ballots_only_those_missing_from_the_board_are_shown() -> None:
     lacking = MANY[700:703]
     board = _board([cast for cast in MANY if cast not in lacking])
 

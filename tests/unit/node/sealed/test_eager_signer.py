@@ -47,7 +47,7 @@ async def _signers(node: Node, cast: AcceptedBallot) -> frozenset[int]:
     return (await node.gathering.receipt(cast)).signers(DEFINITION)
 
 
-def test_proposer_and_leader_sign_what_another_implementation_has_signed(state: Elections) -> None:
+def test_eager_receipts_equal_those_of_another_implementation(state: Elections) -> None:
     async def talk(first: Node, second: Node, third: Node) -> None:
         for node in (third, first, second):
             assert node.apply(ballots()) == ["n1", "n3"]
@@ -74,7 +74,7 @@ def test_a_signature_that_comes_after_the_outcome_is_waited_for(state: Elections
     _led_by_the_third(state, talk)
 
 
-def test_a_false_ballot_is_left_out_of_its_entrys_tree(state: Elections) -> None:
+def test_a_forged_ballot_is_left_out_of_its_entrys_tree(state: Elections) -> None:
     async def talk(first: Node, _: Node, third: Node) -> None:
         good, other, *_rest = ballots()
         for node in (third, first):
@@ -158,7 +158,7 @@ def test_the_raft_thread_neither_loads_the_signed_log_nor_signs_without_it(
     _led_by_the_third(state, talk)
 
 
-def test_each_of_five_begins_with_itself_the_leader_and_its_neighbour() -> None:
+def test_the_signing_order_is_proposer_then_leader_then_the_next_node() -> None:
     five = replace(DEFINITION, nodes=tuple(Signer(f"n{n}", bytes([n]) * 32) for n in range(1, 6)))
     turns = [[number for number, _ in signing_order(five, f"n{n}", "n2")[:3]] for n in range(1, 6)]
     assert turns == [[1, 2, 3], [2, 3, 4], [3, 2, 4], [4, 2, 5], [5, 2, 1]]

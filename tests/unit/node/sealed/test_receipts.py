@@ -71,7 +71,7 @@ def test_nodes_sign_the_tree_that_another_implementation_has_signed(state: Elect
     among_three(state, talk)
 
 
-def test_ballots_of_elections_that_number_the_nodes_otherwise_may_come_together(
+def test_one_entry_may_hold_ballots_of_elections_that_number_the_nodes_differently(
     state: Elections, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     definition = Replay().definition
@@ -117,7 +117,7 @@ def test_a_voter_who_got_too_few_signatures_gets_the_others_later(state: Electio
     among_three(state, talk)
 
 
-def test_nobody_who_is_asked_signs_for_a_ballot_with_a_false_signature(
+def test_no_node_signs_on_request_for_a_ballot_with_an_invalid_signature(
     state: Elections, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     false = ballots()[0]._replace(signature=bytes(64))
@@ -179,7 +179,7 @@ def test_a_late_node_is_not_awaited_again(state: Elections) -> None:
     among_three(state, talk)
 
 
-def test_the_leader_is_asked_first_for_it_has_every_entry(state: Elections) -> None:
+def test_the_leader_is_asked_for_a_signature_before_the_other_nodes(state: Elections) -> None:
     async def talk(first: Node, second: Node, third: Node) -> None:
         first.replica.status = replace(first.replica.status, leader=third.name)
         for node in (first, second, third):
