@@ -9,6 +9,8 @@ from quorate_office.i18n import DESK_LANGUAGES, translations
 from quorate_proto.signing.encoding import MemberError, to_json
 from quorate_record.action_types import (
     ACTION_TYPES,
+    MAX_OBJECT_BYTES,
+    MAX_SEALED_OBJECT_BYTES,
     Annul,
     SealedAction,
     describe_action,
@@ -82,3 +84,20 @@ def test_the_field_election_marks_an_action_as_sealed():
 def test_an_announcement_that_is_neither_kind_is_rejected(fields):
     with pytest.raises(MemberError):
         parse_action("announce", to_json(fields))
+
+
+@pytest.mark.parametrize(
+    ("name", "fields", "problem"),
+    [
+        ("draft", {"name": "a", "definition": "AA", "replaces": ""}, "32 bytes or none, not 1"),
+        ("creators", {"everyone": False}, "everyone: must be true, or missing"),
+        ("casting-vote", {"name": "a", "question": "q", "vote": "maybe"}, '"yes" or "no"'),
+        ("count", {"name": "a"}, "what: must be one of"),
+        ("close", {"name": "a" * MAX_OBJECT_BYTES}, f"{MAX_OBJECT_BYTES} are allowed"),
+        ("annul", {"election": "a" * MAX_SEALED_OBJECT_BYTES}, f"{MAX_SEALED_OBJECT_BYTES} are"),
+    ],
+    ids=["hash", "flag", "vote", "nodes' row", "size", "sealed size"],
+)
+def test_invalid_action_is_rejected_with_its_field(name, fields, problem):
+    with pytest.raises(MemberError, match=problem):
+        parse_action(name, to_json(fields))

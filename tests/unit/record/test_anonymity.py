@@ -10,6 +10,7 @@ from quorate_record.anonymity import (
     anonymity_sets,
     exposed_papers,
     online_warnings,
+    papers_warning,
     secret_weights_warning,
 )
 from quorate_record.formats.definition import WeightClass
@@ -69,3 +70,21 @@ def test_rare_weights_get_one_warning_that_offers_a_vote_by_heads(people, min_cl
     warning = secret_weights_warning(people, "", min_class)
     assert (warning and warning.code) == code
     assert warning is None or "vote by heads" in warning
+
+
+def test_warnings_name_no_weight_if_all_voters_have_the_same():
+    definition = replace(TERMS, classes=(WeightClass(5, 20),))
+    for cast, entitled, code in (
+        (ballots(5, 1, 2), None, "paper-few-online"),
+        (ballots(5, 4), CARDS, "proxies-few-people"),
+    ):
+        sets = anonymity_sets(cast, entitled)
+        (warning,) = online_warnings(definition, sets, papers_may_follow=False)
+        assert warning.code == code
+
+
+def test_few_papers_get_a_stronger_warning_if_one_is_spoilt():
+    assert papers_warning([5], None).code == "paper-few-papers"
+    warning = papers_warning([5], "", spoilt=True)
+    assert warning.code == "paper-spoilt-identifies"
+    assert "voted on paper with the weight 5, and a spoilt answer" in warning

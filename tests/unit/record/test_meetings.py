@@ -23,6 +23,8 @@ FULL_TERMS = replace(
     TERMS, quorum=QUORUM, self_check_in=False, starts_us=1, description="a", charter=b'{"a":1}'
 )
 DRAFT = replace(motion((1, 2), secret=True, weighted=True), description="a", publish_by_hand=True)
+CHAIR = {"id": "chair", "text": "Who?", "method": "plurality", "choices": ["Ann", "Ben"]}
+WITH_PHOTO = CHAIR | {"details": {"Ann": {"photo": "ab" * 32}}}
 
 
 @pytest.mark.parametrize("document", [TERMS, FULL_TERMS, motion(), DRAFT, ENTITLED])
@@ -42,6 +44,14 @@ def test_a_document_reads_back(document):
         (DRAFT, {"excluded": [True]}, "excluded"),
         (DRAFT, {"questions": [MOTION.as_json()] * 2}, "same id"),
         (DRAFT, {"questions": [MOTION.as_json() | {"text": ""}]}, r"questions\[0\].text"),
+        (TERMS, {"weight_unit": "3"}, "^weight_unit: "),
+        (TERMS, {"charter": {"a": "a" * (32 << 10)}}, "charter: has more than 32768 bytes"),
+        (TERMS, {"codes": "other"}, 'codes: must be "election" or "lasting"'),
+        (TERMS, {"paper": True}, "paper: needs a meeting with `codes`"),
+        (DRAFT, {"roll_call": True}, "cannot be both secret and a roll call"),
+        (DRAFT, {"excluded": [2, 1]}, "excluded: must ascend"),
+        (DRAFT, {"questions": [WITH_PHOTO]}, "have no photos or statement files"),
+        (ENTITLED, {"guests": [7]}, "a guest holds no proxy"),
         (ENTITLED, {"present": [1, 2, 3]}, "twice"),
         (ENTITLED, {"proxies": [[3, 1, 9], [4, 1, 9]]}, "twice"),
         (ENTITLED, {"proxies": [[3, 1, 9], [4, 3, 10]]}, "not present"),

@@ -77,3 +77,8 @@ def test_a_name_gives_the_same_keys_however_its_accents_and_ends_are_written() -
     assert derive_seeds(CODE, CLUSTER, " Zoe\u0308 ") == derive_seeds(CODE, CLUSTER, "Zo\u00eb")
     assert derive_seeds(CODE, CLUSTER, "Zoe") != derive_seeds(CODE, CLUSTER, "Zo\u00eb")
     assert derive_seeds(CODE, bytes(16), "ada") != derive_seeds(CODE, CLUSTER, "ada")
+
+
+def test_code_is_made_only_of_sixteen_bytes() -> None:
+    with pytest.raises(ValueError, match="a code is made of 16 bytes, not 15"):
+        make_code(bytes(15))

@@ -2,7 +2,7 @@
 
 import pytest
 
-from quorate_proto.signing.confusables import MAX_SPELLINGS, lookalikes, skeleton
+from quorate_proto.signing.confusables import MAX_SPELLINGS, code_spellings, lookalikes, skeleton
 from support.confusables import TYPED_AND_ENROLLED
 
 
@@ -20,3 +20,9 @@ def test_an_ordinary_name_costs_one_login_and_no_name_costs_many() -> None:
 
 def test_names_that_look_different_stay_apart() -> None:
     assert len({skeleton(name) for name in ("O'Dowd", "ODowd", "O-Dowd", "Ó'Dowd")}) == 4
+
+
+def test_name_of_several_words_in_one_case_is_also_tried_capitalized() -> None:
+    assert code_spellings("ann o'dowd-lee")[-1] == "Ann O'Dowd-Lee"
+    assert code_spellings("ann") == ["ann"]
+    assert code_spellings("Ann de Vries") == ["Ann de Vries"]

@@ -5,7 +5,12 @@ from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey,
 from hypothesis import given
 from hypothesis import strategies as st
 
-from quorate_proto.signing.ed25519 import is_of_small_order, is_voter_key
+from quorate_proto.signing.ed25519 import (
+    is_of_small_order,
+    is_signed,
+    is_signed_by_officer,
+    is_voter_key,
+)
 
 P = 2**255 - 19
 PUBLISHED = [  # RFC 8032, section 7.1
@@ -69,3 +74,13 @@ def test_a_second_way_to_write_a_point_is_refused(y: int) -> None:
 @pytest.mark.parametrize("length", [0, 31, 33, 64])
 def test_another_length_is_no_key(length: int) -> None:
     assert not is_voter_key(b"\x58" * length)
+
+
+def test_overlong_officers_signature_is_refused_before_the_key_is_read() -> None:
+    assert not is_signed_by_officer(b"no point", b"message", bytes(73))
+
+
+def test_key_or_signature_of_another_length_verifies_nothing() -> None:
+    key = bytes.fromhex(PUBLISHED[0])
+    assert not is_signed(key + b"\0", b"message", key * 2)
+    assert not is_signed(key, b"message", key)

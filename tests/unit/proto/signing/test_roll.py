@@ -166,3 +166,17 @@ def _root(entries: list[bytes]) -> bytes:
 def test_nobody_signs_with_a_key_that_is_everybodys(key: str) -> None:
     point, zero = bytes.fromhex(key), bytes(32)
     assert not is_signed(point, b"anything", point + zero)
+
+
+@pytest.mark.parametrize(
+    ("change", "problem"),
+    [
+        (Reissue(1, 2, bytes(29), bytes(32)), "a key or a hash must have 32 bytes"),
+        (Change(0, "members", 1), "expected a positive integer"),
+        (Change(1, "members", MAX_JSON_INT + 1), "expected a positive integer"),
+        (Change(1, 7, 1), "expected a string"),
+    ],
+)
+def test_change_with_an_invalid_field_is_refused(change: Act, problem: str) -> None:
+    with pytest.raises(ValueError, match=problem):
+        parse_change(change.write())

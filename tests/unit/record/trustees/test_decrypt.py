@@ -5,12 +5,14 @@ from dataclasses import replace
 from hashlib import sha256
 
 import pytest
+from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
 from quorate_proto.signing import merkle
 from quorate_proto.signing.encoding import to_base64
 from quorate_record import evidence
+from quorate_record.audit.actions import Override
 from quorate_record.audit.audit import audit
-from quorate_record.formats import archive
+from quorate_record.formats import archive, signed_messages
 from quorate_record.formats.tally import Opening
 from quorate_record.trustees.decrypt import (
     SECOND_US,
@@ -18,10 +20,13 @@ from quorate_record.trustees.decrypt import (
     DecryptionContext,
     LayerKey,
     begin,
+    is_opened,
     open_ballots,
     require_ready,
 )
 from quorate_record.trustees.session import RefusedError, TooEarlyError, TrusteeSession
+from support import forging
+from support.forging import closed_election, receipt_for
 from support.trust import member
 from support.trust.stages import (
     AFTER_US,
@@ -168,3 +173,87 @@ def with_a_dropped_ballot() -> tuple[dict[str, bytes], evidence.Evidence]:
     made |= {listed: b"".join(entries), account: replace(lie, signature=signature).written}
     shown = evidence.LayerEvidence(E, 1, weight, box, gone, bytes.fromhex(ballot["ephemerals"][0]))
     return whole(files | made), shown
+
+
+@pytest.fixture(scope="module")
+def after_first_layer() -> AuditedRecord:
+    """Return a record in which it is the second trustee's turn, who need not wait."""
+    return AuditedRecord.read(stage(1), DEFINITION_READ)
+
+
+def require_second_layer(audited: AuditedRecord, *known: evidence.Evidence) -> None:
+    require_ready(DecryptionContext(desk_of(2), audited, AFTER_US, known), 2)
+
+
+def with_history(audited: AuditedRecord, **changes: object) -> AuditedRecord:
+    return replace(audited, history=replace(audited.history, **changes))
+
+
+def test_trustee_refuses_before_there_is_a_board(after_first_layer: AuditedRecord) -> None:
+    with pytest.raises(RefusedError, match="the record has no board yet"):
+        require_second_layer(replace(after_first_layer, steps=[]))
+
+
+def test_missing_ballot_in_the_log_blocks_until_an_override_lists_it(after_first_layer) -> None:
+    audited = with_history(after_first_layer, differs=[b"hash"])
+    with pytest.raises(RefusedError, match="a ballot with a receipt is not on the board"):
+        require_second_layer(audited)
+    require_second_layer(with_history(audited, overrides=[Override(1, b"", (b"hash",))]))
+
+
+def test_many_losses_block_the_next_layer_until_it_has_an_override(after_first_layer) -> None:
+    record = after_first_layer.record
+    openings = {(1, 1): replace(record.openings[1, 1], surplus=4)}
+    audited = replace(after_first_layer, record=replace(record, openings=openings))
+    with pytest.raises(RefusedError, match="tess lost many ballots"):
+        require_second_layer(with_history(audited, overrides=[Override(1, b"", ())]))
+    require_second_layer(with_history(audited, overrides=[Override(2, b"", ())]))
+
+
+def test_dropped_ballot_blocks_only_with_a_receipt_from_a_majority() -> None:
+    election = closed_election()
+    election.open(1)
+    files = archive.read(forging.record(election.files(), election))
+    audited = AuditedRecord.read(files, election.definition)
+    dropped = election.seal("ada", [1]).cast
+
+    one_node = evidence.ReceiptEvidence(receipt_for(election, "ada", dropped, nodes=(1,)))
+    assert evidence.verify_evidence(one_node, audited.record).parties == ("node n1",)
+    require_second_layer(audited, one_node)
+    majority = evidence.ReceiptEvidence(receipt_for(election, "ada", dropped, nodes=(1, 2)))
+    with pytest.raises(RefusedError, match="there is evidence against node n1, node n2"):
+        require_second_layer(audited, majority)
+
+
+def test_other_evidence_against_a_node_does_not_block(after_first_layer: AuditedRecord) -> None:
+    key = Ed25519PrivateKey.from_private_bytes(bytes.fromhex(VECTORS["nodes"][0]["receipt_seed"]))
+    messages = signed_messages.outcome(E, b"one"), signed_messages.outcome(E, b"another")
+    signatures = tuple(map(key.sign, messages))
+    signer = DEFINITION_READ.nodes[0].key
+    equivocation = evidence.EquivocationEvidence(messages, (b"", b""), signatures, signer)
+    assert evidence.verify_evidence(equivocation, after_first_layer.record).parties == ("node n1",)
+    require_second_layer(after_first_layer, equivocation)
+
+
+def test_trustee_never_signs_a_second_output_for_a_layer(after_first_layer) -> None:
+    context = DecryptionContext(desk_of(2), after_first_layer, AFTER_US)
+    begin(context, 2)
+    open_ballots(context, LayerKey(2, context.session.keys.opening))
+    with pytest.raises(RefusedError, match="not what you signed for these ballots before"):
+        open_ballots(context, LayerKey(2, context.session.keys.deposit))
+
+
+def test_only_the_trustees_intact_output_for_the_next_layer_is_reused(after_first_layer) -> None:
+    context = DecryptionContext(desk_of(2), after_first_layer, AFTER_US)
+    begin(context, 2)
+    files = open_ballots(context, LayerKey(2, context.session.keys.opening))
+    assert is_opened(context, 2, files)
+
+    assert not is_opened(replace(context, session=desk_of(2)), 2, files)
+    later = replace(after_first_layer, steps=[*after_first_layer.steps, b"layer 2"])
+    assert not is_opened(replace(context, audited=later), 2, files)
+    list_name = archive.list_name(2, 1)
+    assert not is_opened(context, 2, files | {list_name: b""})
+    assert not is_opened(context, 2, files | {list_name: files[list_name][:-1]})
+    substitutes_account = archive.account_name(2, 1)
+    assert not is_opened(context, 2, files | {substitutes_account: member(substitutes_account)})

@@ -10,6 +10,7 @@ from quorate_record.crypto.trustee_keys import derive_keys
 from quorate_record.formats.setup import Accept
 from quorate_record.formats.signed_messages import Signed
 from quorate_record.trustees.files import (
+    MAX_BYTES,
     Accepted,
     AllAccepted,
     Checked,
@@ -70,3 +71,13 @@ def test_acceptances_are_those_of_all_in_their_order() -> None:
     for some in ((second,), (second, first), (first, first)):
         with pytest.raises(ValueError, match="in their order"):
             AllAccepted.read(AllAccepted(E, some).written)
+
+
+def test_file_over_the_size_limit_is_refused_unread() -> None:
+    with pytest.raises(ValueError, match=f"the limit is {MAX_BYTES}"):
+        Draft.read(bytes(MAX_BYTES + 1))
+
+
+def test_draft_with_two_trustees_of_one_name_is_refused() -> None:
+    with pytest.raises(ValueError, match="trustees: two have the same name"):
+        Draft.read(Draft(ID, "Board 2027", ("Ada", "Ada")).written)

@@ -8,11 +8,13 @@ from dataclasses import replace
 
 import pytest
 
+from quorate_proto.signing.encoding import to_base64
+from quorate_record.audit.actions import KeyLoss
 from quorate_record.audit.audit import audit
 from quorate_record.crypto import trustee_keys
 from quorate_record.evidence import verify_evidence
 from quorate_record.formats import archive, signed_messages
-from quorate_record.formats.setup import Announcement, encode_accepts
+from quorate_record.formats.setup import Accept, Announcement, encode_accepts
 from quorate_record.formats.signed_messages import Signed
 from quorate_record.trustees.decrypt import (
     SECOND_US,
@@ -21,6 +23,7 @@ from quorate_record.trustees.decrypt import (
     begin,
     open_ballots,
 )
+from quorate_record.trustees.files import RecoveryShares
 from quorate_record.trustees.key_recovery import (
     DepositError,
     object_to_loss,
@@ -187,3 +190,83 @@ def with_a_false_deposit() -> bytes:
         for by in (TESS, TOM, TINA)
     )
     return replace(announced, accepts=accepts, checked=checked).written
+
+
+@pytest.fixture(scope="module")
+def declared() -> AuditedRecord:
+    return case(DECLARED)
+
+
+def after_the_wait(trustee: int, audited: AuditedRecord) -> DecryptionContext:
+    """Return the context of a trustee who saw the loss long ago."""
+    session = desk_of(trustee)
+    session.signing_log.record_once(f"seen {to_base64(audited.loss(TOM).id)}", bytes(8))
+    return DecryptionContext(session, audited, LATER_US)
+
+
+def with_accepts(audited: AuditedRecord, accepts: tuple[Accept, ...]) -> AuditedRecord:
+    announcement = replace(audited.record.announcement, accepts=accepts)
+    return replace(audited, record=replace(audited.record, announcement=announcement))
+
+
+@pytest.mark.parametrize(
+    ("complete_steps", "layer", "problem"),
+    [
+        (0, TOM, "there is no board yet"),
+        (2, TESS, "these ballots are opened already"),
+        (2, TINA, "you cannot stand in for yourself"),
+    ],
+)
+def test_takeover_is_refused_for_a_wrong_layer(declared, complete_steps, layer, problem) -> None:
+    audited = replace(declared, steps=declared.steps[:complete_steps])
+    with pytest.raises(RefusedError, match=problem):
+        offer_takeover(desk_of(TINA), audited, layer)
+
+
+def test_takeover_is_refused_if_the_trustees_are_too_few_to_have_deposits(declared) -> None:
+    definition = replace(DEFINITION_READ, trustees=DEFINITION_READ.trustees[:2])
+    audited = replace(declared, record=replace(declared.record, definition=definition))
+    with pytest.raises(RefusedError, match="nobody can rebuild a lost key"):
+        offer_takeover(desk_of(TESS), audited, TOM)
+
+
+def test_trustee_whose_unused_key_is_lost_cannot_help(declared: AuditedRecord) -> None:
+    help_file = release_shares(after_the_wait(TESS, declared))
+    losses = [*declared.history.losses, KeyLoss(TESS, TINA, bytes(16), b"")]
+    audited = replace(
+        declared,
+        record=replace(declared.record, openings={}),
+        history=replace(declared.history, losses=losses),
+    )
+    with pytest.raises(RefusedError, match="your own key is declared lost, so you cannot help"):
+        release_shares(after_the_wait(TESS, audited))
+    with pytest.raises(RefusedError, match="tess can't help: their own key is declared lost"):
+        recover_key(after_the_wait(TINA, audited), [help_file])
+
+
+@pytest.mark.parametrize(
+    ("helper", "election_hash", "problem"),
+    [
+        (TOM, E, "tom can't help"),
+        (TINA, E, "exactly 1 of the others"),
+        (4, E, "this help is for another key"),
+        (TESS, bytes(32), "this help is for another key"),
+    ],
+    ids=["the owner", "the substitute", "no trustee", "another election"],
+)
+def test_help_from_the_wrong_party_is_refused(declared, helper, election_hash, problem) -> None:
+    message = signed_messages.helps(E, TOM, TINA, declared.loss(TOM).message)
+    signature = desk_of(min(helper, TINA)).keys.signing.sign(message)
+    help_file = RecoveryShares(election_hash, TOM, b"shares", Signed(helper, signature))
+    with pytest.raises(RefusedError, match=problem):
+        recover_key(after_the_wait(TINA, declared), [help_file])
+
+
+def test_help_is_refused_if_the_deposit_is_missing_or_does_not_open(declared) -> None:
+    with pytest.raises(RefusedError, match="tom has deposited nothing"):
+        release_shares(after_the_wait(TESS, with_accepts(declared, ())))
+
+    toms = declared.record.announcement.accepts[TOM - 1]
+    without_boxes = replace(toms, deposit=toms.deposit._replace(boxes=()))
+    with pytest.raises(RefusedError, match="your shares of this key are wrong: there must be one"):
+        release_shares(after_the_wait(TESS, with_accepts(declared, (without_boxes,))))

@@ -4,6 +4,8 @@ from dataclasses import replace
 
 import pytest
 
+from quorate_record.crypto import hpke
+from quorate_record.crypto.trustee_keys import make_deposit
 from quorate_record.formats import archive
 from quorate_record.formats.definition import Definition
 from quorate_record.formats.setup import Announcement
@@ -76,3 +78,51 @@ def test_signs_nothing_if_a_share_does_not_match_its_commitment() -> None:
 def test_the_key_test_decrypts_a_test_message_but_no_ballot() -> None:
     desk, ballot = desk_of(1), VECTORS["ballots"][0]
     assert not opens_test_box(desk, bytes.fromhex(ballot["c"][0]))
+
+
+def test_check_is_refused_before_a_definition_is_accepted() -> None:
+    with pytest.raises(RefusedError, match="has accepted no definition yet"):
+        check(desk_of(1, accepted=False), ACCEPTED)
+
+
+def test_check_refuses_the_acceptances_of_another_definition() -> None:
+    with pytest.raises(RefusedError, match="for a different definition than yours"):
+        check(desk_of(1), replace(ACCEPTED, e=bytes(32)))
+
+
+def with_second_acceptance(trustee: int) -> AllAccepted:
+    """Return the acceptances after a trustee signed again, with the shares of another seed."""
+    keys = desk_of(trustee).keys._replace(seed=bytes(32))
+    accepts = list(ANNOUNCED.accepts)
+    second = replace(accepts[trustee - 1], deposit=make_deposit(DEFINITION_READ, trustee, keys))
+    signature = keys.signing.sign(second.message(DEFINITION_READ))
+    accepts[trustee - 1] = replace(second, signature=signature)
+    return AllAccepted(E, tuple(accepts))
+
+
+def test_check_refuses_another_acceptance_under_the_trustees_own_key() -> None:
+    with pytest.raises(RefusedError, match="your own acceptance is not the one that you made"):
+        check(desk_of(1), with_second_acceptance(1))
+
+
+def test_check_signs_only_one_set_of_acceptances() -> None:
+    session = desk_of(1)
+    check(session, ACCEPTED)
+    with pytest.raises(RefusedError, match="somebody accepted twice"):
+        check(session, with_second_acceptance(2))
+
+
+def test_check_is_refused_if_the_key_fails_its_test(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(hpke, "unseal", lambda *_: None)
+    with pytest.raises(RefusedError, match="your key does not open what was sealed for it"):
+        check(desk_of(1), ACCEPTED)
+
+
+def test_sections_of_a_signing_log_keep_their_entries_apart() -> None:
+    log = desk_of(1).signing_log
+    assert log.section("boat").record_once("opens 1", b"first") == b"first"
+    assert log.section("boat").record_once("opens 1", b"second") == b"first"
+    assert log.section("boat").keys == ["opens 1"]
+    assert log.section("roof").get("opens 1") is None
+    assert not log.section("roof").is_key_copy
+    assert desk_of(1, copy=True).signing_log.section("roof").is_key_copy

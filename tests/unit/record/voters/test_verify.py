@@ -4,13 +4,21 @@ from dataclasses import replace
 
 import pytest
 
+from quorate_proto.signing.encoding import from_json, to_json
 from quorate_record.audit.audit import audit
 from quorate_record.audit.reader import Record
 from quorate_record.audit.report import Report
 from quorate_record.formats import archive
+from quorate_record.formats.ballots import Receipt
 from quorate_record.formats.definition import Definition
 from quorate_record.voters.ballot_file import BallotFile
-from quorate_record.voters.verify import CheckState, check_abstention, complaint, verify
+from quorate_record.voters.verify import (
+    CheckState,
+    check_abstention,
+    complaint,
+    parse_voter_number,
+    verify,
+)
 from support import trust
 
 
@@ -116,3 +124,51 @@ def test_the_trustee_who_opened_for_another_is_named() -> None:
         f"your ballot when {first} had opened it",
         f"your ballot when {third} had opened it for {second}",
     ]
+
+
+@pytest.mark.parametrize(
+    ("field", "problem"),
+    [("signature", "signature: is invalid"), ("seed", "is not what the seed and the vote give")],
+)
+def test_altered_ballot_file_is_refused(field: str, problem: str) -> None:
+    document = from_json(ballot_of("ada").written)
+    document[field] = from_json(ballot_of("bob").written)[field]
+    with pytest.raises(ValueError, match=problem):
+        BallotFile.read(to_json(document))
+
+
+@pytest.mark.parametrize("typed", ["", "0", "12a", "\u0661", "1" * 21])
+def test_text_that_is_no_voter_number_is_refused(typed: str) -> None:
+    with pytest.raises(ValueError, match="must be the number on your letter"):
+        parse_voter_number(typed)
+
+
+def test_complaint_needs_a_receipt_or_a_list_that_lacks_the_ballot(audited_record) -> None:
+    tiny = audited_record("tiny")
+    ballot = ballot_of("ada")
+    assert complaint(ballot, tiny) is None
+    assert complaint(ballot, replace(tiny, lists={})) is None
+
+    empty_board = replace(tiny, rows=[])
+    assert complaint(ballot, empty_board) is None
+    receipt = Receipt(bytes(32), tiny.definition.e, ballot.key, (), ballot.signature)
+    with_receipt = replace(ballot, receipt=receipt)
+    assert complaint(with_receipt, empty_board).evidence.receipt == receipt
+    assert complaint(with_receipt, replace(empty_board, board=None)) is None
+
+
+def test_checks_of_a_withheld_ballot_end_at_the_board(audited_record) -> None:
+    record = replace(audited_record("tiny"))
+    ballot = ballot_of("ada")
+    record.withheld = lambda: [ballot.weight]
+    verified = verify(ballot, ballot.number, record, Report())
+    assert verified.checks[-1].what == "so few ballots had your weight that they stay sealed"
+
+
+def test_finding_in_the_record_fails_a_ballot_that_was_found(audited_record) -> None:
+    report = Report()
+    report.add_finding("board.json", "is missing")
+    ballot = ballot_of("ada")
+    verified = verify(ballot, ballot.number, audited_record("tiny"), report)
+    assert not verified.is_good
+    assert "The record itself: 1 problem was found." in "\n".join(verified.lines())
