@@ -1,9 +1,11 @@
 """Quorums, majorities and the other rules of statutes, on worked examples."""
 
+from dataclasses import replace
+
 import pytest
 
 from quorate_counting import Context, Headcount, Question, QuestionError, Result, count, pack
-from quorate_counting.decision import runoff_question, with_casting_vote
+from quorate_counting.decision import runoff_candidates, runoff_question, with_casting_vote
 from quorate_counting.slate import why_cannot_withdraw
 
 TWO_THIRDS = {"at_least": "2/3"}
@@ -365,3 +367,24 @@ def test_only_a_question_that_uses_something_new_has_version_2():
     assert ask("scottish-stv", "ABC", seats=2, ties="none").version == 1
     new = [ask("meek", "AB"), ask("approval", "AB", seats=3), ask("irv", "AB", shuffle=True)]
     assert {question.version for question in new} == {2}
+
+
+def test_a_question_whose_seats_are_filled_has_no_runoff():
+    question = ask("plurality", "AB", majority=HALF)
+    with pytest.raises(ValueError, match="question q needs no run-off"):
+        runoff_question(question, counted(question, chosen(3, 1)))
+
+
+@pytest.mark.parametrize(
+    ("changes", "candidates"),
+    [
+        ({}, (0, 1)),
+        ({"decision": "no-quorum"}, ()),
+        ({"decision": "undecided"}, ()),
+        ({"elected": (2,)}, ()),
+    ],
+)
+def test_a_standing_tie_goes_to_a_runoff_only_while_a_seat_is_open(changes, candidates):
+    question = ask("plurality", "ABC", ties="none")
+    result = replace(counted(question, chosen(3, 3, 1)), **changes)
+    assert runoff_candidates(question, result) == candidates

@@ -60,3 +60,13 @@ def test_a_missing_answer_is_an_error_not_a_blank() -> None:
         read_vote([CHAIR, ORDER], {"chair": "Cyn"})
     with pytest.raises(ValueError, match="'chiar' is not the id of a question; the ids are chair"):
         read_vote([CHAIR], {"chiar": "Cyn"})
+
+
+def test_a_vote_that_is_no_object_is_refused() -> None:
+    with pytest.raises(ValueError, match=r"^must be an object"):
+        read_vote([CHAIR], ["chair"])
+
+
+def test_a_number_in_place_of_a_name_is_refused() -> None:
+    with pytest.raises(ValueError, match=r"^board: the answer must be a name, or a list"):
+        read_answer(BOARD, [0])

@@ -66,6 +66,14 @@ def test_a_question_reads_back_what_it_writes_and_leaves_defaults_out() -> None:
         ({"text": "\ud800"}, "text: is no valid Unicode"),
         ({"text": "x" * 4001}, "text: has 4001 bytes"),
         ({"ties": "rng"}, "ties: "),
+        ({"blank": "yes"}, "blank: must be true or false"),
+        ({"runoff": 1}, "runoff: must be 2 or more candidates for a seat"),
+        ({"choices": list(map(str, range(201)))}, "choices: plurality takes at most 200"),
+        ({"method": "irv", "choices": list(map(str, range(41)))}, "choices: irv takes at most 40"),
+        (
+            {"details": {"Red": {"statement": "Vote!", "statement_file": "0" * 64}}},
+            "details.Red: has both statement and statement_file",
+        ),
         ({"top": 9}, "top: only score"),
         ({"grades": ["bad", "good"]}, "grades: only majority-judgment"),
         ({"method": "majority-judgment"}, "grades: majority-judgment takes 2 to 10"),
@@ -90,6 +98,8 @@ def test_an_invalid_question_names_the_field(change: dict[str, Any], flaw: str) 
         ("approval", [1, 0], "choices stand in ascending order, none of them twice"),
         ("approval", [1, 1], "choices stand in ascending order, none of them twice"),
         ("irv", [[2], [0]], ""),
+        ("irv", [[2], [4]], "a choice is a whole number from 0 to 3"),
+        ("schulze", [[1, 0]], "choices stand in ascending order, none of them twice"),
         ("irv", [2, 0], "a rank is a list of at least one choice"),
         ("irv", [[2], []], "a rank is a list of at least one choice"),
         ("irv", [[0, 1]], "two choices can't have the same rank here"),
@@ -141,3 +151,11 @@ def test_imported_ballots_may_have_more_than_255_choices() -> None:
     answer = ((999,), (255, 256), (0,))
     assert unpack(asked, pack(asked, answer)) == answer
     assert len({pack(asked, [[each]]) for each in range(1000)}) == 1000
+
+
+def test_a_question_with_an_unknown_method_has_no_kind_and_no_count() -> None:
+    unknown = Question("q", "?", ("A", "B"), "borda")
+    with pytest.raises(QuestionError, match=r"^method: must be one of approval"):
+        _ = unknown.kind
+    with pytest.raises(QuestionError, match=r"^method: borda is not known"):
+        count(unknown, {}, b"")

@@ -7,7 +7,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from quorate_counting import Question, Result, count, pack
+from quorate_counting import Context, Question, Result, count, pack
 
 BOARD = Question("q", "?", ("A", "B", "C"), "scottish-stv", 1, 3, 2)
 PROFILE = {
@@ -91,3 +91,14 @@ def test_a_number_that_many_programs_would_round_is_a_text() -> None:
     result = count(asked, {pack(asked, (100, 1)): 10**15}, b"")
     assert result.as_json(asked)["counts"] == ["100000000000000000", 10**15]
     assert Result.from_json(asked, result.as_json(asked)) == result
+
+
+def test_a_count_by_heads_with_too_few_choices_is_refused() -> None:
+    fields = {"id": "q", "text": "?", "method": "motion", "majority": {"by": "both"}}
+    motion = Question.from_json(fields)
+    profile = {pack(motion, (0,)): 3}
+    written: dict[str, Any] = count(motion, profile, b"", Context(heads=profile)).as_json(motion)
+    assert Result.from_json(motion, written).heads
+    written["heads"]["counts"].pop()
+    with pytest.raises(ValueError, match="this is no result of question q"):
+        Result.from_json(motion, written)

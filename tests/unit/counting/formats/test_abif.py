@@ -3,6 +3,7 @@
 import pytest
 
 from quorate_counting.formats import BallotFileError, CountOptions, read, write_abif
+from quorate_counting.formats.model import MAX_CANDIDATES, MAX_LINE_BYTES
 
 
 @pytest.mark.parametrize(
@@ -46,3 +47,53 @@ def test_names_scores_commas_and_comments_are_read() -> None:
 def test_a_ballot_that_does_not_fit_is_refused(ballot: str, method: str, reason: str) -> None:
     with pytest.raises(BallotFileError, match=reason):
         read(f"=a:[A]\n=b:[B]\n{ballot}\n".encode(), CountOptions(method))
+
+
+@pytest.mark.parametrize(
+    ("line", "reason"),
+    [
+        ("1:a" + " " * MAX_LINE_BYTES + ">b", "a line may have at most 65536 characters"),
+        ("1.2.3:a>b", "a ballot begins with how many voters cast it"),
+        ("=a:[Again]", "a token is declared once"),
+        ("1:a b", "candidates are separated by >, = or a comma"),
+        ("1:a/1>a/2", "'a' has two scores"),
+        ("=c:[ ]", "each needs a name"),
+        ("1:a/1\n1:a>b", "this ballot has no scores, unlike the others"),
+    ],
+    ids=lambda text: text[:20],
+)
+def test_a_malformed_line_is_refused_with_its_reason(line: str, reason: str) -> None:
+    with pytest.raises(BallotFileError, match=reason):
+        read(f"=a:[A]\n=b:[B]\n{line}\n".encode(), CountOptions("star"))
+
+
+def test_more_candidates_than_the_limit_are_refused() -> None:
+    text = "".join(f"=c{number}:[C{number}]\n" for number in range(MAX_CANDIDATES + 1))
+    with pytest.raises(BallotFileError, match=r"^line 1001: .* there may be 1000 candidates"):
+        read(text.encode(), CountOptions("irv"))
+
+
+def test_a_file_without_candidates_is_refused() -> None:
+    with pytest.raises(BallotFileError, match="this ABIF file names no candidate"):
+        read(b"3:\n", CountOptions("irv"))
+
+
+def test_only_the_first_ten_bad_lines_are_reported() -> None:
+    with pytest.raises(BallotFileError) as caught:
+        read(b"=a:[A]\n" + b"1:a>\n" * 12, CountOptions("irv"))
+    assert [problem.line for problem in caught.value.problems] == list(range(2, 12))
+
+
+@pytest.mark.parametrize(("stated", "warning_count"), [("3", 0), ("4", 1), ("many", 0)])
+def test_a_ballot_count_that_differs_from_the_ballots_gets_a_warning(
+    stated: str, warning_count: int
+) -> None:
+    text = f'{{"ballotcount": {stated}}}\n=a:[A]\n=b:[B]\n3:a>b\n'
+    warning = "the file's ballotcount is '4', but the ballots add up to 3; check that the file is"
+    warnings = read(text.encode(), CountOptions("irv")).warnings
+    assert warnings == (f"{warning} complete",) * warning_count
+
+
+def test_plurality_counts_the_highest_score_of_each_ballot() -> None:
+    ballots = read(b"=a:[A]\n=b:[B]\n3:a/2,b/5\n", CountOptions("plurality"))
+    assert ballots.profile == {b"\1": 3}

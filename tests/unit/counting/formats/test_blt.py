@@ -315,3 +315,10 @@ def test_a_single_seat_method_names_the_option_for_a_file_with_more_seats():
     [(_, reason)] = refused(CORE, CountOptions("irv"))
     assert reason == "it is for 2 seats, and irv elects one; use --seats 1, or another --method"
     assert held(CORE, CountOptions("irv", seats=1)).question.seats == 1
+
+
+@pytest.mark.parametrize("withdrawn", ["-5", "-0", "-1 -2 -3 -4"])
+def test_withdrawing_an_unknown_candidate_or_all_of_them_is_refused(withdrawn: str) -> None:
+    text = CORE.replace("4 2\n", f"4 2\n{withdrawn}\n", 1)
+    with pytest.raises(BallotFileError, match=r"^line 2: .* among 1 to 4, and one must remain"):
+        read(text.encode(), RANKED)

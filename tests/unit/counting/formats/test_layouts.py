@@ -7,7 +7,7 @@ import pytest
 from quorate_counting import unpack
 from quorate_counting.formats import BallotFileError, BallotSet, CountOptions, ReadOptions, read
 from quorate_counting.formats.rule_options import CountRules
-from support.workbooks import ERROR, ods, xls, xlsx
+from support.workbooks import ERROR, edited, ods, xls, xlsx
 
 CLEAN = "Alder,Birch,Cedar\n1,2,3\n2,1,3\n3,1,2\n"
 MICROSOFT = "ID,Start time,Completion time,Email,Name"
@@ -466,3 +466,94 @@ def test_votes_that_may_equal_a_sum_by_chance_are_counted_with_a_warning(text: s
     found = held(text, "plurality", weight="Votes")
     assert votes(found)["Gold"] == 110
     assert "'Gold' has as many votes" in found.warnings[0]
+
+
+TOO_WIDE = ",".join(f"c{number}" for number in range(2001)) + "\n1,2\n"
+TOO_LONG = "Candidate,Ada,Bo\n" + "Alder,1,2\n" * 1001
+ALL_DIFFERENT = "Alder,Birch,Code\n" + "".join(f"1,2,{7 * n + 10}\n" for n in range(12))
+
+
+@pytest.mark.parametrize(
+    ("text", "method", "how", "reason"),
+    [
+        (TOO_WIDE, "irv", {}, "line 1: there may be at most 2,000 columns"),
+        (CLEAN, "score", {"best": "lowest"}, "--best is for ranks that are numbers"),
+        ("Rank 1,Rank 2\nAlder,Birch\n", "irv", {"best": "lowest"}, "--best is for ranks"),
+        (CLEAN, "irv", {"ignore": ("Oak",)}, "--ignore: there is no column 'Oak', only 'Alder'"),
+        (CLEAN, "irv", {"keep": ("Oak",)}, "--keep: there is no column 'Oak'"),
+        (CLEAN, "irv", {"weight": "Oak"}, "--weight: there is no column 'Oak'"),
+        ("Alder,Birch,Weight,Gewicht\n1,2,5,5\n", "irv", {}, "all look like weights"),
+        (
+            "Alder,Birch,Weight\n1,2,1.5\n",
+            "irv",
+            {"decimal_mark": "comma"},
+            "line 2: the weight '1.5' should have a decimal comma",
+        ),
+        (
+            "Ballot 1,Ballot 2\n1,2\n2,1\n",
+            "irv",
+            {"columns": "candidates"},
+            "each column seems to be a ballot; transpose the table",
+        ),
+        (ALL_DIFFERENT, "score", {}, "the column 'Code' has another value in every row"),
+        (TOO_LONG, "irv", {"columns": "voters"}, "line 1: there may be at most 1000 choices"),
+        (
+            "Candidate,Ada,Bo\nAlder,1,2\nBirch,2,1,1\n",
+            "irv",
+            {"columns": "voters"},
+            "line 3: there should be 3 cells, as in the header",
+        ),
+        (
+            "Alder,Birch,Cedar\n1,2,lovely\n2,1,dreadful\n",
+            "irv",
+            {"keep": ("Cedar",)},
+            "if 'Cedar' is not a candidate, add --ignore Cedar",
+        ),
+        (
+            "Budget,Statutes\nfor sure,for sure\nno way,no way\n",
+            "motion",
+            {},
+            "choose the column with the votes with --question TEXT",
+        ),
+    ],
+    ids=lambda value: value[:20] if isinstance(value, str) else None,
+)
+def test_a_sheet_that_breaks_a_limit_or_contradicts_an_option_is_refused(
+    text: str, method: str, how: dict[str, Any], reason: str
+) -> None:
+    assert reason in refusal(text, method, **how)
+
+
+def test_abstentions_in_a_table_of_results_are_votes_on_a_motion() -> None:
+    text = "Answer,Votes\nYes,7\nNo,5\nAbstention,3\n"
+    assert held(text, "motion", weight="Votes").count(b"").counts == (7, 5, 3)
+
+
+def test_a_list_that_has_an_overvote_is_void() -> None:
+    found = held("Vote\nAlder\nAlder\nBirch\novervote\n", "plurality")
+    assert found.void == 1
+    assert "line 5: too many candidates are chosen; the ballot is void" in found.warnings
+
+
+def test_points_with_the_lowest_as_the_best_get_a_warning() -> None:
+    found = held("Alder,Birch\n1 point,2 points\n2 points,1 point\n", best="lowest")
+    assert any("the fewest points are the best" in warning for warning in found.warnings)
+
+
+def test_hidden_rows_of_a_workbook_get_a_warning() -> None:
+    visible = xlsx({"S": [["Alder", "Birch"], [1, 2], [2, 1]]})
+    hidden = edited(visible, '<row r="2"', '<row r="2" hidden="1"')
+    assert held(visible).warnings == ()
+    assert held(hidden).warnings == (
+        "the workbook has hidden rows, which are read like the others",
+    )
+
+
+def test_only_ten_rows_that_are_no_ballots_are_named() -> None:
+    found = held("A title\n" * 12 + CLEAN)
+    assert "2 more lines are not ballots" in found.notes
+
+
+def test_the_option_columns_makes_candidates_of_headings_like_ranks() -> None:
+    found = held("1st choice,2nd choice\n1,2\n2,1\n", columns="candidates")
+    assert found.question.choices == ("1st choice", "2nd choice")

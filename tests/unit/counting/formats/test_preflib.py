@@ -138,3 +138,29 @@ def test_the_category_yes_is_the_best_wherever_it_stands() -> None:
     names = "# CATEGORY NAME 2: Yes\n# ALTERNATIVE NAME 1: A\n# ALTERNATIVE NAME 2: B\n"
     found = read(f"{header}{names}3: 1,2\n".encode(), CountOptions("approval"))
     assert found.count(b"").counts == (0, 3)
+
+
+def test_the_option_best_is_refused_for_rankings() -> None:
+    with pytest.raises(BallotFileError, match="--best does not apply: this file's rankings"):
+        read(PREFLIB.encode(), CountOptions("irv"), how=ReadOptions(best="highest"))
+
+
+@pytest.mark.parametrize("ballot", ["7: 2,1,3", "7.5: 2,{1,3}"])
+def test_a_ballot_needs_whole_voters_and_every_category(ballot: str) -> None:
+    reason = "a ballot is a whole number of voters, a colon and 2 categories"
+    assert refused(CATEGORIES.replace("7: 2,{1,3}", ballot)) == (8, f"'{ballot}': {reason}")
+
+
+@pytest.mark.parametrize(
+    "options",
+    [CountOptions("score", top=1), CountOptions("majority-judgment", grades=("a", "b", "c", "d"))],
+)
+def test_categories_that_do_not_fit_the_scale_are_refused(options: CountOptions) -> None:
+    header = CATEGORIES.partition("7:")[0] + "# CATEGORY NAME 3: Never\n"
+    with pytest.raises(BallotFileError, match="its 3 categories do not fit the scale"):
+        read(f"{header}7: 1,2,3\n".encode(), options)
+
+
+def test_a_ward_whose_names_do_not_begin_their_lines_is_refused() -> None:
+    indented = WARD.replace('"Candidate', ',"Candidate')
+    assert refused(indented) == (1, "the names of candidates should begin their lines")

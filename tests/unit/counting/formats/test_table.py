@@ -159,3 +159,65 @@ def test_remarks_are_told_from_names() -> None:
 def test_the_workbook_library_is_imported_only_for_a_workbook() -> None:
     check = "import sys, quorate_counting.formats; sys.exit('python_calamine' in sys.modules)"
     subprocess.run([sys.executable, "-c", check], check=True)
+
+
+def test_a_sheets_name_is_refused_for_csv() -> None:
+    with pytest.raises(InputError, match="it is not a workbook, so it has no sheets"):
+        read_tables(TEXT.encode(), sheet="S")
+
+
+def test_csv_with_more_cells_than_the_limit_is_refused() -> None:
+    with pytest.raises(InputError, match="more than 3 cells"):
+        read_tables(b"a,b,c\n1,2,3\n", limits=workbook.LIMITS._replace(cells=3))
+
+
+def test_a_workbook_with_a_password_is_named_as_such() -> None:
+    encrypted = b"\xd0\xcf\x11\xe0" + "EncryptedPackage".encode("utf-16-le")
+    with pytest.raises(InputError, match="the workbook has a password"):
+        read_tables(encrypted)
+
+
+def test_a_workbook_with_too_many_parts_is_refused(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(workbook, "_MAX_PARTS", 2)
+    with pytest.raises(InputError, match="the workbook has more than 2 parts"):
+        read_tables(xlsx(SMALL))
+
+
+def test_a_workbook_with_a_compression_that_no_spreadsheet_uses_is_refused() -> None:
+    file = io.BytesIO(xlsx(SMALL))
+    with zipfile.ZipFile(file, "a", zipfile.ZIP_BZIP2) as parts:
+        parts.writestr("extra.xml", "<a/>")
+    with pytest.raises(InputError, match="this is a damaged workbook"):
+        read_tables(file.getvalue())
+
+
+def test_the_text_of_a_repeated_cell_counts_towards_the_limit() -> None:
+    limits = workbook.LIMITS._replace(text_bytes=10_000)
+    single = ods({"S": [["x" * 500]]})
+    repeated = edited(
+        single, "<table:table-cell ", '<table:table-cell table:number-columns-repeated="100" '
+    )
+    assert read_tables(single, limits=limits)[0].rows
+    with pytest.raises(InputError, match="MiB of text"):
+        read_tables(repeated, limits=limits)
+
+
+def test_a_hidden_sheet_of_an_xls_file_is_not_read() -> None:
+    book = xlwt.Workbook()
+    for name, visibility in (("Shown", 0), ("Hidden", 1)):
+        sheet = book.add_sheet(name)
+        sheet.write(0, 0, "a")
+        sheet.visibility = visibility
+    file = io.BytesIO()
+    book.save(file)
+    assert [table.sheet for table in read_tables(file.getvalue())] == ["Shown"]
+
+
+def test_dates_and_times_of_an_xls_file_are_not_read_as_numbers() -> None:
+    book = xlwt.Workbook()
+    sheet = book.add_sheet("S")
+    for column, days in enumerate((0.5, 36526, 36526.5)):
+        sheet.write(0, column, days, xlwt.easyxf(num_format_str="YYYY-MM-DD hh:mm"))
+    file = io.BytesIO()
+    book.save(file)
+    assert cells(file.getvalue()) == [["12:00:00", "2000-01-01", "2000-01-01 12:00:00"]]

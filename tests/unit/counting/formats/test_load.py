@@ -1,0 +1,24 @@
+"""Fitting the ballots of any format to a counting method."""
+
+import pytest
+
+from quorate_counting.formats import BallotFileError, CountOptions, ReadOptions, read
+
+NAMES = '0\n"A"\n"B"\n"C"\n'
+
+
+def test_no_opinion_is_refused_for_a_method_that_compares_no_pairs():
+    data = f"3 1\n1 1 0\n{NAMES}".encode()
+    with pytest.raises(BallotFileError, match="--no-opinion does not apply: irv compares no pairs"):
+        read(data, CountOptions("irv"), how=ReadOptions(no_opinion=True))
+
+
+def test_a_shared_rank_that_exceeds_the_seats_chooses_nobody():
+    ballots = read(f"3 2\n5 1 2=3 0\n{NAMES}".encode(), CountOptions("plurality"))
+    assert ballots.profile == {b"\0": 5}
+
+
+def test_more_votes_than_json_can_hold_are_refused():
+    data = f"3 1\n999999999999.000001 1 0\n{NAMES}".encode()
+    with pytest.raises(BallotFileError, match="more votes with 6 decimals than can be counted"):
+        read(data, CountOptions("irv"))
