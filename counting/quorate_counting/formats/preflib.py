@@ -211,6 +211,8 @@ def _convert_categories(
     if not names:
         most_categories = max((len(ballot.categories) for ballot in ballots), default=1)
         names = [f"category {number}" for number in range(1, most_categories + 1)]
+    if not names:
+        raise refusal(WHOLE_FILE, "its data type is 'cat', but no ballot has a category")
     _check_category_ballots(ballots, len(names))
 
     last_is_best = read_options.best == "highest" if read_options.best else _are_rising(names)

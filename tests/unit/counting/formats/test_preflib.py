@@ -164,3 +164,8 @@ def test_categories_that_do_not_fit_the_scale_are_refused(options: CountOptions)
 def test_a_ward_whose_names_do_not_begin_their_lines_is_refused() -> None:
     indented = WARD.replace('"Candidate', ',"Candidate')
     assert refused(indented) == (1, "the names of candidates should begin their lines")
+
+
+def test_categorical_data_without_any_category_is_refused() -> None:
+    text = "# DATA TYPE: cat\n# NUMBER ALTERNATIVES: 1\n# ALTERNATIVE NAME 1: A\n7:\n"
+    assert refused(text) == (0, "its data type is 'cat', but no ballot has a category")
