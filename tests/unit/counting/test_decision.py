@@ -388,3 +388,55 @@ def test_a_standing_tie_goes_to_a_runoff_only_while_a_seat_is_open(changes, cand
     question = ask("plurality", "ABC", ties="none")
     result = replace(counted(question, chosen(3, 3, 1)), **changes)
     assert runoff_candidates(question, result) == candidates
+
+
+def test_a_quorum_of_those_present_is_refused_outside_a_meeting():
+    question = ask("motion", quorum={"at_least": 2, "counts": "present"})
+    with pytest.raises(QuestionError, match=r"^present: only a meeting's vote"):
+        counted(question, chosen(3, 1))
+
+
+def test_options_that_tie_above_the_default_go_to_a_runoff_by_the_same_method():
+    question = ask("schulze", "ABC", default_option="C", ties="none")
+    result = counted(question, ranked(question, ABC=2, BAC=2))
+    assert result.decision == "tied"
+    assert runoff_question(question, result).method == "schulze"
+
+
+def test_a_count_that_a_tie_stopped_goes_to_a_runoff_by_the_same_method():
+    question = ask("irv", "ABC", ties="none")
+    result = counted(question, ranked(question, A=3, B=2, C=2))
+    assert runoff_question(question, result).method == "irv"
+
+
+def test_yes_votes_have_one_base_for_all_candidates_if_it_is_the_ballots():
+    question = ask("yes-no-abstain", "AB", majority=HALF | {"of": "ballots"})
+    result = counted(question, {(2, 0): 5, (1, 2): 2})
+    assert (result.base, result.needed) == (7, 4)
+
+
+def test_a_tie_between_candidates_with_a_majority_gives_the_others_no_runoff():
+    question = ask("approval", "ABCD", majority=HALF, ties="none")
+    result = counted(question, {(0, 1): 5, (2,): 2, (3,): 1})
+    assert (result.decision, result.runoff) == ("tied", ())
+
+
+def test_a_majority_for_none_of_the_above_leaves_no_runoff():
+    question = ask("plurality", "ABN", majority=HALF, none_of_the_above="N")
+    result = counted(question, chosen(2, 1, 4))
+    assert (result.decision, result.runoff) == ("vacant", ())
+
+
+def test_no_tie_break_puts_a_candidate_ahead_of_none_of_the_above():
+    question = ask("schulze", "AN", none_of_the_above="N", ties="ballot-order")
+    assert counted(question, ranked(question, AN=2, NA=2)).elected == ()
+
+
+def test_star_shows_no_rounds_after_none_of_the_above_has_won_a_seat():
+    question = ask("star", "ABN", none_of_the_above="N", seats=2)
+    result = counted(question, {(3, 1, 5): 4})
+    assert (result.elected, len(result.rounds)) == ((), 2)
+
+
+def test_nobody_can_withdraw_from_a_motion():
+    assert why_cannot_withdraw(ask("motion"), 0) == "a motion has no candidates"

@@ -3,7 +3,8 @@
 import pytest
 
 from quorate_counting import Question, count, pack
-from quorate_counting.margins import Further, could_add_up, could_turn, lower_bound
+from quorate_counting.decision import with_casting_vote
+from quorate_counting.margins import Further, could_add_up, could_turn, lower_bound, margin
 
 
 def count_rankings(method, ballots, **options):
@@ -99,3 +100,53 @@ def test_an_adopted_motion_could_turn_only_with_more_doubtful_votes_than_its_lea
 def test_a_lower_bound_is_known_only_for_one_seat_without_a_default_option(options, bound):
     question, result = count_rankings("schulze", {"ABC": 10}, **options)
     assert lower_bound(question, result) == bound
+
+
+def count_totals(method, votes, **options):
+    """Count a question whose choices have these votes."""
+    fields = {"id": "q", "text": "?", "method": method, **options}
+    if method != "motion":
+        fields["choices"] = list("ABC"[: len(votes)])
+    question = Question.from_json(fields)
+    profile = {pack(question, (choice,)): total for choice, total in enumerate(votes)}
+    return question, count(question, profile, b"lot")
+
+
+def test_a_winner_by_yes_votes_is_safe_until_no_votes_could_cost_the_majority():
+    fields = {"id": "q", "text": "?", "choices": ["A"], "method": "yes-no-abstain"}
+    question = Question.from_json(fields)
+    result = count(question, {pack(question, (2,)): 5, pack(question, (0,)): 2}, b"lot")
+    assert could_change(question, result, 2) is False
+    assert could_change(question, result, 3) is True
+
+
+def test_further_votes_could_bring_about_a_runoff_only_for_a_vacant_seat():
+    majority = {"at_least": "2/3"}
+    question, elected = count_totals("plurality", (20, 1), majority=majority)
+    assert could_change(question, elected, 1) is False
+    question, vacant = count_totals("plurality", (10, 10), majority=majority, runoff=False)
+    assert vacant.decision == "vacant"
+    assert could_change(question, vacant, 1) is False
+
+
+def test_one_of_several_absent_papers_could_make_a_tie_for_the_chair():
+    question, result = count_totals("motion", (0, 0), casting_vote=True)
+    assert result.decision == "rejected"
+    assert could_change(question, result, 2) is True
+
+
+def test_star_is_not_safe_while_a_third_candidate_could_reach_the_runoff():
+    question = Question("q", "?", ("A", "B", "C"), "star", max=3)
+    result = count(question, {pack(question, (5, 4, 4)): 9, pack(question, (5, 4, 3)): 1}, b"lot")
+    assert could_change(question, result, 1) is None
+
+
+def test_the_default_option_is_safe_while_no_option_could_pass_it():
+    question, result = count_rankings("schulze", {"CAB": 5}, default_option="C")
+    assert could_change(question, result, 4) is False
+    assert could_change(question, result, 6) is None
+
+
+def test_a_motion_that_the_chair_has_adopted_has_a_margin_of_one():
+    question, tied = count_totals("motion", (4, 4), casting_vote=True)
+    assert margin(question, with_casting_vote(question, tied, yes=True)) == 1

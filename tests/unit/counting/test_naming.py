@@ -3,7 +3,7 @@
 import pytest
 
 from quorate_counting import Question
-from quorate_counting.naming import describe_answer, read_answer, read_vote
+from quorate_counting.naming import describe_answer, find_name, read_answer, read_vote
 
 NAMES = ("Ann", "Zo\u00eb", "Cyn")
 CHAIR = Question("chair", "Who?", NAMES, "plurality")
@@ -70,3 +70,23 @@ def test_a_vote_that_is_no_object_is_refused() -> None:
 def test_a_number_in_place_of_a_name_is_refused() -> None:
     with pytest.raises(ValueError, match=r"^board: the answer must be a name, or a list"):
         read_answer(BOARD, [0])
+
+
+def test_an_exact_name_is_found_among_names_that_differ_only_in_normalization() -> None:
+    names = ("Zo\u00eb", "Zoe\u0308")
+    assert find_name(names, "Zoe\u0308") == 1
+    assert find_name(names, " Zo\u00eb") is None
+
+
+def test_a_motions_own_word_names_its_choice() -> None:
+    motion = Question("m", "?", ("Buy", "Rent"), "motion")
+    assert read_answer(motion, "Rent") == (1,)
+
+
+def test_a_word_for_yes_names_no_candidate() -> None:
+    with pytest.raises(ValueError, match="is not on the ballot"):
+        read_answer(Question("q", "?", ("Yes", "Ann"), "plurality"), "Ja")
+
+
+def test_an_empty_object_of_scores_is_a_blank_answer() -> None:
+    assert read_answer(YEAR, {}) == ()

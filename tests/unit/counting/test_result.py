@@ -102,3 +102,10 @@ def test_a_count_by_heads_with_too_few_choices_is_refused() -> None:
     written["heads"]["counts"].pop()
     with pytest.raises(ValueError, match="this is no result of question q"):
         Result.from_json(motion, written)
+
+
+@pytest.mark.parametrize("decision", ["postponed", "undecided"])
+def test_a_decision_that_no_count_writes_is_refused(decision: str) -> None:
+    assert Result.from_json(BOARD, WRITTEN | {"decision": "elected"}).decision == "elected"
+    with pytest.raises(ValueError, match="this is no result of question q"):
+        Result.from_json(BOARD, WRITTEN | {"decision": decision})

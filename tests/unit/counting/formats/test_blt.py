@@ -322,3 +322,8 @@ def test_withdrawing_an_unknown_candidate_or_all_of_them_is_refused(withdrawn: s
     text = CORE.replace("4 2\n", f"4 2\n{withdrawn}\n", 1)
     with pytest.raises(BallotFileError, match=r"^line 2: .* among 1 to 4, and one must remain"):
         read(text.encode(), RANKED)
+
+
+def test_a_ballot_that_is_only_a_weight_is_refused() -> None:
+    with pytest.raises(BallotFileError, match=r"^line 2: '3': a ballot ends with 0"):
+        read(CORE.replace("3 1 2 0", "3").encode(), RANKED)

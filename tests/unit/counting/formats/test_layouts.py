@@ -469,7 +469,7 @@ def test_votes_that_may_equal_a_sum_by_chance_are_counted_with_a_warning(text: s
 
 
 TOO_WIDE = ",".join(f"c{number}" for number in range(2001)) + "\n1,2\n"
-TOO_LONG = "Candidate,Ada,Bo\n" + "Alder,1,2\n" * 1001
+TOO_LONG = "Our election\nCandidate,Ada,Bo\n" + "Alder,1,2\n" * 1001
 ALL_DIFFERENT = "Alder,Birch,Code\n" + "".join(f"1,2,{7 * n + 10}\n" for n in range(12))
 
 
@@ -496,7 +496,9 @@ ALL_DIFFERENT = "Alder,Birch,Code\n" + "".join(f"1,2,{7 * n + 10}\n" for n in ra
             "each column seems to be a ballot; transpose the table",
         ),
         (ALL_DIFFERENT, "score", {}, "the column 'Code' has another value in every row"),
-        (TOO_LONG, "irv", {"columns": "voters"}, "line 1: there may be at most 1000 choices"),
+        (TOO_LONG, "irv", {"columns": "voters"}, "line 2: there may be at most 1000 choices"),
+        ("Rank 1,Rank 2\nAlder,Birch\n", "score", {}, "name candidates, but score needs scores"),
+        ("Rank 1,Rank 2\nblank,blank\n", "irv", {}, "should name 1 to 1000 candidates, not 0"),
         (
             "Candidate,Ada,Bo\nAlder,1,2\nBirch,2,1,1\n",
             "irv",
@@ -557,3 +559,8 @@ def test_only_ten_rows_that_are_no_ballots_are_named() -> None:
 def test_the_option_columns_makes_candidates_of_headings_like_ranks() -> None:
     found = held("1st choice,2nd choice\n1,2\n2,1\n", columns="candidates")
     assert found.question.choices == ("1st choice", "2nd choice")
+
+
+def test_a_column_of_text_beside_the_candidates_is_left_out_with_a_warning() -> None:
+    [warning] = held("Alder,Birch,Mood\n1,2,cheerful\n2,1,gloomy\n").warnings
+    assert warning.startswith("not counted, as they seem to be no part of the ballot: the columns")

@@ -3,6 +3,7 @@
 import pytest
 
 from quorate_counting.formats import BallotFileError, CountOptions, ReadOptions, read
+from support.workbooks import xlsx
 
 NAMES = '0\n"A"\n"B"\n"C"\n'
 
@@ -22,3 +23,16 @@ def test_more_votes_than_json_can_hold_are_refused():
     data = f"3 1\n999999999999.000001 1 0\n{NAMES}".encode()
     with pytest.raises(BallotFileError, match="more votes with 6 decimals than can be counted"):
         read(data, CountOptions("irv"))
+
+
+@pytest.mark.parametrize(
+    "data", [b" \n", b",,\n,,\n", xlsx({"S": []})], ids=["text", "csv", "xlsx"]
+)
+def test_a_file_without_content_is_refused(data):
+    with pytest.raises(BallotFileError, match=r"^it is empty$"):
+        read(data, CountOptions("irv"))
+
+
+def test_ballots_that_choose_too_many_are_void_with_a_warning():
+    ballots = read(b"Alder,Birch\nx,\nx,\nx,x\n", CountOptions("plurality"))
+    assert (ballots.void, ballots.warnings) == (1, ("ballots that choose more than 1 are void",))

@@ -7,6 +7,7 @@ import zipfile
 from collections.abc import Callable
 
 import pytest
+import xlrd
 import xlwt
 
 from quorate_counting.formats import workbook
@@ -221,3 +222,34 @@ def test_dates_and_times_of_an_xls_file_are_not_read_as_numbers() -> None:
     file = io.BytesIO()
     book.save(file)
     assert cells(file.getvalue()) == [["12:00:00", "2000-01-01", "2000-01-01 12:00:00"]]
+
+
+def test_a_file_with_a_zero_byte_is_refused_with_its_line() -> None:
+    with pytest.raises(InputError, match="not a text file") as caught:
+        read_tables(b"a,b\n1,\0\n")
+    assert caught.value.line == 2
+
+
+@pytest.mark.parametrize(
+    ("data", "reason"),
+    [
+        (b"a\n1\n2\n", "more than 1 lines"),
+        (b"a\r1\r2\r", "more than 1 lines"),
+        (xlsx(SMALL), "1 rows"),
+    ],
+    ids=["lf", "cr", "xlsx"],
+)
+def test_a_table_with_more_lines_than_the_limit_is_refused(data: bytes, reason: str) -> None:
+    with pytest.raises(InputError, match=reason):
+        read_tables(data, limits=workbook.LIMITS._replace(lines=1))
+
+
+def test_an_xls_file_that_its_library_calls_encrypted_is_named_as_such(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    def refuse(**_options: object) -> None:
+        raise xlrd.XLRDError("Workbook is encrypted")
+
+    monkeypatch.setattr(xlrd, "open_workbook", refuse)
+    with pytest.raises(InputError, match="the workbook has a password"):
+        read_tables(xls(SMALL))
