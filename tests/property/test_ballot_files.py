@@ -107,7 +107,7 @@ def test_a_damaged_file_is_counted_or_refused(lines: Sequence[str], data: DataOb
 
 @pytest.mark.long
 @given(files())
-def test_what_is_written_counts_as_what_was_read(lines: Sequence[str]) -> None:
+def test_an_exported_file_has_the_same_count_as_its_source(lines: Sequence[str]) -> None:
     held = read("\n".join(lines).encode(), RANKED)
     again = read(write_blt(held), RANKED)
     assert (again.profile, again.question.seats) == (held.profile, held.question.seats)

@@ -77,7 +77,7 @@ def profile_of(election: Election, *, times: int = 1) -> Counter[bytes]:
 @pytest.mark.long
 @OFTEN
 @given(rankings(), st.integers(1, 4))
-def test_scottish_stv_is_the_order_stage_by_stage(
+def test_scottish_stv_agrees_with_a_model_of_the_order_at_every_stage(
     papers: tuple[int, list[tuple[int, ...]]], seats: int
 ) -> None:
     choices, ballots = papers
@@ -99,7 +99,9 @@ def test_scottish_stv_is_the_order_stage_by_stage(
 @pytest.mark.long
 @OFTEN
 @given(rankings())
-def test_irv_drops_one_after_the_other(papers: tuple[int, list[tuple[int, ...]]]) -> None:
+def test_irv_agrees_with_a_model_that_excludes_one_choice_at_a_time(
+    papers: tuple[int, list[tuple[int, ...]]],
+) -> None:
     choices, ballots = papers
     result = count(ask("irv", choices), Counter(map(bytes, ballots)), b"")
     try:
@@ -109,7 +111,9 @@ def test_irv_drops_one_after_the_other(papers: tuple[int, list[tuple[int, ...]]]
 
 
 @given(st.integers(1, 5), st.data())
-def test_schulze_finds_the_strongest_of_all_chains(choices: int, data: st.DataObject) -> None:
+def test_schulze_agrees_with_a_model_that_tries_every_path(
+    choices: int, data: st.DataObject
+) -> None:
     """Ranks may be shared, and who has none is behind all that have one."""
     asked = ask("schulze", choices)
     ranks = st.lists(st.integers(0, 5), min_size=choices, max_size=choices)
@@ -129,7 +133,9 @@ def test_schulze_finds_the_strongest_of_all_chains(choices: int, data: st.DataOb
 
 @OFTEN
 @given(st.lists(st.lists(st.integers(-1, 3), min_size=3, max_size=3), min_size=1, max_size=9))
-def test_majority_judgment_takes_middle_grades_away_one_by_one(answers: list[list[int]]) -> None:
+def test_majority_judgment_agrees_with_a_model_that_removes_medians_one_by_one(
+    answers: list[list[int]],
+) -> None:
     judged = ask("majority-judgment", 3)
     assume(all(check(judged, answer) == "" for answer in answers))
     result = count(judged, Counter(pack(judged, answer) for answer in answers), b"")
@@ -159,7 +165,9 @@ def test_every_profile_has_a_result_that_reads_back_what_it_writes(election: Ele
 @pytest.mark.long
 @OFTEN
 @given(elections(), st.integers(2, 1_000_000))
-def test_a_weight_is_as_many_ballots(election: Election, weight: int) -> None:
+def test_a_weighted_ballot_counts_like_that_many_equal_ballots(
+    election: Election, weight: int
+) -> None:
     """But for rounded quotas and transfers, which do not grow evenly, and for the lot."""
     asked, _ = election
     assume(not asked.counting_method.transfers_surplus)

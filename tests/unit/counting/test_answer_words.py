@@ -33,11 +33,11 @@ def test_a_known_word_in_another_position_is_misplaced(choices, wrong):
     assert len(misplaced(motion(*choices))) == wrong
 
 
-def test_one_loose_word_is_only_doubted():
+def test_one_loose_word_in_another_position_is_doubtful_but_not_misplaced():
     assert doubtful(motion("Reject", "Uphold")) == [("Reject", "Yes")]
 
 
-def test_the_reading_names_what_the_officers_own_words_count_as():
+def test_describe_reading_says_what_custom_answer_words_count_as():
     assert describe_reading(motion("Ei", "Kyllä")) == ["Ei counts as Yes.", "Kyllä counts as No."]
     assert describe_reading(motion("Yes", "No", "Abstain")) == []
     graded = Question("q", "?", ("Ann",), "majority-judgment", grades=("Bien", "Passable", "Nul"))
@@ -72,7 +72,5 @@ def test_a_voter_of_an_older_election_gets_the_choice_that_says_yes():
         ("e", ("A favor", "En contra", "Abstención"), "No"),
     ],
 )
-def test_an_initial_with_two_meanings_is_settled_by_the_ballot_or_not_at_all(
-    letter, names, meaning
-):
+def test_an_ambiguous_initial_is_read_in_the_ballots_language_or_not_at_all(letter, names, meaning):
     assert meaning_of_initial(letter, names) == meaning

@@ -117,7 +117,9 @@ _RULES = [
 
 
 @given(st.sampled_from(_RULES), st.integers(1, 4), st.data())
-def test_no_other_answers_change_an_outcome_that_is_called_safe(rules, disputed, data):
+def test_an_outcome_reported_as_safe_survives_any_change_of_the_disputed_ballots(
+    rules, disputed, data
+):
     method, answers, fields = rules
     answer = st.sampled_from([each for each in answers if each or method != "motion"])
     others = [each for each in data.draw(st.lists(answer, max_size=4)) for _ in range(disputed)]

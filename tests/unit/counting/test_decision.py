@@ -82,7 +82,7 @@ def test_a_tied_motion_waits_for_the_casting_vote(yes, decision):
 @pytest.mark.parametrize(
     ("votes", "of"), [((0, 0, 20), "yes+no"), ((9, 10, 0), "yes+no"), ((10, 10, 5), "ballots")]
 )
-def test_the_chair_decides_only_a_tie_that_one_vote_would_carry(votes, of):
+def test_a_motion_is_tied_only_if_one_more_yes_would_adopt_it(votes, of):
     question = ask("motion", casting_vote=True, majority={"of": of})
     assert counted(question, chosen(*votes)).decision == "rejected"
 
@@ -91,13 +91,13 @@ def test_the_chair_decides_only_a_tie_that_one_vote_would_carry(votes, of):
     ("entitled", "blank", "decision"),
     [(999, 0, "adopted"), (1000, 0, "no-quorum"), (1000, 1, "adopted")],
 )
-def test_a_third_must_vote_and_a_blank_ballot_counts(entitled, blank, decision):
+def test_a_quorum_of_a_third_counts_blank_ballots(entitled, blank, decision):
     question = ask("motion", quorum={"at_least": "1/3"})
     result = counted(question, chosen(333, blank=blank), entitled=Headcount(entitled, entitled))
     assert result.decision == decision
 
 
-def test_a_share_of_an_unknown_electorate_is_refused():
+def test_a_rule_about_the_electorate_is_refused_if_its_size_is_unknown():
     with pytest.raises(QuestionError, match="entitled"):
         counted(ask("motion", quorum={"at_least": "1/3"}), chosen(5))
 
@@ -122,7 +122,7 @@ def test_invalid_ballots_are_in_the_base_only_if_the_rule_says_so(of, needed, el
 
 
 @pytest.mark.parametrize(("by", "is_met"), [("weight", True), ("heads", False), ("both", False)])
-def test_a_quorum_goes_by_heads_or_weight(by, is_met):
+def test_a_quorum_is_measured_in_heads_or_weight_as_its_rule_says(by, is_met):
     question = ask("motion", quorum={"at_least": "1/2", "by": by})
     result = counted(
         question, chosen(30, 12), voted=Headcount(42, 62), entitled=Headcount(100, 120)
@@ -130,14 +130,14 @@ def test_a_quorum_goes_by_heads_or_weight(by, is_met):
     assert result.quorum.met is is_met
 
 
-def test_three_quarters_pass_by_weight_and_fail_by_heads():
+def test_the_same_ballots_reach_three_quarters_by_weight_but_not_by_heads():
     question = ask("motion", majority={"at_least": "3/4"})
     assert counted(question, chosen(50, 12), weighted=True).decision == "adopted"
     assert counted(question, chosen(30, 12)).decision == "rejected"
 
 
 @pytest.mark.parametrize(("weighted", "needed"), [(True, 61), (False, 51)])
-def test_all_entitled_are_measured_as_the_votes_are(weighted, needed):
+def test_a_majority_of_the_entitled_uses_weights_only_in_a_weighted_count(weighted, needed):
     question = ask("motion", majority={"of": "entitled"})
     result = counted(question, chosen(55), entitled=Headcount(100, 120), weighted=weighted)
     assert result.needed == needed
@@ -172,7 +172,7 @@ def test_without_a_runoff_or_a_rival_the_seat_is_vacant(choices, options):
 @pytest.mark.parametrize(
     ("of", "elected", "decision"), [("yes+no", "ABD", "elected"), ("ballots", "AB", "vacant")]
 )
-def test_yes_no_or_abstain_for_each_candidate(of, elected, decision):
+def test_yes_no_abstain_elects_the_candidates_who_reach_the_majority(of, elected, decision):
     question = ask("yes-no-abstain", "ABCD", seats=3, majority={"of": of})
     votes = [(30, 10, 10), (26, 24, 0), (20, 20, 10), (12, 5, 33)]
     columns = [[2] * yes + [0] * no + [-1] * abstain for yes, no, abstain in votes]
@@ -190,7 +190,7 @@ def test_reopened_nominations_leave_the_seat_vacant(method):
 
 
 @pytest.mark.parametrize("method", ["scottish-stv", "meek"])
-def test_an_elected_ron_passes_its_surplus_to_a_new_ron(method):
+def test_none_of_the_above_passes_its_surplus_to_its_next_copy(method):
     question = ask(method, "AB", seats=3, none_of_the_above="R")
     result = counted(question, ranked(question, R=60, A=25, B=15))
     assert (result.decision, result.elected) == ("vacant", (0,))
@@ -203,7 +203,7 @@ def test_an_elected_ron_passes_its_surplus_to_a_new_ron(method):
     ("ballots", "elected"),
     [({"A": 50, "B": 40, "R": 10}, "AB"), ({"A": 50, "B": 10, "R": 40}, "A")],
 )
-def test_unopposed_candidates_must_still_beat_ron(method, ballots, elected):
+def test_unopposed_candidates_must_still_beat_none_of_the_above(method, ballots, elected):
     question = ask(method, "AB", seats=2, none_of_the_above="R")
     assert names(question, counted(question, ranked(question, **ballots)).elected) == elected
 
@@ -243,7 +243,7 @@ def test_options_must_beat_the_default_by_their_ratio(options, dropped, winner, 
 
 
 @pytest.mark.parametrize(("no_opinion", "winner"), [(True, "A"), (False, "B")])
-def test_no_opinion_is_not_last_place(no_opinion, winner):
+def test_with_no_opinion_an_unranked_choice_is_not_ranked_last(no_opinion, winner):
     question = ask("schulze", "ABC", no_opinion=no_opinion)
     result = counted(question, ranked(question, ABC=3, BAC=1, BC=3))
     assert names(question, result.elected) == winner
@@ -304,13 +304,13 @@ def test_equal_averages_are_a_tie_only_for_the_last_seat(seats, given, ties):
 
 
 @pytest.mark.parametrize(("method", "winner"), [("star", "C"), ("star/2", "B")])
-def test_three_level_in_star_go_by_fives_from_version_2(method, winner):
+def test_star_2_breaks_a_three_way_tie_by_fives(method, winner):
     question = ask(method, "ABCD")
     ballots = [(0, 5, 3, 3), (1, 1, 4, 5), (0, 1, 3, 4), (1, 5, 1, 0), (3, 1, 2, 1)]
     assert names(question, counted(question, dict.fromkeys(ballots, 1)).elected) == winner
 
 
-def test_a_tie_decides_nothing_if_there_are_seats_for_all():
+def test_tied_candidates_are_all_elected_if_there_are_seats_for_all():
     assert counted(ask("star/2", "AB", seats=2, ties="none"), {(3, 3): 2}).elected == (0, 1)
 
 
@@ -357,13 +357,13 @@ def test_meek_passes_a_share_of_every_ballot_through_the_elected():
         ("dhondt", {"list_sizes": [3]}, "list_sizes"),
     ],
 )
-def test_a_rule_that_makes_no_sense_is_refused_with_its_field(method, options, field):
+def test_an_invalid_rule_is_refused_with_its_field(method, options, field):
     choices = {} if method == "motion" else {"choices": ["A", "B"]}
     with pytest.raises(QuestionError, match=f"^{field}: "):
         Question.from_json({"id": "q", "text": "?", "method": method} | choices | options)
 
 
-def test_only_a_question_that_uses_something_new_has_version_2():
+def test_a_question_has_version_2_only_if_version_1_cannot_express_it():
     assert ask("scottish-stv", "ABC", seats=2, ties="none").version == 1
     new = [ask("meek", "AB"), ask("approval", "AB", seats=3), ask("irv", "AB", shuffle=True)]
     assert {question.version for question in new} == {2}

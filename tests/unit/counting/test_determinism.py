@@ -158,7 +158,7 @@ for rule, method in sorted(METHODS.items(), key=lambda each: (each[1].since_vers
 """
 
 
-def test_results_have_the_digests_that_they_always_had() -> None:
+def test_every_method_keeps_its_released_digest_under_any_hash_seed() -> None:
     """Whatever seeds the hashes of this process; tox runs this on every Python that is there.
 
     A digest that changes is a rule that changed: it needs another version, not another digest.

@@ -49,7 +49,7 @@ def outputs(name):
 
 
 @pytest.mark.parametrize("name", WRITTEN.values(), ids=WRITTEN)
-def test_a_name_appears_as_written_and_is_kept_from_translators(name):
+def test_a_name_appears_as_written_and_is_marked_as_not_to_be_translated(name):
     shown = outputs(name)
     assert [form for form, text in shown.items() if name not in text] == []
     page = shown["html"]
@@ -62,7 +62,7 @@ def test_a_control_character_reaches_no_output(char):
     assert [form for form, text in shown.items() if char in text] == []
 
 
-def test_a_joiner_that_joins_nothing_is_shown():
+def test_a_joiner_between_ascii_characters_is_escaped():
     assert visible("A\u200dnn") == "A\\u200dnn"
 
 

@@ -97,7 +97,7 @@ def test_both_majorities_are_needed(yes, no, decision):
 @pytest.mark.parametrize(
     ("of", "base"), [("yes+no", 3), ("yes+no+invalid", 5), ("ballots", 7), ("entitled", 10)]
 )
-def test_every_base_is_in_heads(of, base):
+def test_the_majority_by_heads_counts_every_base_in_heads(of, base):
     question = motion(heads_majority=HALF | {"of": of})
     result = count_both(question, [(each, 50) for each in (YES, *ANSWERS)], OWNERS, sealed=[70])
     heads = {"base": base, "blank": 1, "counts": [2, 1, 1], "needed": base // 2 + 1, "void": 2}

@@ -44,7 +44,7 @@ def forms(publication):
 
 
 @pytest.mark.long
-def test_no_paper_changes_a_decided_question_and_some_paper_changes_most_others():
+def test_uncounted_papers_cannot_change_a_decided_question_but_most_undecided_ones():
     rng, seen = random.Random(1), Counter()  # noqa: S311 - repeatable cases
     for _ in range(1200):
         case = UncountedCase(rng)
@@ -60,7 +60,7 @@ def test_no_paper_changes_a_decided_question_and_some_paper_changes_most_others(
 
 
 @pytest.mark.long
-def test_a_reader_of_the_manual_finds_the_same_questions_undecided():
+def test_the_documented_rules_find_the_same_questions_undecided():
     rng = random.Random(2)  # noqa: S311 - repeatable cases
     for _ in range(3000):
         case = UncountedCase(rng)
@@ -125,7 +125,7 @@ def test_missing_papers_and_too_few_uncounted_ones_only_add_a_sentence(marks, do
         assert sentence in text
 
 
-def test_a_disputed_mark_is_no_stolen_ballot_and_may_have_cost_the_quorum():
+def test_a_disputed_mark_has_its_own_wording_and_may_have_cost_the_quorum():
     question, result = EXAMPLES["no quorum"]
     short = result.quorum.heads.needed - result.quorum.heads.voted
     made = Corrections(disputed=Headcount(short, short), disputed_marks=short)

@@ -16,7 +16,7 @@ ALLOWED = re.compile(
 
 
 @pytest.mark.parametrize("text", HOSTILE + ORDINARY, ids=lambda text: ascii(text[:20]))
-def test_only_harmless_elements_and_printable_text_come_out(text: str) -> None:
+def test_any_text_renders_as_harmless_elements_and_printable_characters(text: str) -> None:
     assert not set(ALLOWED.sub("", to_html(text))) & set('<>"')
     assert to_text(text).replace("\n", "").isprintable()
 

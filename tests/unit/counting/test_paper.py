@@ -29,7 +29,7 @@ def test_a_withdrawal_leaves_the_order_of_the_others() -> None:
 
 
 @pytest.mark.parametrize("method", ["approval", "irv", "score"])
-def test_every_minimum_stays_attainable(method: str) -> None:
+def test_a_questions_minimum_stays_attainable_after_withdrawals(method: str) -> None:
     for least, none, count in product((1, 2, 3), (False, True), range(4)):
         asked = question(method, min=least, blank=False, none_of_the_above=none)
         for withdrawn in combinations(range(3), count):

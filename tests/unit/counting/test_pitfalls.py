@@ -54,11 +54,13 @@ def codes(question: Mapping[str, object], weights: Mapping[int, int], **terms: o
         ),
     ],
 )
-def test_rules(question: Mapping[str, object], expected: list[str]) -> None:
+def test_a_questions_rules_get_exactly_the_expected_warnings(
+    question: Mapping[str, object], expected: list[str]
+) -> None:
     assert codes(question, SIXTY) == expected
 
 
-def test_an_empty_roll_reaches_no_share() -> None:
+def test_an_empty_roll_makes_the_majority_and_the_quorum_unreachable() -> None:
     question = MOTION | {"majority": {"of": "entitled"}, "quorum": {"at_least": "1/3"}}
     assert codes(question, {}) == ["majority-unreachable", "quorum-unreachable"]
 
@@ -79,7 +81,7 @@ def test_an_empty_roll_reaches_no_share() -> None:
         "Es sind drei Personen zu wählen",
     ],
 )
-def test_a_text_that_speaks_of_other_seats(text: str) -> None:
+def test_a_text_that_states_another_number_of_seats_gets_a_warning(text: str) -> None:
     assert codes({"text": text}, SIXTY) == ["seats-differ"]
     assert codes({"text": text, "seats": 2}, SIXTY) == ["seats-differ"]
     assert codes({"text": text, "seats": 3}, SIXTY) == []
@@ -97,11 +99,11 @@ def test_a_text_that_speaks_of_other_seats(text: str) -> None:
         "Choose up to 5",
     ],
 )
-def test_other_numbers_are_not_seats(text: str) -> None:
+def test_numbers_that_do_not_count_seats_get_no_warning(text: str) -> None:
     assert codes({"text": text, "method": "approval"}, SIXTY) == []
 
 
-def test_ignored_weights_need_a_decision() -> None:
+def test_unequal_weights_get_a_warning_unless_the_election_states_its_weighting() -> None:
     assert codes({}, WEIGHTED) == ["weights-ignored"]
     assert codes({}, WEIGHTED, weighted=True) == []
     assert codes({"weighted": True}, WEIGHTED) == []

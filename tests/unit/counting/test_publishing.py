@@ -58,7 +58,9 @@ class Page(HTMLParser):
         self.links += [name for name, _ in attrs if name in {"src", "href", "srcset", "action"}]
 
 
-def test_a_page_runs_nothing_and_loads_nothing_whatever_names_hold(published: Publication) -> None:
+def test_a_result_page_has_no_scripts_or_external_resources_for_any_names(
+    published: Publication,
+) -> None:
     text = write_page(published).decode()
     page = Page(text)
     assert not page.elements & {"script", "link", "img", "iframe", "object", "base", "form"}
@@ -69,7 +71,7 @@ def test_a_page_runs_nothing_and_loads_nothing_whatever_names_hold(published: Pu
     assert text.count("<h2 ") == 2 * len(METHODS)  # above the outcome, and above the votes
 
 
-def test_a_sheet_has_all_columns_in_each_row_and_no_formula(published: Publication) -> None:
+def test_the_csv_has_all_columns_in_each_row_and_no_formula(published: Publication) -> None:
     rows = list(csv.DictReader(io.StringIO(write_csv(published).decode("utf-8-sig"))))
     assert not [cell for row in rows for cell in row.values() if cell.startswith(("=", "+", "@"))]
     [elected] = [row for row in rows if (row["question"], row["elected"]) == ("plurality", "1")]
@@ -77,7 +79,7 @@ def test_a_sheet_has_all_columns_in_each_row_and_no_formula(published: Publicati
     assert {row["round"] for row in rows if row["question"] == "irv"} >= {"", "1"}
 
 
-def test_a_document_holds_the_bytes_that_its_digest_is_of(published: Publication) -> None:
+def test_the_json_export_has_the_result_that_its_digest_covers(published: Publication) -> None:
     document = json.loads(write_json(published))
     assert sha256(rfc8785.dumps(document["result"])).hexdigest() == document["digest"]
 

@@ -128,7 +128,7 @@ def test_an_invalid_answer_gives_the_reason(method: str, answer: object, flaw: s
     assert check(question(method), answer) == flaw
 
 
-def test_a_question_may_insist_on_an_answer() -> None:
+def test_a_blank_answer_is_refused_if_the_question_forbids_it() -> None:
     assert check(question("plurality", blank=False), []) == "this question can't be left blank"
 
 

@@ -86,7 +86,7 @@ def test_any_json_is_a_result_or_refused(value: Any, member: str) -> None:
         )
 
 
-def test_a_number_that_many_programs_would_round_is_a_text() -> None:
+def test_a_total_beyond_the_json_integer_limit_is_written_as_a_string() -> None:
     asked = Question("q", "?", ("A", "B"), "score", 1, 2, top=100)
     result = count(asked, {pack(asked, (100, 1)): 10**15}, b"")
     assert result.as_json(asked)["counts"] == ["100000000000000000", 10**15]

@@ -73,11 +73,11 @@ def test_every_form_has_both_majorities_in_shares_and_names_the_missed_one():
         ([(NO, 5)], "", "Both majorities were missed."),
     ],
 )
-def test_the_verdict_says_what_was_missed(ballots, unit, words):
+def test_the_verdict_names_the_majority_that_was_missed(ballots, unit, words):
     assert words in str(sections(roof(ballots, unit, heads_majority=HALF))[0].verdict)
 
 
-def test_programs_get_whole_weights_with_the_unit():
+def test_json_and_csv_have_whole_weights_and_their_unit():
     both = replace(roof(heads_majority=HALF), paper=PaperCount(ballots=2, marks=3))
     document = json.loads(write_json(both))
     assert (document["weight_unit"], document["counts"][0]["count"]) == ("0.01", 41_250)
@@ -150,5 +150,5 @@ def test_a_show_of_hands_has_only_the_numbers_that_were_counted():
         ("schulze", "Head-to-head wins: Ben 3 of 3, Ann 2 of 3, Cyn 1 of 3, Dan 0 of 3."),
     ],
 )
-def test_one_line_has_every_choice(example, figures):
+def test_the_line_of_figures_has_every_choice(example, figures):
     assert sections(published(EXAMPLES[example]), name=str)[0].figures == figures

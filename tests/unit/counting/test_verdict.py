@@ -99,7 +99,7 @@ def test_a_page_of_several_questions_has_each_sentence_once(example):
     assert all(text.count(each) == 1 for each in (*said.explanation, *said.reasons))
 
 
-def test_a_missed_majority_stands_beside_its_outcome():
+def test_a_missed_majority_is_shown_beside_its_outcome():
     missed = [
         each
         for each in map(wording, EXAMPLES)
@@ -110,7 +110,7 @@ def test_a_missed_majority_stands_beside_its_outcome():
         assert re.search("needed|was missed|were missed", str(caveats(each)))
 
 
-def test_a_quorum_that_all_questions_miss_follows_their_outcomes_once():
+def test_a_quorum_that_all_questions_miss_is_shown_once_after_their_outcomes():
     text = text_of(write_page(published(*[EXAMPLES["no quorum"]] * 2)))
     assert text.count("The quorum was") == text.count("nothing is decided. The quorum was") == 1
 

@@ -22,7 +22,7 @@ def outcome(question, result):
 
 
 @pytest.mark.long
-def test_the_rule_agrees_with_trying_every_ballot():
+def test_the_verdict_on_withheld_ballots_agrees_with_trying_every_ballot():
     rng, seen = random.Random(1), Counter()  # noqa: S311 - repeatable cases
     for _ in range(2000):
         case = WithheldCase(rng)
@@ -92,7 +92,7 @@ def test_an_earlier_casting_vote_stays_in_the_json_and_decides_nothing():
     assert after["undecided"] == ["q0"]
 
 
-def test_no_node_can_sign_a_result_as_undecided():
+def test_a_written_result_with_the_decision_undecided_is_refused():
     question, result = EXAMPLES["tied"]
     with pytest.raises(ValueError, match="no result"):
         Result.from_json(question, with_withheld(question, result, 1).as_json(question))

@@ -16,7 +16,9 @@ from quorate_counting.formats.model import MAX_CANDIDATES, MAX_LINE_BYTES
         (CountOptions("schulze"), "A,B b,C\nNo opinion,1,2\n"),
     ],
 )
-def test_what_is_written_is_read_again(options: CountOptions, sheet: str) -> None:
+def test_a_written_abif_file_reads_back_as_the_same_ballots(
+    options: CountOptions, sheet: str
+) -> None:
     first = read(sheet.encode(), options)
     again = read(write_abif(first), CountOptions(options.method))
     assert (again.question.choices, again.profile) == (first.question.choices, first.profile)

@@ -103,7 +103,7 @@ def test_cells_that_may_be_votes_get_no_option_that_drops_them(text, method, cau
     assert not _OPTION.search(error)
 
 
-def test_a_column_that_may_not_be_a_rank_is_asked_about():
+def test_a_column_that_may_not_be_a_rank_is_refused_with_options():
     text = numbered("Osasto,Paras,Toinen", "North,{1}")
     assert "--ignore Osasto" in refusal(text, columns="ranks")
     assert winner(counted(text, columns="ranks", ignore=("Osasto",))) == "Birch"
@@ -118,11 +118,11 @@ def test_a_scale_whose_best_end_is_high_is_not_read_as_ranks():
     assert "add --best highest" in refusal("Alder,Birch\n1 - Poor,2 - Excellent\n")
 
 
-def test_ranks_in_words_cannot_be_turned_upside_down():
+def test_ranks_in_words_refuse_the_option_best_highest():
     assert "omit --best" in refusal("Alder,Birch\n2e,1er\n", best="highest")
 
 
-def test_a_table_that_was_transposed_by_hand_keeps_its_corner():
+def test_a_table_transposed_by_hand_is_read_despite_its_old_corner_heading():
     assert winner(counted("Candidate,Alder,Birch,Cedar\nAda,2,1,3\nBo,3,1,2\n")) == "Birch"
 
 
@@ -214,7 +214,7 @@ SCORES_ON_THEIR_SIDE = "Alder,1,2,0\nBirch,5,4,5\n"
         "Name,Ada,Bo,Total\nAlder,2,1,3\nBirch,4,5,9\n",
     ],
 )
-def test_scores_on_their_side_are_refused_if_the_headings_show_it(text):
+def test_transposed_scores_are_refused_if_the_headings_show_it(text):
     assert winners_after_advice(text, "score", {}) == {"Birch"}
 
 
@@ -227,7 +227,7 @@ def test_scores_on_their_side_are_refused_if_the_headings_show_it(text):
         ",Ada,Bo,Cal\nCedar,1,1,1\nElm,0,1,0\n" + SCORES_ON_THEIR_SIDE,
     ],
 )
-def test_scores_that_may_lie_on_their_side_get_a_warning(text):
+def test_scores_that_may_be_transposed_get_a_warning(text):
     assert "--columns voters" in "\n".join(counted(text, "score").warnings)
     turned = counted(text, "score", columns="voters")
     assert winner(turned) == "Birch"

@@ -56,7 +56,7 @@ def refused(text: str | bytes, terms: CountOptions = RANKED) -> list[tuple[int, 
 
 
 @pytest.mark.parametrize("name", ["plain-core", "no-title", "latin-1", *PARTIES])
-def test_the_shapes_of_published_wards_are_one_election(name: str) -> None:
+def test_all_published_variants_of_a_ward_give_the_same_election(name: str) -> None:
     found = held((PUBLISHED / f"{name}.blt").read_bytes(), CountOptions("scottish-stv"))
     assert found.profile == held(CORE).profile
     assert found.title == ("" if name == "no-title" else "Hill ward")
@@ -72,7 +72,7 @@ def test_the_shapes_of_published_wards_are_one_election(name: str) -> None:
     assert (result.blank, result.valid, result.quota) == (1, 8, 300_000)
 
 
-def test_the_encoding_that_was_taken_is_named() -> None:
+def test_a_guessed_encoding_is_named_in_a_warning() -> None:
     latin = held((PUBLISHED / "latin-1.blt").read_bytes())
     assert latin.candidates[1] == Candidate("Renée BIRCH")
     assert "was read as Latin-1" in latin.warnings[0]
@@ -109,7 +109,7 @@ def test_whitespace_and_comments_are_ignored() -> None:
     assert held(CORE.replace("\n", " " * 500 + "\r")) == held(CORE)
 
 
-def test_what_opavote_and_others_write_is_read() -> None:
+def test_the_blt_dialects_of_opavote_and_other_programs_are_read() -> None:
     assert ballots("2 3 - 2 0") == ballots("2 3 2 0") == {b"\2\1": 2}
     assert refused(CORE.replace("3 1 2 0", "3 0 2 0"))[0][1].endswith("; a skipped rank is -")
     assert ballots("1 3=2 1 0") == ballots("1 (2 3) 1 0") == ballots("1 2 = 3 1 0")
@@ -130,7 +130,7 @@ def test_an_option_lets_a_ballot_with_a_repeated_candidate_count() -> None:
     assert found.warnings[0].startswith("line 2: a candidate is ranked twice")
 
 
-def test_an_option_for_tables_is_not_ignored() -> None:
+def test_an_option_for_tables_is_refused_for_a_blt_file() -> None:
     with pytest.raises(BallotFileError, match="--ignore is for tables"):
         read(CORE.encode(), RANKED, how=ReadOptions(ignore=("Alder",)))
 
@@ -183,7 +183,7 @@ def test_a_thousand_candidates_are_read() -> None:
         "1 ² 0",
     ],
 )
-def test_a_ballot_that_could_mean_something_else_is_refused(ballot: str) -> None:
+def test_an_ambiguous_ballot_line_is_refused(ballot: str) -> None:
     text = CORE.replace("2 3 4 0", ballot).replace("4 2\n", "3 2\n").replace("1 4 3 0\n", "")
     text = text.replace('"Dogwood"\n', "")
     [(line, reason)] = refused(text)
@@ -217,7 +217,7 @@ def test_up_to_ten_bad_lines_are_reported() -> None:
     assert len(refused(CORE.replace("1 0\n", many))) == 10
 
 
-def test_a_line_and_a_file_have_limits() -> None:
+def test_a_line_or_a_file_above_its_size_limit_is_refused() -> None:
     [(line, reason)] = refused(CORE.replace("3 1 2 0", f"3 {'1 ' * 40_000}0"))
     assert (line, reason.endswith("a line may have at most 65536 bytes")) == (2, True)
     assert refused(b" " * (MAX_BYTES + 1)) == [(0, "it is larger than 64 MiB")]
@@ -252,14 +252,14 @@ def test_names_must_be_as_many_as_candidates_or_one_more() -> None:
         '"Ann ALDER,Green Party (Green Party)"',
     ],
 )
-def test_a_name_and_a_party_are_told_apart(line: str) -> None:
+def test_a_name_line_is_split_into_name_and_party(line: str) -> None:
     assert held(CORE.replace('"Alder"', line)).candidates[0] == Candidate(
         "Ann ALDER", "Green Party"
     )
 
 
 @pytest.mark.parametrize("name", ['Ann "Annie" ALDER', "Ann (Annie) ALDER", "Ann's #1 (", "(Ann)"])
-def test_what_only_looks_like_a_party_stays_in_the_name(name: str) -> None:
+def test_text_that_only_looks_like_a_party_stays_in_the_name(name: str) -> None:
     quoted = '"' + name.replace('"', '""') + '"'
     assert held(CORE.replace('"Alder"', quoted)).candidates[0] == Candidate(name)
     irish = "Ann O'ALDER D'ARCY"
@@ -267,16 +267,16 @@ def test_what_only_looks_like_a_party_stays_in_the_name(name: str) -> None:
 
 
 @pytest.mark.parametrize("line", ['"Ann ALDER """""', '"Ann ALDER" ""', '"""Ann ALDER"" """""'])
-def test_a_party_of_no_letters_is_none(line: str) -> None:
+def test_an_empty_party_is_read_as_no_party(line: str) -> None:
     assert held(CORE.replace('"Alder"', line)).candidates[0] == Candidate("Ann ALDER")
 
 
-def test_names_that_are_equal_stay_apart() -> None:
+def test_candidates_with_equal_names_get_distinct_labels() -> None:
     twice = CORE.replace('"Birch"', '"Alder" "Blue"').replace("Cedar", "Dogwood")
     assert held(twice).question.choices == ("Alder", "Alder (Blue)", "Dogwood [3]", "Dogwood [4]")
 
 
-def test_rankings_choose_for_rules_that_count_choices() -> None:
+def test_a_choosing_method_counts_the_top_ranks_of_each_ranking() -> None:
     first = held(CORE, CountOptions("plurality", seats=1))
     assert first.profile == {b"\0": 3, b"\1": 2, b"\2": 2, b"\3": 1, b"": 1}
     everybody = held(CORE, CountOptions("approval"))

@@ -76,7 +76,7 @@ def ballots(found: BallotSet) -> dict[str, int]:
     ],
     ids=lambda text: text[:20],
 )
-def test_a_sheet_gives_the_ballots_of_a_clean_one(text: str) -> None:
+def test_every_layout_gives_the_same_ballots_as_a_clean_sheet(text: str) -> None:
     found, clean = held(text), held(CLEAN)
     assert (found.question, found.profile, found.void) == (clean.question, clean.profile, 0)
 
@@ -136,7 +136,7 @@ def test_a_column_that_only_adds_ties_gets_a_warning() -> None:
     assert any("the column 'Hall' repeats ranks" in each for each in held(text).warnings)
 
 
-def test_ballots_that_put_the_favourite_highest_need_the_option() -> None:
+def test_ballots_that_put_the_favourite_highest_need_the_option_best() -> None:
     text = "A,B,C,D,E\n1,1,1,4,5\n1,5,1,1,1\n2,1,3,4,5\n"
     assert "add --best highest" in refusal(text, "schulze")
     assert held(text, "schulze", best="highest").count(b"").elected == (4,)
@@ -187,7 +187,7 @@ def test_an_irregular_ranking_follows_its_rule_and_is_reported(
     assert any(each.startswith("line 2: ") for each in found.notes + found.warnings)
 
 
-def test_the_rules_also_apply_to_numbers() -> None:
+def test_the_rules_for_irregular_ranks_also_apply_to_numbers_below_candidates() -> None:
     found = held("A,B,C\n1,3,\n1,1,3\n", "schulze", skipped_rank="stop")
     assert ballots(found) == {"A": 1, "A=B>C": 1}
     header = "ballot_id,precinct,A,B,C,overvote_rank,has_duplicate_rank"
@@ -195,7 +195,7 @@ def test_the_rules_also_apply_to_numbers() -> None:
     assert ballots(held("Timestamp,Q [A],Q [B]\nt,1st;3rd,2nd\n")) == {"A>B": 1}
 
 
-def test_one_spoilt_ballot_is_void_and_many_are_a_misreading() -> None:
+def test_one_unreadable_ballot_is_void_and_many_refuse_the_file() -> None:
     found = held(CLEAN + "1,?,2\nspoilt,,\n")
     assert found.count(b"").void == 2
     assert "line 5: '?' under 'Birch' should be a rank" in found.warnings[-1]
@@ -260,7 +260,7 @@ def test_motions_and_lists_are_read_by_meaning() -> None:
         ('weight,A,B\n"1,200",1,2\n', "write 1200 or 1.200"),
     ],
 )
-def test_an_ambiguous_sheet_is_refused_with_the_way_out(text: str, way_out: str) -> None:
+def test_an_ambiguous_sheet_is_refused_with_a_hint(text: str, way_out: str) -> None:
     assert way_out in refusal(text)
 
 
@@ -288,7 +288,7 @@ def test_an_ambiguous_sheet_is_refused_with_the_way_out(text: str, way_out: str)
         ("A,B\n1,9\n", "a rank is above 2"),
     ],
 )
-def test_what_does_not_add_up_gets_a_warning(text: str, warning: str) -> None:
+def test_an_inconsistent_sheet_gets_a_warning(text: str, warning: str) -> None:
     (found,) = held(text).warnings
     assert warning in found
 
@@ -379,14 +379,16 @@ SIGNED_NAMES = [
         ("Quality > price", "Cheapest", "Nearest"),
     ],
 )
-def test_a_chosen_option_is_not_cut_up(names: tuple[str, ...]) -> None:
+def test_a_chosen_option_with_a_separator_in_its_name_is_not_split(names: tuple[str, ...]) -> None:
     assert votes(held(form(*names * 2), "plurality")) == dict.fromkeys(names, 2)
     assert votes(held(form(*names * 2), "dhondt", 3)) == dict.fromkeys(names, 2)
 
 
 @pytest.mark.parametrize("names", SIGNED_NAMES)
 @pytest.mark.parametrize("between", [";", ", "])
-def test_an_option_in_a_list_is_not_cut_up(names: tuple[str, ...], between: str) -> None:
+def test_a_listed_option_with_a_separator_in_its_name_is_not_split(
+    names: tuple[str, ...], between: str
+) -> None:
     text = form(between.join(names), between.join(names[1:]), names[0])
     assert votes(held(text, "approval")) == dict.fromkeys(names, 2)
 
@@ -407,14 +409,16 @@ LISTS = "Party,Votes\nRed,61\nBlue,30\nGreen,19\n"
         ("Blank votes", 0, 120),
     ],
 )
-def test_a_figure_about_the_election_wins_no_seat(label: str, void: int, blank: int) -> None:
+def test_a_row_of_statistics_is_not_counted_as_a_candidate(
+    label: str, void: int, blank: int
+) -> None:
     for text in (f"{LISTS}{label},120", LISTS.replace("Red", f"{label},120\nRed")):
         found = held(text, "dhondt", 5, weight="Votes")
         assert votes(found) == {"Red": 61, "Blue": 30, "Green": 19}
         assert (found.void, found.count(b"").blank) == (void, blank)
 
 
-def test_a_sum_with_an_unknown_label_is_not_counted_unasked() -> None:
+def test_a_sum_with_an_unknown_label_is_refused_until_an_option_keeps_it() -> None:
     text = f"{LISTS}Yhteensä,110"
     assert "line 5: 'Yhteensä' has as many votes" in refusal(text, "dhondt", weight="Votes")
     assert votes(held(text, "dhondt", weight="Votes", keep=("Yhteensä",)))["Yhteensä"] == 110
@@ -427,7 +431,7 @@ def test_a_number_cell_is_no_ambiguous_weight(how: Any) -> None:
     assert CountRules().count(held(book, "plurality", **how), b"")[1].elected == (1,)
 
 
-def test_an_ambiguous_weight_never_decides() -> None:
+def test_an_outcome_that_depends_on_an_ambiguous_weight_is_refused() -> None:
     def winner(rival: int, **how: Any) -> tuple[int, ...]:
         found = held(f"weight;A;B\n1.500;x;\n{rival};;x", "plurality", **how)
         return CountRules().count(found, b"")[1].elected

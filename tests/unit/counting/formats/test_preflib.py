@@ -45,7 +45,7 @@ def refused(text: str) -> tuple[int, str]:
     return flaw.line, flaw.text
 
 
-def test_preflib_says_what_a_blt_file_says() -> None:
+def test_a_preflib_file_gives_the_same_ballots_as_its_blt_form() -> None:
     assert held(PREFLIB) == held(BLT)
     assert held(PREFLIB.replace(" Hill, Dale", "")).title == ""
 

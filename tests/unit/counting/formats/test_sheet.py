@@ -31,7 +31,7 @@ def test_the_method_determines_how_cells_are_read() -> None:
 
 
 @pytest.mark.parametrize("between", [",", ";", "\t"])
-def test_it_is_read_as_any_spreadsheet_saves_it(between: str) -> None:
+def test_a_sheet_is_read_however_a_spreadsheet_saves_it(between: str) -> None:
     rows = [["Alder", "Weight", '"Birch\r\n& sons"'], ["1", "2.5", "5"], ["", "1", "5"]]
     text = "\r\n".join(between.join(row) for row in rows) + "\r\n"
     held = read(text.encode("utf-8-sig"), SCORE)
@@ -65,7 +65,7 @@ def test_a_possible_thousands_separator_gives_a_warning() -> None:
     assert warnings("1200") == warnings("1.200", "0.125") == warnings("1.200", "2.5") == ()
 
 
-def test_each_line_that_is_wrong_is_named() -> None:
+def test_a_refusal_names_each_invalid_line() -> None:
     assert lines_refused('A,"B\nC"\n1,2\n1,6\n1\n1,2,3\n1,-1\nyes,1') == [4, 5, 6, 7, 8]
     assert lines_refused("A,B,weight\n1,1,0\n1,1,\n1,1,2") == [2, 3]
     assert lines_refused("A,B\n0,1", CountOptions("irv")) == [2]
@@ -79,7 +79,7 @@ def test_the_first_line_must_name_the_choices(first: str) -> None:
 
 
 @pytest.mark.parametrize("text", ["A,B\n", "Not found"])
-def test_a_line_without_ballots_is_no_election(text: str) -> None:
+def test_a_header_without_ballots_is_refused(text: str) -> None:
     assert lines_refused(text) == [1]
 
 

@@ -150,7 +150,7 @@ def test_a_format_that_is_not_read_is_named(data: bytes, name: str) -> None:
         read_tables(data)
 
 
-def test_remarks_are_told_from_names() -> None:
+def test_is_remark_distinguishes_titles_and_footers_from_names() -> None:
     remarks = ["Total", "Total: 3 members", "12 records", "Exported on 1/2/2027", "Page 1 of 2"]
     names = ["Total Energies", "Sum Lee", "Page Turner", "Count Basie", "Created Equal Ltd"]
     assert [text for text in remarks + names if is_remark(Row(1, ["", text]))] == remarks

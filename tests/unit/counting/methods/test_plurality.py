@@ -19,7 +19,7 @@ def test_the_choice_with_the_most_votes_is_elected() -> None:
     assert (result.elected, result.counts, result.valid) == ((0,), (42, 26, 15, 17), 100)
 
 
-def test_seats_go_to_those_with_most_and_the_lot_decides_the_last_alone() -> None:
+def test_the_most_votes_win_and_the_lot_decides_only_the_last_seat() -> None:
     board = ask("approval", 5, 3)
     result = count(board, {b"\0\1\2": 3, b"\0\3": 1, b"\4": 3}, b"seed")
     assert result.counts == (4, 3, 3, 1, 3)
@@ -57,7 +57,7 @@ def test_the_lot_depends_on_its_seed_and_on_every_ballot() -> None:
     assert count(level, dict(reversed(even.items())), b"") == count(level, even, b"")
 
 
-def test_the_lot_is_drawn_as_written() -> None:
+def test_the_lot_follows_its_documented_formula() -> None:
     profile = {bytes([each]): 5 for each in range(8)}
     whole = b"".join(b"\0\0\0\1" + packed + bytes(15) + b"\5" for packed in profile)
     start = b"quorate/lot/1\0" + b"\0\0\0\4seed" + sha256(whole).digest() + b"\0\0\0\1q"

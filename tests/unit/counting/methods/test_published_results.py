@@ -27,14 +27,12 @@ def names(letters: str, choices: tuple[int, ...]) -> str:
 
 
 @pytest.mark.parametrize(("method", "capital"), [("irv", "K"), ("schulze", "N")])
-def test_each_rule_finds_tennessee_the_capital_that_it_is_known_for(
-    method: str, capital: str
-) -> None:
+def test_each_method_elects_the_published_capital_of_tennessee(method: str, capital: str) -> None:
     _, result = ranked(method, "MNCK", TENNESSEE_RANKED)
     assert names("MNCK", result.elected) == capital
 
 
-def test_star_and_score_find_nashville() -> None:
+def test_star_and_score_elect_nashville_in_the_tennessee_example() -> None:
     scores = {(5, 2, 1, 0): 42, (0, 5, 2, 2): 26, (0, 3, 5, 4): 15, (0, 2, 4, 5): 17}
     for method in ("star", "score"):
         asked = Question("q", "?", TENNESSEE, method, 1, 4)
@@ -78,7 +76,7 @@ def test_burlington_has_three_winners_by_three_rules() -> None:
     assert max(first, key=first.__getitem__) == "W"
 
 
-def test_party_food_is_chosen_by_single_transferable_vote() -> None:
+def test_stv_gives_the_published_result_of_the_party_food_example() -> None:
     """Orange, pear, strawberry, cake of chocolate, sweets: 20 guests, 3 foods, quota 6."""
     ballots = {"O": 4, "PO": 2, "CS": 8, "CW": 4, "S": 1, "W": 1}
     _, result = ranked("scottish-stv", "OPSCW", ballots, 3)

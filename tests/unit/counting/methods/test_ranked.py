@@ -39,7 +39,7 @@ def test_a_three_way_tie_is_narrowed_by_successive_earlier_stages() -> None:
     )
 
 
-def test_the_largest_surplus_goes_first_and_one_goes_a_stage() -> None:
+def test_surpluses_are_transferred_one_in_a_stage_and_the_largest_first() -> None:
     papers = {"03": 30, "13": 20, "14": 20, "2": 12, "3": 4, "4": 6}
     result = tally(ask("scottish-stv", 5, 3), papers)
     assert result.rounds[0].elected == (1, 0)
@@ -93,7 +93,7 @@ def test_more_than_255_choices_are_counted_the_same_way(method: str) -> None:
     assert result.rounds[-1].lost == tally(few, papers).rounds[-1].lost
 
 
-def test_ties_may_stand() -> None:
+def test_a_tie_stands_if_the_question_has_no_tie_break() -> None:
     """Then the seat stays empty, and statutes or a new vote decide."""
     chair = ask("plurality", 3, 2, "none")
     result = count(chair, {b"\0": 5, b"\1": 3, b"\2": 3}, b"")

@@ -18,7 +18,7 @@ def tally(method: str, ballots: Sequence[tuple[int, ...]], seats: int = 1) -> Re
     return count(asked, profile, b"")
 
 
-def test_no_score_is_no_point() -> None:
+def test_a_missing_score_counts_as_zero_points() -> None:
     result = tally("score", [(5, -1, 0), (-1, 4, 2)], 2)
     assert (result.counts, result.elected, result.valid) == ((5, 4, 2), (0, 1), 2)
 
