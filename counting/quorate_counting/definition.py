@@ -333,6 +333,7 @@ def _read_questions(
 
 
 def _read_groups(value: object) -> tuple[str, ...]:
+    """Parse the names of the groups whose members may vote."""
     if not isinstance(value, list) or not value:
         raise DefinitionError(
             "groups", "there must be at least one: who may vote?", code="groups-missing"

@@ -22,14 +22,16 @@ class QuestionError(ValueError):
         self.params = params
 
 
-def read_table(value: object, name: str, known: Collection[str], example: str) -> Fields:
+def read_table(value: object, name: str, allowed_keys: Collection[str], example: str) -> Fields:
     """Return a nested object with its keys prefixed by `name.`, so that errors name the path."""
     if not isinstance(value, dict):
         raise QuestionError(f"{name}: must be a table, such as {example}")
     fields = cast("dict[str, object]", value)
-    unknown_keys = sorted(str(key) for key in fields if key not in known)
+    unknown_keys = sorted(str(key) for key in fields if key not in allowed_keys)
     if unknown_keys:
-        raise QuestionError(f"{name}: {unknown_keys[0]!a:.40} is none of {', '.join(known):.200}")
+        raise QuestionError(
+            f"{name}: {unknown_keys[0]!a:.40} is none of {', '.join(allowed_keys):.200}"
+        )
     return {f"{name}.{key}": field_value for key, field_value in fields.items()}
 
 

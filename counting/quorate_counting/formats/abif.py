@@ -310,6 +310,7 @@ def _format_lines(ballot_set: BallotSet) -> Iterator[str]:
 
 
 def _format_ballot(question: Question, packed: bytes) -> str:
+    """Return the text after the colon of a line of votes. Tokens count from `c1`."""
     answer = unpack(question, packed)
     if question.kind == "scoring":
         scores = cast("tuple[int, ...]", answer)

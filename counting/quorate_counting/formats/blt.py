@@ -384,6 +384,7 @@ def write_blt(ballot_set: BallotSet) -> bytes:
 
 
 def _format_lines(ballot_set: BallotSet) -> Iterator[str]:
+    """Yield the header, the withdrawn candidates, the ballots, the names and the title."""
     standing_numbers = list[int]()  # each choice's number in the file
     withdrawn_numbers = list[int]()
     for number, candidate in enumerate(ballot_set.candidates, 1):

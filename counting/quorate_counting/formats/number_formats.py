@@ -64,7 +64,7 @@ def padded_width(number_format: str) -> int:
     return len(match[1]) if match else 0
 
 
-def xlsx_widths(styles: bytes) -> dict[bytes, int]:
+def read_xlsx_widths(styles: bytes) -> dict[bytes, int]:
     """Return the `padded_width` of each cell style that has one, by the style's index."""
     widths_by_format: dict[bytes | None, int] = {}
     widths_by_format.update(_BUILT_IN.items())

@@ -36,13 +36,13 @@ from quorate_counting.formats.model import (
 )
 from quorate_counting.formats.number_formats import NumberCell
 from quorate_counting.formats.rank_rules import LineReport, name_lines
-from quorate_counting.formats.sheet_advice import advise, empty_option
+from quorate_counting.formats.sheet_advice import advise, offer_empty_option
 from quorate_counting.formats.sheet_answers import (
     Answers,
     MarkedAnswers,
     NamedAnswers,
     UnreadableError,
-    ranked_namesakes,
+    find_ranked_namesakes,
 )
 from quorate_counting.formats.sheet_cells import (
     NO_MARK,
@@ -60,7 +60,7 @@ from quorate_counting.formats.sheet_layout import (
     find_header,
     is_identifier,
 )
-from quorate_counting.formats.sheet_transposed import check_upright, transposed
+from quorate_counting.formats.sheet_transposed import check_upright, transpose
 from quorate_counting.formats.table import (
     MAX_HEADER_ROW,
     Row,
@@ -116,8 +116,10 @@ def read_sheets(
 ) -> FileContent:
     """Return the ballots of the one table that has some. Raises BallotFileError."""
     # A sheet of one column is read only if no sheet has more.
-    wide_tables = [table for table in tables if any(len(row.filled) > 1 for row in table.rows)]
-    tried_tables = wide_tables or tables
+    build_wide_tables = [
+        table for table in tables if any(len(row.filled) > 1 for row in table.rows)
+    ]
+    tried_tables = build_wide_tables or tables
     contents_by_sheet = dict[str, FileContent]()
     for table in tried_tables:
         try:
@@ -251,7 +253,7 @@ class _SheetReader:
 
     def _read_transposed(self) -> FileContent:
         """Return the ballots of a table that has one in each column."""
-        table = transposed(self._header, self._rows)
+        table = transpose(self._header, self._rows)
         reader = _SheetReader(table, self._options, replace(self._read_options, columns=None))
         content = reader.read(is_upright=True)
         note = "the table is transposed: below, a column is one of its rows, and a line a column"
@@ -485,7 +487,7 @@ class _SheetReader:
                 WHOLE_FILE, "--best is for ranks that are numbers in a column for each candidate"
             )
         if layout.shape != "candidates":
-            kept_names = (*read_options.keep, *ranked_namesakes(layout, ballots))
+            kept_names = (*read_options.keep, *find_ranked_namesakes(layout, ballots))
             return NamedAnswers(layout, self._cells, replace(read_options, keep=kept_names), line)
 
         answers = MarkedAnswers(layout, self._cells, read_options)
@@ -575,7 +577,7 @@ class _SheetReader:
             return []
         if self._may_void(sum(map(len, unreadable.values()))):
             outcome = "the ballot is void (see --unreadable)"
-            if offer := empty_option(layout.columns, ballots, self._cells):
+            if offer := offer_empty_option(layout.columns, ballots, self._cells):
                 outcome += f"; {offer}"
             for index, (text, lines) in enumerate(unreadable.items()):
                 reason = text if index < MAX_ERRORS else "another cell cannot be read"

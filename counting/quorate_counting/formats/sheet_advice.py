@@ -20,7 +20,7 @@ _BY_HAND = "correct such cells, or write spoilt in a ballot that is spoilt"
 
 def advise(columns: Sequence[Column], ballots: Sequence[list[str]], cells: CellReader) -> str:
     """Return the advice for the unreadable cells in the candidates' columns."""
-    if option := empty_option(columns, ballots, cells):
+    if option := offer_empty_option(columns, ballots, cells):
         return f"{option}; otherwise {_BY_HAND}"
 
     affected_columns = [column for column in columns if _find_unreadable([column], cells)]
@@ -38,7 +38,9 @@ def advise(columns: Sequence[Column], ballots: Sequence[list[str]], cells: CellR
     return _BY_HAND
 
 
-def empty_option(columns: Sequence[Column], ballots: Sequence[list[str]], cells: CellReader) -> str:
+def offer_empty_option(
+    columns: Sequence[Column], ballots: Sequence[list[str]], cells: CellReader
+) -> str:
     """Return the offer to read a sign as an empty cell, or "" if it may stand for a vote."""
     texts = _find_unreadable(columns, cells)
     if len(texts) != 1:

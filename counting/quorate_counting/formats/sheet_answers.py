@@ -214,6 +214,7 @@ class MarkedAnswers(Answers):
     def _parse_ranking(
         self, cells: Sequence[str], marks_by_choice: Sequence[Marks], lines: Sequence[int]
     ) -> bytes:
+        """Return the packed ranking that the numbers in a ballot's cells make, or VOID."""
         # Pairs of a rank's number and a choice. A cell can give its candidate several ranks.
         pairs = [
             (number, choice) for choice, marks in enumerate(marks_by_choice) for number in marks
@@ -568,7 +569,7 @@ def _allows_several_names(question: Question) -> bool:
     return question.kind == "ranking" or has_several_seats or is_approval(question)
 
 
-def ranked_namesakes(layout: Layout, ballots: Sequence[list[str]]) -> list[str]:
+def find_ranked_namesakes(layout: Layout, ballots: Sequence[list[str]]) -> list[str]:
     """Return the words for spoilt, such as Nulla, that ballots rank among other candidates."""
     among_others = Counter[str]()
     alone = Counter[str]()

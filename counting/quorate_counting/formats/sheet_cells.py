@@ -122,6 +122,7 @@ class CellReader(dict[str, Marks | None]):
         return f"0 to {question.best}{hint}, or nothing"
 
     def _parse(self, cell: str) -> Marks | None:
+        """Return the marks in a cell. A grade takes precedence over a word for no mark."""
         question = self.question
         text = fold(cell)
         if text in self.empty:

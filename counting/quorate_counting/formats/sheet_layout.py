@@ -93,14 +93,17 @@ _GROUPED = re.compile(r"([^\[]*[^\[\s]|)\s*\[(.+)\]|(.+)!!(.+)", re.DOTALL)
 _NUMERIC = re.compile(r"[-+]?[0-9][0-9.,]*(?:[eE][-+][0-9]+)?")
 _WITH_UNIT = re.compile(r"([0-9]{1,4}) [^\W\d]")
 _MAX_SIGN_CHARS = 2
+"""A cell up to this length is a sign, such as `o`, and no name."""
 _RESULT_COLUMNS = 2  # the candidates, and their votes
 _ROWS_WITH_TITLE = 3  # a title, the header and a ballot
 _ROUND_MINUTES = 5
+"""A time that is a candidate, such as 18:30, is a multiple of so many minutes."""
 _SAMPLE_ROWS = 1000
 _SAMPLE_HEADINGS = 3
 _MIN_SERIAL_ROWS = 4
+"""With fewer rows, real marks could run 1, 2, 3 by chance."""
 _MIN_DISTINCT_ROWS = 12
-"""With fewer rows, real marks could run 1, 2, 3, or all differ, by chance."""
+"""With fewer rows, real marks could all differ by chance."""
 
 Shape = Literal["candidates", "ranks", "list"]
 

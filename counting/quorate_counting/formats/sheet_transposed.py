@@ -103,7 +103,7 @@ def _may_name_voters(headings: Sequence[str], ignored: Collection[str]) -> bool:
     return has_total or all(map(str.isdecimal, headings))
 
 
-def transposed(header: Row, rows: Sequence[Row]) -> Table:
+def transpose(header: Row, rows: Sequence[Row]) -> Table:
     """Return the table with a row for each voter's column. Its line is the column's number."""
     width = len(header.cells)
     if len(rows) > MAX_CANDIDATES or width * len(rows) > LIMITS.cells:

@@ -21,8 +21,8 @@ from quorate_counting.formats.number_formats import (
     NumberCell,
     pad_ods,
     pad_xlsx,
+    read_xlsx_widths,
     restore_percent,
-    xlsx_widths,
 )
 from quorate_counting.formats.table_limits import TableLimits, WorkbookBudget, too_large
 from quorate_counting.formats.text import InputError, unsupported
@@ -179,7 +179,7 @@ def _copy_within_limits(
     parts = dict(_unpack(data, limits.unpacked_bytes))
     budget = WorkbookBudget(limits, sum(map(len, parts.values())))
     shared_text_sizes = _measure_shared_texts(parts.get("xl/sharedStrings.xml", b""))
-    widths = xlsx_widths(parts.get("xl/styles.xml", b"")) if leading_zeros else {}
+    widths = read_xlsx_widths(parts.get("xl/styles.xml", b"")) if leading_zeros else {}
 
     copy = io.BytesIO()
     hides_rows = False

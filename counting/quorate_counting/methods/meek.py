@@ -19,7 +19,12 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 
 from quorate_counting.answers import Profile
-from quorate_counting.methods.transfers import contenders, survivors, truncated_rankings, unopposed
+from quorate_counting.methods.transfers import (
+    find_excludable,
+    find_survivors,
+    find_unopposed,
+    truncated_rankings,
+)
 from quorate_counting.questions import Question
 from quorate_counting.registry import MEEK_UNIT
 from quorate_counting.result import Result, Round, Tie, sort_by_votes
@@ -124,7 +129,7 @@ def count(question: Question, profile: Profile, lot: Lot) -> Result:
     loser = -1
     while len(elected) < question.seats and ballots.hopeful:
         vacancies = question.seats - len(elected)
-        last_winners = unopposed(question, ballots.hopeful, vacancies)
+        last_winners = find_unopposed(question, ballots.hopeful, vacancies)
         if last_winners:
             elected += _fill_last_seats(question, ballots, rounds, last_winners, loser)
             break
@@ -140,7 +145,7 @@ def count(question: Question, profile: Profile, lot: Lot) -> Result:
 
         # B.3
         step = "exclude"
-        excludable = contenders(question, ballots.hopeful)
+        excludable = find_excludable(question, ballots.hopeful)
         fewest_votes = min(totals.votes[choice] for choice in excludable)
         tied = tuple(
             choice for choice in excludable if totals.votes[choice] <= fewest_votes + surplus
@@ -153,7 +158,7 @@ def count(question: Question, profile: Profile, lot: Lot) -> Result:
         else:
             ties.append(Tie(step, tied, chosen=(), by=lot.name, round=len(rounds)))
             break
-        continuing = survivors(question, ballots.hopeful, loser)
+        continuing = find_survivors(question, ballots.hopeful, loser)
         excluded = [choice for choice in ballots.hopeful if choice not in continuing]
         ballots.remove(excluded, elected=False)
     return Result(

@@ -17,7 +17,12 @@ The rules are those of the Scottish Local Government Elections Order 2011 (SSI 2
 """
 
 from quorate_counting.answers import Profile
-from quorate_counting.methods.transfers import TransferCount, contenders, survivors, unopposed
+from quorate_counting.methods.transfers import (
+    TransferCount,
+    find_excludable,
+    find_survivors,
+    find_unopposed,
+)
 from quorate_counting.questions import Question
 from quorate_counting.registry import FRACTIONAL_UNIT
 from quorate_counting.result import Result, sort_by_votes
@@ -56,8 +61,8 @@ def _run_stage(state: TransferCount, quota: int, question: Question) -> None:
         state.transfer(source, state.votes[source] - quota)
         _end_stage(state, "surplus", source, quota, question)
     else:
-        loser = state.pick("exclude", contenders(question, state.continuing), most=False)
-        state.continuing = survivors(question, state.continuing, loser)
+        loser = state.pick("exclude", find_excludable(question, state.continuing), most=False)
+        state.continuing = find_survivors(question, state.continuing, loser)
         state.transfer(loser, state.votes[loser])
         _end_stage(state, "exclude", loser, quota, question)
 
@@ -69,5 +74,5 @@ def _end_stage(
     winners = [choice for choice in state.continuing if state.votes[choice] >= quota]
     others = [choice for choice in state.continuing if choice not in winners]
     vacancies = question.seats - len(state.elected) - len(winners)
-    winners += unopposed(question, others, vacancies)
+    winners += find_unopposed(question, others, vacancies)
     state.end_round(step, source, sort_by_votes(state.votes, winners))

@@ -158,22 +158,22 @@ class TransferCount:
         return any(self._history_class[choice] != first_class for choice in choices)
 
 
-def contenders(question: Question, continuing: Sequence[int]) -> list[int]:
+def find_excludable(question: Question, continuing: Sequence[int]) -> list[int]:
     """Return the continuing choices that can be excluded (rule 4)."""
     waiting_copies = _find_copies_of_none(question, continuing)[1:]
     return [choice for choice in continuing if choice not in waiting_copies]
 
 
-def survivors(question: Question, continuing: Sequence[int], loser: int) -> list[int]:
+def find_survivors(question: Question, continuing: Sequence[int], loser: int) -> list[int]:
     """Return the continuing choices after an exclusion (rule 4)."""
     copies = _find_copies_of_none(question, continuing)
     excluded = copies if loser in copies else [loser]
     return [choice for choice in continuing if choice not in excluded]
 
 
-def unopposed(question: Question, continuing: Sequence[int], vacancies: int) -> list[int]:
+def find_unopposed(question: Question, continuing: Sequence[int], vacancies: int) -> list[int]:
     """Return the choices that take the vacancies because nobody else is left; else none."""
-    if len(continuing) <= vacancies or len(contenders(question, continuing)) == 1:
+    if len(continuing) <= vacancies or len(find_excludable(question, continuing)) == 1:
         return list(continuing[:vacancies])
     return []
 

@@ -8,7 +8,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 
 from quorate_counting.publishing.percentages import percentage
-from quorate_counting.publishing.rule_wording import of_base
+from quorate_counting.publishing.rule_wording import describe_with_base
 from quorate_counting.publishing.sentences import (
     CountWording,
     capitalized,
@@ -223,7 +223,9 @@ def _build_counts_chart(words: CountWording) -> Chart:
 
     key = ""
     if base:
-        percentages = words.measured(of_base(question, base_name, gettext("Percentages"), gettext))
+        percentages = words.measured(
+            describe_with_base(question, base_name, gettext("Percentages"), gettext)
+        )
         key = gettext("{} ({} in all)").format(percentages, words.figure(base))
     return Chart(capitalized(counts_label(question, gettext)), rows, threshold_label, key)
 
@@ -290,7 +292,7 @@ def _build_yes_votes_chart(words: CountWording) -> Chart:
         title=capitalized(counts_label(question, gettext)),
         rows=rows,
         threshold=gettext("Yes votes needed"),
-        key=of_base(question, majority.of, gettext("Percentages"), gettext),
+        key=describe_with_base(question, majority.of, gettext("Percentages"), gettext),
     )
 
 

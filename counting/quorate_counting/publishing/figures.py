@@ -8,10 +8,12 @@ from quorate_counting.publishing.sentences import CountWording
 
 def describe_figures(words: CountWording) -> str:
     """Return each choice's total, and the blank and void votes: "Ann 5, Ben 3, 1 blank."."""
-    return " ".join(with_measures(words, _describe_totals))
+    return " ".join(describe_each_measure(words, _describe_totals))
 
 
-def with_measures(words: CountWording, describe: Callable[[CountWording], str]) -> Iterator[str]:
+def describe_each_measure(
+    words: CountWording, describe: Callable[[CountWording], str]
+) -> Iterator[str]:
     """Yield a sentence on each of a question's counts. Weighted ones begin with their measure."""
     gettext = words.gettext
     sentence = describe(words)
@@ -24,6 +26,7 @@ def with_measures(words: CountWording, describe: Callable[[CountWording], str]) 
 
 
 def _describe_totals(words: CountWording) -> str:
+    """Return the figures of one count as a sentence, without their measure."""
     question = words.question
     result = words.result
     gettext = words.gettext

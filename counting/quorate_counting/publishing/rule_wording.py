@@ -256,14 +256,16 @@ def share(
     return gettext("at least {}").format(amount)
 
 
-def majority_share(
+def describe_majority_share(
     question: Question, majority: Majority, gettext: Translate, *, short: bool = False
 ) -> str:
     """Return a majority with its base: "more than half of the valid ballots"."""
-    return of_base(question, majority.of, share(majority.threshold, gettext, short=short), gettext)
+    return describe_with_base(
+        question, majority.of, share(majority.threshold, gettext, short=short), gettext
+    )
 
 
-def of_base(question: Question, base: Base, amount: str, gettext: Translate) -> str:
+def describe_with_base(question: Question, base: Base, amount: str, gettext: Translate) -> str:
     """Return an amount with its base, in the words for this kind of question."""
     bases = _BASES_OF_YES_VOTES if question.counting_method.yes_or_no else _BASES_OF_CANDIDATES
     return gettext(bases[base]).format(amount)
@@ -281,7 +283,7 @@ def _describe_majority(question: Question, gettext: Translate, weight_unit: str)
         )
         return
 
-    needed = majority_share(question, majority, gettext)
+    needed = describe_majority_share(question, majority, gettext)
     if method.is_motion:
         yield gettext("To be adopted, the motion needs {}.").format(needed)
     elif method.yes_or_no:
@@ -314,7 +316,7 @@ def _describe_double_majority(
     weights_label = gettext("By shares: {}") if weight_unit else gettext("By weight: {}")
     abstentions_differ = _ABSTENTIONS[weights.of] != _ABSTENTIONS[heads.of]
     for label, majority in ((weights_label, weights), (gettext("By heads: {}"), heads)):
-        yield label.format(majority_share(question, majority, gettext)) + "."
+        yield label.format(describe_majority_share(question, majority, gettext)) + "."
         if abstentions_differ:
             yield gettext(_ABSTENTIONS[majority.of])
     if not abstentions_differ:

@@ -24,7 +24,7 @@ from quorate_counting.publishing.sentences import (
     method,
     untranslated,
 )
-from quorate_counting.publishing.tables import Table, wide_tables
+from quorate_counting.publishing.tables import Table, build_wide_tables
 from quorate_counting.publishing.turnout import describe_turnout
 from quorate_counting.publishing.verdict import Verdict, caveats, quorum_reasons, verdict
 from quorate_counting.questions import Question
@@ -138,6 +138,7 @@ def _build_section(
     gettext: Translate,
     name: Translate,
 ) -> Section:
+    """Return one question's section. `sections` fills in `common`."""
     words = wording(publication, question, result, gettext, name)
     section_verdict = verdict(words)
     final_ties = [tie for tie in result.ties if _is_final(tie)]
@@ -178,7 +179,7 @@ def _build_section(
         set_aside=words.set_aside(),
         figures=describe_figures(words),
         rounds=round_charts(words) if len(result.rounds) > 1 else (),
-        tables=wide_tables(words),
+        tables=build_wide_tables(words),
         final_ties=[words.tie(tie) for tie in final_ties],
         other_ties=[words.tie(tie) for tie in result.ties if tie not in final_ties],
         rules=describe_rules(

@@ -484,6 +484,7 @@ class CountWording:
         return gettext("{}. Broken by {}: {}.").format(sentence, by, chosen)
 
     def _describe_standing_tie(self, tie: Tie) -> str:
+        """Return who is tied without a tie-break, and what follows from that."""
         gettext = self.gettext
         sentence = gettext("{names} are tied, and the rules do not break the tie.")
         if tie.round:

@@ -36,7 +36,7 @@ class Table:
     rows: Sequence[tuple[str, Sequence[Cell]]]
 
 
-def wide_tables(words: CountWording) -> list[Table]:
+def build_wide_tables(words: CountWording) -> list[Table]:
     """Return the tables that a result has, in parts that fit."""
     tables = list[Table]()
     if words.result.grades and not words.question.counting_method.yes_or_no:

@@ -12,8 +12,8 @@ from typing import NamedTuple
 
 from quorate_counting.answer_words import misplaced
 from quorate_counting.decision import missed_majorities
-from quorate_counting.publishing.figures import with_measures
-from quorate_counting.publishing.rule_wording import majority_share, share
+from quorate_counting.publishing.figures import describe_each_measure
+from quorate_counting.publishing.rule_wording import describe_majority_share, share
 from quorate_counting.publishing.sentences import CountWording, Translate, capitalized, counts_label
 from quorate_counting.questions import NO, YES, Question
 from quorate_counting.result import Attendance, Result
@@ -238,7 +238,9 @@ def _describe_weighting(words: CountWording) -> Iterator[str]:
 def _describe_both_majorities(words: CountWording) -> Iterator[str]:
     """Yield which majority a motion has missed, and what each of the two needed."""
     yield from _describe_missed_majorities(words)
-    yield from with_measures(words, lambda count_words: next(_describe_majority(count_words)))
+    yield from describe_each_measure(
+        words, lambda count_words: next(_describe_majority(count_words))
+    )
 
 
 def _describe_missed_majorities(words: CountWording) -> Iterator[str]:
@@ -273,7 +275,7 @@ def _describe_majority(words: CountWording) -> Iterator[str]:
         sentence = gettext("{share} were needed, that is {needed}.")
     yield capitalized(
         sentence.format(
-            share=majority_share(question, majority, gettext, short=True),
+            share=describe_majority_share(question, majority, gettext, short=True),
             needed=words.figure(result.needed),
             base=words.figure(result.base),
         )
