@@ -22,12 +22,11 @@ import time
 from contextlib import AsyncExitStack
 from pathlib import Path
 
-from chaos import namespace
-from chaos.capabilities import why_not_lasting
-from chaos.faults.lasting import LASTING_FAULTS, lasting_fault
+from chaos.faults.lasting import LASTING_FAULTS, lasting_fault, why_not_lasting
 from chaos.faulty_first import faulty_first
 from chaos.stage import Stage
 from quorate_client import CastBallotOutcome, QuorateError
+from quorate_operations.chaos.run.cluster import namespace
 from support.one_ballot import prepare_ballot
 
 NO_FAULT = "none"
@@ -40,10 +39,10 @@ async def restart_majority(stage: Stage, number: int, down_s: float) -> dict[str
     ballot = await prepare_ballot(stage.profile)
     survivor = stage.healthy[number % len(stage.healthy)]
     restarted = [name for name in stage.healthy if name != survivor]
-    await stage.each(stage.kill, restarted)
+    await stage.for_each(stage.kill, restarted)
     await asyncio.sleep(down_s)
     started = time.monotonic()
-    await stage.each(stage.start, restarted)
+    await stage.for_each(stage.start, restarted)
     await stage.wait_ready(timeout_s=GIVE_UP_S)
     leader_s = time.monotonic() - started
     outcome = await ballot.cast(GIVE_UP_S)

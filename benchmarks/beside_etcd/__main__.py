@@ -26,7 +26,7 @@ from beside_etcd.processes import Processes
 from beside_etcd.quorate import Quorate
 from beside_etcd.report import write_report
 from beside_etcd.sizes import sealed_size, sizes
-from chaos import namespace
+from quorate_operations.chaos.run.cluster import namespace
 from rolling_restart import NODES, measure
 from support.cluster import free_ports
 

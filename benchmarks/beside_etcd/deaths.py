@@ -15,7 +15,7 @@ from typing import Protocol
 
 import grpc
 
-from chaos import namespace
+from quorate_operations.chaos.run.cluster import namespace
 from support.cluster import unary
 
 TRY_S, PATIENCE_S, QUIET_S = 0.005, 10.0, 1.0

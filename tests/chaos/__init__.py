@@ -1,1 +1,1 @@
-"""Real nodes under real faults, and a checker: see docs/internals/chaos-testing.md."""
+"""The tests' additions to `quorate chaos run`: further workloads, faults and checks."""

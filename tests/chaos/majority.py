@@ -15,10 +15,11 @@ import sys
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
-from chaos.load import Workload
-from chaos.records import Violation
+from chaos.load.workload import FullWorkload
 from chaos.stage import Stage
-from chaos.tools import ToolError, eventually, run
+from quorate_operations.chaos.run.records import Violation
+from quorate_operations.chaos.run.tools import ToolError, run_tool
+from quorate_operations.chaos.run.waiting import eventually
 
 LAST_CALLS_S = 90.0
 STATUS_S = 15.0
@@ -34,7 +35,7 @@ CONDITIONS = {
 class Majority:
     """The healthy nodes of `stage`, beside the fault `lasting`. `broken`: see `broken_client`."""
 
-    def __init__(self, stage: Stage, load: Workload, lasting: str, broken: str) -> None:
+    def __init__(self, stage: Stage, load: FullWorkload, lasting: str, broken: str) -> None:
         self._stage = stage
         self._load = load
         self._lasting = lasting
@@ -53,10 +54,10 @@ class Majority:
             self.violations.append(Violation("no-answer", "the load's last calls do not end"))
 
     async def _check_ballots(self) -> None:
-        before = self._load.counted
+        before = self._load.acknowledged_ballots
 
         async def is_counted() -> bool:
-            return self._load.counted > before
+            return self._load.acknowledged_ballots > before
 
         try:
             await eventually(is_counted, "a ballot is counted")
@@ -69,7 +70,7 @@ class Majority:
 
     async def _check_backup(self) -> None:
         """Make a first backup, as an operator does."""
-        folder = self._stage.cluster.path / "scheduled-backups"
+        folder = self._stage.cluster_folder / "scheduled-backups"
         try:
             backup = await self._quorate("backups", "run", str(folder), "--once")
         except ToolError as error:
@@ -102,7 +103,9 @@ class Majority:
         """Run a command, and return its JSON. Raises ToolError."""
         faulty = ",".join(self._stage.faulty)
         program = (sys.executable, "-m", "chaos.faulty_first", faulty, self._broken)
-        printed = await run(*program, *arguments, f"--cluster={self._stage.cluster.path}", "--json")
+        printed = await run_tool(
+            *program, *arguments, f"--cluster={self._stage.cluster_folder}", "--json"
+        )
         return json.loads(printed)
 
 

@@ -11,9 +11,9 @@ from collections.abc import Callable
 from pathlib import Path
 from socketserver import BaseRequestHandler, UDPServer
 
-from chaos import namespace
-from chaos.relays import HOST
-from chaos.tools import run
+from quorate_operations.chaos.run.cluster import namespace
+from quorate_operations.chaos.run.cluster.relays import HOST
+from quorate_operations.chaos.run.tools import run_tool
 
 DOMAIN = "test"
 _PORT = 53
@@ -50,7 +50,7 @@ class NameServer(UDPServer):
         """Have every lookup come here. The settings are kept in `folder`. Raises ToolError."""
         settings = folder / "resolv.conf"
         settings.write_text(f"nameserver {HOST}\n")
-        await run("mount", "--bind", str(settings), _RESOLVER_SETTINGS)
+        await run_tool("mount", "--bind", str(settings), _RESOLVER_SETTINGS)
 
     def heal(self) -> None:
         """Answer for every node again."""
@@ -60,7 +60,7 @@ class NameServer(UDPServer):
         """Stop answering, and uncover the machine's settings."""
         self.shutdown()
         self.server_close()
-        await run("umount", _RESOLVER_SETTINGS)
+        await run_tool("umount", _RESOLVER_SETTINGS)
 
 
 class _Handler(BaseRequestHandler):

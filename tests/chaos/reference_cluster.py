@@ -8,8 +8,8 @@ from collections.abc import Sequence
 from dataclasses import replace
 from random import Random
 
-from chaos.records import Fault, NodeFinal, Op
 from quorate_common.data_format import LATEST_FORMAT
+from quorate_operations.chaos.run.records import Fault, NodeFinal, Op
 from quorate_proto.internal import command_pb2 as pb
 from quorate_replication.state.machine import Elections
 from quorate_replication.state.outcome import Outcome

@@ -7,8 +7,16 @@ from collections.abc import Callable, Collection, Mapping
 from dataclasses import dataclass, replace
 from typing import Any
 
-from chaos.checker import check
-from chaos.records import UNKNOWN, Fault, Kind, NodeFinal, Op, Run, Verdict
+from quorate_operations.chaos.run.checker import check
+from quorate_operations.chaos.run.records import (
+    UNKNOWN,
+    CallKind,
+    Fault,
+    NodeFinal,
+    Op,
+    Run,
+    Verdict,
+)
 
 BEGAN_US = 1_700_000_000_000_000
 NODES = ("n1", "n2", "n3")
@@ -19,7 +27,7 @@ def wall(seconds: float) -> int:
     return BEGAN_US + int(seconds * 1e6)
 
 
-def op(kind: Kind, outcome: str, start_s: float, end_s: float, **more: Any) -> Op:
+def op(kind: CallKind, outcome: str, start_s: float, end_s: float, **more: Any) -> Op:
     """Write a call about budget down."""
     told: dict[str, Any] = {"process": "p1", "election": "budget", **more}
     return Op(kind=kind, outcome=outcome, start_s=start_s, end_s=end_s, **told)
@@ -79,7 +87,7 @@ GOOD = (
     results(45.0, 45.1, yes=1, no=1),
 )
 
-CLOSES: list[tuple[Kind, str]] = [
+CLOSES: list[tuple[CallKind, str]] = [
     ("results", "AVAILABLE"),
     ("election", "CLOSED"),
     ("check", "NOT_COUNTED"),
@@ -130,7 +138,7 @@ Change = Callable[[], Made]
 
 def spoil(
     *ops: Op,
-    without: Collection[tuple[Kind, str]] = (),
+    without: Collection[tuple[CallKind, str]] = (),
     also: Mapping[str, Mapping[str, int]] | None = None,
     finals: list[NodeFinal] | None = None,
     faults: Collection[tuple[str, float, float]] = (),

@@ -1,41 +1,36 @@
-"""The stage: a real cluster on this machine whose every part can be made to fail, and mended.
+"""The stage: the shipped cluster of processes, with what only the tests do to it.
 
-Real node processes with real TLS, each on a disk of its own, their connections through relays,
-their clocks bendable; members can come and go. What can't be had here (without root, or tools) is
-named in `left_out`.
+Its members can come and go, it can run other programs, and its nodes can be found by name.
 
     namespace.enter()                    # first of all, in the main program
     async with Stage(folder, nodes=3, rng=random.Random(seed)) as stage:
-        async with Client(stage.profile) as client: ...
-        await Nemesis(stage, schedule(seed, 60, stage.kinds), now).run(until)
+        async with AsyncClient(stage.profile) as client: ...
 """
 
 import asyncio
 import random
-import shutil
-from collections.abc import Sequence
-from contextlib import AsyncExitStack
-from dataclasses import dataclass
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass, replace
 from pathlib import Path
-from types import TracebackType
-from typing import Self
 
-from chaos import disks
-from chaos.capabilities import left_out
-from chaos.clocks import Clocks
-from chaos.cluster_state import Company
-from chaos.disks import Disk
-from chaos.kinds import kinds_for
-from chaos.name_server import NameServer
-from chaos.network import Network
-from chaos.nodes import NodeProcess
+from chaos.full_records import Backup
+from chaos.name_server import NameServer, host_of
 from chaos.program import Origin
-from chaos.provisioning import Folder
-from chaos.records import Backup
-from quorate_client import Profile
+from quorate_client import AsyncClient, Client, NotDone, Profile, QuorateError, Unknown
+from quorate_operations.chaos.run.active_fault import ActiveFault
+from quorate_operations.chaos.run.cluster import disks
+from quorate_operations.chaos.run.cluster.base import NodeError
+from quorate_operations.chaos.run.cluster.network import Network
+from quorate_operations.chaos.run.cluster.processes import SNAPSHOT_ENTRIES, ProcessCluster
+from quorate_operations.chaos.run.cluster.relays import HOST
+from quorate_operations.chaos.run.waiting import eventually, finish
+from quorate_operations.members.change import Membership, MembershipChange
+from quorate_operations.provision import Plan, plan_cluster
+from quorate_operations.provision.plan import PEER_HOSTS
+from support.cluster import free_ports
 
 FORMER_NAMES = 2  # of members that have gone, before one of them comes again
-SNAPSHOT_ENTRIES = 200  # so few that snapshots are made, and logs cut, all the time
+CALL_S = 20.0
 
 
 @dataclass(frozen=True, slots=True)
@@ -47,17 +42,17 @@ class Second:
     stage: "Stage"
 
 
-class Stage(Company):
-    """Provisions a cluster in `folder`, runs it, and takes everything down, whatever happens.
+class NamedNetwork(Network):
+    """A network whose nodes find each other by their names in `name_server.py`."""
 
-    At the end only the nodes' logs are left (`folder/logs`). What an earlier run that was killed
-    left in the same folder is removed first.
+    def proxy_endpoint(self, name: str) -> str:
+        return super().proxy_endpoint(name).replace(HOST, host_of(name))
+
+
+class Stage(ProcessCluster):
+    """See `ProcessCluster`. The logs are in `folder/logs` by default.
 
     Args:
-        folder: need not exist.
-        nodes: how many.
-        rng: for the network's jitter.
-        snapshot_entries: log entries between two snapshots of a node.
         origin: what the cluster is made and started with; by default the real program.
         by_name: whether peers and clients find the nodes by name; see `name_server.py`.
     """
@@ -66,57 +61,60 @@ class Stage(Company):
         self,
         folder: Path,
         *,
+        logs: Path | None = None,
         nodes: int = 3,
         rng: random.Random,
         snapshot_entries: int = SNAPSHOT_ENTRIES,
         origin: Origin | None = None,
         by_name: bool = False,
     ) -> None:
-        self.folder = folder.absolute()
-        names = [f"n{number}" for number in range(1, nodes + 1)]
-        self.network = Network(rng, by_name=by_name)
+        logs = logs or folder / "logs"
+        super().__init__(folder, logs, nodes=nodes, rng=rng, snapshot_entries=snapshot_entries)
+        if by_name:
+            self.network = NamedNetwork(rng)
         self.name_server: NameServer | None = None
-        self.cluster = Folder(self.folder / "cluster", self.network, snapshot_entries)
-        super().__init__(self.folder, names, self._command_of)
-        self._disks_made = 0
-        self.disks = {name: self._new_disk(name) for name in names}
         self.seconds: list[Second] = []
         """What was made of backups of this cluster, beside it."""
+        self._by_name = by_name
         self._origin = origin or Origin()
-        self._not_upgraded = frozenset(names)
-
-    async def __aenter__(self) -> Self:
-        """Make the cluster, start it, and wait until every node is ready."""
-        try:
-            await self._build()
-            await self.each(self.start)
-            await self.wait_ready()
-        except BaseException:
-            await self._take_down()
-            raise
-        return self
-
-    async def __aexit__(
-        self,
-        kind: type[BaseException] | None,
-        error: BaseException | None,
-        trace: TracebackType | None,
-    ) -> None:
-        await self._take_down()
-
-    @property
-    def left_out(self) -> dict[str, str]:
-        """The kinds of fault that can't be made here, and why."""
-        return left_out(len(self.names))
-
-    @property
-    def kinds(self) -> tuple[str, ...]:
-        """The kinds of fault that can be made here: for `schedule`."""
-        return tuple(kinds_for(len(self.names)).keys() - self.left_out.keys())
+        self._not_upgraded = frozenset(self.names)
+        self._peer_hosts = nodes
 
     def data(self, name: str) -> Path:
         """A node's data folder."""
         return self.disks[name].data
+
+    def log(self, name: str) -> Path:
+        """Where a node's output goes."""
+        return self.processes[name].log
+
+    def pid(self, name: str) -> int:
+        """The id of a node's process."""
+        return self.processes[name].pid
+
+    async def wait_exit(self, name: str) -> int:
+        """Wait until a node ends by itself; return its exit status."""
+        return await self.processes[name].wait()
+
+    async def wait_counted(self, name: str, timeout_s: float = 60.0) -> None:
+        """Wait until a member votes, and its copy counts. Raises NodeError, or TimeoutError."""
+
+        async def counts() -> bool:
+            if not self.running(name):
+                raise NodeError(self.describe_exit(name))
+            try:
+                async with AsyncClient(self.profile, timeout_s=5.0) as operator:
+                    members = await operator.list_members()
+            except QuorateError:
+                return False
+            return any(member.counts for member in members if member.name == name)
+
+        await eventually(counts, f"{name} votes", timeout_s, poll_s=0.1)
+
+    def adopt(self, second: Second) -> None:
+        """Keep a second cluster that was entered, and take it down with this one."""
+        self.seconds.append(second)
+        self._cleanup.push_async_exit(second.stage)
 
     # ------------------------------------------------------------------ members and programs
 
@@ -125,33 +123,37 @@ class Stage(Company):
 
         Names of members that have gone are given again in the end.
         """
-        gone = [name for name in self._nodes if name not in self.names]
-        name = gone[0] if len(gone) >= FORMER_NAMES else f"n{len(self._nodes) + 1}"
-        self._nodes[name] = NodeProcess(name, self._logs / f"{name}.log")
-        self.disks[name] = self._new_disk(name)
-        await self.disks[name].make()
-        await self.cluster.add(name, self.disks[name])
+        gone = [name for name in self.processes if name not in self.names]
+        name = gone[0] if len(gone) >= FORMER_NAMES else f"n{len(self.processes) + 1}"
+        await self._add_machine(name)
+        self._peer_hosts += 1
+        first = free_ports(3)
+        self.network.add(name, f"{PEER_HOSTS.format(self._peer_hosts)}:{first + 2}")
+        peer = self.network.proxy_endpoint(name)
+        address = f"{HOST}:{first},officer={HOST}:{first + 1},peer={peer}"
+        await self._change(lambda members: members.put("add", name, address))
+        self._adapt_settings(name)
         self.follow((*self.names, name))
         await self.start(name)
         return name
 
     async def remove(self, name: str) -> None:
-        """Remove a member. Its node may run, and is no business of `start_all` and others now."""
-        await self.cluster.remove(name)
+        """Remove a member, even if a sealed election needs it. Its node may go on running."""
+        await self._change(lambda members: members.remove(name, even_if_needed=True))
         self.follow([each for each in self.names if each != name])
 
     async def forget(self, name: str) -> None:
         """Take away what is left of a member that was removed."""
         await self.kill(name)
         await self.network.remove(name)
-        await self.disks.pop(name).close()
+        await self._discard_disk(name)
 
     async def replace(self, name: str) -> None:
         """Give a member that is down a new disk, and start it."""
-        lost, self.disks[name] = self.disks[name], self._new_disk(name)
-        await lost.close()
-        await self.disks[name].make()
-        await self.cluster.replace(name, self.disks[name])
+        await self._discard_disk(name)
+        await self._add_machine(name)
+        await self._change(lambda members: members.put("replace", name, None))
+        self._adapt_settings(name)
         await self.start(name)
 
     def upgrade(self, name: str) -> None:
@@ -161,54 +163,64 @@ class Stage(Company):
     def follow(self, names: Sequence[str] = ()) -> None:
         """Take what has changed in the cluster's folder: who the members are, or certificates."""
         self.names = tuple(names) or self.names
-        self._see(Profile.load(self.cluster.path))
+        self.profile = Profile.load(self.cluster_folder)
 
-    def _command_of(self, name: str) -> Sequence[str]:
-        origin, config = self._origin, self.cluster.config(name)
-        if name in self._not_upgraded and origin.former is not None:
-            return origin.former(config)
-        return origin.command(config)
+    async def _discard_disk(self, name: str) -> None:
+        await asyncio.to_thread(disks.unmount_below, self.disks.pop(name).mount_point)
 
-    # ------------------------------------------------------------------ up and down
+    async def _change(self, change: Callable[[Membership], MembershipChange]) -> None:
+        """Ask until it is done, as an operator would."""
+        reason = ""
 
-    async def heal(self) -> None:
-        """Mend the healthy nodes' network, disks and clocks, and resume those that are paused."""
-        faulty = set(self.faulty)
-        await self.network.heal(link for link in self.network.links if faulty.isdisjoint(link))
-        self.clocks.mend()
-        for name in self.disks.keys() - self.faulty:
-            self.disks[name].make_room()
-            self.resume(name)
+        def ask() -> MembershipChange:
+            profile = Profile.load(self.cluster_folder)
+            with Client(profile, timeout_s=CALL_S) as client:
+                return change(Membership(self.cluster_folder, profile, client))
 
-    async def _build(self) -> None:
-        await asyncio.to_thread(self._clear)
-        self._logs.mkdir(parents=True, exist_ok=True)
-        if self.network.by_name:
+        async def is_done() -> bool:
+            nonlocal reason
+            try:
+                changed = await finish(asyncio.to_thread(ask))
+            except (NotDone, Unknown) as error:
+                reason = str(error)
+                return False
+            reason = changed.reason
+            return not reason
+
+        try:
+            await eventually(is_done, "the members are changed", poll_s=0.2)
+        except TimeoutError as error:
+            raise TimeoutError(f"{error}: {reason}") from None
+
+    # ------------------------------------------------------------------ what is overridden
+
+    async def _create(self) -> None:
+        if self._by_name:
+            self.folder.mkdir(parents=True, exist_ok=True)
             self.name_server = NameServer()
             await self.name_server.become_resolver(self.folder)
-        for disk in self.disks.values():
-            await disk.make()
-        await self.cluster.make(self.disks, self._origin)
-        self.follow()
+            self._cleanup.push_async_callback(self.name_server.close)
+        await super()._create()
 
-    async def _take_down(self) -> None:
-        async with AsyncExitStack() as stack:  # each is done whatever becomes of the others
-            stack.push_async_callback(asyncio.to_thread, self._clear)
-            if self.name_server is not None:
-                stack.push_async_callback(self.name_server.close)
-            if self._views is not None:
-                stack.push_async_callback(self._views.close)
-            stack.push_async_callback(self.network.close)
-            stack.push_async_callback(self.each, self.kill, tuple(self._nodes))
-            for second in self.seconds:
-                stack.push_async_exit(second.stage)
+    def _plan(self) -> Plan:
+        """Plan on this worker's own ports, since tests run side by side."""
+        count = len(self.names)
+        first = free_ports(3 * count)
+        plan = plan_cluster(
+            nodes=count, client_port=first, officer_port=first + count, peer_port=first + 2 * count
+        )
+        if self._by_name:
+            named = [replace(node, host=host_of(node.name)) for node in plan.nodes]
+            plan = replace(plan, nodes=tuple(named))
+        return replace(plan, voters_create=True)
 
-    def _new_disk(self, name: str) -> Disk:
-        self._disks_made += 1
-        return Disk(self.folder / "disks" / f"{name}-{self._disks_made}")
+    def _provision(self, plan: Plan) -> None:
+        self._origin.make(self.cluster_folder, plan)
 
-    def _clear(self) -> None:
-        disks.unmount_below(self.folder)
-        Clocks.forget_the_dead()
-        for part in ("cluster", "disks", "clocks"):
-            shutil.rmtree(self.folder / part, ignore_errors=True)
+    def _command(self, name: str) -> Sequence[str]:
+        if name in self._not_upgraded and self._origin.former is not None:
+            return self._origin.former(self.settings_file(name))
+        return self._origin.command(self.settings_file(name))
+
+
+StageFault = ActiveFault[Stage]

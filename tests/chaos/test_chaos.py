@@ -14,8 +14,8 @@ from typing import Any
 
 import pytest
 
-from chaos import disks
-from chaos.kinds import RESTARTS
+from chaos.faults.lasting import RESTARTS
+from quorate_operations.chaos.run.cluster import disks
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 

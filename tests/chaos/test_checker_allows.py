@@ -2,7 +2,6 @@
 
 import pytest
 
-from chaos.records import NOT_DONE, UNKNOWN
 from chaos.sample_runs import (
     CLOSES,
     Change,
@@ -16,6 +15,7 @@ from chaos.sample_runs import (
     stuck,
     wall,
 )
+from quorate_operations.chaos.run.records import NOT_DONE, UNKNOWN
 
 DORA = cast("dora", "yes", "COUNTED", 13, 14)
 DORA_UNKNOWN = cast("dora", "yes", UNKNOWN, 11, 12)

@@ -8,9 +8,9 @@ import pytest
 from hypothesis import assume, given, settings
 from hypothesis import strategies as st
 
-from chaos.checker import check
-from chaos.records import Op, Run, Verdict
 from chaos.valid_runs import Size, legal_run, rng
+from quorate_operations.chaos.run.checker import check
+from quorate_operations.chaos.run.records import Op, Run, Verdict
 
 sizes = st.builds(
     Size,
@@ -180,4 +180,4 @@ def test_a_check_that_says_counted_for_what_is_not_is_caught(seed: int) -> None:
     counted = {(op.election, op.request_id) for op in run.ops if op.outcome == "COUNTED"}
     checks = [op for op in run.ops if op.kind == "check"]
     op = _some(random, [op for op in checks if (op.election, op.request_id) not in counted])
-    assert not check(_exchange(run, op, replace(op, outcome="COUNTED"))).good
+    assert not check(_exchange(run, op, replace(op, outcome="COUNTED"))).passed

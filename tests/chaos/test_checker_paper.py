@@ -5,7 +5,7 @@ from dataclasses import replace
 import pytest
 
 from chaos.checker import check
-from chaos.records import PaperElection, PaperFinal, Run
+from chaos.full_records import FullRun, PaperElection, PaperFinal
 
 RACES = {1: ("DONE", "ON_PAPER"), 2: ("HAS_CAST", "COUNTED"), 3: ("DONE", "ON_PAPER")}
 FINAL = PaperFinal(
@@ -15,7 +15,9 @@ FINAL = PaperFinal(
 
 def rules(races=RACES, second=FINAL) -> set[str]:
     held = PaperElection(name="board", races=races, papers=1, finals={"n1": FINAL, "n2": second})
-    run = Run(seed=1, nodes=(), seconds=1, machine="", faults=(), ops=(), finals=(), paper=(held,))
+    run = FullRun(
+        seed=1, nodes=(), seconds=1, machine="", faults=(), ops=(), finals=(), paper=(held,)
+    )
     return {found.rule for found in check(run).violations}
 
 

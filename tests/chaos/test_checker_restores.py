@@ -1,12 +1,11 @@
 """A cluster that was restored from a backup keeps what was promised before, and has no more."""
 
-from dataclasses import replace
-
 import pytest
 
 from chaos.checker import check
-from chaos.records import Backup, Copy, NodeFinal
+from chaos.full_records import Backup, Copy, FullRun
 from chaos.sample_runs import ask, spoil
+from quorate_operations.chaos.run.records import NodeFinal
 
 BACKUP = Backup(began_s=2.5, ended_s=5.5)
 """After anna's ballot; berta's was under way."""
@@ -22,8 +21,8 @@ def rules_broken(*, berta: str, **counts: int) -> set[str]:
     copy = Copy(
         name="copy-1", backup=BACKUP, finals=finals, ops=(ask("berta", berta, 60, 61, process="r"),)
     )
-    found = check(replace(spoil()().run(), copies=(copy,))).violations
-    assert all(violation.what.startswith("copy-1: ") for violation in found)
+    found = check(FullRun.extend(spoil()().run(), copies=(copy,))).violations
+    assert all(violation.evidence.startswith("copy-1: ") for violation in found)
     return {violation.rule for violation in found}
 
 
@@ -56,5 +55,7 @@ def test_only_an_election_that_was_created_during_the_backup_may_be_missing_with
         finals=tuple(NodeFinal(node=n, applied_index=9, digest="cd", results={}) for n in NODES),
         ops=(ask("anna", "ELECTION_NOT_FOUND", 60, 61, process="r"),),
     )
-    found = {each.rule for each in check(replace(spoil()().run(), copies=(copy,))).violations}
+    found = {
+        each.rule for each in check(FullRun.extend(spoil()().run(), copies=(copy,))).violations
+    }
     assert "spooky-election" in found if is_missed else found == set()

@@ -6,8 +6,6 @@ from typing import Any
 
 import pytest
 
-from chaos import checker
-from chaos.records import NOT_DONE, UNKNOWN
 from chaos.sample_runs import (
     CLOSES,
     Change,
@@ -22,6 +20,8 @@ from chaos.sample_runs import (
     spoil,
     stuck,
 )
+from quorate_operations.chaos.run import checker
+from quorate_operations.chaos.run.records import NOT_DONE, UNKNOWN
 
 DORA = cast("dora", "yes", "COUNTED", 13, 14)
 DORA_UNKNOWN = cast("dora", "yes", UNKNOWN, 11, 12)
@@ -297,7 +297,8 @@ BROKEN: list[tuple[set[str], Change, str]] = [
         {"not-linearizable"},
         spoil(extend(50, "END_TIME_NOT_LATER", 11, 12)),
         (
-            "explains Refused(who=('carl', 'to-50'), end_us=1700000050000000, "
+            "explains Rejected(request=RequestKey(voter='carl', request_id='to-50'),"
+            " end_us=1700000050000000, "
             "outcome='END_TIME_NOT_LATER') at 11.000-12.000 s"
         ),
     ),
@@ -311,10 +312,10 @@ BROKEN: list[tuple[set[str], Change, str]] = [
 )
 def test_a_broken_promise_is_caught(rules: set[str], change: Change, words: str) -> None:
     verdict = change().check()
-    said = [f"{violation.rule}: {violation.what}" for violation in verdict.violations]
+    said = [f"{violation.rule}: {violation.evidence}" for violation in verdict.violations]
     assert {violation.rule for violation in verdict.violations} == rules
     assert words in "\n".join(said)
-    assert not verdict.good
+    assert not verdict.passed
 
 
 def test_every_rule_that_is_promised_is_broken_here() -> None:

@@ -5,7 +5,7 @@ from functools import cache
 from pathlib import Path
 from typing import Any
 
-from chaos.records import Run, SealedElection
+from chaos.full_records import FullRun, SealedElection
 from chaos.sealed.checker import check_sealed
 from quorate_node.sealed.signed_log import STATEMENTS, SignedLog
 from quorate_proto.internal import command_pb2 as pb
@@ -47,7 +47,7 @@ def left() -> SealedElection:
 
 def rules(*held: SealedElection, **more: Any) -> set[str]:
     whole: dict[str, Any] = {"seed": 1, "nodes": NODES, "seconds": 1, "machine": "", **more}
-    run = Run(faults=(), ops=(), finals=(), sealed=held, **whole)
+    run = FullRun(faults=(), ops=(), finals=(), sealed=held, **whole)
     return {found.rule for found in check_sealed(run)}
 
 

@@ -8,7 +8,7 @@ import pytest
 from hypothesis import event, given
 from hypothesis import strategies as st
 
-from chaos.linearizability import Call, Model, judge, linearizable
+from quorate_operations.chaos.run.checker.linearizability import Call, Model, judge
 
 Action = tuple[str, int]
 """What is done with a register that may be locked: set, see, add, lock, locked."""
@@ -36,6 +36,12 @@ REGISTER: Model[State, Action] = Model((0, False), _step)
 READS = {"see", "locked", "free"}
 
 
+def linearizable(calls, model, **options) -> bool | None:
+    """Return whether one order explains the calls, or None if the search gave up."""
+    judgement = judge(calls, model, **options)
+    return judgement.stuck is None if judgement.decided else None
+
+
 def _call(word: str, number: int, start: float, end: float) -> Call[Action]:
     return Call(start, end, (word, number), reads=word in READS)
 
@@ -59,7 +65,7 @@ def _explains(order: Sequence[Call[Action]]) -> bool:
         if call.end < latest:
             return False
         latest = max(latest, call.start)
-        states = {following for state in states for following in _step(state, call.what)}
+        states = {following for state in states for following in _step(state, call.step)}
     return bool(states)
 
 

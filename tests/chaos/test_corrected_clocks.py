@@ -7,10 +7,10 @@ from pathlib import Path
 import pytest
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
-from chaos import clocks
 from chaos.stage import Stage
-from chaos.tools import eventually
 from quorate_client import AsyncClient, VoterKey
+from quorate_operations.chaos.run.cluster import clocks
+from quorate_operations.chaos.run.waiting import eventually
 from quorate_proto.v1.ballot_pb2 import CastBallotOutcome
 from quorate_proto.v1.election_pb2 import ElectionState
 

@@ -16,15 +16,17 @@ import pytest
 import pytest_asyncio
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
-from chaos import clocks, disks, namespace
-from chaos.faults.power import cut_power
-from chaos.nemesis import Nemesis
-from chaos.nodes import NodeEnded
-from chaos.records import Fault
-from chaos.schedule import Planned
+from chaos.faults import kinds_for
 from chaos.stage import Stage
-from chaos.tools import eventually
 from quorate_client import AsyncClient
+from quorate_operations.chaos.run.active_fault import Planned
+from quorate_operations.chaos.run.cluster import clocks, disks, namespace
+from quorate_operations.chaos.run.cluster.base import NodeError
+from quorate_operations.chaos.run.faults.power import cut_power
+from quorate_operations.chaos.run.narrator import Narrator
+from quorate_operations.chaos.run.nemesis import Nemesis
+from quorate_operations.chaos.run.records import Fault
+from quorate_operations.chaos.run.waiting import eventually
 
 pytestmark = [pytest.mark.cluster, pytest.mark.extended, pytest.mark.asyncio(loop_scope="module")]
 
@@ -62,16 +64,20 @@ async def register_for_ever(client: AsyncClient) -> None:
 
 
 def planned(kind: str, target: str, seconds: float = 1.0, **more: object) -> Planned:
-    settings: dict[str, object] = {"pause_s": 0.0, "rng": 1, **more}
+    settings: dict[str, object] = {"pause_s": 0.0, "seed": 1, **more}
     return Planned(kind=kind, target=target, seconds=seconds, **settings)  # type: ignore[arg-type]
+
+
+def new_nemesis(stage: Stage) -> Nemesis[Stage]:
+    return Nemesis(stage, kinds_for(3).values(), Narrator(print, time.monotonic, lambda: 0))
 
 
 async def suffer(
     stage: Stage, plan: Planned, meanwhile: Callable[[], Awaitable[object]] | None = None
 ) -> list[Fault]:
     """Make a fault to its end; or cancel it as soon as `meanwhile` has come true."""
-    nemesis = Nemesis(stage, [plan], time.monotonic)
-    making = asyncio.create_task(nemesis.run(float("inf")))
+    nemesis = new_nemesis(stage)
+    making = asyncio.create_task(nemesis.run([plan], float("inf")))
     if meanwhile is not None:
         try:
             await meanwhile()
@@ -80,6 +86,7 @@ async def suffer(
             making.cancel()
             await asyncio.wait({making})
         assert making.cancelled()
+        await stage.start_ended()
     else:
         await making
     await stage.wait_ready()
@@ -155,7 +162,7 @@ async def test_a_leader_whom_nobody_hears_is_replaced(stage: Stage, kind: str) -
 
     async def replaced() -> None:
         async def another() -> bool:
-            return await stage.find_leader() not in {"", old}
+            return await stage.find_leader() not in {None, old}
 
         await eventually(another, "the others follow another")
 
@@ -178,18 +185,18 @@ async def test_dropped_packets_are_dropped_and_nobody_elses(tmp_path: Path) -> N
 
 DROPPING = """
 import asyncio
-from chaos import namespace
-from chaos.packets import Packets
+from quorate_operations.chaos.run.cluster import namespace
+from quorate_operations.chaos.run.cluster.packets import PacketFilter
 namespace.enter()
 
 async def main():
     server = await asyncio.start_server(lambda reader, writer: writer.close(), "127.0.0.1", 0)
     port = server.sockets[0].getsockname()[1]
-    packets = Packets()
+    packets = PacketFilter()
     await attempt(port)
     await packets.drop([("127.0.0.1", port)])
     await attempt(port)
-    await packets.pass_all([("127.0.0.1", port)])
+    await packets.accept([("127.0.0.1", port)])
     await attempt(port)
 
 async def attempt(port):
@@ -226,7 +233,7 @@ async def test_a_bent_clock_is_seen_and_told_and_is_right_again(stage: Stage, rn
         await eventually(is_off, "its clock is off")
         assert abs(await off_s(leader)) < 4
 
-    await suffer(stage, planned("clock-jump", "follower 1", LONG_S, rng=rng), seen)
+    await suffer(stage, planned("clock-jump", "follower 1", LONG_S, seed=rng), seen)
     assert abs(await off_s(bent)) < 4
 
 
@@ -245,7 +252,7 @@ async def test_a_frozen_disk_takes_no_write_until_it_thaws(stage: Stage) -> None
             os.fsync(file.fileno())
         took_s.append(time.monotonic() - begun)
 
-    freezing = asyncio.create_task(disk.freeze([(1.0, 0.0)]))
+    freezing = asyncio.create_task(disk.freeze([disks.Stall(1.0, 0.0)]))
     while not freezing.done():
         await asyncio.to_thread(write)
     await freezing
@@ -312,7 +319,7 @@ async def what_a_cut_leaves(stage: Stage, names: tuple[str, ...]) -> list[bytes]
     await cut_power(stage, names)
     assert [stage.running(name) for name in names] == [False] * len(names)
     kept = [probe.read_bytes().strip(b"\0") for probe in probes]
-    await stage.start_all()
+    await stage.start_ended()
     await stage.wait_ready()
     return kept
 
@@ -326,7 +333,7 @@ async def test_the_tail_of_a_journal_is_cut_and_its_node_comes_back(stage: Stage
 
 @pytest.mark.parametrize("rng", [1, 2])
 async def test_a_kill_finds_a_node_in_the_midst_of_a_snapshot(stage: Stage, rng: int) -> None:
-    plan = planned("kill-in-snapshot", "follower 1", 0.1, rng=rng)
+    plan = planned("kill-in-snapshot", "follower 1", 0.1, seed=rng)
     (fault,) = await suffer(stage, plan)
     assert fault.target.endswith(("snapshot written", "snapshot renamed"))
 
@@ -340,14 +347,14 @@ async def test_a_node_that_does_not_come_back_is_named_with_its_last_line(stage:
     config = stage.folder / "cluster" / "nodes" / lame / "node.toml"
     good = config.read_text()
     config.write_text(good.replace("[raft]", "[draft]"))
-    nemesis = Nemesis(stage, [planned("kill-follower", "follower 1", 0.1)], time.monotonic)
+    nemesis = new_nemesis(stage)
     try:
-        with pytest.raises(NodeEnded, match=rf"{lame} ended \(6\): error: .*node.toml.*draft"):
-            await nemesis.run(float("inf"))
+        with pytest.raises(NodeError, match=rf"{lame} ended \(6\): error: .*node.toml.*draft"):
+            await nemesis.run([planned("kill-follower", "follower 1", 0.1)], float("inf"))
     finally:
         config.write_text(good)
         await stage.kill(lame)
-        await stage.start_all()
+        await stage.start_ended()
         await stage.wait_ready()
     assert [fault.kind for fault in nemesis.faults] == ["kill-follower"]
 
@@ -355,7 +362,7 @@ async def test_a_node_that_does_not_come_back_is_named_with_its_last_line(stage:
 async def test_a_stage_leaves_nothing_but_its_logs(tmp_path: Path) -> None:
     async with new_stage(tmp_path) as made:
         pids = [made.pid(name) for name in made.names]
-        made.pause("n1")
+        await made.pause("n1")
         made.network.cut(made.network.links)
     assert [state_of(pid) for pid in pids] == ["", "", ""]
     assert left_in(tmp_path) == ["logs"]
@@ -366,11 +373,12 @@ KILLED = """
 import asyncio, random, sys
 from pathlib import Path
 from chaos.stage import Stage
+from quorate_operations.chaos.run.cluster.disks import Stall
 
 async def main():
     async with Stage(Path(sys.argv[1]), rng=random.Random(1)) as stage:
         print(*(stage.pid(name) for name in stage.names), flush=True)
-        await stage.disks["n1"].freeze([(2.0, 0.0)]) if stage.disks["n1"].real else None
+        await stage.disks["n1"].freeze([Stall(2.0, 0.0)]) if stage.disks["n1"].is_image else None
         await asyncio.sleep(60)
 
 asyncio.run(main())

@@ -2,8 +2,7 @@
 
 import pytest
 
-from chaos.faults.lasting import LASTING_FAULTS
-from chaos.kinds import LASTING_NEEDS
+from chaos.faults.lasting import LASTING_FAULTS, LASTING_NEEDS
 from chaos.majority import CONDITIONS, status_errors
 
 

@@ -6,8 +6,8 @@ from collections.abc import AsyncIterator
 
 import pytest
 
-from chaos.relays import Door, Relay
-from chaos.tools import eventually
+from quorate_operations.chaos.run.cluster.relays import Conditions, Proxy, Relay
+from quorate_operations.chaos.run.waiting import eventually
 
 SOON_S = 0.3  # in which nothing may pass a cut
 
@@ -32,17 +32,17 @@ async def relay() -> AsyncIterator[Relay]:
 
 
 @pytest.fixture
-async def door(relay: Relay) -> AsyncIterator[Door]:
-    made = Door({"127.0.0.1": relay})
+async def door(relay: Relay) -> AsyncIterator[Proxy]:
+    made = Proxy({"127.0.0.1": relay})
     yield made
     await made.close()
 
 
-async def call(door: Door) -> tuple[asyncio.StreamReader, asyncio.StreamWriter]:
+async def call(door: Proxy) -> tuple[asyncio.StreamReader, asyncio.StreamWriter]:
     return await asyncio.open_connection("127.0.0.1", door.port)
 
 
-async def echo(door: Door, data: bytes) -> bytes:
+async def echo(door: Proxy, data: bytes) -> bytes:
     reader, writer = await call(door)
     writer.write(data)
     try:
@@ -51,60 +51,56 @@ async def echo(door: Door, data: bytes) -> bytes:
         writer.close()
 
 
-async def test_it_passes_everything_unchanged_and_in_order_whatever_the_size(door: Door) -> None:
+async def test_it_passes_everything_unchanged_and_in_order_whatever_the_size(door: Proxy) -> None:
     data = random.Random(2).randbytes(3_000_000)  # noqa: S311 - more than all buffers hold
     assert await echo(door, data) == data
 
 
 async def test_in_any_weather_what_comes_is_unchanged_and_in_order(
-    relay: Relay, door: Door
+    relay: Relay, door: Proxy
 ) -> None:
-    relay.weather.delay_s, relay.weather.jitter_s = 0.01, 0.03
+    relay.set_conditions(Conditions(delay_s=0.01, jitter_s=0.03))
     data = random.Random(3).randbytes(1_000_000)  # noqa: S311
     assert await echo(door, data) == data
 
 
-async def test_a_delay_is_a_delay_each_way(relay: Relay, door: Door) -> None:
-    relay.weather.delay_s = 0.1
+async def test_a_delay_is_a_delay_each_way(relay: Relay, door: Proxy) -> None:
+    relay.set_conditions(Conditions(delay_s=0.1))
     begun = asyncio.get_running_loop().time()
     await echo(door, b"x")
     assert asyncio.get_running_loop().time() - begun >= 0.2
 
 
 async def test_through_a_cut_nothing_passes_and_all_comes_once_it_is_healed(
-    relay: Relay, door: Door
+    relay: Relay, door: Proxy
 ) -> None:
     reader, writer = await call(door)
     writer.write(b"one")
     assert await reader.readexactly(3) == b"one"
-    relay.weather.cut = True
-    relay.changed()
+    relay.set_conditions(Conditions(is_cut=True))
     writer.write(b"two")
     late = asyncio.create_task(reader.readexactly(3))
     new = asyncio.create_task(echo(door, b"new"))  # is accepted, and gets no answer
     done, _ = await asyncio.wait({late, new}, timeout=SOON_S)
     assert not done
-    relay.weather.cut = False
-    relay.changed()
+    relay.set_conditions(Conditions())
     assert (await late, await new) == (b"two", b"new")
     writer.close()
 
 
 async def test_who_hangs_up_during_a_cut_is_not_heard_of_before_it_is_healed(
-    relay: Relay, door: Door
+    relay: Relay, door: Proxy
 ) -> None:
     reader, writer = await call(door)
     writer.write(b"one")
     await reader.readexactly(3)
     sides = len(relay.sides)
-    relay.weather.cut = True
-    relay.changed()
+    relay.set_conditions(Conditions(is_cut=True))
     writer.close()
     await writer.wait_closed()
     await asyncio.sleep(SOON_S)
     assert len(relay.sides) == sides == 2
-    relay.weather.cut = False
-    relay.changed()
+    relay.set_conditions(Conditions())
 
     async def ended() -> bool:
         return not relay.sides
@@ -113,7 +109,7 @@ async def test_who_hangs_up_during_a_cut_is_not_heard_of_before_it_is_healed(
 
 
 async def test_a_reset_breaks_connections_and_lets_new_ones_be_made(
-    relay: Relay, door: Door
+    relay: Relay, door: Proxy
 ) -> None:
     reader, writer = await call(door)
     writer.write(b"one")
@@ -127,7 +123,7 @@ async def test_a_reset_breaks_connections_and_lets_new_ones_be_made(
 
 async def test_a_caller_is_reset_when_nobody_listens_behind_it() -> None:
     lonely = Relay("127.0.0.1:1", random.Random(1))  # noqa: S311
-    door = Door({"127.0.0.1": lonely})
+    door = Proxy({"127.0.0.1": lonely})
     with pytest.raises((ConnectionResetError, asyncio.IncompleteReadError)):
         await echo(door, b"x")
     await door.close()
@@ -135,7 +131,7 @@ async def test_a_caller_is_reset_when_nobody_listens_behind_it() -> None:
 
 
 async def test_a_stranger_is_turned_away(relay: Relay) -> None:
-    door = Door({"127.0.1.1": relay})
+    door = Proxy({"127.0.1.1": relay})
     with pytest.raises((ConnectionResetError, asyncio.IncompleteReadError)):
         await echo(door, b"x")
     await door.close()

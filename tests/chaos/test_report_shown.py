@@ -10,10 +10,13 @@ from xml.parsers import expat
 import pytest
 from rich.console import Console
 
-from chaos.records import Fault, NodeFinal, Run, Verdict, Violation
-from chaos.report import document, page, show
-from chaos.report.hand_made import GOOD, call, fault, final, run
-from chaos.report.sample import VERDICT, made_up_run
+from chaos.full_records import FullRun
+from chaos.hand_made import GOOD, call, fault, final, run
+from chaos.made_up_run import VERDICT, made_up_run
+from quorate_cli.output.chaos_report import print_report
+from quorate_operations.chaos.run.records import Fault, NodeFinal, Run, Verdict, Violation
+from quorate_operations.chaos.run.report.document import build_document
+from quorate_operations.chaos.run.report.page import render_page
 
 VOID = {"meta"}
 EVIL = "<script>alert('&\"')</script>\x1b[31m\n"
@@ -54,7 +57,7 @@ class Reader(HTMLParser):
 
 def printed(shown: Run, verdict: Verdict, width: int = 80) -> str:
     console = Console(file=io.StringIO(), width=width)
-    show(shown, verdict, console)
+    print_report(shown, verdict, console)
     assert isinstance(console.file, io.StringIO)
     return console.file.getvalue()
 
@@ -76,9 +79,9 @@ def evil_run() -> tuple[Run, Verdict]:
 @pytest.mark.parametrize("shown", RUNS)
 @pytest.mark.parametrize("verdict", [GOOD, BAD])
 def test_the_document_is_json_with_the_keys_it_always_has(shown: Run, verdict: Verdict) -> None:
-    written = json.loads(json.dumps(document(shown, verdict), allow_nan=False))
-    assert written == document(shown, verdict)
-    some = document(run(), GOOD)
+    written = json.loads(json.dumps(build_document(shown, verdict), allow_nan=False))
+    assert written == build_document(shown, verdict)
+    some = build_document(run(), GOOD)
     assert written.keys() == some.keys()
     for name in ("ballots", "unknown", "linearizability", "calm", "whole", "violations", "faults"):
         assert written[name].keys() == json.loads(json.dumps(some))[name].keys()
@@ -88,7 +91,7 @@ def test_what_the_document_says() -> None:
     ops = [call(0, 1), call(1, 4), call(4, 5, "ALREADY_CAST"), call(4, 5, "UNKNOWN")]
     stopped = run(ops, [fault(2, 3)], left_out={"full-disk": "not root"}, stopped="tried enough")
     latency = {"casts": 1, "median_s": 3, "p99_s": 3, "longest_s": 3}
-    assert document(stopped, BAD) == {
+    assert build_document(FullRun.extend(stopped), BAD) == {
         "version": 1,
         "passed": False,
         "seed": 3,
@@ -99,6 +102,9 @@ def test_what_the_document_says() -> None:
         "lasted_s": 5,
         "stopped": "tried enough",
         "faults": {
+            "events": [
+                {"kind": "kill-leader", "target": "n1", "start_s": 2, "end_s": 3, "majority": True}
+            ],
             "done": [
                 {
                     "kind": "kill-leader",
@@ -133,7 +139,16 @@ def test_what_the_document_says() -> None:
         "acknowledged": 2,
         "throughput_per_s": 0.4,
         "rejected": {"cast": {"ALREADY_CAST": 1}},
-        "ballots": {"acknowledged": 2, "lost": 1, "doubled": 0, "unresolved": 0},
+        "ballots": {
+            "acknowledged": 2,
+            "annulled": 0,
+            "missing": 0,
+            "surplus": 1,
+            "counted": 3,
+            "lost": 1,
+            "doubled": 0,
+            "unresolved": 0,
+        },
         "unknown": {"changes": 1, "resolved": 1},
         "linearizability": {"histories": 1, "undecided": 0},
         "digests": {
@@ -152,7 +167,7 @@ def test_what_the_document_says() -> None:
         "sealed": {"held": 0, "final": 0, "ballots": 0},
         "violations": {
             "count": 1,
-            "first": [{"rule": BROKEN.rule, "what": BROKEN.what}],
+            "first": [{"rule": BROKEN.rule, "what": BROKEN.evidence}],
         },
     }
 
@@ -162,7 +177,7 @@ def test_what_the_document_says() -> None:
 def test_the_page_is_well_formed_and_needs_nothing_from_elsewhere(
     shown: Run, verdict: Verdict
 ) -> None:
-    text = page(shown, verdict)
+    text = render_page(shown, verdict)
     reader = Reader(text)
     assert reader.open == []
     assert not reader.seen & {"script", "link", "img", "iframe", "object", "image", "use"}
@@ -178,11 +193,11 @@ def test_an_hour_of_chaos_is_a_small_page() -> None:
     hour = made_up_run(seconds=3600, faults=600, ops=20_000)
     storm = [replace(one, start_s=one.start_s + 0.01 * at, end_s=one.end_s + 0.01 * at)
              for one in hour.faults for at in range(20)]  # fmt: skip
-    assert len(page(replace(hour, faults=tuple(storm)), VERDICT)) < 2_000_000
+    assert len(render_page(replace(hour, faults=tuple(storm)), VERDICT)) < 2_000_000
 
 
 def test_names_stay_text_on_the_page() -> None:
-    text = page(*evil_run())
+    text = render_page(*evil_run())
     assert "<script" not in text
     assert "\x1b" not in text
     reader = Reader(text)
@@ -196,7 +211,7 @@ def test_names_stay_text_on_the_page() -> None:
 def test_names_do_not_move_the_cursor_or_colour_the_terminal() -> None:
     console = Console(file=io.StringIO(), width=200)
     shown, verdict = evil_run()
-    show(replace(shown, machine="[bold]:smile:[/bold] [/x]"), verdict, console)
+    print_report(replace(shown, machine="[bold]:smile:[/bold] [/x]"), verdict, console)
     assert isinstance(console.file, io.StringIO)
     said = console.file.getvalue()
     assert "\x1b" not in said
@@ -224,7 +239,7 @@ def test_what_is_too_long_for_a_line_goes_on_in_the_next() -> None:
 def test_the_verdict_is_a_word_not_only_a_colour(verdict: Verdict, word: str) -> None:
     shown = run([call(0, 1)], [fault(0, 1)])
     (other,) = {"PASSED", "FAILED"} - {word}
-    for text in (printed(shown, verdict), page(shown, verdict)):
+    for text in (printed(shown, verdict), render_page(shown, verdict)):
         assert word in text
         assert other not in text
 
@@ -242,9 +257,9 @@ def test_the_verdict_is_a_word_not_only_a_colour(verdict: Verdict, word: str) ->
 )
 def test_what_weakens_the_verdict_is_said(shown: Run, words: str) -> None:
     whole = made_up_run(seconds=10, faults=5, ops=100)
-    for text in (printed(shown, GOOD), page(shown, GOOD)):
+    for text in (printed(shown, GOOD), render_page(shown, GOOD)):
         assert words in text
-    for text in (printed(whole, GOOD), page(whole, GOOD)):
+    for text in (printed(whole, GOOD), render_page(whole, GOOD)):
         assert words not in text.replace("not root: no tmpfs", "")
 
 
@@ -255,23 +270,23 @@ def test_what_weakens_the_verdict_is_said(shown: Run, words: str) -> None:
         (replace(BAD, doubled=72), "72  BROKEN"),
         (replace(BAD, unresolved=73), "73  BROKEN"),
         (replace(GOOD, undecided=74), "74 histories were too large to be checked"),
-        (BAD, BROKEN.what),
+        (BAD, BROKEN.evidence),
     ],
 )
 def test_what_the_checker_found_is_said(verdict: Verdict, words: str) -> None:
     shown = run([call(0, 1)], [fault(0, 1)])
     assert words in printed(shown, verdict)
-    assert words in page(shown, verdict)
+    assert words in render_page(shown, verdict)
     assert words not in printed(shown, GOOD)
 
 
 def test_of_many_violations_the_first_fifty_are_told_and_the_others_counted() -> None:
     many = tuple(Violation("rule", f"number {at:03}.") for at in range(1053))
     shown, verdict = run([call(0, 1)]), replace(BAD, violations=many)
-    written = json.dumps(document(shown, verdict))
+    written = json.dumps(build_document(shown, verdict))
     assert len(re.findall(r"number \d{3}\.", written)) == 50
     assert '"count": 1053' in written
-    for text in (printed(shown, verdict), page(shown, verdict)):
+    for text in (printed(shown, verdict), render_page(shown, verdict)):
         assert len(re.findall(r"number \d{3}\.", text)) == 50
         assert "and 1,003 more" in text
         assert "1,053 violations" in text
@@ -279,4 +294,4 @@ def test_of_many_violations_the_first_fifty_are_told_and_the_others_counted() ->
 
 def test_a_violation_that_quotes_a_whole_history_is_cut() -> None:
     verdict = replace(BAD, violations=(Violation("rule", "x" * 5_000_000),))
-    assert len(page(run(), verdict)) < 100_000
+    assert len(render_page(run(), verdict)) < 100_000

@@ -2,15 +2,20 @@
 
 import pytest
 
-from chaos.availability import Harm, majority_can_work, to_links, to_nodes
-from chaos.faults import FAULTS
-from chaos.kinds import kinds_for
-from chaos.network import between
-from chaos.schedule import Planned, schedule
+from chaos.faults import kinds_for, kinds_named
+from quorate_operations.chaos.run.active_fault import Planned
+from quorate_operations.chaos.run.availability import Harm, majority_can_work, to_links, to_nodes
+from quorate_operations.chaos.run.cluster.network import links_between
+from quorate_operations.chaos.run.faults.catalog import compose_kinds, process_kinds
+from quorate_operations.chaos.run.schedule import draw_schedule
 
 ALL = tuple(kinds_for(3))
-ONCE = {kind.name for kind in kinds_for(3).values() if kind.once}
+ONCE = {kind.name for kind in kinds_for(3).values() if kind.is_irreversible}
 LONG_S = 3600.0
+
+
+def schedule(seed: int, seconds: float, names, nodes: int = 3) -> tuple[Planned, ...]:
+    return draw_schedule(seed, seconds, kinds_named(names, nodes))
 
 
 def everything(plan: tuple[Planned, ...]) -> list[Planned]:
@@ -18,7 +23,18 @@ def everything(plan: tuple[Planned, ...]) -> list[Planned]:
 
 
 def test_every_kind_has_a_fault_and_every_fault_a_kind() -> None:
-    assert set(FAULTS) == set(kinds_for(3)) == set(kinds_for(5))
+    assert set(kinds_for(3)) == set(kinds_for(5))
+    for kind in (*kinds_for(3).values(), *compose_kinds(3)):
+        assert callable(kind.inject)
+        assert "n9" in kind.action.format(target="n9")
+
+
+@pytest.mark.parametrize("catalog", [process_kinds, compose_kinds])
+@pytest.mark.parametrize("nodes", [3, 5])
+def test_every_minute_kills_the_leader_a_majority_and_all_and_pauses_a_node(catalog, nodes) -> None:
+    for seed in range(100):
+        first_four = {planned.kind for planned in draw_schedule(seed, 60, catalog(nodes))[:4]}
+        assert first_four == {"kill-leader", "kill-majority", "kill-all", "pause-leader"}
 
 
 def test_a_seed_gives_the_same_schedule_whatever_the_order_of_the_kinds() -> None:
@@ -96,14 +112,18 @@ THREE, FIVE = ("n1", "n2", "n3"), ("n1", "n2", "n3", "n4", "n5")
         (THREE, [[to_nodes("n1")], [to_nodes("n2")]], False),  # at once
         (THREE, [[to_nodes("n1")], [to_nodes("n1")]], True),
         (FIVE, [[to_nodes("n1")], [to_nodes("n2")]], True),
-        (THREE, [[to_links(between(["n1"], ["n2", "n3"]))]], True),
-        (THREE, [[to_links(between(["n1"], ["n3"]))]], True),  # n2 is the bridge
-        (THREE, [[to_links(between(["n1"], ["n3"]))], [to_nodes("n2")]], False),
+        (THREE, [[to_links(links_between(["n1"], ["n2", "n3"]))]], True),
+        (THREE, [[to_links(links_between(["n1"], ["n3"]))]], True),  # n2 is the bridge
+        (THREE, [[to_links(links_between(["n1"], ["n3"]))], [to_nodes("n2")]], False),
         (THREE, [[to_links([("n1", "n2"), ("n2", "n3"), ("n3", "n1")])]], False),
-        (FIVE, [[to_links(between(["n1", "n2"], ["n4", "n5"]))]], True),
-        (FIVE, [[to_links(between(["n1", "n2"], ["n3", "n4", "n5"]))], [to_nodes("n5")]], False),
+        (FIVE, [[to_links(links_between(["n1", "n2"], ["n4", "n5"]))]], True),
+        (
+            FIVE,
+            [[to_links(links_between(["n1", "n2"], ["n3", "n4", "n5"]))], [to_nodes("n5")]],
+            False,
+        ),
         (THREE, [[Harm(all_links=True)]], False),
-        (THREE, [[to_links(between(["n1"], ["n2", "n3"]), unsteady=True)]], False),
+        (THREE, [[to_links(links_between(["n1"], ["n2", "n3"]), unsteady=True)]], False),
     ],
 )
 def test_a_majority_is_those_who_run_and_reach_one_another(

@@ -9,8 +9,8 @@ import heapq
 from dataclasses import dataclass, field, replace
 from random import Random
 
-from chaos.records import NOT_DONE, UNKNOWN, Fault, Kind, Op, Run
 from chaos.reference_cluster import BEGAN_US, CHOICES, NODES, Machine
+from quorate_operations.chaos.run.records import NOT_DONE, UNKNOWN, CallKind, Fault, Op, Run
 
 SECONDS = 20.0
 LATE_S = 60.0  # when everything is asked again
@@ -150,7 +150,7 @@ def _repeat(random: Random, used: list[Op]) -> Op:
 
 
 def _ask(random: Random, size: Size) -> Op:
-    kinds: tuple[Kind, ...]
+    kinds: tuple[CallKind, ...]
     kinds = ("create", "extend", "cast", "cast", "cast", "cast", "check", "results", "election")
     kind = random.choice(kinds)
     op = Op(process="", kind=kind, start_s=0, end_s=0, outcome="", election=_election(random, size))

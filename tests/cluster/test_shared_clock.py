@@ -5,9 +5,9 @@ from pathlib import Path
 
 import pytest
 
-from chaos import clocks
 from quorate_client import Client, ElectionState, NotDone
 from quorate_office.roll.credentials import CodeList
+from quorate_operations.chaos.run.cluster import clocks
 from support.cli_user import Desk
 from support.cluster import LocalCluster, eventually
 from support.pages.scriptless_officer import officer_at_desk
@@ -107,7 +107,7 @@ def machine(tmp_path, monkeypatch, capsys):
     yield Machine(cluster, Desk(capsys))
     for name, process in list(cluster.processes.items()):
         cluster.kill(name)
-        clocks.Clocks.forget(process.pid)
+        clocks.remove_leftovers(process.pid)
 
 
 def test_a_leap_that_is_corrected_in_time_closes_nothing(machine):

@@ -13,11 +13,13 @@ from dataclasses import dataclass, field
 import pytest
 
 from chaos.checker import check
-from chaos.load.workload import Size, Workload
-from chaos.records import Fault, Run
+from chaos.full_records import FullRun
+from chaos.load.workload import FullWorkload
 from compose.engine import docker, needs_engine, run
 from compose.project import TIMEOUT_S, Project
 from quorate_client import AsyncClient
+from quorate_operations.chaos.run.records import Fault
+from quorate_operations.chaos.run.workload.load import Size
 from support.cluster import eventually
 
 pytestmark = [*needs_engine, pytest.mark.extended]
@@ -43,16 +45,16 @@ class Nemesis:
     """Breaks and mends containers, and writes down what it did, by the load's clock."""
 
     project: Project
-    load: Workload
+    load: FullWorkload
     faults: list[Fault] = field(default_factory=list[Fault])
 
     @asynccontextmanager
     async def fault(self, kind: str, target: str, *, majority: bool = True) -> AsyncGenerator[None]:
         """What is broken at the beginning is mended at the end, and the cluster is well again."""
-        start_s = self.load.now()
+        start_s = self.load.recorder.now()
         yield
         await asyncio.to_thread(self.project.wait_ready)
-        end_s = self.load.now()
+        end_s = self.load.recorder.now()
         self.faults.append(
             Fault(kind=kind, target=target, start_s=start_s, end_s=end_s, majority=majority)
         )
@@ -60,11 +62,13 @@ class Nemesis:
 
     async def _await_service(self) -> None:
         """Wait until a change that begins from now on is acknowledged."""
-        since_s = self.load.now()
+        since_s = self.load.recorder.now()
         await asyncio.sleep(FAULT_S)
         await asyncio.to_thread(
             eventually,
-            lambda: any(op.acknowledged and op.start_s > since_s for op in tuple(self.load.ops)),
+            lambda: any(
+                op.acknowledged and op.start_s > since_s for op in tuple(self.load.recorder.ops)
+            ),
             "a change is acknowledged",
             TIMEOUT_S,
         )
@@ -116,7 +120,7 @@ async def test_no_promise_is_broken_whatever_happens_to_the_containers(project: 
     rng = random.Random(SEED)  # noqa: S311 - not for keys
     async with AsyncClient(project.profile) as officer:
         await officer.set_creator_groups(None)
-    async with Workload(lambda: project.profile, rng, LOAD) as load:
+    async with FullWorkload(lambda: project.profile, rng, LOAD) as load:
         nemesis = Nemesis(project, load)
         await load.prepare()
         async with asyncio.TaskGroup() as tasks:
@@ -127,24 +131,24 @@ async def test_no_promise_is_broken_whatever_happens_to_the_containers(project: 
                 load.stop()
         await load.resolve()
         await load.wait_until_closed()
-        finals = await load.finals()
-        await load.read_again()
+        finals = await load.read_finals()
+        await load.read_results_again()
         sealed = await load.sealed()
-    history = Run(
+    history = FullRun(
         seed=SEED,
         nodes=tuple(project.names),
-        seconds=load.now(),
+        seconds=load.recorder.now(),
         machine="containers",
         faults=tuple(nemesis.faults),
-        ops=tuple(load.ops),
+        ops=tuple(load.recorder.ops),
         finals=finals,
-        began_us=load.began_us,
+        began_us=load.recorder.began_us,
         sealed=sealed,
     )
     verdict = check(history)
-    assert verdict.good, "\n".join(f"{each.rule}: {each.what}" for each in verdict.violations)
+    assert verdict.passed, "\n".join(f"{each.rule}: {each.evidence}" for each in verdict.violations)
     assert any(each.stage == "FINAL" and each.ballots for each in sealed), "no sealed result"
-    assert not load.unexpected
+    assert not load.recorder.unexpected
     assert {fault.kind for fault in nemesis.faults} == {
         "kill-leader",
         "pause-follower",
@@ -153,4 +157,4 @@ async def test_no_promise_is_broken_whatever_happens_to_the_containers(project: 
         "restart",
         "stop-all",
     }
-    assert load.counted > 0
+    assert load.acknowledged_ballots > 0

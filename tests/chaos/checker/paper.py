@@ -8,12 +8,13 @@
 
 from collections.abc import Iterator
 
-from chaos.records import PaperElection, Run, Violation
+from chaos.full_records import FullRun, PaperElection
+from quorate_operations.chaos.run.records import Violation
 
 _ONE_SUCCEEDS = {("DONE", "ON_PAPER"), ("HAS_CAST", "COUNTED")}
 
 
-def check_paper(run: Run) -> Iterator[Violation]:
+def check_paper(run: FullRun) -> Iterator[Violation]:
     """Compare what officers and phones were told with what every node has in the end."""
     for election in run.paper:
         for rule, what in _judge(election):

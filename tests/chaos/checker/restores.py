@@ -7,14 +7,15 @@ answered by then, may be. Nothing that was asked for later can be.
 from collections.abc import Iterator
 from dataclasses import replace
 
-from chaos.records import CHANGES, UNKNOWN, Backup, Copy, Op, Run
+from chaos.full_records import Backup, Copy
+from quorate_operations.chaos.run.records import CHANGES, UNKNOWN, Op, Run
 
 
 def as_run(run: Run, copy: Copy) -> Run:
     """Return the run as the second cluster must agree with it."""
     ops = (*_known_to(copy.backup, run.ops), *copy.ops)
     nodes = tuple(final.node for final in copy.finals)
-    return replace(run, nodes=nodes, ops=ops, finals=copy.finals, copies=())
+    return replace(run, nodes=nodes, ops=ops, finals=copy.finals)
 
 
 def _known_to(backup: Backup, ops: tuple[Op, ...]) -> Iterator[Op]:

@@ -2,11 +2,12 @@
 
 from collections.abc import Iterator
 
-from chaos.records import Run, Violation
+from chaos.full_records import FullRun
+from quorate_operations.chaos.run.records import Violation
 from support.store_desks import violations
 
 
-def check_store(run: Run) -> Iterator[Violation]:
+def check_store(run: FullRun) -> Iterator[Violation]:
     """Compare what the desks were told with what every node has in the end."""
     yield from (Violation(*found) for found in violations(run.store_calls, run.stores))
     for copy in run.copies:

@@ -1,60 +1,69 @@
-"""The faults, by the names that they have in the report; see `kinds.py` for when and to whom."""
+"""The kinds of fault that only the tests make, added to the shipped ones."""
 
-from collections.abc import Mapping
+from collections.abc import Collection
 
-from chaos.active_fault import Fault
-from chaos.faults import (
-    backups,
-    certificates,
-    clocks,
-    disks,
-    links,
-    members,
-    partitions,
-    power,
-    processes,
-    snapshots,
-    tails,
-    upgrades,
-)
+from chaos.faults import backups, certificates, members, snapshots, tails, upgrades
+from chaos.stage import Stage
+from quorate_operations.chaos.run.cluster import disks
+from quorate_operations.chaos.run.faults.catalog import any_follower, any_node, process_kinds
+from quorate_operations.chaos.run.kinds import Kind, Pairing
+from support import former_program
 
-FAULTS: Mapping[str, Fault] = {
-    "kill-follower": processes.kill,
-    "kill-leader": processes.kill,
-    "kill-majority": processes.kill,
-    "kill-all": processes.kill,
-    "pause-follower": processes.pause,
-    "pause-leader": processes.pause,
-    "restart-storm": processes.restart_storm,
-    "rolling-restart": processes.rolling_restart,
-    "leader-transfer": processes.leader_transfer,
-    "partition-leader": partitions.by_relay(partitions.leader),
-    "partition-halves": partitions.by_relay(partitions.halves),
-    "partition-bridge": partitions.by_relay(partitions.bridge),
-    "partition-one-way": partitions.by_relay(partitions.one_way),
-    "partition-flapping": partitions.flapping(by_packets=False),
-    "packets-leader": partitions.by_packets(partitions.leader),
-    "packets-halves": partitions.by_packets(partitions.halves),
-    "packets-bridge": partitions.by_packets(partitions.bridge),
-    "packets-one-way": partitions.by_packets(partitions.one_way),
-    "packets-flapping": partitions.flapping(by_packets=True),
-    "packet-loss": links.loss,
-    "latency": links.latency,
-    "connection-resets": links.resets,
-    "clock-jump": clocks.jump,
-    "clock-skew": clocks.skew,
-    "slow-disk": disks.slow,
-    "stalled-disk": disks.stalled,
-    "full-disk": disks.full,
-    "truncated-tail": tails.truncate,
-    "power-cut-one": power.cut,
-    "power-cut-all": power.cut,
-    "power-cut-in-snapshot": snapshots.power_cut,
-    "kill-in-snapshot": snapshots.kill,
-    "member-add": members.add,
-    "member-remove": members.remove,
-    "replace": members.replace,
-    "renew": certificates.renew,
-    "backup-restore": backups.copy,
-    "upgrade": upgrades.upgrade,
-}
+BRIEF_S = (0.1, 1.0)
+
+
+def kinds_for(nodes: int) -> dict[str, Kind[Stage]]:
+    """Return every kind for so many nodes, by name."""
+    return {kind.name: kind for kind in (*process_kinds(nodes), *_further_kinds(nodes))}
+
+
+def kinds_named(names: Collection[str], nodes: int) -> list[Kind[Stage]]:
+    """Return the kinds of these names. Raises ValueError for one that there isn't."""
+    known = kinds_for(nodes)
+    if unknown := sorted(set(names) - known.keys()):
+        raise ValueError(f"no such fault: {', '.join(unknown)}; there are {', '.join(known)}")
+    return [kind for name, kind in known.items() if name in names]
+
+
+def _further_kinds(nodes: int) -> list[Kind[Stage]]:
+    one = any_node(nodes)
+    return [
+        _alone(
+            "truncated-tail", tails.truncate, "cutting the log of {target}", any_follower(nodes)
+        ),
+        _alone(
+            "power-cut-in-snapshot",
+            snapshots.power_cut,
+            "cutting the power of {target} during a snapshot",
+            (*one, "all"),
+            why_not=disks.why_not,
+        ),
+        _alone(
+            "kill-in-snapshot", snapshots.kill, "killing {target} during a snapshot", (*one, "all")
+        ),
+        _alone("member-add", members.add, "adding {target}", ("one more",)),
+        _alone("member-remove", members.remove, "removing {target}", ("leader", "follower")),
+        _alone("replace", members.replace, "replacing {target}", one),
+        _alone("renew", certificates.renew, "renewing the certificate of {target}", (*one, "CA")),
+        _alone(
+            "backup-restore",
+            backups.copy,
+            "restoring a backup as {target}",
+            ("a second cluster",),
+            seconds=(0.5, 2.0),
+        ),
+        _alone(
+            "upgrade",
+            upgrades.upgrade,
+            "upgrading {target}",
+            ("all",),
+            seconds=(0.1, 0.5),
+            why_not=former_program.why_not,
+            is_irreversible=True,
+        ),
+    ]
+
+
+def _alone(*arguments, seconds=BRIEF_S, **options) -> Kind[Stage]:
+    """Return a kind that is never combined with another."""
+    return Kind(*arguments, seconds=seconds, pairing=Pairing.NEVER, **options)

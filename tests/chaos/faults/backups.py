@@ -1,34 +1,36 @@
 """A backup, taken under load, becomes a second cluster beside the first, which goes on.
 
-What the second one may and must know, the checker tells at the end (`checker/copies.py`).
+What the second one may and must know, the checker tells at the end (`checker/restores.py`).
 """
 
 from functools import partial
 
-from chaos.active_fault import Deed
+from chaos.full_records import Backup
 from chaos.program import Origin
-from chaos.records import Backup
-from chaos.stage import Second, Stage
+from chaos.stage import Second, Stage, StageFault
 from quorate_client import AsyncClient
 from quorate_operations.recovery.recover import restore
 
 
-async def copy(deed: Deed) -> None:
+async def copy(fault: StageFault) -> None:
     """Make a second cluster, and let both run for a while."""
-    stage, name = deed.stage, f"copy-{len(deed.stage.seconds) + 1}"
-    deed.target = name
-    file = stage.cluster.path / name
-    began_s = deed.now()
+    stage, name = fault.cluster, f"copy-{len(fault.cluster.seconds) + 1}"
+    fault.aim(name)
+    file = stage.cluster_folder / name
+    began_s = fault.now()
     async with AsyncClient(stage.profile) as operator:
         await operator.backup(file)
-    backup = Backup(began_s=began_s, ended_s=deed.now())
-    folder = stage.folder / "logs" / name  # what is left of it is logs
+    backup = Backup(began_s=began_s, ended_s=fault.now())
     second = Stage(
-        folder, nodes=len(stage.names), rng=deed.rng, origin=Origin(make=partial(restore, file))
+        stage.folder / name,
+        logs=stage.logs / name,
+        nodes=len(stage.names),
+        rng=fault.rng,
+        origin=Origin(make=partial(restore, file)),
     )
     await second.__aenter__()
-    stage.seconds.append(Second(name, backup, second))
+    stage.adopt(Second(name, backup, second))
     try:
-        await deed.hold()
+        await fault.hold()
     finally:
-        await second.each(second.kill)
+        await second.for_each(second.kill)

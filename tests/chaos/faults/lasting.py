@@ -4,11 +4,41 @@ Each is a context manager: it makes the fault on a stage whose nodes have names,
 the end. `stage.faulty` has the nodes.
 """
 
+import asyncio
 from collections.abc import AsyncGenerator, Callable, Mapping
 from contextlib import AbstractAsyncContextManager, AsyncExitStack, asynccontextmanager
 
-from chaos.network import between
 from chaos.stage import Stage
+from quorate_operations.chaos.run.cluster import disks, namespace
+from quorate_operations.chaos.run.cluster.network import links_between
+from quorate_operations.chaos.run.tools import ToolError
+
+# $0: the mount point. It is frozen from the first line of output until the input ends.
+_FREEZE_UNTIL_END_OF_INPUT = 'fsfreeze -f "$0" && echo frozen && { read -r _; fsfreeze -u "$0"; }'
+
+LASTING_NEEDS = {
+    "dead-name": (namespace,),
+    "cut-off": (namespace,),
+    "silent-port": (namespace,),
+    "stalled-disk": (namespace, disks),
+}
+"""The nodes' names need the same private network as dropped packets."""
+
+RESTARTS = (
+    "kill-follower",
+    "kill-leader",
+    "kill-all",
+    "restart-storm",
+    "rolling-restart",
+    "leader-transfer",
+)
+"""The kinds that befall the healthy nodes beside a lasting fault."""
+
+
+def why_not_lasting(kind: str) -> str:
+    """Return why this lasting fault can't be made here; empty if it can."""
+    reasons = {need.why_not() for need in LASTING_NEEDS[kind]}
+    return "; ".join(sorted(reasons - {""}))
 
 
 @asynccontextmanager
@@ -17,17 +47,17 @@ async def dead_name(stage: Stage) -> AsyncGenerator[None]:
     assert stage.name_server is not None, "the nodes have no names"
     stage.name_server.is_answered = stage.running
     try:
-        await stage.each(stage.kill, stage.faulty)
+        await stage.for_each(stage.kill, stage.faulty)
         yield
     finally:
         stage.name_server.heal()
-        await stage.each(stage.start, stage.faulty)
+        await stage.for_each(stage.start, stage.faulty)
 
 
 @asynccontextmanager
 async def cut_off(stage: Stage) -> AsyncGenerator[None]:
     """Drop all packets between them and the healthy nodes. Clients still reach them."""
-    links = between(stage.faulty, stage.healthy)
+    links = links_between(stage.faulty, stage.healthy)
     try:
         await stage.network.drop(links)
         yield
@@ -39,12 +69,12 @@ async def cut_off(stage: Stage) -> AsyncGenerator[None]:
 async def silent_port(stage: Stage) -> AsyncGenerator[None]:
     """SIGSTOP them: their ports accept connections from peers and clients, and never answer."""
     for name in stage.faulty:
-        stage.pause(name)
+        await stage.pause(name)
     try:
         yield
     finally:
         for name in stage.faulty:
-            stage.resume(name)
+            await stage.resume(name)
 
 
 @asynccontextmanager
@@ -52,8 +82,26 @@ async def stalled_disk(stage: Stage) -> AsyncGenerator[None]:
     """Let their disks take no write. Their processes and their network are well."""
     async with AsyncExitStack() as stack:
         for name in stage.faulty:
-            await stack.enter_async_context(stage.disks[name].frozen())
+            await stack.enter_async_context(_frozen(stage.disks[name]))
         yield
+
+
+@asynccontextmanager
+async def _frozen(disk: disks.Disk) -> AsyncGenerator[None]:
+    """Let every write wait until the block ends. Raises ToolError."""
+    process = await asyncio.create_subprocess_exec(
+        *("sh", "-c", _FREEZE_UNTIL_END_OF_INPUT, str(disk.mount_point)),
+        stdin=asyncio.subprocess.PIPE,
+        stdout=asyncio.subprocess.PIPE,
+        start_new_session=True,
+    )
+    try:
+        if not await process.stdout.readline():
+            raise ToolError(f"fsfreeze -f {disk.mount_point} failed")
+        yield
+    finally:
+        process.stdin.close()
+        await process.wait()
 
 
 LASTING_FAULTS: Mapping[str, Callable[[Stage], AbstractAsyncContextManager[None]]] = {

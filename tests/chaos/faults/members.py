@@ -4,46 +4,46 @@ A removed node ends with a status of its own, and does so again when it is start
 disturbed nobody, which the crowd and the checker tell.
 """
 
-from chaos.active_fault import Deed
-from chaos.nodes import NodeEnded
-from chaos.stage import Stage
+from chaos.stage import Stage, StageFault
+from quorate_operations.chaos.run.cluster.base import NodeError
 from quorate_operations.processes.spawn import EXIT_REMOVED
 
 
-async def add(deed: Deed) -> None:
+async def add(fault: StageFault) -> None:
     """Let a new node join, catch up and vote; then somebody has to go."""
-    new = await _join(deed)
-    await deed.hold()
-    gone = deed.rng.choice([name for name in deed.stage.names if name != new])
-    deed.target = f"{new}, then without {gone}"
-    await _leave(deed.stage, gone)
+    fault.aim(fault.planned.target)
+    new = await _join(fault)
+    await fault.hold()
+    gone = fault.rng.choice([name for name in fault.cluster.names if name != new])
+    fault.target = f"{new}, then without {gone}"
+    await _leave(fault.cluster, gone)
 
 
-async def remove(deed: Deed) -> None:
+async def remove(fault: StageFault) -> None:
     """Remove a member, the leader perhaps; then another one comes."""
-    leader = await deed.leader()
-    others = [name for name in deed.stage.names if name != leader]
-    is_leader = deed.planned.target == "leader"
-    gone = leader if is_leader else deed.rng.choice(others)
-    deed.target = f"{gone} ({'leader' if is_leader else 'follower'})"
-    await _leave(deed.stage, gone)
-    await deed.hold()
-    new = await _join(deed)
-    deed.target += f", then with {new}"
+    leader = await fault.leader()
+    others = [name for name in fault.cluster.names if name != leader]
+    is_leader = fault.planned.target == "leader"
+    gone = leader if is_leader else fault.rng.choice(others)
+    fault.aim(f"{gone} ({'leader' if is_leader else 'follower'})")
+    await _leave(fault.cluster, gone)
+    await fault.hold()
+    new = await _join(fault)
+    fault.target += f", then with {new}"
 
 
-async def replace(deed: Deed) -> None:
+async def replace(fault: StageFault) -> None:
     """Lose a machine with its disk, and put a new one in its place."""
-    name = await deed.node()
-    await deed.stage.kill(name)
-    await deed.hold()
-    await deed.stage.replace(name)
-    await deed.stage.wait_counted(name)
+    name = await fault.aim_at_node()
+    await fault.cluster.kill(name)
+    await fault.hold()
+    await fault.cluster.replace(name)
+    await fault.cluster.wait_counted(name)
 
 
-async def _join(deed: Deed) -> str:
-    name = await deed.stage.add()
-    await deed.stage.wait_counted(name)
+async def _join(fault: StageFault) -> str:
+    name = await fault.cluster.add()
+    await fault.cluster.wait_counted(name)
     return name
 
 
@@ -56,8 +56,8 @@ async def _leave(stage: Stage, name: str) -> None:
 
 
 async def _ends_as_removed(stage: Stage, name: str) -> None:
-    """Raise NodeEnded if it does not end by itself, or as something else."""
+    """Raise NodeError if it does not end by itself, or as something else."""
     if await stage.wait_exit(name) != EXIT_REMOVED:
-        raise NodeEnded(
-            f"{name} was removed, and should end with {EXIT_REMOVED}: {stage.ending(name)}"
+        raise NodeError(
+            f"{name} was removed, and should end with {EXIT_REMOVED}: {stage.describe_exit(name)}"
         )

@@ -3,9 +3,9 @@
 from collections.abc import Callable, Iterable
 from pathlib import Path
 
-from chaos.active_fault import Deed
-from chaos.faults.power import cut_power
-from chaos.tools import eventually
+from chaos.stage import StageFault
+from quorate_operations.chaos.run.faults.power import cut_power
+from quorate_operations.chaos.run.waiting import eventually
 
 WAIT_S = 3.0
 """For a snapshot to be made; when there is none in this time, it happens all the same."""
@@ -13,28 +13,28 @@ _POLL_S = 0.001
 _UNDER_WAY = ("snapshot.partial", "snapshot.incoming")
 
 
-async def power_cut(deed: Deed) -> None:
+async def power_cut(fault: StageFault) -> None:
     """Cut the power of one node, or all, at a moment when (one of) them makes a snapshot."""
-    names = await deed.nodes()
-    await _moment(deed, names)
-    await cut_power(deed.stage, names)
-    await deed.hold()
-    await deed.start_again(*names)
+    names = await fault.aim_at_nodes()
+    await _moment(fault, names)
+    await cut_power(fault.cluster, names)
+    await fault.hold()
+    await fault.cluster.start_ended(names)
 
 
-async def kill(deed: Deed) -> None:
+async def kill(fault: StageFault) -> None:
     """SIGKILL them at such a moment."""
-    names = await deed.nodes()
-    await _moment(deed, names)
-    await deed.stage.each(deed.stage.kill, names)
-    await deed.hold()
-    await deed.start_again(*names)
+    names = await fault.aim_at_nodes()
+    await _moment(fault, names)
+    await fault.cluster.for_each(fault.cluster.kill, names)
+    await fault.hold()
+    await fault.cluster.start_ended(names)
 
 
-async def _moment(deed: Deed, names: Iterable[str]) -> None:
+async def _moment(fault: StageFault, names: Iterable[str]) -> None:
     """Stop the nodes (SIGSTOP) at a phase of a snapshot: being written, or just renamed."""
-    folders = [deed.stage.data(name) for name in names]
-    being_written = deed.rng.random() < 0.6
+    folders = [fault.cluster.data(name) for name in names]
+    being_written = fault.rng.random() < 0.6
     look = _written(folders) if being_written else _renamed(folders)
     phase = "written" if being_written else "renamed"
 
@@ -46,8 +46,8 @@ async def _moment(deed: Deed, names: Iterable[str]) -> None:
     except TimeoutError:
         phase = "did not come"
     for name in names:
-        deed.stage.pause(name)
-    deed.target += f", snapshot {phase}"
+        await fault.cluster.pause(name)
+    fault.target += f", snapshot {phase}"
 
 
 def _written(folders: list[Path]) -> Callable[[], bool]:

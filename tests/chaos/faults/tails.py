@@ -10,10 +10,9 @@ import asyncio
 import os
 from pathlib import Path
 
-from chaos.active_fault import Deed
-from chaos.nodes import NodeEnded
-from chaos.stage import Stage
-from chaos.tools import eventually
+from chaos.stage import Stage, StageFault
+from quorate_operations.chaos.run.cluster.base import NodeError
+from quorate_operations.chaos.run.waiting import eventually
 from quorate_operations.processes.spawn import EXIT_CONFIG
 
 MOST_BYTES = 4096
@@ -21,28 +20,28 @@ KEPT_BYTES = 512
 """More than a segment's header and first record are (storage/recovery.py)."""
 
 
-async def truncate(deed: Deed) -> None:
+async def truncate(fault: StageFault) -> None:
     """SIGKILL a follower, cut up to 4 KiB off its journal, start it; it may have to be replaced.
 
     A leader that remembers what this one has acknowledged takes it for an older copy of itself.
     """
-    name, stage = await deed.node(), deed.stage
+    name, stage = await fault.aim_at_node(), fault.cluster
     before = await stage.status(name)
     await stage.kill(name)
     await _others_have_all(stage, name, 0 if before is None else before.term)
     newest = max(stage.data(name).glob("journal-*"))
-    lost = min(deed.rng.randint(1, MOST_BYTES), newest.stat().st_size - KEPT_BYTES)
+    lost = min(fault.rng.randint(1, MOST_BYTES), newest.stat().st_size - KEPT_BYTES)
     if lost > 0:
         await asyncio.to_thread(_cut, newest, lost)
-    deed.target += f", {max(0, lost)} bytes"
-    await deed.hold()
+    fault.target += f", {max(0, lost)} bytes"
+    await fault.hold()
     await stage.start(name)
     try:
         await stage.wait_ready(name)
-    except NodeEnded:
+    except NodeError:
         if stage.running(name) or await stage.wait_exit(name) != EXIT_CONFIG:
             raise
-        deed.target += ", turned away and replaced"
+        fault.target += ", turned away and replaced"
         await stage.replace(name)
         await stage.wait_counted(name)
 

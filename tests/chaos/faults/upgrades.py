@@ -1,19 +1,18 @@
 """The nodes of an earlier version become those of the present one, as in the upgrade guide."""
 
-from chaos.active_fault import Deed
-from chaos.availability import to_nodes
-from chaos.tools import eventually
+from chaos.stage import StageFault
 from quorate_common.data_format import LATEST_FORMAT
+from quorate_operations.chaos.run.availability import to_nodes
+from quorate_operations.chaos.run.waiting import eventually
 
 
-async def upgrade(deed: Deed) -> None:
+async def upgrade(fault: StageFault) -> None:
     """Change the program of one after another; then the new format is switched on by itself."""
-    stage, names = deed.stage, deed.stage.names
-    deed.claim(*names)
-    deed.harms += [to_nodes(name) for name in names]
-    for name in deed.rng.sample(names, len(names)):
+    stage, names = fault.cluster, fault.cluster.names
+    fault.aim(", ".join(names), *(to_nodes(name) for name in names))
+    for name in fault.rng.sample(names, len(names)):
         await stage.stop(name)
-        await deed.hold()
+        await fault.hold()
         stage.upgrade(name)
         await stage.start(name)
         await stage.wait_ready(name)

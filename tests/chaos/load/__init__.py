@@ -1,5 +1,1 @@
-"""The load: voters, creators and readers who write down all that they were told."""
-
-from chaos.load.workload import Workload
-
-__all__ = ["Workload"]
+"""The workloads beside the plain ballots: officers, desks, meetings, paper and erasures."""

@@ -11,7 +11,8 @@ from quorate_client import AsyncClient, Profile
 from quorate_client.api.voting import LoginApi
 from quorate_client.profile import OfficerRole
 from quorate_client.tokens import TokenCache
-from quorate_client.transport.routes import Discovery, Route, Routes
+from quorate_client.transport.routes import Route, Routes
+from quorate_operations.chaos.run.workload.clients import PinnedRoutes
 
 
 class LoadClient(AsyncClient, LoginApi):
@@ -33,7 +34,7 @@ def one_node_client(profile: Callable[[], Profile], name: str, *, timeout_s: flo
     """Return a client that asks the node `name`, and never another."""
     [node] = [node for node in profile().nodes if node.name == name]
     return LoadClient(
-        lambda: replace(profile(), nodes=(node,)), timeout_s=timeout_s, routes=_FixedRoutes
+        lambda: replace(profile(), nodes=(node,)), timeout_s=timeout_s, routes=PinnedRoutes
     )
 
 
@@ -64,20 +65,3 @@ class _RenewedRoutes(Routes):
     async def close(self) -> None:
         for routes in self._made.values():
             await routes.close()
-
-
-class _FixedRoutes(Routes):
-    def clients(self) -> Route:
-        return _fixed(super().clients())
-
-    def officers(self, *roles: OfficerRole) -> Route:
-        return _fixed(super().officers(*roles))
-
-
-def _fixed(route: Route) -> Route:
-    return replace(route, discovery=_NoDiscovery({}, route.health))
-
-
-class _NoDiscovery(Discovery):
-    def update(self, advertised: str) -> None:
-        """Ignore the advertised members."""

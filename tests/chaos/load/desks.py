@@ -3,8 +3,8 @@
 import asyncio
 from contextlib import suppress
 
-from chaos.load.recorder import Recorder
 from quorate_client import AsyncClient, NotDone, Unknown, Unsupported
+from quorate_operations.chaos.run.workload.recorder import Recorder
 from quorate_proto.v1 import store_pb2 as pb
 from support.store_desks import CONFLICT, DONE, REFUSED, Request, StoreFinal
 

@@ -8,9 +8,6 @@ import random
 
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
-from chaos.load.recorder import Asked, Recorder, Said, pause, until_known
-from chaos.load.voters import GROUP, People, Voter
-from chaos.records import NOT_DONE
 from quorate_client import (
     AsyncClient,
     NotFound,
@@ -20,6 +17,10 @@ from quorate_client import (
     VoterKey,
     new_request_id,
 )
+from quorate_operations.chaos.run.records import NOT_DONE
+from quorate_operations.chaos.run.waiting import sleep_unless
+from quorate_operations.chaos.run.workload.recorder import Answer, Recorder, Request
+from quorate_operations.chaos.run.workload.voters import GROUP, Roll, Voter
 from quorate_proto.signing.roll import Add, hash_name
 
 AT_ONCE = 20
@@ -30,13 +31,13 @@ OWN_KEYS = 0.5  # how often a voter of a batch makes some
 class Importer:
     """The signed part of the roll."""
 
-    def __init__(self, recorder: Recorder, people: People, rng: random.Random) -> None:
-        self._recorder, self._people, self._rng = recorder, people, rng
+    def __init__(self, recorder: Recorder, roll: Roll, rng: random.Random) -> None:
+        self._recorder, self._roll, self._rng = recorder, roll, rng
         self._made = 0
 
     async def keep_importing(self, client: AsyncClient, stopping: asyncio.Event) -> None:
         """Import more and more voters until it is time to stop."""
-        while await pause(self._rng.expovariate(1 / PAUSE_S), stopping):
+        while await sleep_unless(stopping, self._rng.expovariate(1 / PAUSE_S)):
             await self._import(client)
 
     async def _import(self, client: AsyncClient) -> None:
@@ -45,7 +46,7 @@ class Importer:
         if told == "REGISTERED":
             if self._rng.random() < OWN_KEYS:
                 await self._replace_keys(client, new)
-            self._people.everyone += [Voter(voter.name, voter.key) for voter in new]
+            self._roll.voters += [Voter(voter.name, voter.key) for voter in new]
         elif told != NOT_DONE:
             self._recorder.unexpected.append(f"a batch of new voters was told {told}")
 
@@ -59,11 +60,11 @@ class Importer:
         old = voters[0]
         new = VoterKey(old.name, Ed25519PrivateKey.generate(), Ed25519PrivateKey.generate())
 
-        async def replace() -> Said:
-            return Said(ReplaceMyKeysOutcome(await client.replace_my_keys(by=old, new=new)).name)
+        async def replace() -> Answer:
+            return Answer(ReplaceMyKeysOutcome(await client.replace_my_keys(by=old, new=new)).name)
 
-        asked = Asked(process="importer", kind="register", voter=old.name)
-        told = await until_known(lambda: self._recorder.call(asked, replace()))
+        asked = Request(process="importer", kind="register", voter=old.name)
+        told = await self._recorder.call_until_known(asked, replace)
         if told == "REPLACED":
             voters[0] = new
 
@@ -72,16 +73,16 @@ async def enroll(
     recorder: Recorder, client: AsyncClient, voters: list[VoterKey], group: str
 ) -> str:
     """Put voters on the signed roll; return what the registrar was told."""
-    asked = Asked(
+    asked = Request(
         process=f"importer of {group}",
         kind="register",
         voter=voters[0].name,
         request_id=new_request_id(),
     )
-    return await until_known(lambda: recorder.call(asked, _add(client, voters, group)))
+    return await recorder.call_until_known(asked, lambda: _add(client, voters, group))
 
 
-async def _add(client: AsyncClient, voters: list[VoterKey], group: str) -> Said:
+async def _add(client: AsyncClient, voters: list[VoterKey], group: str) -> Answer:
     """Add voters by one batch. After an unknown outcome the first try may have been done."""
     changes = [
         RollChange(
@@ -93,10 +94,10 @@ async def _add(client: AsyncClient, voters: list[VoterKey], group: str) -> Said:
     ]
     result = await client.change_roll(changes)
     if result.outcome == PutRollBatchOutcome.DONE:
-        return Said("REGISTERED")
+        return Answer("REGISTERED")
     try:
         known = await client.get_voter(voters[0].name)
     except NotFound:
-        return Said(result.outcome.name)
+        return Answer(result.outcome.name)
     is_ours = (known.public_key, known.ballot_key) == voters[0].public_pair
-    return Said("REGISTERED" if is_ours else result.outcome.name)
+    return Answer("REGISTERED" if is_ours else result.outcome.name)

@@ -16,10 +16,10 @@ from typing import TypeVar
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
 from chaos.load.officer import CHAIR, answer_to
-from chaos.load.recorder import AGAIN_S, Recorder, pause
-from chaos.tools import eventually
 from quorate_client import ActionOutcome, AsyncClient, CastBallotOutcome, new_request_id
 from quorate_counting.definition import Definition
+from quorate_operations.chaos.run.waiting import eventually, sleep_unless
+from quorate_operations.chaos.run.workload.recorder import RETRY_DELAY_S, Recorder
 
 PAUSE_S = 3.0
 OPEN_S = 3600.0  # the officer closes it
@@ -36,7 +36,7 @@ class Leavers:
 
     async def keep_leaving(self, client: AsyncClient, stopping: asyncio.Event) -> None:
         """Go on until it is time to stop."""
-        while await pause(self._rng.uniform(0, PAUSE_S), stopping):
+        while await sleep_unless(stopping, self._rng.uniform(0, PAUSE_S)):
             self._made += 1
             if await self._announce(client, f"club-{self._made:04}"):
                 await self._leave(client, f"club-{self._made:04}", f"leaver-{self._made:04}")
@@ -99,5 +99,5 @@ class Leavers:
 
 async def insist(call: Callable[[], Awaitable[T]]) -> T:
     while (answer := await answer_to(call)) is None:  # noqa: ASYNC110 - nothing signals it
-        await asyncio.sleep(AGAIN_S)
+        await asyncio.sleep(RETRY_DELAY_S)
     return answer

@@ -17,7 +17,6 @@ from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
 from chaos.load.importing import enroll
 from chaos.load.officer import answer_to
-from chaos.load.recorder import AGAIN_S, Recorder, pause
 from quorate_client import (
     ActionOutcome,
     AsyncClient,
@@ -29,6 +28,8 @@ from quorate_client import (
 )
 from quorate_counting.questions import MOTION_CHOICES, Question
 from quorate_counting.rules import Quorum, Threshold
+from quorate_operations.chaos.run.waiting import sleep_unless
+from quorate_operations.chaos.run.workload.recorder import RETRY_DELAY_S, Recorder
 from quorate_record.meetings import MeetingTerms, Proxy, VoteDraft
 from support.meeting_votes import Counted, cast_twice, miscounted
 
@@ -60,7 +61,7 @@ class Meeting:
         extra = 0
         for number in range(1, MAX_VOTES + 1):
             await self._hold_vote(client, f"{NAME}-{number}")
-            if not await pause(PAUSE_S * LONGER**number, stopping):
+            if not await sleep_unless(stopping, PAUSE_S * LONGER**number):
                 extra += 1
                 if self.judged or extra > MAX_EXTRA_VOTES:
                     return
@@ -69,14 +70,14 @@ class Meeting:
         """Enroll the members and begin the meeting, which older nodes cannot do."""
         members = list(self._members.values())
         while await enroll(self._recorder, client, members, GROUP) != "REGISTERED":
-            if not await pause(PAUSE_S, stopping):
+            if not await sleep_unless(stopping, PAUSE_S):
                 return False
         terms = MeetingTerms(
             secrets.token_bytes(16), "Meeting", (GROUP,), QUORUM, max_proxies=2, weighted=False
         )
         put = partial(client.put_meeting, NAME, terms, act_id=secrets.token_bytes(16))
         while not await answer_to(put):
-            if not await pause(PAUSE_S, stopping):
+            if not await sleep_unless(stopping, PAUSE_S):
                 return False
         return self._expect("the beginning", await _insist(partial(client.begin_meeting, NAME)))
 
@@ -141,4 +142,4 @@ async def _insist(call: Callable[[], Awaitable[T]]) -> T:
         try:
             return await call()
         except (NotDone, Unknown):
-            await asyncio.sleep(AGAIN_S)
+            await asyncio.sleep(RETRY_DELAY_S)

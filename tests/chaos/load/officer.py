@@ -14,8 +14,6 @@ from collections.abc import Awaitable, Callable
 from functools import partial
 from typing import TypeVar
 
-from chaos.load.recorder import AGAIN_S, Recorder, pause
-from chaos.load.voters import GROUP, People, Voter
 from quorate_client import (
     ActionOutcome,
     AsyncClient,
@@ -29,6 +27,9 @@ from quorate_client.models import ActionResult, Results, Vote
 from quorate_counting.definition import Definition
 from quorate_counting.questions import MOTION_CHOICES, Question
 from quorate_counting.rules import Quorum, Threshold
+from quorate_operations.chaos.run.waiting import sleep_unless
+from quorate_operations.chaos.run.workload.recorder import RETRY_DELAY_S, Recorder
+from quorate_operations.chaos.run.workload.voters import GROUP, Roll, Voter
 
 CHAIR = Question("chair", "Who shall chair?", ("Ada", "Barbara", "Grace"), "plurality")
 ORDER = Question("order", "In which order?", ("roof", "garden", "bell"), "schulze", max=3)
@@ -50,13 +51,13 @@ T = TypeVar("T")
 class Holding:
     """What one officer does, and what she knows of it."""
 
-    def __init__(self, recorder: Recorder, people: People, rng: random.Random) -> None:
-        self._recorder, self._people, self._rng = recorder, people, rng
+    def __init__(self, recorder: Recorder, roll: Roll, rng: random.Random) -> None:
+        self._recorder, self._roll, self._rng = recorder, roll, rng
         self._made = 0
 
     async def keep_holding(self, client: AsyncClient, stopping: asyncio.Event) -> None:
         """Hold elections until it is time to stop; the last one is held to its end."""
-        while await pause(0.5, stopping):
+        while await sleep_unless(stopping, 0.5):
             self._made += 1
             await self._hold(client, f"board-{self._made:04}")
 
@@ -69,7 +70,7 @@ class Holding:
                 if outcome not in (None, ActionOutcome.END_TIME_PASSED):  # it took that long
                     self._recorder.unexpected.append(f"{name} was told {outcome}")
                 return
-        voters = self._rng.sample(self._people.everyone, VOTERS)
+        voters = self._rng.sample(self._roll.voters, VOTERS)
         gone = self._rng.randrange(len(CHAIR.choices))
         withdrawal, chosen = await asyncio.gather(
             self._act(partial(client.withdraw_candidate, name, CHAIR.id, CHAIR.choices[gone])),
@@ -88,7 +89,7 @@ class Holding:
         """Vote once or twice; return the choice that must count."""
         counted = None
         for _ in range(self._rng.randint(1, 2)):
-            token = await self._people.token_of(voter, client)
+            token = await self._roll.token_of(voter, client)
             if token is None:
                 continue
             choice, request_id = self._rng.randrange(3), new_request_id()
@@ -143,6 +144,6 @@ async def answer_to(call: Callable[[], Awaitable[T]]) -> T | None:
         try:
             return await call()
         except Unknown:
-            await asyncio.sleep(AGAIN_S)
+            await asyncio.sleep(RETRY_DELAY_S)
         except NotDone:
             return None

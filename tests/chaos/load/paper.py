@@ -12,14 +12,15 @@ from collections.abc import Mapping
 from dataclasses import replace
 from functools import partial
 
+from chaos.full_records import PaperElection, PaperFinal
 from chaos.load.clients import LoadClient
 from chaos.load.leavers import OPEN_S, PAUSE_S, insist
 from chaos.load.officer import CHAIR
-from chaos.load.recorder import Recorder, pause
 from chaos.load.rekeying import NAMES, RACE_S, write_electorate
-from chaos.records import PaperElection, PaperFinal
 from quorate_client import AsyncClient, Papers, PaperStack, new_request_id
 from quorate_counting.definition import Definition
+from quorate_operations.chaos.run.waiting import sleep_unless
+from quorate_operations.chaos.run.workload.recorder import Recorder
 from quorate_record.formats.signed_messages import Head
 from support.entries import Entries
 
@@ -36,7 +37,7 @@ class PaperVoting:
 
     async def keep_racing(self, client: LoadClient, stopping: asyncio.Event) -> None:
         """Go on until it is time to stop."""
-        while await pause(self._rng.uniform(0, PAUSE_S), stopping):
+        while await sleep_unless(stopping, self._rng.uniform(0, PAUSE_S)):
             if (written := await write_electorate(client, NAMES)) is not None:
                 await self._hold(client, f"paper-{len(self._held) + 1:04}", *written)
 

@@ -14,9 +14,10 @@ from functools import partial
 from chaos.load.clients import LoadClient
 from chaos.load.leavers import OPEN_S, PAUSE_S, insist
 from chaos.load.officer import CHAIR, answer_to
-from chaos.load.recorder import Recorder, pause
 from quorate_client import new_request_id
 from quorate_counting.definition import Definition
+from quorate_operations.chaos.run.waiting import sleep_unless
+from quorate_operations.chaos.run.workload.recorder import Recorder
 from quorate_record.formats.signed_messages import Head
 from support.entries import Entries
 
@@ -59,7 +60,7 @@ class Rekeying:
 
     async def keep_racing(self, client: LoadClient, stopping: asyncio.Event) -> None:
         """Go on until it is time to stop."""
-        while await pause(self._rng.uniform(0, PAUSE_S), stopping):
+        while await sleep_unless(stopping, self._rng.uniform(0, PAUSE_S)):
             self._made += 1
             if (written := await write_electorate(client, NAMES)) is not None:
                 await self._hold(client, f"race-{self._made:04}", *written)

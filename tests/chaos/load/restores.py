@@ -5,31 +5,38 @@ Of whatever had an answer before the backup began the checker knows already what
 
 import asyncio
 from collections.abc import Iterator, Sequence
+from contextlib import AsyncExitStack
+from copy import copy
 
-from chaos.load.clients import LoadClient
+from chaos.full_records import Backup, Copy
+from chaos.load.clients import LoadClient, one_node_client
 from chaos.load.desks import store_final
-from chaos.load.final_reads import AT_ONCE, finals_of
-from chaos.load.reading import Reader
-from chaos.load.recorder import Recorder
-from chaos.records import Backup, Copy, Op
 from quorate_client import Profile
+from quorate_operations.chaos.run.records import Op
+from quorate_operations.chaos.run.workload.final_reads import CONCURRENT_READS, read_finals
+from quorate_operations.chaos.run.workload.reading import Reader
+from quorate_operations.chaos.run.workload.recorder import Recorder
 
 CALL_S = 20.0
 
 
-async def ask_copy(
-    recorder: Recorder, profile: Profile, name: str, backup: Backup, timeout_s: float
-) -> Copy:
+async def ask_copy(recorder: Recorder, profile: Profile, name: str, backup: Backup) -> Copy:
     """Ask every node for everything, and for the fate of each ballot that was under way then."""
-    apart = recorder.apart()
-    finals = await finals_of(lambda: profile, timeout_s)
-    places = asyncio.Semaphore(AT_ONCE)
+    apart = copy(recorder)  # on the same clock, and with the same list of unexpected answers
+    apart.ops = []
+    async with AsyncExitStack() as stack:
+        clients = {}
+        for node in profile.nodes:
+            client = one_node_client(lambda: profile, node.name, timeout_s=CALL_S)
+            clients[node.name] = await stack.enter_async_context(client)
+        finals = await read_finals(clients)
+    places = asyncio.Semaphore(CONCURRENT_READS)
     async with LoadClient(lambda: profile, timeout_s=CALL_S) as client:
         reader = Reader(apart, "", client)
 
         async def ask(op: Op) -> None:
             async with places:
-                await reader.check(op.election, op.voter, bytes.fromhex(op.request_id))
+                await reader.check_ballot(op.election, op.voter, bytes.fromhex(op.request_id))
 
         await asyncio.gather(*map(ask, _in_doubt(recorder.ops, backup)))
         store = await store_final(client)

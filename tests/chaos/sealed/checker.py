@@ -16,7 +16,8 @@ from collections import Counter
 from collections.abc import Iterator
 from struct import Struct
 
-from chaos.records import Run, SealedElection, Violation
+from chaos.full_records import FullRun, SealedElection
+from quorate_operations.chaos.run.records import Violation
 from quorate_proto.signing.encoding import digest
 from quorate_record.audit.audit import audit
 from quorate_record.audit.reader import Record
@@ -28,7 +29,7 @@ HEAD = Struct("<II")  # of a record in a node's file: its length, and a checksum
 KIND_AND_NAME = 1 + 32
 
 
-def check_sealed(run: Run) -> Iterator[Violation]:
+def check_sealed(run: FullRun) -> Iterator[Violation]:
     """Look for promises about sealed elections that were broken."""
     for node, file in run.statements.items():
         for twice in _stated_twice(file):

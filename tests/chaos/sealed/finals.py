@@ -5,7 +5,7 @@ import time
 from collections.abc import Awaitable, Callable, Mapping
 from pathlib import Path
 
-from chaos.records import SealedElection
+from chaos.full_records import SealedElection
 from chaos.sealed.workload import POLL_S, Held
 from quorate_client import AsyncClient, QuorateError
 

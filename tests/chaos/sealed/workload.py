@@ -21,16 +21,17 @@ from pathlib import Path
 
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
+from chaos.full_records import SealedElection
 from chaos.load.importing import enroll
 from chaos.load.leavers import insist
 from chaos.load.officer import FEE, answer_to
 from chaos.load.paper import PAPER_S, RETURNED
-from chaos.load.recorder import AGAIN_S, Recorder, pause
 from chaos.load.rekeying import rekey, write_electorate
-from chaos.records import SealedElection
 from quorate_client import ActionOutcome, AsyncClient, QuorateError, SealedStage, VoterKey
 from quorate_client.models import CastSealedBallotOutcome, SealedTerms, WrittenElection
-from quorate_counting.definition import Definition as Asked
+from quorate_counting.definition import Definition as Request
+from quorate_operations.chaos.run.waiting import sleep_unless
+from quorate_operations.chaos.run.workload.recorder import RETRY_DELAY_S, Recorder
 from quorate_proto.signing.encoding import digest, to_base64
 from quorate_record.crypto.onion import SEED_BYTES, seal_ballot
 from quorate_record.crypto.trustee_keys import TrusteeKeys, derive_keys
@@ -132,10 +133,10 @@ class SealedHolding:
         pause_s = PAUSE_S
         while not stopping.is_set():
             if await self._hold():
-                await pause(pause_s, stopping)
+                await sleep_unless(stopping, pause_s)
                 pause_s *= LONGER
             else:
-                await pause(POLL_S, stopping)
+                await sleep_unless(stopping, POLL_S)
         if self._jurors and not any(each.is_lively for each in self.held):
             await self.hold_one()
 
@@ -191,7 +192,9 @@ class SealedHolding:
         name, election_id = f"sealed-{self._made:04}", secrets.token_bytes(16)
         keys = derive_keys(secrets.token_bytes(32), election_id)
         ends_us = int((time.time() + stretch * self._rng.uniform(*OPEN_S)) * 1e6)
-        written = WrittenElection(name, Asked(name, (CHAIR, FEE), (GROUP,), ends_us=ends_us), TERMS)
+        written = WrittenElection(
+            name, Request(name, (CHAIR, FEE), (GROUP,), ends_us=ends_us), TERMS
+        )
         async with self._connect() as client:
             with suppress(QuorateError):  # as a desk does; the client then keeps to that node
                 await client.cluster_status()
@@ -383,7 +386,7 @@ class SealedHolding:
                     if told.is_cast or told.outcome != CastSealedBallotOutcome.ACCEPTED:
                         return told.is_cast
                 except QuorateError:
-                    await asyncio.sleep(AGAIN_S)
+                    await asyncio.sleep(RETRY_DELAY_S)
         return False
 
 

@@ -1,0 +1,1 @@
+"""The workload: simulated registrars, creators, voters and readers, who record every answer."""
