@@ -17,6 +17,7 @@ from typing import Annotated, Concatenate, ParamSpec
 
 import typer
 
+from quorate_cli.commands import chaos_run
 from quorate_cli.options.common import (
     CLUSTER_VARIABLE,
     DEFAULT_FOLDER,
@@ -192,11 +193,15 @@ def chaos() -> None:
 
     Works on a cluster that `quorate up` runs on this machine or, with --compose, on one that Docker
     Compose runs. `quorate chaos start` undoes a kill, and `quorate chaos heal` the other faults.
+    `quorate chaos run` is a whole judged test, on a cluster of its own.
 
     Example: quorate chaos kill-leader
 
     Example: quorate chaos --compose partition n1
     """
+
+
+app.command("run")(chaos_run.run)
 
 
 @app.command("kill-leader")
