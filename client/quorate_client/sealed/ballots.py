@@ -5,6 +5,9 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 from pathlib import Path
 from secrets import token_bytes
+from typing import cast
+
+from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
 from quorate_client import validation
 from quorate_client.api.roll import RollApi
@@ -90,8 +93,7 @@ class SealedVotingApi(RollApi):
         definition = election.definition
         entry = await self.get_my_entry(by=by, election=definition.title)
         verify_election.check_ballot_key(entry, by)
-        if by.ballot_key is None:  # only for the type checker: `check_ballot_key` has refused it
-            raise ValueError("no ballot key")
+        private_key = cast("Ed25519PrivateKey", by.ballot_key)  # the check has refused None
 
         if definition.meeting or definition.by_heads:  # the definition itself fixes the weight
             weight = definition.ballot_weight(entry.number, entry.weight)
@@ -102,7 +104,7 @@ class SealedVotingApi(RollApi):
         seed = token_bytes(SEED_BYTES)
         sealed = seal_ballot(definition, weight, public_key, vote, seed)
         message = signed_messages.ballot(definition.e, public_key, sealed.cast)
-        signature = by.ballot_key.sign(message)
+        signature = private_key.sign(message)
         ballot = BallotFile(
             definition, entry.number, weight, public_key, tuple(vote), seed, signature
         )

@@ -133,8 +133,6 @@ class QuorumCall(Generic[Q, A]):
         until = min(time.monotonic() + seconds, self._deadline)
         while (left_s := until - time.monotonic()) > 0:
             if not self._in_flight:
-                if stop_at_first:
-                    return False
                 await asyncio.sleep(left_s)
                 continue
             finished, _ = await asyncio.wait(
