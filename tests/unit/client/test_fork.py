@@ -5,6 +5,7 @@ import sys
 
 import pytest
 
+from quorate_client import UsageError, fork
 from support.client_fakes import FakeCluster
 
 PROGRAM = """
@@ -45,3 +46,9 @@ def test_forked_child_works_or_gets_the_cause_and_the_cure():
     assert inherited == new
     assert "was forked" in new
     assert '"spawn"' in new
+
+
+async def test_client_in_a_child_of_a_process_with_grpc_refuses_every_call(scripted, monkeypatch):
+    monkeypatch.setattr(fork, "has_broken_grpc", lambda: True)
+    with pytest.raises(UsageError, match="this process was forked"):
+        await scripted.client.get_election("lunch")

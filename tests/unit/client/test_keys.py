@@ -15,7 +15,15 @@ from cryptography.hazmat.primitives.serialization import (
 )
 
 from quorate_client import LocalError
-from quorate_client.keys import load_private_key, load_public_key, write_key_files
+from quorate_client.keys import (
+    FORMER_REGISTRAR_KEY,
+    OfficerKey,
+    load_former_key,
+    load_officer_key,
+    load_private_key,
+    load_public_key,
+    write_key_files,
+)
 
 
 def test_a_new_key_can_be_read_back_from_both_files(tmp_path: Path) -> None:
@@ -85,3 +93,42 @@ def test_a_key_that_needs_no_private_key_is_refused_before_it_is_sent(tmp_path: 
     path.write_bytes(anybodys.public_bytes(Encoding.PEM, PublicFormat.SubjectPublicKeyInfo))
     with pytest.raises(LocalError, match="not a usable voter key"):
         load_public_key(path)
+
+
+def encode_private(key):
+    return key.private_bytes(Encoding.PEM, PrivateFormat.PKCS8, NoEncryption())
+
+
+def test_officers_key_needs_that_role_in_the_profile(registrar_profile):
+    with pytest.raises(LocalError, match="this needs the operator's certificate"):
+        load_officer_key(registrar_profile, "operator")
+
+
+@pytest.mark.parametrize(
+    ("file", "content", "message"),
+    [
+        ("certificate", b"not PEM", "not the key of"),
+        ("key", b"not PEM", "not the key of"),
+        ("key", encode_private(Ed25519PrivateKey.generate()), "not a P-256 key"),
+    ],
+    ids=["damaged certificate", "damaged key", "a voter's key"],
+)
+def test_unusable_officers_file_is_refused(registrar_profile, file, content, message):
+    getattr(registrar_profile.officers["registrar"], file).write_bytes(content)
+    with pytest.raises(LocalError, match=message):
+        load_officer_key(registrar_profile, "registrar")
+
+
+def test_former_registrars_key_is_found_by_its_public_point(registrar_profile, tmp_path):
+    other, wanted = (OfficerKey(b"", generate_private_key(SECP256R1())) for _ in range(2))
+    assert load_former_key(registrar_profile, wanted.point) is None  # there is no such file
+    keys = [Ed25519PrivateKey.generate(), other.key, wanted.key]
+    (tmp_path / FORMER_REGISTRAR_KEY).write_bytes(b"".join(map(encode_private, keys)))
+    assert load_former_key(registrar_profile, wanted.point).point == wanted.point
+    assert load_former_key(registrar_profile, b"another point") is None
+
+
+def test_damaged_former_registrars_key_is_refused(registrar_profile, tmp_path):
+    (tmp_path / FORMER_REGISTRAR_KEY).write_text("-----BEGIN X-----\nAAAA\n-----END X-----\n")
+    with pytest.raises(LocalError, match="is damaged; ask the operator"):
+        load_former_key(registrar_profile, b"a point")

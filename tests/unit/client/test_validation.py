@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
-from quorate_client import AsyncClient, Client, LocalError, Profile, VoterKey
+from quorate_client import AsyncClient, Client, LocalError, Profile, VoterKey, validation
 from quorate_client.keys import write_key_files
 from support.client_fakes import FakeCluster
 
@@ -111,3 +111,14 @@ def test_a_folder_may_be_named_as_a_text(tmp_path: Path) -> None:
     for wrong in (None, b"cluster", 1):
         with pytest.raises(TypeError, match="folder must be a path"):
             Client(wrong)  # type: ignore[arg-type] # the mistake under test
+
+
+@pytest.mark.parametrize("value", ["no", 0, None])
+def test_flag_that_is_no_bool_is_refused(value):
+    with pytest.raises(TypeError, match="present must be a bool"):
+        validation.flag(value, "present")
+
+
+def test_vote_that_is_no_json_is_refused_without_being_quoted():
+    with pytest.raises(ValueError, match=r"^vote must be lists of whole numbers and texts$"):
+        validation.json([[object()]], "vote")

@@ -6,10 +6,12 @@ from datetime import UTC, datetime
 import pytest
 from cryptography import x509
 from cryptography.hazmat.primitives.asymmetric.ec import ECDSA, EllipticCurvePrivateKey
+from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 from cryptography.hazmat.primitives.hashes import SHA256
 from cryptography.hazmat.primitives.serialization import Encoding, load_pem_private_key
 
-from quorate_client.api.audit_log import AuditLogEntry, AuditLogReader
+from quorate_client import LocalError
+from quorate_client.api.audit_log import AuditLogEntry, AuditLogReader, load_authorities
 from quorate_operations.pki.ca import CertificateAuthority
 from quorate_proto.signing.actions import action_message, encode_row
 from quorate_proto.signing.encoding import to_json
@@ -88,3 +90,28 @@ def test_what_was_signed_before_a_restore_is_proven_with_the_former_id(
 ) -> None:
     assert "signature" in read(authority, signed_for=FORMER).error
     assert not read(authority, signed_for=FORMER, former=FORMER).error
+
+
+def test_certificate_with_another_kind_of_key_proves_nothing(authority):
+    ca = authority.certificate
+    builder = x509.CertificateBuilder(
+        issuer_name=ca.subject,
+        subject_name=x509.Name([]),
+        public_key=Ed25519PrivateKey.generate().public_key(),
+        serial_number=1,
+        not_valid_before=ca.not_valid_before_utc,
+        not_valid_after=ca.not_valid_after_utc,
+    ).add_extension(x509.SubjectAlternativeName([x509.DNSName("officer")]), critical=True)
+    ca_key = load_pem_private_key(authority.identity.key, None)
+    der = builder.sign(ca_key, SHA256()).public_bytes(Encoding.DER)
+    row = encode_row(
+        at_us=1, by=signer_of(der), act_id=b"i" * 16, act_object=b"{}", signature=b"s", what="close"
+    )
+    reader = AuditLogReader(authority.identity.certificate, (CLUSTER,))
+    reader.add_certificates([der])
+    assert reader.read(row).error == "its certificate has no key of this kind"
+
+
+def test_damaged_ca_file_is_a_local_error():
+    with pytest.raises(LocalError, match=r"former-cas\.pem is damaged"):
+        load_authorities(b"not a certificate")

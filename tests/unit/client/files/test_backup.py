@@ -8,12 +8,22 @@ from concurrent.futures import ThreadPoolExecutor
 from hashlib import sha256
 from pathlib import Path
 from threading import Event
+from unittest.mock import Mock
 
 import grpc
 import pytest
 
 from quorate_client import Client, LocalError, NotDone, PermissionDenied, Profile
-from quorate_client.files.backup import FORMAT_VERSION, read_backup
+from quorate_client.files.backup import (
+    FORMAT_VERSION,
+    LENGTHS,
+    MAGIC,
+    MAX_HEADER_BYTES,
+    PREFIX,
+    BackupWriter,
+    parse_backup,
+    read_backup,
+)
 from quorate_client.profile import Node
 from quorate_client.transport import streams
 from quorate_proto.v1.backup_pb2 import BackupEnd, BackupHeader, GetBackupRequest, GetBackupResponse
@@ -261,3 +271,100 @@ def test_a_node_that_falls_silent_is_left(
 
     with client_of(freezes, well) as client:
         assert client.backup(tmp_path / "b").header.node_name == "a well one"
+
+
+HEADER = BackupHeader(cluster_id="c").SerializeToString()
+
+
+def encode_backup(header=HEADER, *, files=b"", state_bytes=None):
+    """Return a backup of WHOLE whose checksum is right, whatever else is wrong with it."""
+    lengths = LENGTHS.pack(len(files), state_bytes or len(WHOLE))
+    content = PREFIX.pack(MAGIC, FORMAT_VERSION, len(header)) + header + WHOLE + files + lengths
+    return content + sha256(content).digest()
+
+
+def encode_side_file(name, content, size):
+    return bytes([len(name)]) + name + size.to_bytes(8) + content
+
+
+@pytest.mark.parametrize(
+    "content",
+    [
+        MAGIC + b"\x02",
+        PREFIX.pack(MAGIC, FORMAT_VERSION, 0),
+        encode_backup(BackupHeader(cluster_id="c" * MAX_HEADER_BYTES).SerializeToString()),
+        encode_backup(state_bytes=len(WHOLE) + 1),
+        encode_backup().replace(b"a state", b"A state", 1),
+        encode_backup(header=b"\xff"),
+    ],
+    ids=["cut prefix", "only a prefix", "long header", "wrong length", "changed", "bad header"],
+)
+def test_damaged_backup_is_refused(content):
+    assert b"".join(parse_backup(Path("b"), encode_backup()).state()) == WHOLE
+    with pytest.raises(LocalError, match="cut short or damaged"):
+        parse_backup(Path("b"), content)
+
+
+@pytest.mark.parametrize(
+    "files",
+    [encode_side_file(b"../escape", b"x", size=1), encode_side_file(b"a" * 64, b"x", size=2)],
+    ids=["name with a path", "size beyond the end"],
+)
+def test_malformed_side_file_is_refused(files):
+    backup = parse_backup(Path("b"), encode_backup(files=files))
+    with pytest.raises(LocalError, match="cut short or damaged"):
+        list(backup.files())
+
+
+@pytest.mark.parametrize("part", ["state", "files"])
+def test_backup_that_vanishes_after_its_verification_is_a_local_error(tmp_path, part):
+    (tmp_path / "b").write_bytes(encode_backup())
+    backup = read_backup(tmp_path / "b")
+    backup.path.unlink()
+    with pytest.raises(LocalError, match="cannot be read"):
+        list(getattr(backup, part)())
+
+
+@pytest.mark.parametrize(
+    ("use", "message"), [(read_backup, "cannot be read"), (BackupWriter, "cannot be written")]
+)
+def test_backup_that_cannot_be_opened_is_a_local_error(tmp_path, monkeypatch, use, message):
+    (tmp_path / "b").write_bytes(encode_backup())
+    with monkeypatch.context() as patch:
+        patch.setattr(Path, "open", Mock(side_effect=PermissionError(13, "Permission denied")))
+        with pytest.raises(LocalError, match=f"{message}: Permission denied"):
+            use(tmp_path / "b")
+
+
+@pytest.mark.parametrize("old", [b"", MAGIC, encode_backup(header=b"\xff")], ids=len)
+def test_empty_file_or_damaged_backup_may_be_replaced(tmp_path, old):
+    (tmp_path / "b").write_bytes(old)
+    with BackupWriter(tmp_path / "b") as writer:
+        writer.begin(BackupHeader(cluster_id="another"))
+        writer.finish()
+    assert read_backup(tmp_path / "b").header.cluster_id == "another"
+
+
+@pytest.mark.parametrize(
+    "changes",
+    [
+        {"state_bytes": 1},
+        {"sha256": bytes(32)},
+        {"files_bytes": 1},
+        {"files_sha256": bytes(32)},
+        {"files_sha256": b""},
+    ],
+)
+def test_backup_is_complete_only_with_the_sizes_and_hashes_that_its_node_reports(tmp_path, changes):
+    end = {
+        "state_bytes": len(WHOLE),
+        "sha256": sha256(WHOLE).digest(),
+        "files_bytes": len(b"files"),
+        "files_sha256": sha256(b"files").digest(),
+    }
+    with BackupWriter(tmp_path / "b") as writer:
+        writer.begin(BackupHeader())
+        writer.add(WHOLE)
+        writer.add_files(b"files")
+        assert writer.is_complete(BackupEnd(**end))
+        assert not writer.is_complete(BackupEnd(**(end | changes)))

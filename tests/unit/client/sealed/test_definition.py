@@ -8,15 +8,25 @@ import pytest
 
 from quorate_client import LocalError
 from quorate_client.models import SealedTerms, WrittenElection
-from quorate_client.sealed.definition import ClusterFacts, build_definition, replay_roll
+from quorate_client.sealed import definition as definition_module
+from quorate_client.sealed.definition import (
+    ClusterFacts,
+    VoteFacts,
+    build_definition,
+    build_secret_vote,
+    replay_roll,
+)
 from quorate_counting import Quorum, Threshold
 from quorate_counting.definition import Definition as Asked
 from quorate_counting.questions import Question
+from quorate_counting.rules import Presence
 from quorate_proto.signing.encoding import from_json, to_json
 from quorate_proto.signing.roll import Act, Add, Change, Remove
 from quorate_record.crypto.trustee_keys import derive_keys
-from quorate_record.formats.definition import Definition, Trustee
+from quorate_record.formats.charter import Charter
+from quorate_record.formats.definition import MAX_CLASSES, Definition, Trustee
 from quorate_record.formats.signed_messages import Head, Signer
+from quorate_record.meetings import EntitledSet
 from support import trust
 
 ID, NAMES = b"e" * 16, ("Ada", "Ben", "Cyn")
@@ -143,3 +153,45 @@ def test_ballots_that_are_too_long_to_be_alike_are_refused() -> None:
         build_definition(
             WrittenElection("B", said, SealedTerms(NAMES, min_class=1)), ID, TRUSTEES, facts
         )
+
+
+BOARD = Asked("Board", (CHAIR,), ("members",), ends_us=2 * HOUR_US)
+
+
+def build_for(voters, asked=BOARD, terms=None):
+    """Return the definition of an election with these numbers of voters by group and weight."""
+    facts = ClusterFacts(b"c" * 16, b"a" * 32, NODES, [], HOUR_US, summary=(Head.of([]), voters))
+    return build_definition(WrittenElection("Board", asked, terms), ID, TRUSTEES, facts)
+
+
+def test_election_without_sealed_terms_gets_no_sealed_definition():
+    with pytest.raises(LocalError, match="Board: its ballots are not sealed"):
+        build_for({("members", 1): 30})
+
+
+def test_definition_that_readers_would_refuse_is_refused():
+    with pytest.raises(LocalError, match=r"^Board: .*small"):
+        build_for({("members", 1): 30}, terms=SealedTerms(NAMES, small="ignore"))
+
+
+def test_election_with_too_many_different_weights_is_refused():
+    voters = {("members", weight): 30 for weight in range(1, MAX_CLASSES + 2)}
+    with pytest.raises(LocalError, match=f"{MAX_CLASSES + 1} different weights"):
+        build_for(voters, replace(BOARD, weighted=True), SealedTerms(NAMES))
+
+
+def test_election_with_an_electorate_has_latecomers_and_no_reissues():
+    asked = replace(BOARD, codes="election", latecomers=4)
+    definition = build_for({("members", 1): 30}, asked, SealedTerms(NAMES))
+    assert (definition.codes, definition.latecomers, definition.reissues) == ("election", 4, 0)
+    assert [question.weighted for question in definition.questions] == [False]
+
+
+def test_secret_vote_too_large_for_an_action_is_refused(monkeypatch):
+    monkeypatch.setattr(definition_module, "MAX_VOTE_BYTES", 100)
+    charter = Charter(
+        ca=b"a" * 32, chair=b"k" * 32, cluster=b"c" * 16, meeting_id=ID, nodes=NODES, trustees=()
+    )
+    entitled = EntitledSet(ID, 1, (1, 2, 3), (), (), Presence())
+    with pytest.raises(LocalError, match="hold this one as an election"):
+        build_secret_vote(charter, "fee", BOARD, entitled, VoteFacts(Head.of([]), HOUR_US))

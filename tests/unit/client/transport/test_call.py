@@ -1,14 +1,18 @@
 """Classifying errors: a node's own outcome is trusted, and gRPC's messages are reworded."""
 
 from collections.abc import Iterator
+from contextlib import asynccontextmanager
+from unittest.mock import AsyncMock, MagicMock, Mock
 
 import grpc
 import pytest
 from grpc import StatusCode
 from grpc.aio import AioRpcError, Metadata
 
-from quorate_client import AsyncClient, InvalidRequest, Unknown
-from quorate_client.transport.call import Failure, classify_error, trailing_metadata
+from quorate_client import AsyncClient, InvalidRequest, LocalError, Unknown, Unsupported
+from quorate_client.transport.call import Call, Failure, classify_error, trailing_metadata
+from quorate_client.transport.retry_policy import EndpointHealth
+from quorate_client.transport.routes import Route
 from support.client_fakes import FakeCluster, Fault
 
 TOKEN, REQUEST_ID = b"a token", b"i" * 16
@@ -81,3 +85,25 @@ async def test_an_invalid_request_after_an_attempt_that_may_be_carried_out_is_un
     async with AsyncClient(cluster.profile) as client:
         with pytest.raises(Unknown):
             await client.cast_ballot("lunch", "soup", by=TOKEN)
+
+
+@pytest.mark.parametrize(
+    ("trailing", "error", "message"),
+    [
+        (Metadata(("quorate-outcome", "definite")), Unsupported, "finish the upgrade"),
+        (Metadata(), LocalError, "or another service"),
+    ],
+    ids=["an older node", "another service"],
+)
+async def test_unknown_call_is_unsupported_only_if_a_node_says_so(trailing, error, message):
+    unimplemented = AioRpcError(StatusCode.UNIMPLEMENTED, Metadata(), trailing, "")
+    batcher = MagicMock(call=AsyncMock(side_effect=unimplemented))
+
+    @asynccontextmanager
+    async def lend_channel(*_):
+        yield Mock(batcher=batcher)
+
+    route = Route(EndpointHealth(["n1:1"]), Mock(ready=lend_channel), Mock())
+    call = Call(timeout_s=5, attempt_timeout_s=5, request_id=REQUEST_ID)
+    with pytest.raises(error, match=message):
+        await call.run(route, None, None, mutates=False, if_unsupported="finish the upgrade")

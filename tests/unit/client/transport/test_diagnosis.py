@@ -1,11 +1,13 @@
 """A misconfiguration is diagnosed at once, in plain words, as a LocalError."""
 
 import socket
+import ssl
 import threading
 from collections.abc import Generator
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import ExitStack, closing, contextmanager
+from contextlib import ExitStack, closing, contextmanager, nullcontext
 from datetime import UTC, datetime, timedelta
+from unittest.mock import AsyncMock, Mock
 
 import grpc
 import pytest
@@ -15,7 +17,16 @@ from cryptography.hazmat.primitives.asymmetric.ec import EllipticCurvePrivateKey
 
 from quorate_client import AsyncClient, LocalError, NotDone, Profile
 from quorate_client.profile import Node
-from quorate_client.transport.diagnosis import diagnose
+from quorate_client.transport import diagnosis
+from quorate_client.transport.diagnosis import (
+    CERTIFICATE_REJECTED,
+    PEER_PORT,
+    TIMED_OUT,
+    UNEXPLAINED,
+    Diagnosis,
+    TlsSettings,
+    diagnose,
+)
 from quorate_operations.pki.ca import CertificateAuthority, Identity
 from support.client_fakes import FakeCluster, FakeNode, State
 
@@ -194,3 +205,45 @@ async def test_a_proxy_of_the_environment_is_never_used(
         proxy.setblocking(False)
         with pytest.raises(BlockingIOError):
             proxy.accept()
+
+
+def probe(error=None, **observations):
+    """Return a handshake that ends with `error`, and has made these observations."""
+    return Mock(handshake=AsyncMock(side_effect=error), **observations)
+
+
+def wrong_host_name():
+    error = ssl.SSLCertVerificationError()
+    error.verify_code = 62  # X509_V_ERR_HOSTNAME_MISMATCH
+    return error
+
+
+ABORTED = probe(ssl.SSLError(), requested_certificate=True, received_tls=True)
+
+
+@pytest.mark.parametrize(
+    ("probes", "expected"),
+    [
+        ([probe(TimeoutError())], TIMED_OUT),
+        ([ABORTED], Diagnosis("it broke off the TLS handshake")),
+        ([probe(negotiated_http2=False)], PEER_PORT),
+        ([probe(wrong_host_name(), negotiated_http2=False)], PEER_PORT),
+        ([probe(), ABORTED, ABORTED], CERTIFICATE_REJECTED),
+        ([probe(), ABORTED, probe()], UNEXPLAINED),
+        ([probe(), probe(ssl.SSLError(), requested_certificate=False), ABORTED], UNEXPLAINED),
+    ],
+    ids=[
+        "silent",
+        "aborts at once",
+        "no gRPC",
+        "no gRPC and another name",
+        "aborts twice on the certificate",
+        "aborts only once",
+        "aborts before it asks for a certificate",
+    ],
+)
+async def test_officers_connection_is_diagnosed_by_its_handshakes(monkeypatch, probes, expected):
+    monkeypatch.setattr(diagnosis, "_connect", AsyncMock(return_value=nullcontext()))
+    monkeypatch.setattr(diagnosis, "TlsProbe", Mock(side_effect=probes))
+    trust = TlsSettings("a CA", officer=True, presented=Mock())
+    assert await diagnose("n1.invalid:1", trust, typed=False, addresses=[Mock()]) == expected

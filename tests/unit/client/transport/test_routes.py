@@ -1,9 +1,12 @@
 """A client discovers the members' endpoints, and outlives those of its profile."""
 
+from dataclasses import replace
+
 import pytest
 
+from quorate_client import LocalError, Node
 from quorate_client.transport.retry_policy import EndpointHealth
-from quorate_client.transport.routes import Discovery
+from quorate_client.transport.routes import Discovery, Routes
 
 GIVEN = {"n1": "a:1", "n2": "b:1"}
 
@@ -64,3 +67,9 @@ def test_a_leader_is_preferred_where_it_answers() -> None:
     memory.failed("a:1", now=0.0)
     whereabouts.hint("n1")
     assert memory.best(memory.endpoints, now=9.0) == "moved:1"
+
+
+def test_officers_route_needs_officers_endpoints(registrar_profile):
+    profile = replace(registrar_profile, nodes=(Node("n1", "n1.invalid:1"),))
+    with pytest.raises(LocalError, match="names no officers' endpoints"):
+        Routes(profile).officers("registrar")

@@ -13,6 +13,7 @@ from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
 
 from quorate_client import AsyncClient, LocalError, Profile, Unauthenticated
 from quorate_client.profile import Node, Officer, OfficerRole
+from quorate_client.transport.tls import load_tls, profiles_by_ca
 from quorate_operations.pki.ca import CertificateAuthority
 from quorate_proto.signing.login import login_message
 from quorate_proto.v1.auth_pb2 import AuthenticateRequest
@@ -241,3 +242,9 @@ async def test_a_wrong_authority_is_a_local_error_that_names_its_file(
         with pytest.raises(LocalError, match=rf"^my-ca\.pem: .*{complaint}"):
             await client.cluster_status()
     assert node.seen == []
+
+
+@pytest.mark.parametrize("load", [lambda profile: load_tls(profile, None), profiles_by_ca])
+def test_profile_that_is_no_lab_needs_a_ca(registrar_profile, load):
+    with pytest.raises(LocalError, match="the profile has no CA certificate"):
+        load(replace(registrar_profile, ca=None))

@@ -1,0 +1,31 @@
+"""An attachment is checked against its hash, and against the size limit."""
+
+from hashlib import sha256
+
+import pytest
+
+from quorate_client import Untrusted
+from quorate_common.attachments import MAX_ATTACHMENT_BYTES
+from quorate_proto.v1.attachment_pb2 import GetAttachmentRequest, GetAttachmentResponse
+
+PHOTO_HASH = sha256(b"a photo").hexdigest()
+
+
+async def test_attachment_is_returned_only_if_it_matches_its_hash(scripted):
+    responses = [GetAttachmentResponse(content=content) for content in (b"a photo", b"another")]
+    scripted.reply(GetAttachmentRequest, *responses)
+    assert await scripted.client.get_attachment(PHOTO_HASH) == b"a photo"
+    with pytest.raises(Untrusted, match="does not match its hash"):
+        await scripted.client.get_attachment(PHOTO_HASH)
+
+
+@pytest.mark.parametrize("digest", [PHOTO_HASH.upper(), PHOTO_HASH[:-2], PHOTO_HASH + "00"])
+async def test_malformed_hash_is_refused(scripted, digest):
+    with pytest.raises(ValueError, match="SHA-256 in lower-case hexadecimal"):
+        await scripted.client.get_attachment(digest)
+
+
+@pytest.mark.parametrize("size", [0, MAX_ATTACHMENT_BYTES + 1])
+async def test_empty_or_oversized_attachment_is_refused(scripted, size):
+    with pytest.raises(ValueError, match=f"1 to {MAX_ATTACHMENT_BYTES} bytes"):
+        await scripted.client.put_attachment(bytes(size))
