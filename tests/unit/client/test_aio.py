@@ -62,7 +62,7 @@ def client_of(cluster: FakeCluster, *, timeout_s: float = 30.0) -> AsyncClient:
 @pytest.mark.parametrize(
     "fault", [Fault.FREEZE, Fault.LOSE_REPLY, Fault.NO_LEADER, Fault.MAYBE, Fault.OVERLOADED]
 )
-async def test_a_ballot_gets_past_faults_of_every_node_under_one_request_id(
+async def test_a_ballot_is_retried_through_faults_of_every_node_under_one_request_id(
     cluster: FakeCluster, fault: Fault
 ) -> None:
     cluster.everywhere(fault)
@@ -102,7 +102,7 @@ async def test_a_connection_that_a_call_froze_on_is_replaced(cluster: FakeCluste
     assert first != second
 
 
-async def test_a_slow_node_is_given_its_time_and_the_next_call_does_not_find_it_out_again(
+async def test_a_slow_node_gets_longer_timeouts_that_the_next_call_keeps(
     cluster: FakeCluster,
 ) -> None:
     node = cluster.nodes[0]
@@ -116,14 +116,14 @@ async def test_a_slow_node_is_given_its_time_and_the_next_call_does_not_find_it_
 
 
 @pytest.mark.parametrize("late_s", [0.3, 1.2])
-async def test_a_voter_far_away_gets_a_connection(cluster: FakeCluster, late_s: float) -> None:
+async def test_a_client_connects_over_a_slow_network(cluster: FakeCluster, late_s: float) -> None:
     async with slow_line(cluster.nodes[0].endpoint, late_s) as endpoint:
         profile = Profile((Node("n1", endpoint),), lab=True)
         async with AsyncClient(profile) as client:
             assert (await client.cast_ballot("lunch", "soup", by=TOKEN)).outcome == COUNTED
 
 
-def test_a_connection_that_was_given_up_is_no_traceback_for_the_next_client(
+def test_an_abandoned_connection_prints_no_traceback_in_the_next_client(
     cluster: FakeCluster, caplog: pytest.LogCaptureFixture
 ) -> None:
     with socket.create_server(("127.0.0.1", 0)) as silent:
@@ -155,7 +155,7 @@ async def test_an_upload_avoids_a_node_that_hangs_but_answers_pings(cluster, mon
     assert (streams[0], sum(streams)) == (0, 1)
 
 
-async def test_an_attempt_that_nobody_waits_for_any_more_is_cancelled(cluster: FakeCluster) -> None:
+async def test_an_abandoned_attempt_is_cancelled(cluster: FakeCluster) -> None:
     cluster.nodes[0].faults.append(Fault.FREEZE)
     cluster.nodes[1].faults.append(Fault.FREEZE)
     async with client_of(cluster) as client:
@@ -278,14 +278,14 @@ async def test_a_refusal_is_raised_at_once(
     assert len(cluster.asked(CastBallotRequest)) == 1
 
 
-async def test_a_rejection_is_a_value(cluster: FakeCluster) -> None:
+async def test_a_rejection_is_returned_as_an_outcome(cluster: FakeCluster) -> None:
     cluster.state.cast_outcome = CastBallotOutcome.CAST_BALLOT_OUTCOME_ELECTION_CLOSED
     async with client_of(cluster) as client:
         answer = await client.cast_ballot("lunch", "soup", by=TOKEN)
     assert answer.outcome == CastBallotOutcome.CAST_BALLOT_OUTCOME_ELECTION_CLOSED
 
 
-async def test_a_rejection_for_now_is_unknown_while_an_earlier_attempt_may_be_carried_out(
+async def test_a_transient_rejection_is_unknown_while_an_earlier_attempt_may_be_applied(
     cluster: FakeCluster,
 ) -> None:
     """A node that was frozen may yet hand on its copy, when the election has been created."""
@@ -317,7 +317,7 @@ async def test_without_tls_a_signed_login_is_valid_in_lab_mode_alone(
 
 
 @pytest.mark.parametrize("text", [b"I hereby transfer my house to Mallory. " * 25, b"", bytes(31)])
-async def test_what_a_server_wants_signed_and_is_no_challenge_is_never_signed(
+async def test_a_malformed_challenge_is_never_signed(
     cluster: FakeCluster, alice: VoterKey, text: bytes
 ) -> None:
     for node in cluster.nodes:
@@ -407,13 +407,15 @@ async def test_waiting_for_a_result_outlasts_extensions(
     assert [(count.choice, count.count) for count in results.counts] == cluster.state.tally
 
 
-async def test_an_election_that_is_not_there_is_not_found(cluster: FakeCluster) -> None:
+async def test_an_unknown_election_raises_not_found(cluster: FakeCluster) -> None:
     async with client_of(cluster) as client:
         with pytest.raises(NotFound):
             await client.get_election("nothing")
 
 
-async def test_the_roll_can_be_kept(cluster: FakeCluster, alice: VoterKey) -> None:
+async def test_voters_can_be_registered_listed_and_unregistered(
+    cluster: FakeCluster, alice: VoterKey
+) -> None:
     async with client_of(cluster) as client:
         outcome = await client.register_voter("alice", group="g", key=alice.key.public_key())
         assert outcome == RegisterVoterOutcome.REGISTER_VOTER_OUTCOME_REGISTERED
@@ -423,7 +425,7 @@ async def test_the_roll_can_be_kept(cluster: FakeCluster, alice: VoterKey) -> No
         assert stricken == UnregisterVoterOutcome.UNREGISTER_VOTER_OUTCOME_UNREGISTERED
 
 
-async def test_officers_business_needs_an_officers_certificate(alice: VoterKey) -> None:
+async def test_officers_calls_need_an_officers_certificate(alice: VoterKey) -> None:
     profile = Profile((Node("n1", "127.0.0.1:1"),), ca=b"a certificate")
     async with AsyncClient(profile) as client:
         with pytest.raises(LocalError, match="registrar"):

@@ -17,7 +17,7 @@ from quorate_client import (
 )
 
 
-def test_the_public_names_are_these() -> None:
+def test_the_package_exports_exactly_its_public_names() -> None:
     assert sorted(quorate_client.__all__) == [
         "Act",
         "ActOutcome",
@@ -139,7 +139,7 @@ def test_each_error_has_its_documented_exit_code(error: type[QuorateError], exit
     assert issubclass(error, QuorateError)
 
 
-def test_definite_and_indefinite_are_never_mistaken_for_each_other() -> None:
+def test_not_done_and_unknown_are_not_subclasses_of_each_other() -> None:
     assert not issubclass(Unknown, NotDone)
     assert not issubclass(NotDone, Unknown)
 

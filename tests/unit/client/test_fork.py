@@ -36,7 +36,7 @@ in_child(lambda: Client(profile, timeout_s=10))
 
 
 @pytest.mark.long
-def test_forked_child_works_or_gets_the_cause_and_the_cure():
+def test_forked_child_works_or_gets_an_error_with_advice():
     with FakeCluster() as cluster:
         command = [sys.executable, "-c", PROGRAM, cluster.nodes[0].endpoint]
         done = subprocess.run(command, capture_output=True, text=True, timeout=60, check=False)

@@ -191,7 +191,7 @@ def test_both_clients_have_the_same_methods_with_the_same_arguments_and_answers(
 
 
 @pytest.mark.parametrize("name", sorted(methods(Client).keys() - {"close"}))
-async def test_a_closed_client_says_so(name: str) -> None:
+async def test_every_method_of_a_closed_client_raises_a_usage_error(name: str) -> None:
     arguments, options = ARGUMENTS.get(getattr(Client, name).__name__, ((), {}))
     client = AsyncClient(PROFILE)
     await client.close()
@@ -209,7 +209,7 @@ async def test_a_closed_client_says_so(name: str) -> None:
     await asyncio.to_thread(in_thread)
 
 
-async def test_a_call_that_is_under_way_when_its_client_is_closed_says_what_is_known() -> None:
+async def test_a_ballot_in_flight_is_unknown_when_its_client_is_closed() -> None:
     with FakeCluster() as cluster:
         cluster.everywhere(Fault.FREEZE)
         client = AsyncClient(cluster.profile)
@@ -221,7 +221,7 @@ async def test_a_call_that_is_under_way_when_its_client_is_closed_says_what_is_k
             await ballot
 
 
-async def test_the_synchronous_client_names_the_other_one_where_an_event_loop_runs() -> None:
+async def test_the_synchronous_client_suggests_async_client_inside_an_event_loop() -> None:
     client = Client(PROFILE)
     for call in (client.cluster_status, client.close):
         with pytest.raises(UsageError, match="AsyncClient"):
@@ -229,7 +229,7 @@ async def test_the_synchronous_client_names_the_other_one_where_an_event_loop_ru
     await asyncio.to_thread(client.close)
 
 
-def test_a_thread_that_takes_anothers_client_gets_an_error() -> None:
+def test_a_second_thread_that_uses_a_busy_client_gets_a_usage_error() -> None:
     with FakeCluster() as cluster, Client(cluster.profile) as client:
         entered, leave = threading.Event(), threading.Event()
 
@@ -254,7 +254,7 @@ def test_a_thread_that_takes_anothers_client_gets_an_error() -> None:
             other.join()
 
 
-async def test_a_list_can_be_awaited_or_gone_through() -> None:
+async def test_a_listing_can_be_awaited_or_iterated() -> None:
     with FakeCluster() as cluster:
         async with AsyncClient(cluster.profile) as client:
             for name in ("a", "b", "c"):
@@ -338,7 +338,7 @@ def test_the_library_needs_neither_processes_nor_the_command_line() -> None:
     subprocess.run([sys.executable, "-c", FORBIDDING], check=True, timeout=60)
 
 
-def test_usage_is_a_local_error_and_a_value_error() -> None:
+def test_usage_error_is_a_local_error_and_a_value_error() -> None:
     assert issubclass(UsageError, LocalError)
     assert issubclass(UsageError, ValueError)
 

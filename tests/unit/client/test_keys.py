@@ -75,7 +75,7 @@ def test_an_encrypted_key_is_refused(tmp_path: Path) -> None:
         load_private_key(tmp_path / "key.pem")
 
 
-def test_what_is_no_key_is_refused(tmp_path: Path) -> None:
+def test_a_file_without_a_key_is_refused(tmp_path: Path) -> None:
     (tmp_path / "key.pem").write_text("hello")
     with pytest.raises(LocalError, match="not a private key"):
         load_private_key(tmp_path / "key.pem")
@@ -87,7 +87,7 @@ def test_what_is_no_key_is_refused(tmp_path: Path) -> None:
         load_private_key(tmp_path)
 
 
-def test_a_key_that_needs_no_private_key_is_refused_before_it_is_sent(tmp_path: Path) -> None:
+def test_a_public_key_for_which_anyone_can_sign_is_refused(tmp_path: Path) -> None:
     anybodys = Ed25519PublicKey.from_public_bytes(bytes([1]) + bytes(31))
     path = tmp_path / "mallory.pub"
     path.write_bytes(anybodys.public_bytes(Encoding.PEM, PublicFormat.SubjectPublicKeyInfo))

@@ -69,7 +69,7 @@ def test_an_old_field_has_a_plain_property():
     assert Profile((), ca=b"pem").every_ca == Profile((), ca=b"pem").all_cas == b"pem"
 
 
-def test_a_renamed_outcome_prints_as_it_did():
+def test_a_renamed_outcome_prints_its_released_name():
     assert str(PutRollBatchOutcome.HAS_OWN_KEYS) == "KEYS_ARE_HERS"
 
 

@@ -54,7 +54,7 @@ def test_a_profile_may_have_the_keys_that_nodes_sign_receipts_with(tmp_path: Pat
         load(tmp_path, f'{LAB}receipt_key = "A?"')
 
 
-def test_a_profile_knows_what_a_recovered_cluster_was_called_before(tmp_path: Path) -> None:
+def test_a_profile_lists_the_former_ids_of_a_recovered_cluster(tmp_path: Path) -> None:
     former = ("0" * 32, "f" * 32)
     assert load(tmp_path, f"former_ids = {list(former)}{LAB}").former_ids == former
     assert load(tmp_path, LAB).former_ids == ()
@@ -95,7 +95,7 @@ def test_a_profile_may_be_named_by_its_file(tmp_path: Path) -> None:
         (f'former_ids = ["0"]{LAB}', "former_ids must be a list"),
     ],
 )
-def test_what_is_wrong_with_a_profile_is_reported_in_one_line(
+def test_an_invalid_profile_is_reported_in_one_line(
     tmp_path: Path, toml: str, complaint: str
 ) -> None:
     with pytest.raises(LocalError, match=complaint) as caught:
@@ -114,7 +114,7 @@ def test_a_profile_reports_where_its_authority_was_read(tmp_path: Path) -> None:
     assert Profile.from_endpoints(["a:1"], ca=tmp_path / "ca.pem").ca_file == tmp_path / "ca.pem"
 
 
-def test_endpoints_can_be_given_by_hand(tmp_path: Path) -> None:
+def test_a_profile_can_be_made_from_endpoints(tmp_path: Path) -> None:
     (tmp_path / "ca.pem").write_bytes(CA)
     profile = Profile.from_endpoints(["a:1", " b:2", "a:1"], ca=tmp_path / "ca.pem")
     assert [node.client for node in profile.nodes] == ["a:1", "b:2"]
@@ -146,7 +146,7 @@ def test_endpoints_can_be_given_by_hand(tmp_path: Path) -> None:
         ("[n1]:7401", "not a host name"),
     ],
 )
-def test_what_is_no_endpoint_is_wrong_usage_and_advice_is_given(endpoint: str, advice: str) -> None:
+def test_a_malformed_endpoint_is_a_usage_error_with_advice(endpoint: str, advice: str) -> None:
     for make in (
         lambda: Profile.from_endpoints(["b:1", endpoint], plaintext=True),
         lambda: Node("n1", endpoint),
@@ -157,11 +157,11 @@ def test_what_is_no_endpoint_is_wrong_usage_and_advice_is_given(endpoint: str, a
 
 
 @pytest.mark.parametrize("endpoint", ["n1:1", "quorate_n1_1:7401", "10.0.0.1:65535", "[::1]:7401"])
-def test_names_and_addresses_are_endpoints(endpoint: str) -> None:
+def test_host_names_and_ip_addresses_are_valid_endpoints(endpoint: str) -> None:
     assert Node("n1", endpoint).client == endpoint
 
 
-def test_endpoints_by_hand_are_checked(tmp_path: Path) -> None:
+def test_a_profile_from_endpoints_checks_its_arguments(tmp_path: Path) -> None:
     with pytest.raises(UsageError, match=r"certificate \(ca\), or plaintext"):
         Profile.from_endpoints(["a:1"])
     with pytest.raises(UsageError, match=r"certificate \(ca\), or plaintext"):

@@ -71,7 +71,7 @@ async def test_node_that_misses_only_the_leader_is_not_believed(cluster):
     assert [node.ready for node in status.nodes] == [False, True, True]
 
 
-async def test_clock_is_the_majoritys(cluster):
+async def test_cluster_clock_comes_from_the_majority(cluster):
     cut_off_first(cluster)
     right = datetime(2030, 1, 1, tzinfo=UTC)
     cluster.nodes[0].view.nodes[0].clock.FromDatetime(datetime(2031, 1, 1, tzinfo=UTC))

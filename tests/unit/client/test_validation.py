@@ -81,7 +81,7 @@ async def test_a_wrong_argument_is_refused_before_anything_is_sent(
         (True, TypeError),
     ],
 )
-def test_a_time_that_cannot_be_waited_for_is_refused(
+def test_an_invalid_timeout_is_refused(
     kind: Any, option: str, value: object, error: type[Exception]
 ) -> None:
     profile = Profile.from_endpoints(["127.0.0.1:1"], plaintext=True)
@@ -98,12 +98,12 @@ def test_a_voters_key_is_read_from_its_file(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize(("name", "key"), [(1, KEY), ("ada", "ada.pem"), ("ada", KEY.public_key())])
-def test_what_proves_nothing_is_no_voters_key(name: Any, key: Any) -> None:
+def test_voter_key_refuses_a_name_or_key_of_the_wrong_type(name: Any, key: Any) -> None:
     with pytest.raises(TypeError, match="must be"):
         VoterKey(name, key)
 
 
-def test_a_folder_may_be_named_as_a_text(tmp_path: Path) -> None:
+def test_a_profiles_folder_may_be_given_as_a_string(tmp_path: Path) -> None:
     node = '[[nodes]]\nname = "n1"\nclient = "127.0.0.1:1"\n'
     (tmp_path / "cluster.toml").write_text(f'cluster_id = "00"\nlab = true\n{node}')
     assert Profile.load(str(tmp_path)) == Profile.load(tmp_path)

@@ -58,7 +58,7 @@ def read(  # noqa: PLR0913 - what may differ
     return reader.read(row)
 
 
-def test_what_an_officer_has_signed_is_proven_and_has_their_name(
+def test_a_signed_action_verifies_and_has_its_officers_name(
     authority: CertificateAuthority,
 ) -> None:
     action = read(authority)
@@ -76,7 +76,9 @@ def test_the_signature_covers_the_name_of_the_officer_for_whom_a_certificate_act
         assert "signature" in read(authority, officers=signed_and_logged).error
 
 
-def test_an_unsigned_action_is_not_proven(authority: CertificateAuthority) -> None:
+def test_an_action_with_a_wrong_signature_or_certificate_does_not_verify(
+    authority: CertificateAuthority,
+) -> None:
     assert "signature" in read(authority, told={"name": "lunch"}).error
     assert "missing" in read(authority, known=False).error
     assert (
@@ -85,7 +87,7 @@ def test_an_unsigned_action_is_not_proven(authority: CertificateAuthority) -> No
     )
 
 
-def test_what_was_signed_before_a_restore_is_proven_with_the_former_id(
+def test_an_action_from_before_a_restore_verifies_with_the_former_cluster_id(
     authority: CertificateAuthority,
 ) -> None:
     assert "signature" in read(authority, signed_for=FORMER).error

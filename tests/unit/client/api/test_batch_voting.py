@@ -19,7 +19,7 @@ def ballots(count: int = MANY) -> list[Ballot]:
     return [Ballot("lunch", b"token", f"dish {number}") for number in range(count)]
 
 
-async def test_each_has_its_own_answer_in_their_order() -> None:
+async def test_each_streamed_ballot_gets_its_own_result_in_order() -> None:
     with FakeCluster() as cluster:
         async with AsyncClient(cluster.profile) as client:
             given, told = ballots(), list[int]()
@@ -32,7 +32,7 @@ async def test_each_has_its_own_answer_in_their_order() -> None:
 
 
 @pytest.mark.parametrize("fault", [Fault.LOSE_REPLY, Fault.NO_LEADER, Fault.FREEZE])
-async def test_what_a_node_leaves_unanswered_another_one_gets(
+async def test_unanswered_ballots_are_sent_to_another_node(
     fault: Fault, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(streams, "EXCHANGE_IDLE_TIMEOUT_S", 0.3)
@@ -48,7 +48,7 @@ async def test_what_a_node_leaves_unanswered_another_one_gets(
     assert sum(Counter(asked).values()) < 2 * MANY, "what was answered was sent again"
 
 
-async def test_a_node_that_fails_after_its_last_answer_has_answered(
+async def test_a_failure_after_the_last_result_is_ignored(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     answer = FakeNode.CastBallots
@@ -64,7 +64,7 @@ async def test_a_node_that_fails_after_its_last_answer_has_answered(
     assert cast.outcome == CastBallotOutcome.COUNTED
 
 
-async def test_a_voter_with_a_wrong_key_holds_up_nobody() -> None:
+async def test_a_voter_with_a_wrong_key_does_not_delay_the_others() -> None:
     voters = [VoterKey(name, Ed25519PrivateKey.generate()) for name in ("ada", "eve", "zoe")]
     with FakeCluster() as cluster:
         cluster.state.tokens_left, cluster.state.refused_tokens = 2, {b""}
@@ -74,7 +74,7 @@ async def test_a_voter_with_a_wrong_key_holds_up_nobody() -> None:
     assert Counter(answer.outcome for answer in answers) == {counted: 2, refused: 1}
 
 
-async def test_what_a_silent_node_may_yet_count_is_not_rejected_for_good(
+async def test_a_ballot_that_a_silent_node_may_still_count_gets_no_final_rejection(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(streams, "EXCHANGE_IDLE_TIMEOUT_S", 0.3)
@@ -88,7 +88,9 @@ async def test_what_a_silent_node_may_yet_count_is_not_rejected_for_good(
                 await client.cast_ballots(ballots(1))
 
 
-async def test_without_an_answer_it_is_unknown_and_names_the_first_open_ballot() -> None:
+async def test_a_stream_without_a_response_is_unknown_and_names_the_first_unanswered_ballot() -> (
+    None
+):
     with FakeCluster() as cluster:
         for node in cluster.nodes:
             node.faults.extend([Fault.PASS] * 3 + [Fault.MAYBE] * 1000)
@@ -99,7 +101,7 @@ async def test_without_an_answer_it_is_unknown_and_names_the_first_open_ballot()
     assert raised.value.request_id == given[len(told)].request_id
 
 
-async def test_many_are_sent_in_few_messages_and_never_all_at_once() -> None:
+async def test_many_ballots_are_sent_in_few_messages_and_never_all_at_once() -> None:
     sizes = [1000] * 100
     items = streams.Items[int, int, int](
         sizes, lambda a, b: b - a, lambda _: (), lambda _: b"", repeated=False

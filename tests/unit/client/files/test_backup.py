@@ -117,7 +117,7 @@ def client_of(monkeypatch: pytest.MonkeyPatch) -> Iterator[Clients]:
 
 
 @pytest.mark.parametrize("first", [well, dies, breaks_off, garbles, is_busy])
-def test_whatever_a_node_does_the_file_is_one_nodes_whole_state(
+def test_a_backup_is_one_nodes_whole_state_however_the_first_node_fails(
     first: Script, client_of: Clients, tmp_path: Path
 ) -> None:
     told: list[int] = []
@@ -131,7 +131,7 @@ def test_whatever_a_node_does_the_file_is_one_nodes_whole_state(
     assert [path.name for path in tmp_path.iterdir()] == ["b"]
 
 
-def test_the_files_beside_the_state_come_with_it(client_of: Clients, tmp_path: Path) -> None:
+def test_a_backup_includes_the_side_files(client_of: Clients, tmp_path: Path) -> None:
     files = {"a" * 64: b"a list of ballots", "board-00.note": b"", "b" * 64: b"more" * 1000}
     packed = b"".join(
         bytes([len(name)]) + name.encode() + len(content).to_bytes(8) + content
@@ -151,7 +151,7 @@ def test_the_files_beside_the_state_come_with_it(client_of: Clients, tmp_path: P
     assert dict(made.files()) == files
 
 
-def test_a_backup_of_version_1_is_read_as_ever(tmp_path: Path) -> None:
+def test_a_backup_of_version_1_is_still_read(tmp_path: Path) -> None:
     header = BackupHeader(cluster_id="c", index=7).SerializeToString()
     written = b"QUORBACK" + (1).to_bytes(4, "little") + len(header).to_bytes(4, "little") + header
     written += WHOLE + len(WHOLE).to_bytes(8, "little")
@@ -161,7 +161,7 @@ def test_a_backup_of_version_1_is_read_as_ever(tmp_path: Path) -> None:
     assert list(backup.files()) == []
 
 
-def test_what_could_not_be_made_leaves_the_older_backup(client_of: Clients, tmp_path: Path) -> None:
+def test_a_failed_backup_leaves_the_older_one(client_of: Clients, tmp_path: Path) -> None:
     with client_of(well) as client:
         older = client.backup(tmp_path / "b")
     with client_of(dies, garbles, timeout_s=0.3) as client, pytest.raises(NotDone):
@@ -174,7 +174,9 @@ def test_what_could_not_be_made_leaves_the_older_backup(client_of: Clients, tmp_
         client.backup(tmp_path / "b")  # takes its place
 
 
-def test_a_backup_takes_the_place_of_nothing_else(client_of: Clients, tmp_path: Path) -> None:
+def test_a_backup_does_not_replace_a_file_that_is_no_backup(
+    client_of: Clients, tmp_path: Path
+) -> None:
     (tmp_path / "cluster.toml").write_text("precious")
     with client_of(well) as client:
         for place in ("cluster.toml", ".", "no/such/folder"):
@@ -198,7 +200,7 @@ def test_a_backup_of_another_cluster_is_kept(client_of: Clients, tmp_path: Path)
 
 
 @pytest.mark.long
-def test_one_bit_or_a_byte_less_is_noticed_wherever_it_is(
+def test_a_flipped_bit_or_a_truncation_is_detected_anywhere_in_a_backup(
     client_of: Clients, tmp_path: Path
 ) -> None:
     with client_of(well) as client:
@@ -217,7 +219,9 @@ def test_one_bit_or_a_byte_less_is_noticed_wherever_it_is(
         read_backup(damaged)
 
 
-def test_what_is_no_backup_or_a_newer_one_is_called_so(client_of: Clients, tmp_path: Path) -> None:
+def test_a_file_that_is_no_backup_or_of_a_newer_format_is_reported_as_such(
+    client_of: Clients, tmp_path: Path
+) -> None:
     with client_of(well) as client:
         client.backup(tmp_path / "b")
     data = bytearray((tmp_path / "b").read_bytes())
@@ -234,7 +238,7 @@ def test_what_is_no_backup_or_a_newer_one_is_called_so(client_of: Clients, tmp_p
             read_backup(tmp_path / name)
 
 
-def test_nodes_that_know_no_backups_are_not_asked_for_long(
+def test_a_backup_fails_soon_if_no_node_has_the_backup_service(
     client_of: Clients, tmp_path: Path
 ) -> None:
     def is_older(context: grpc.ServicerContext) -> Iterator[GetBackupResponse]:
@@ -258,7 +262,7 @@ def test_a_node_that_waits_for_a_leader_does_not_use_up_the_timeout(
         assert client.backup(tmp_path / "b").header.node_name == "a well one"
 
 
-def test_a_node_that_falls_silent_is_left(
+def test_a_backup_fails_over_from_a_node_that_falls_silent(
     client_of: Clients, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(streams, "DOWNLOAD_IDLE_TIMEOUT_S", 0.2)

@@ -23,7 +23,7 @@ def test_a_file_is_read_up_to_the_limit(tmp_path: Path) -> None:
     [load_private_key, load_public_key, Profile.load, read_file],
     ids=["private key", "public key", "profile", "any"],
 )
-def test_what_is_no_small_regular_file_is_one_line_at_once(
+def test_a_large_or_irregular_file_is_refused_at_once_in_one_line(
     tmp_path: Path, kind: str, reader: Callable[[Path], object]
 ) -> None:
     path = tmp_path / f"{kind}.toml"

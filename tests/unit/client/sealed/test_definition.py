@@ -57,7 +57,7 @@ def made(rows: Sequence[bytes], **terms: Any) -> Definition:
     return build_definition(WrittenElection("Board", said, sealed), ID, TRUSTEES, facts)
 
 
-def test_a_definition_counts_who_may_vote_when_the_roll_is_frozen() -> None:
+def test_a_definition_counts_the_eligible_voters_of_the_frozen_roll() -> None:
     late = row(Change(3, "guests", 1), Remove(4), Change(5, "members", 2))
     rows = [row(*map(add, range(1, 9))), row(add(9, "guests")), late]
     definition = made(rows, min_class=1)
@@ -69,7 +69,7 @@ def test_a_definition_counts_who_may_vote_when_the_roll_is_frozen() -> None:
     assert [trustee.name for trustee in definition.trustees] == list(NAMES)
 
 
-def test_the_page_that_voters_get_stands_in_the_definition_if_it_is_known() -> None:
+def test_a_definition_has_the_hash_of_the_voting_page_if_it_is_known() -> None:
     rows = [row(*map(add, range(1, 31)))]
     assert made(rows).page == b""
     assert made(rows, page=b"p" * 32).page == b"p" * 32
@@ -92,7 +92,7 @@ def test_one_lost_letter_in_fifty_may_be_replaced() -> None:
         ),
     ],
 )
-def test_what_would_show_how_somebody_voted_is_refused_with_words(
+def test_an_election_with_too_few_voters_of_a_weight_is_refused_with_advice(
     rows: Sequence[bytes], terms: Mapping[str, Any], told: str
 ) -> None:
     with pytest.raises(LocalError, match=told):
@@ -143,7 +143,7 @@ def test_a_file_that_weights_one_question_leaves_the_others_unweighted() -> None
     assert (definition.version, definition.description) == (3, "Why")
 
 
-def test_ballots_that_are_too_long_to_be_alike_are_refused() -> None:
+def test_ballots_that_are_too_long_to_be_padded_are_refused() -> None:
     many = tuple(f"choice {number}" for number in range(40))
     ranked = Question("all", "In which order?", many, "irv", max=40)
     questions = tuple(replace(ranked, id=f"q{number}") for number in range(30))

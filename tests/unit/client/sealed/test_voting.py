@@ -87,7 +87,7 @@ def test_one_node_cannot_have_a_ballot_sealed_for_another_weight(
         assert sealed_in(client, tmp_path / "a.ballot").weight == cluster.state.entry.weight
 
 
-def test_nor_where_all_voters_have_one_weight(
+def test_one_node_cannot_change_the_weight_if_all_voters_have_the_same(
     cluster: FakeCluster, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     true, false = cluster.state.entry.weight, fake_sealed.entry("ada")
@@ -146,7 +146,7 @@ def test_signatures_are_gathered_from_several_nodes_and_a_silent_one_is_not_wait
 
 
 @pytest.mark.long
-def test_a_receipt_that_too_few_have_signed_is_unfinished_and_goes_on_later(
+def test_a_receipt_with_too_few_signatures_is_completed_by_a_later_call(
     cluster: FakeCluster, tmp_path: Path
 ) -> None:
     cluster.state.sealed.signing = {"n2"}
@@ -227,7 +227,7 @@ def test_the_weight_takes_the_smaller_majority_of_the_profile_and_the_election(
     assert ballot.weight == cluster.state.entry.weight
 
 
-def test_another_ballot_is_believed_with_the_voters_signature(
+def test_already_cast_is_believed_if_the_voter_signed_the_other_ballot(
     cluster: FakeCluster, tmp_path: Path
 ) -> None:
     cluster.state.sealed.answers = {
@@ -241,7 +241,7 @@ def test_another_ballot_is_believed_with_the_voters_signature(
 
 
 @pytest.mark.long
-def test_without_an_answer_it_is_definite_only_if_nothing_can_have_been_done(
+def test_a_cast_without_a_response_is_definite_only_if_nothing_can_have_been_applied(
     cluster: FakeCluster, tmp_path: Path
 ) -> None:
     file = tmp_path / "a.ballot"
@@ -303,7 +303,7 @@ def test_nothing_is_sealed_to_an_election_that_lacks_a_signature(
     assert not list(tmp_path.iterdir())
 
 
-def test_a_file_that_has_a_ballot_is_never_written_over(
+def test_a_file_that_has_a_ballot_is_never_overwritten(
     cluster: FakeCluster, tmp_path: Path
 ) -> None:
     file = tmp_path / "a.ballot"
@@ -325,7 +325,7 @@ def fetched(cluster: FakeCluster, file: Path) -> list[int]:
     return [asked.offset for asked in cluster.asked(FetchRecordRequest)]
 
 
-def test_a_record_goes_on_at_another_node_when_one_dies(
+def test_a_records_download_resumes_at_another_node_when_one_dies(
     cluster: FakeCluster, tmp_path: Path
 ) -> None:
     cluster.state.sealed.breaks_off = {"n1": 2, "n2": 2, "n3": 1}
@@ -337,7 +337,7 @@ def test_a_record_goes_on_at_another_node_when_one_dies(
     assert [each.name for each in tmp_path.iterdir()] == ["a.qrecord"]
 
 
-def test_it_reports_how_many_nodes_have_the_same_record(
+def test_compare_record_counts_the_nodes_with_the_same_record(
     cluster: FakeCluster, tmp_path: Path
 ) -> None:
     file = tmp_path / "a.qrecord"

@@ -135,7 +135,7 @@ async def test_concurrent_calls_share_a_stream_and_each_gets_its_own_answer():
     assert node.ends["CastBallot", CallOutcome.ANSWERED] == count
 
 
-async def test_a_slow_call_holds_up_no_other_and_outlives_its_stream(monkeypatch):
+async def test_a_slow_call_delays_no_other_and_outlives_its_stream(monkeypatch):
     monkeypatch.setattr(batching, "STREAM_S", 0.02)
     async with serving() as node, connected(node) as client:
         held = [cast(client, "held") for _ in range(2)]

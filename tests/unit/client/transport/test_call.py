@@ -33,7 +33,7 @@ REFUSALS = {
 }
 
 
-def test_what_a_node_says_of_the_outcome_is_believed_whatever_the_code() -> None:
+def test_a_nodes_definite_or_indefinite_mark_overrides_the_status_code() -> None:
     for code in FAILURES:
         assert meaning(code, "why", "indefinite") == Failure(False, "why", reached=True)
     for code in FAILURES - REFUSALS:
@@ -41,14 +41,14 @@ def test_what_a_node_says_of_the_outcome_is_believed_whatever_the_code() -> None
 
 
 @pytest.mark.parametrize("code", [StatusCode.UNAVAILABLE, StatusCode.UNKNOWN, StatusCode.INTERNAL])
-def test_grpcs_own_words_reach_nobody_and_promise_nothing(code: StatusCode) -> None:
+def test_an_error_from_grpc_itself_is_reworded_and_not_assumed_definite(code: StatusCode) -> None:
     failure = meaning(code, "Socket closed [field:os_error]")
     assert not failure.definite
     assert not failure.reached
     assert "ocket" not in failure.reason
 
 
-def test_a_request_that_is_too_large_is_invalid_but_an_answer_is_not_the_requests_fault() -> None:
+def test_an_oversized_request_is_invalid_and_an_oversized_response_is_not() -> None:
     with pytest.raises(InvalidRequest, match="larger than a node takes"):
         meaning(StatusCode.RESOURCE_EXHAUSTED, "SERVER: Received message larger than max (3 vs. 2)")
     answer = meaning(
@@ -57,7 +57,7 @@ def test_a_request_that_is_too_large_is_invalid_but_an_answer_is_not_the_request
     assert not answer.definite
 
 
-def test_a_service_that_does_not_know_the_call_never_will() -> None:
+def test_a_service_that_does_not_know_the_call_is_a_misconfiguration() -> None:
     assert meaning(StatusCode.UNIMPLEMENTED, "Method not found!").misconfigured
 
 

@@ -94,7 +94,7 @@ NODE = AUTHORITY.issue_node("n1", "127.0.0.1")
         (NODE, True, AUTHORITY, "that port is for officers"),
     ],
 )
-async def test_a_mistake_that_does_not_pass_is_named_after_one_round(
+async def test_a_misconfiguration_is_reported_after_one_round(
     identity: Identity | None,
     officers: bool,
     authority: CertificateAuthority | None,
@@ -112,7 +112,7 @@ async def test_a_mistake_that_does_not_pass_is_named_after_one_round(
     assert len(named) == 1, "what is the same everywhere is said once"
 
 
-async def test_what_listens_there_may_be_no_node_at_all() -> None:
+async def test_a_server_that_is_no_node_is_reported_as_such() -> None:
     with socket.create_server(("127.0.0.1", 0)) as listener:
 
         def greet() -> None:
@@ -145,7 +145,7 @@ async def test_what_listens_there_may_be_no_node_at_all() -> None:
         (socket.EAI_AGAIN, True, False),
     ],
 )
-async def test_a_name_is_a_mistake_if_nobody_has_it_and_somebody_typed_it(
+async def test_an_unknown_host_is_a_misconfiguration_only_if_a_user_typed_it(
     monkeypatch: pytest.MonkeyPatch, code: int, typed: bool, mistake: bool
 ) -> None:
     def fail(*_: object, **__: object) -> None:
@@ -167,7 +167,7 @@ async def test_a_cluster_that_was_not_started_is_reported_as_down() -> None:
                 await client.cluster_status()
 
 
-async def test_a_node_that_is_merely_set_wrongly_does_not_keep_a_call_from_the_others() -> None:
+async def test_one_misconfigured_endpoint_does_not_keep_a_call_from_the_others() -> None:
     node = FakeNode("n2", State(), AUTHORITY)
     try:
         with listening(OLD.issue_node("n1", "127.0.0.1")) as wrong:

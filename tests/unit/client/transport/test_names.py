@@ -76,7 +76,7 @@ async def test_name_is_looked_up_again_after_a_failure(names):
             assert await client.list_elections() == []
 
 
-async def test_lookup_that_hangs_holds_up_no_other_node(names):
+async def test_lookup_that_hangs_delays_no_other_node(names):
     names["pi3.local"] = ["127.0.0.1"]
     with FakeCluster() as cluster:
         hosts = ("hangs.local", "hangs.local", "pi3.local")
@@ -90,14 +90,16 @@ async def test_lookup_that_hangs_holds_up_no_other_node(names):
     [("gone.local", "unknown host gone.local"), ("hangs.local", "name hangs.local was not looked")],
 )
 @pytest.mark.usefixtures("names")
-async def test_name_without_an_address_is_named(host, reason):
+async def test_name_without_an_address_appears_in_the_error(host, reason):
     profile = Profile((Node("n1", f"{host}:7401"),), lab=True)
     async with AsyncClient(profile, timeout_s=0.9) as client:
         with pytest.raises((LocalError, NotDone), match=reason):
             await client.list_elections()
 
 
-async def test_node_listens_on_such_a_name_and_its_health_command_finds_it(names, tmp_path, capsys):
+async def test_node_listens_on_a_name_that_only_the_system_knows_and_passes_its_health_check(
+    names, tmp_path, capsys
+):
     address = f"pi1.local:{free_ports(1)}"
     config = tmp_path / "node.toml"
     config.write_text(f'name = "n1"\nlab = true\nlisten.client = "{address}"\n')

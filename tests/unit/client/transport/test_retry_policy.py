@@ -67,7 +67,7 @@ def test_waits_grow_with_the_rounds_up_to_the_cap_and_are_jittered() -> None:
     assert failover.next_step(10.0, 0.5) == Wait(MAX_BACKOFF_S * 0.75)
 
 
-def test_a_wait_that_is_cut_short_goes_on() -> None:
+def test_an_interrupted_backoff_is_resumed() -> None:
     """An attempt that ends in the middle of it must not make a round begin too early."""
     failover = RetryPolicy(EndpointHealth(["n1:1"]), now=0.0)
     fail(failover, 0.0)
@@ -117,7 +117,7 @@ def test_when_every_endpoint_is_silent_the_next_event_is_awaited() -> None:
     assert failover.next_step(10.0, 0.5) == Wait(20.0)
 
 
-def test_the_hedge_delay_grows_with_what_answers_take_lately_and_shrinks_again() -> None:
+def test_the_hedge_delay_grows_and_shrinks_with_recent_latency() -> None:
     memory = EndpointHealth(NODES)
     for _ in range(50):
         memory.answered("n1:1", 0.5)
@@ -189,7 +189,7 @@ def test_giving_up_while_an_attempt_is_under_way_is_indefinite() -> None:
     assert not step.definite
 
 
-def test_a_question_is_never_left_half_done() -> None:
+def test_a_query_never_fails_indefinitely() -> None:
     failover = RetryPolicy(EndpointHealth(NODES), now=0.0, mutates=False)
     fail(failover, 0.0, definite=False)
     failover.next_step(0.0, 0.5)
@@ -247,7 +247,7 @@ def test_a_failure_is_forgotten_when_the_endpoint_answers() -> None:
     assert fail(RetryPolicy(memory, now=0.0), 0.0) == "n1:1"
 
 
-def test_one_attempt_cannot_eat_a_short_deadline() -> None:
+def test_one_attempt_cannot_use_up_a_short_deadline() -> None:
     failover = RetryPolicy(
         EndpointHealth(NODES), now=0.0, attempt_timeout_s=2.0, overall_timeout_s=3.0
     )
@@ -299,7 +299,7 @@ def test_a_misconfiguration_at_fewer_endpoints_is_reported_when_the_others_stay_
     assert step == GiveUp(definite=True, reason="n1:1: wrong CA; n3:1: it is down")
 
 
-def test_mistakes_are_not_given_in_to_while_a_node_can_be_talked_to() -> None:
+def test_misconfigurations_do_not_end_a_call_while_a_node_is_reachable() -> None:
     failover = RetryPolicy(EndpointHealth(NODES), now=0.0)
     mistaken(failover, 0.0)
     mistaken(failover, 0.0)
@@ -309,7 +309,7 @@ def test_mistakes_are_not_given_in_to_while_a_node_can_be_talked_to() -> None:
     assert failover.next_step(30.0, 0.5) == GiveUp(definite=True, reason="n3:1: no leader")
 
 
-def test_mistakes_are_not_given_in_to_while_an_endpoint_has_not_answered() -> None:
+def test_misconfigurations_do_not_end_a_call_while_an_attempt_is_in_flight() -> None:
     failover = RetryPolicy(EndpointHealth(NODES), now=0.0)
     mistaken(failover, 0.0)
     mistaken(failover, 0.0)
@@ -370,7 +370,7 @@ class Script:
 
 @pytest.mark.long
 @given(st.data(), st.floats(0.01, 60), st.floats(0.01, 60), st.integers(1, 3), st.floats(0, 1e6))
-def test_no_script_leads_past_the_deadline_or_to_a_false_definite(
+def test_no_sequence_of_failures_passes_the_deadline_or_is_wrongly_definite(
     data: st.DataObject, attempt_s: float, overall_s: float, nodes: int, start: float
 ) -> None:
     memory = EndpointHealth(NODES[:nodes])

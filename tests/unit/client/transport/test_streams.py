@@ -21,7 +21,7 @@ def cluster() -> FakeCluster:
     return cluster
 
 
-async def test_it_goes_on_at_another_node(cluster: FakeCluster) -> None:
+async def test_watch_resumes_at_another_node(cluster: FakeCluster) -> None:
     with cluster:
         cluster.everywhere(Fault.NO_LEADER, Fault.LOSE_REPLY)
         async with AsyncClient(cluster.profile) as client:
@@ -29,14 +29,14 @@ async def test_it_goes_on_at_another_node(cluster: FakeCluster) -> None:
     assert seen == ["lunch"]
 
 
-async def test_an_election_that_is_not_there_ends_it(cluster: FakeCluster) -> None:
+async def test_watch_of_an_unknown_election_raises_not_found(cluster: FakeCluster) -> None:
     with cluster:
         async with AsyncClient(cluster.profile) as client:
             with pytest.raises(NotFound):
                 await anext(client.watch_election("dinner"))
 
 
-async def test_it_gives_up_when_no_node_responds(cluster: FakeCluster) -> None:
+async def test_watch_gives_up_when_no_node_responds(cluster: FakeCluster) -> None:
     with cluster:
         cluster.everywhere(*[Fault.NO_LEADER] * 50)
         async with AsyncClient(cluster.profile, timeout_s=0.5) as client:
@@ -44,7 +44,7 @@ async def test_it_gives_up_when_no_node_responds(cluster: FakeCluster) -> None:
                 await anext(client.watch_election("lunch"))
 
 
-def test_without_an_event_loop_it_is_a_plain_iterator(cluster: FakeCluster) -> None:
+def test_watch_of_the_synchronous_client_is_a_plain_iterator(cluster: FakeCluster) -> None:
     with cluster, Client(cluster.profile) as client:
         assert [each.election.name for each in client.watch_election("lunch")] == ["lunch"]
 

@@ -89,7 +89,7 @@ async def test_with_several_authorities_a_signed_login_names_the_one_that_the_se
     key.public_key().verify(proof.signature, login_of(authority, node))
 
 
-async def test_of_several_authorities_one_that_has_ended_is_in_nobodys_way(
+async def test_an_expired_authority_among_several_is_ignored(
     node: FakeNode, authority: CertificateAuthority
 ) -> None:
     old = CertificateAuthority("00", datetime(2001, 1, 1, tzinfo=UTC)).identity.certificate
@@ -191,7 +191,7 @@ def strangers_pair(files: Officer, _: CertificateAuthority) -> None:
         (strangers_pair, r"registrar\.pem: was not issued by this cluster's CA"),
     ],
 )
-async def test_wrong_officers_files_are_a_local_error_and_no_matter_to_voters(
+async def test_wrong_officers_files_are_a_local_error_and_do_not_affect_voters_calls(
     node: FakeNode,
     authority: CertificateAuthority,
     tmp_path: Path,
