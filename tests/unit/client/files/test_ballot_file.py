@@ -7,7 +7,9 @@ from dataclasses import replace
 import pytest
 
 from quorate_client import LocalError
+from quorate_client.files import ballot_file
 from quorate_client.files.ballot_file import SavedBallot, lock_ballot, open_locked, read_ballot
+from quorate_common.files.locking import LockedFile
 
 BALLOT = SavedBallot("lunch", "ada", b"", choice="soup")
 FIELDS = {"election": "lunch", "voter": "ada", "ballot_id": "00" * 16, "choice": "soup"}
@@ -79,3 +81,17 @@ def test_vote_and_read_token_are_read_back(begun_file):
     begun_file.write_text(json.dumps(FIELDS | {"vote": [[[1], [0]]], "read_token": "AAAA"}))
     saved = read_ballot(begun_file)
     assert (saved.vote, saved.read_token) == ((((1,), (0,)),), "AAAA")
+
+
+def test_file_that_is_deleted_while_it_is_being_locked_is_created_again(begun_file, monkeypatch):
+    opened = []
+
+    def open_and_lose_the_first(path, flags):
+        opened.append(LockedFile(path, flags))
+        if len(opened) == 1:
+            path.unlink()
+        return opened[-1]
+
+    monkeypatch.setattr(ballot_file, "LockedFile", open_and_lose_the_first)
+    with open_locked(begun_file) as file:
+        assert file is opened[1]

@@ -156,6 +156,9 @@ def test_ballots_that_are_too_long_to_be_padded_are_refused() -> None:
 
 
 BOARD = Asked("Board", (CHAIR,), ("members",), ends_us=2 * HOUR_US)
+CHARTER = Charter(
+    ca=b"a" * 32, chair=b"k" * 32, cluster=b"c" * 16, meeting_id=ID, nodes=NODES, trustees=()
+)
 
 
 def build_for(voters, asked=BOARD, terms=None):
@@ -189,9 +192,18 @@ def test_election_with_an_electorate_has_latecomers_and_no_reissues():
 
 def test_secret_vote_too_large_for_an_action_is_refused(monkeypatch):
     monkeypatch.setattr(definition_module, "MAX_VOTE_BYTES", 100)
-    charter = Charter(
-        ca=b"a" * 32, chair=b"k" * 32, cluster=b"c" * 16, meeting_id=ID, nodes=NODES, trustees=()
-    )
     entitled = EntitledSet(ID, 1, (1, 2, 3), (), (), Presence())
     with pytest.raises(LocalError, match="hold this one as an election"):
-        build_secret_vote(charter, "fee", BOARD, entitled, VoteFacts(Head.of([]), HOUR_US))
+        build_secret_vote(CHARTER, "fee", BOARD, entitled, VoteFacts(Head.of([]), HOUR_US))
+
+
+@pytest.mark.parametrize(
+    ("present", "weights", "code"),
+    [((1, 2), {}, "secret-vote-too-few"), ((1, 2, 3, 4), {4: 9}, "secret-vote-rare-weights")],
+)
+def test_secret_vote_that_would_reveal_a_members_vote_is_refused(present, weights, code):
+    entitled = EntitledSet(ID, 1, present, (), (), Presence(), weights)
+    asked = replace(BOARD, weighted=True)
+    with pytest.raises(LocalError) as raised:
+        build_secret_vote(CHARTER, "fee", asked, entitled, VoteFacts(Head.of([]), HOUR_US))
+    assert raised.value.args[0].code == code
