@@ -80,3 +80,13 @@ async def test_streams_that_the_node_ends_tell_their_clients_to_reconnect() -> N
     limiter.end_all()
     with pytest.raises(Refusal, match="this node is stopping"):
         await newest
+
+
+async def test_read_that_its_client_cancels_is_not_reported_as_a_timeout() -> None:
+    admission = AdmissionControl(lambda _: None)
+    peer = admission.peers.get_or_add("ipv4:192.0.2.1:1")
+    read = asyncio.create_task(admission.read_message(cast("Context", Silent()), peer))
+    await asyncio.sleep(0)
+    read.cancel()
+    with pytest.raises(asyncio.CancelledError):
+        await read

@@ -10,7 +10,7 @@ import os
 import resource
 import socket
 from collections.abc import Iterator
-from contextlib import suppress
+from contextlib import closing, suppress
 from typing import cast
 
 import pytest
@@ -196,3 +196,14 @@ def test_a_connection_with_an_active_call_is_evicted_last() -> None:
 def test_an_address_over_its_limit_evicts_only_its_own_connections() -> None:
     here = open_connections("192.0.2.9:1", *(f"192.0.2.1:{port}" for port in range(2, 6)))
     assert evicted(here, PeerTable().get, 100, 2) == here[1:3]
+
+
+def test_allow_reuse_leaves_listeners_at_other_ports_alone() -> None:
+    with (
+        socket.create_server(("127.0.0.1", 0)) as replaced,
+        socket.create_server(("127.0.0.1", 0)) as other,
+        closing(SocketScanner()) as scanner,
+    ):
+        scanner.allow_reuse(replaced.getsockname()[1])
+        assert replaced.getsockopt(socket.SOL_SOCKET, socket.SO_REUSEPORT)
+        assert not other.getsockopt(socket.SOL_SOCKET, socket.SO_REUSEPORT)

@@ -320,3 +320,34 @@ async def test_stopping_node_refuses_every_call_but_health_checks() -> None:
     assert status.message == "this node is stopping: ask another node"
     health_check = wrap_echo("/grpc.health.v1.Health/Check", stopping=True)
     assert await health_check(None, OneMessage()) == b""
+
+
+class OneBatch(OneMessage):
+    """A stream that ends after one empty message."""
+
+    has_sent = False
+
+    async def read(self) -> object:
+        if self.has_sent:
+            return grpc.aio.EOF
+        self.has_sent = True
+        return b""
+
+
+@pytest.mark.parametrize("stopping", [False, True])
+async def test_stream_of_ballots_is_served_to_its_end_unless_the_node_is_stopping(stopping) -> None:
+    async def echo(requests: AsyncIterator[object], _context: Context) -> AsyncIterator[object]:
+        async for request in requests:
+            yield request
+
+    node = Node()
+    node.stopping = stopping
+    path = "/quorate.v1.BallotService/CastBallots"
+    serve = MethodWrapper(node, AdmissionControl(lambda _: None), path, bytes).batched_stream(echo)
+    caller = OneBatch()
+    if stopping:
+        status = await expect_status(serve, None, caller)
+        assert status.message == "this node is stopping: ask another node"
+    else:
+        await serve(None, caller)
+        assert caller.written == [b""]

@@ -9,6 +9,7 @@ from quorate_proto.internal import command_pb2 as commands
 from quorate_proto.v1.roll_pb2 import Mention, PlanErasureRequest
 from quorate_replication import NotCommitted, Outcome
 from support import actions
+from support.meeting_state import Hall
 from support.state_commands import END, NOON, OTHER_KEY, Machine, register
 from unit.node.application.lone_node import (
     REQUEST_ID,
@@ -85,3 +86,14 @@ async def test_erased_voters_token_writes_no_other_command_to_the_log():
     ]
     assert outcomes == [Outcome.INVALID_TOKEN] * 3
     assert not node.replica.proposed
+
+
+@pytest.mark.parametrize(("name", "meetings"), [("m1", 1), ("m2", 0), ("unsigned", 0)])
+async def test_plan_counts_the_meetings_that_a_person_attended(name, meetings):
+    hall = Hall(members=2)
+    hall.given(register("unsigned"))
+    hall.arrive(1)
+    plan = await plan_erasure(
+        LoneNode(hall).replica, PlanErasureRequest(name=name), NOON, TIMEOUT_S
+    )
+    assert plan.meetings == meetings

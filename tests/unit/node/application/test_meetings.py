@@ -9,11 +9,12 @@ from quorate_node.auth.audience import ANYBODY, INSIDER, Reader
 from quorate_node.errors import Refusal
 from quorate_proto.internal import command_pb2 as commands
 from quorate_proto.v1 import meeting_pb2 as pb
+from quorate_record.meetings import EntitledSet
 from quorate_replication import NotCommitted, Outcome
 from support import actions
 from support.electorate_state import READ_TOKEN
 from support.meeting_state import Hall, ballot, motion
-from support.state_commands import END
+from support.state_commands import END, NOON, SECOND
 from unit.node.application.lone_node import (
     FORGED_TOKEN,
     REQUEST_ID,
@@ -174,3 +175,16 @@ async def test_attendance_is_current_after_each_check_in(node):
     assert await present() == [1, 2]
     node.machine.leave(1)
     assert await present() == [2]
+
+
+@pytest.mark.parametrize(("time_us", "present"), [(None, (1,)), (NOON - SECOND, ())])
+async def test_entitled_set_follows_the_attendance_now_or_at_a_requested_time(time_us, present):
+    hall = Hall(members=2)
+    hall.read(NOON)
+    hall.arrive(1)
+    hall.given(hall.put_vote("fee", motion()))
+    request = pb.GetEntitledRequest(meeting="agm", vote="fee", current=True)
+    if time_us is not None:
+        request.attendance_time.FromMicroseconds(time_us)
+    response = await LoneNode(hall).application.meetings.get_entitled(request, TIMEOUT_S, INSIDER)
+    assert EntitledSet.read(response.entitled).present == present

@@ -10,19 +10,23 @@ from quorate_node.application.queries import (
     Stage,
     VoterSelection,
     find_ballot,
+    list_excluded,
     list_participants,
+    list_voters,
 )
 from quorate_node.auth.audience import ANYBODY, INSIDER, Reader
 from quorate_node.errors import Refusal
 from quorate_node.sealed.record.archive import record_source
 from quorate_proto.signing.encoding import to_base64
-from quorate_replication import Outcome
+from quorate_replication import NotCommitted, Outcome
 from quorate_replication.state import limits
 from quorate_replication.state.ballot_box.simple import SimpleBox, pack_ballot_paper
 from quorate_replication.state.clock import NEVER_US
 from support import actions
 from support.electorate_state import READ_TOKEN, OwnElection, with_login
+from support.meeting_state import Hall
 from support.sealed import SealedElection
+from support.state_commands import END, OTHER_KEY, register
 from unit.node.application.lone_node import (
     TIMEOUT_S,
     LoneNode,
@@ -174,3 +178,44 @@ async def test_casting_vote_in_a_sealed_election_needs_a_tie(bobs_choice, reject
     election = sealed_motion()
     election.run({"ada": [[0]], "bob": [[bobs_choice]]})
     assert await check_casting_vote(election) is rejection
+
+
+async def test_node_without_a_majority_serves_only_results_that_cannot_change():
+    async def lack_majority(*_):
+        raise NotCommitted("no leader")
+
+    machine = board_election()
+    node = node_that_counts_in_process(machine)
+    node.replica.read_latest = lack_majority
+    for name in ("board", "unknown"):
+        with pytest.raises(NotCommitted, match="no leader"):
+            await node.application.results.find(name, TIMEOUT_S)
+    finish_board(machine)
+    assert (await node.application.results.find("board", TIMEOUT_S)).stage is Stage.AVAILABLE
+
+
+def test_voter_is_excluded_only_from_an_open_election_of_their_group_that_lacks_their_entry():
+    club = hidden_board()
+    club.given(register("new", "staff", key=OTHER_KEY))
+
+    def excluded_names():
+        page = list_excluded(club.state, "board", VoterSelection("", 10))
+        return [voter.name for voter in page.records]
+
+    assert excluded_names() == ["new"]
+    club.read(END)
+    assert excluded_names() == []
+
+
+async def test_election_without_an_electorate_has_no_entry_and_excludes_nobody():
+    node = LoneNode(board_election("ann"))
+    page = await node.application.list_my_elections(node.token("ann"), "", 10, TIMEOUT_S)
+    (election,) = page.records
+    assert election.entry is None
+    assert not election.excluded
+
+
+def test_voting_card_is_not_listed_as_a_voter():
+    hall = Hall(members=1)
+    card = hall.new_card()
+    assert list_voters(hall.state, VoterSelection("", 10, numbers=[card])).records == []

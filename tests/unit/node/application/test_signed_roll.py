@@ -22,6 +22,7 @@ from quorate_replication import Elections, NotCommitted, Outcome, Replica
 from quorate_replication.cluster_config import ClusterConfig
 from quorate_replication.engine import EngineStatus
 from support.registrar import Registrar, add, certificate, enter_signer, replace_keys
+from support.sealed import SealedElection
 from unit.node.application.lone_node import LoneNode, hidden_board
 
 T = TypeVar("T")
@@ -187,3 +188,12 @@ async def test_outsider_gets_the_same_entry_for_a_hidden_election_as_for_an_unkn
     node = LoneNode(hidden_board())
     entry = await node.application.signed_roll.get_entry(node.token("zed"), 1, name)
     assert entry == node.machine.state.roll.get("zed")
+
+
+async def test_freeze_for_an_unannounced_election_is_listed_without_a_name():
+    election = SealedElection({"ada": 1, "bob": 1}, trustees=1)
+    election.enroll()
+    election.freeze()
+    (freeze,) = await LoneNode(election).application.signed_roll.list_freezes(1)
+    assert not freeze.announced
+    assert freeze.name == ""

@@ -234,3 +234,9 @@ async def test_entry_of_an_electorate_logs_in_only_after_the_announcement():
         await logins.log_in("ada", challenge, signature, TIMEOUT_S, ID)
     club.announce()
     assert await logins.log_in("ada", challenge, signature, TIMEOUT_S, ID)
+
+
+async def test_lookup_key_of_the_wrong_length_reads_no_state() -> None:
+    node = Node()
+    assert await node.logins.find_by_code(b"short", "", TIMEOUT_S) is None
+    assert not node.asked

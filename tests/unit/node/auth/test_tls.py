@@ -14,6 +14,7 @@ from types import SimpleNamespace
 import pytest
 from cryptography import x509
 from cryptography.hazmat.primitives.asymmetric.x25519 import X25519PrivateKey
+from cryptography.hazmat.primitives.serialization import Encoding, load_pem_private_key
 
 from quorate_node.auth import tls as module
 from quorate_node.auth.tls import CertificateReloader, Credentials, load_credentials, read_revoked
@@ -342,3 +343,20 @@ def test_node_reports_that_its_own_certificate_is_revoked(tls: TlsConfig, tmp_pa
         "this node's certificate was revoked: no member talks to it; "
         "renew it: quorate certificate renew DIR n1"
     )
+
+
+def test_valid_certificate_of_an_expired_ca_is_refused(tls: TlsConfig) -> None:
+    authority = parsed(AUTHORITY.identity)
+    key = load_pem_private_key(AUTHORITY.identity.key, password=None)
+    builder = x509.CertificateBuilder(
+        authority.subject,
+        authority.subject,
+        authority.public_key(),
+        serial_number=1,
+        not_valid_before=NOW - dt.timedelta(days=2),
+        not_valid_after=NOW - dt.timedelta(days=1),
+        extensions=list(authority.extensions),
+    )
+    expired = builder.sign(key, authority.signature_hash_algorithm)
+    tls.ca.write_bytes(expired.public_bytes(Encoding.PEM))
+    assert error(tls).startswith(f"{tls.ca} has expired")

@@ -13,7 +13,9 @@ from quorate_node.auth.tokens import (
     EXPIRED,
     TOKEN_LIFETIME_US,
     Bearer,
+    KeyRing,
     TokenIssuer,
+    mac,
 )
 from quorate_proto.signing.login import login_message
 from quorate_replication.state import limits
@@ -305,3 +307,20 @@ def test_a_meetings_token_lasts_twelve_hours_from_the_login_and_no_longer_than_i
     rotated = TokenIssuer([ending, ClusterSecret(bytes(32), NOON)], CLUSTER, AUTHORITY)
     assert rotated.for_meeting(token) == (longer, NOON + HOUR_US)
     assert rotated.bearer(longer, NOON + HOUR_US) == Bearer("ann", EXPIRED)
+
+
+def test_token_of_an_unknown_version_is_refused_despite_its_valid_mac() -> None:
+    secrets = [ClusterSecret(bytes(32))]
+    issuer = TokenIssuer(secrets, "c" * 32, None)
+    token, _ = issuer.token("ann", 1, NOON)
+    key = KeyRing(secrets, "c" * 32).current(NOON).token
+    body = b"\x63" + token[1:-32]
+    assert issuer.bearer(body + mac(key, body), NOON) is None
+
+
+@pytest.mark.parametrize("name", ["", "x" * 1024], ids=["no name", "oversized"])
+def test_token_of_an_impossible_length_is_refused_despite_its_valid_mac(
+    identity: TokenIssuer, name: str
+) -> None:
+    token, _ = identity.token(name, 1, NOON)
+    assert identity.bearer(token, NOON) is None

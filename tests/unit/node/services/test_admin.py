@@ -14,6 +14,7 @@ from quorate_node.services.admin import OfficeService
 from quorate_proto.internal.command_pb2 import Command
 from quorate_proto.signing.actions import action_message
 from quorate_proto.v1 import office_pb2 as pb
+from quorate_replication import Outcome
 from support import actions, registrar
 from unit.node.application.lone_node import OFFICERS, Caller, LoneNode, expect_status
 
@@ -106,3 +107,14 @@ async def test_query_for_an_unknown_name_is_not_found(method, request_message, m
     status = await expect_status(getattr(service, method), request_message, the_registrar())
     assert status.code is grpc.StatusCode.NOT_FOUND
     assert status.message == message
+
+
+async def test_action_that_the_state_machine_finds_malformed_is_refused():
+    async def reject(*_):
+        return Outcome.MALFORMED
+
+    node = LoneNode()
+    node.application.act = reject
+    request = sign(actions.act("close", name="board"))
+    status = await expect_status(office_of(node).Act, request, the_registrar())
+    assert status.message == "the request is malformed"

@@ -108,3 +108,12 @@ async def test_change_with_a_guessable_request_id_is_refused(method):
     service = service_of(LoneNode())
     status = await expect_status(getattr(service, method), request, Caller(REGISTRAR))
     assert "request_id: must have 16 to 64 bytes" in status.message
+
+
+async def test_new_election_with_an_illegible_name_is_refused():
+    node = LoneNode(board_election("ann"))
+    request = pb.CreateElectionRequest(
+        request_id=REQUEST_ID, token=node.token("ann"), name="lunch ", groups=["staff"]
+    )
+    status = await expect_status(service_of(node).CreateElection, request)
+    assert status.message == "the name 'lunch ' begins or ends with a space"

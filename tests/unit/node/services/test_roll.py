@@ -84,3 +84,10 @@ async def test_anonymous_caller_gets_only_the_cluster_id_of_the_rolls_head():
     service = service_of(LoneNode(Club()))
     response = await service.GetRollHead(pb.GetRollHeadRequest(), Caller())
     assert response == pb.GetRollHeadResponse(cluster=CLUSTER)
+
+
+async def test_malformed_details_of_a_voter_are_refused():
+    request = pb.PutVoterDetailsRequest(voters=[{"number": 101, "code_lookup": b"short"}])
+    method = service_of(LoneNode(Club())).PutVoterDetails
+    status = await expect_status(method, request, Caller(REGISTRAR))
+    assert status.message == "the request is malformed"

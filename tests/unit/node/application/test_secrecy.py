@@ -1,0 +1,41 @@
+"""Officers are warned before a secret vote reveals a vote, or withholds ballots."""
+
+import pytest
+
+from quorate_node.application.secrecy import closing_warnings, vote_warnings
+from support.meeting_state import Hall, motion
+from support.sealed import SealedElection
+from unit.node.application.lone_node import LoneReplica
+
+
+@pytest.mark.parametrize(
+    ("meeting", "draft", "codes"),
+    [
+        ("agm", motion(secret=True, weighted=True), ["secrecy-refused"]),
+        ("agm", motion([1], secret=True, weighted=True), []),
+        ("agm", motion(secret=True), []),
+        ("agm", motion(weighted=True), []),
+        ("unknown", motion(secret=True, weighted=True), []),
+    ],
+    ids=["rare weight", "its holder excluded", "by heads", "not secret", "unknown meeting"],
+)
+async def test_rare_weight_gets_a_warning_only_in_a_secret_weighted_vote(meeting, draft, codes):
+    replica = LoneReplica(Hall(members=6, weights={1: 5}))
+    warnings = await vote_warnings(replica, meeting, draft)
+    assert [warning.code for warning in warnings] == codes
+
+
+async def test_weight_with_too_few_ballots_gets_a_warning_before_the_close():
+    election = SealedElection(
+        {"ada": 1, "bob": 1, "cyd": 3, "dan": 3}, trustees=1, small="withhold"
+    )
+    election.begin()
+    replica = LoneReplica(election)
+    for name in ("ada", "bob", "cyd"):
+        election.cast(name, [0])
+    (warning,) = await closing_warnings(replica, election.definition.e, is_open=True)
+    assert warning.code == "would-withhold"
+
+    election.cast("dan", [0])
+    assert await closing_warnings(replica, election.definition.e, is_open=True) == []
+    assert await closing_warnings(replica, bytes(32), is_open=True) == []
