@@ -42,3 +42,17 @@ def test_copies_with_different_signed_content_disagree(audited_record, name: str
     tiny = audited_record("tiny")
     altered = replace(tiny, files={**tiny.files, name: b"x" + tiny.files[name]})
     assert list(differing_files(tiny, altered)) == [name]
+
+
+@pytest.mark.parametrize(
+    ("missing_parts", "signed_rows"),
+    [((), 7), (("final",), 5), (("final", "outcome"), 3)],
+    ids=["final", "counted", "closed"],
+)
+def test_copies_must_agree_on_exactly_the_signed_rows(audited_record, missing_parts, signed_rows):
+    record = replace(audited_record("tiny"), **dict.fromkeys(missing_parts))
+    lines = record.files[archive.ACTIONS].splitlines(keepends=True)
+    for equal_rows, expected in ((signed_rows, []), (signed_rows - 1, [archive.ACTIONS])):
+        log = b"".join(lines[:equal_rows]) + b"another row\n"
+        copy = replace(record, files={**record.files, archive.ACTIONS: log})
+        assert list(differing_files(record, copy)) == expected

@@ -18,6 +18,7 @@ from quorate_record.evidence import (
 )
 from quorate_record.formats import signed_messages
 from quorate_record.formats.ballots import Proof, Receipt, receipt_tree
+from quorate_record.formats.definition import Definition
 from quorate_record.formats.signed_messages import Signed
 from support.sealed.people import public, signing_key
 from support.trust.stages import DEFINITION_READ, VECTORS, E, desk_of
@@ -190,3 +191,28 @@ def test_two_outcomes_blame_the_node_that_signed_both(tiny: Record) -> None:
 def test_evidence_of_an_unknown_kind_is_refused() -> None:
     with pytest.raises(MemberError, match="must be layer, receipt, deposit or twice"):
         evidence.read(to_json({"kind": "rumour"}))
+
+
+def test_two_announcements_under_one_id_blame_the_node(tiny: Record) -> None:
+    election_id = DEFINITION_READ.election_id
+    first = signed_messages.announced(election_id, E)
+    second = signed_messages.announced(election_id, Definition.read(OTHER_DEFINITION).e)
+    objects = (DEFINITION_READ.written, OTHER_DEFINITION)
+    accusation = replace(equivocation(NODE, first, second), objects=objects)
+    assert verify_evidence(accusation, tiny).parties == ("node n1",)
+
+
+@pytest.mark.parametrize("order", [1, -1], ids=["forged second", "forged first"])
+def test_acceptance_in_another_trustees_place_proves_nothing(tiny: Record, order: int) -> None:
+    """Tess has signed both, but only one of the definitions has her as its first trustee."""
+    other = replace(DEFINITION_READ, trustees=DEFINITION_READ.trustees[::-1])
+    messages = (acceptance(1, b""), signed_messages.accepts(other.election_id, other.e, 1, b""))
+    objects = (DEFINITION_READ.written, other.written)
+    accusation = replace(equivocation(TESS, *messages[::order]), objects=objects[::order])
+    assert verify_evidence(accusation, tiny) == Verdict(
+        "the signer is not the one whose messages these are"
+    )
+
+
+def test_equal_copies_show_no_equivocation(tiny: Record) -> None:
+    assert list(evidence.find_equivocations([tiny, tiny])) == []

@@ -2,7 +2,14 @@
 
 import pytest
 
-from quorate_proto.signing.confusables import MAX_SPELLINGS, code_spellings, lookalikes, skeleton
+from quorate_proto.signing.confusables import (
+    MAX_SPELLINGS,
+    code_spellings,
+    find_confusable_pair,
+    legibility_error,
+    lookalikes,
+    skeleton,
+)
 from support.confusables import TYPED_AND_ENROLLED
 
 
@@ -26,3 +33,28 @@ def test_name_of_several_words_in_one_case_is_also_tried_capitalized() -> None:
     assert code_spellings("ann o'dowd-lee")[-1] == "Ann O'Dowd-Lee"
     assert code_spellings("ann") == ["ann"]
     assert code_spellings("Ann de Vries") == ["Ann de Vries"]
+
+
+@pytest.mark.parametrize(
+    ("text", "code"),
+    [
+        ("  ", "only-spaces"),
+        ("Ann ", "outer-space"),
+        ("A\u3164nn", "invisible-character"),
+        ("A\u200bnn", "invisible-character"),
+        ("A\u200dnn", "invisible-character"),
+        ("\u200d\u0645\u06cc", "invisible-character"),
+    ],
+)
+def test_text_with_characters_that_nobody_sees_is_illegible(text: str, code: str) -> None:
+    assert legibility_error(text).code == code
+
+
+@pytest.mark.parametrize("text", ["", "Ann Lee", "Zoë", "\u0645\u06cc\u200c\u0631"])
+def test_ordinary_text_and_a_joiner_inside_a_word_are_legible(text: str) -> None:
+    assert legibility_error(text) is None
+
+
+def test_two_texts_that_look_the_same_are_found() -> None:
+    assert find_confusable_pair(["Zoë", "Ann", "Zoe\u0308"]) == ("Zoë", "Zoe\u0308")
+    assert find_confusable_pair(["Ann", "Ann", "Zoë"]) is None

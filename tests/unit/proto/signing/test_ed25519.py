@@ -1,5 +1,7 @@
 """Which keys may enter the roll: points that only the owner of a private key can sign for."""
 
+from hashlib import sha512
+
 import pytest
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey, Ed25519PublicKey
 from hypothesis import given
@@ -84,3 +86,19 @@ def test_key_or_signature_of_another_length_verifies_nothing() -> None:
     key = bytes.fromhex(PUBLISHED[0])
     assert not is_signed(key + b"\0", b"message", key * 2)
     assert not is_signed(key, b"message", key)
+
+
+def test_signature_that_holds_only_through_a_point_of_small_order_is_refused() -> None:
+    """Both satisfy the equation [S]B = R + [k]A, and the library accepts them."""
+    order = 2**252 + 27742317777372353535851937790883648493
+    neutral = (1).to_bytes(32, "little")
+    base = bytes.fromhex("58" + "66" * 31)  # the key whose private scalar is 1
+
+    for_neutral_key = base + (1).to_bytes(32, "little")
+    Ed25519PublicKey.from_public_bytes(neutral).verify(for_neutral_key, b"message")
+    assert not is_signed(neutral, b"message", for_neutral_key)
+
+    k = int.from_bytes(sha512(neutral + base + b"message").digest(), "little") % order
+    with_neutral_point = neutral + k.to_bytes(32, "little")
+    Ed25519PublicKey.from_public_bytes(base).verify(with_neutral_point, b"message")
+    assert not is_signed(base, b"message", with_neutral_point)

@@ -9,13 +9,14 @@ import pytest
 
 from quorate_counting import Question
 from quorate_proto.signing.electorate import MAX_NOTICES
-from quorate_proto.signing.encoding import from_json, to_base64
+from quorate_proto.signing.encoding import digest, from_json, to_base64
 from quorate_record.audit.actions import CLUSTER_ACTIONS, SECOND_US, ActionAuditor, is_preamble
 from quorate_record.formats import archive, signed_messages
 from quorate_record.formats.audit_log import Action
-from quorate_record.formats.ballots import head_json
+from quorate_record.formats.ballots import Proof, head_json, receipt_tree
 from quorate_record.formats.definition import Definition
 from quorate_record.formats.signed_messages import Head
+from support.forging import signed
 from support.sealed import SealedElection
 from support.sealed.memory_cluster import CHAIR, ELECTION_ID, ENDS, OPENS
 from support.sealed.people import public, seed, signing_key
@@ -121,6 +122,22 @@ def withdrawal(name: str, at_us: int = OPENS, question: str = "chair") -> Row:
     return row("withdraw-candidate", at_us, question=question, withdrawn=name)
 
 
+def differs_with_a_false_voters_signature() -> Row:
+    """Return a row whose proof is valid: a node has signed for a ballot that its voter has not."""
+    key = public(ELECTION.ballot_key("ada"))
+    leaf = signed_messages.receipt_leaf(WITH_ROLL.e, key, digest(b"ballot"), bytes(64))
+    head, (path,) = receipt_tree([leaf])
+    signatures = signed(ELECTION, signed_messages.receipts(WITH_ROLL.cluster, head), nodes=(1,))
+    return row(
+        "differs",
+        ballot=to_base64(b"ballot"),
+        key=to_base64(key),
+        node=1,
+        proof=Proof(0, path, signatures, size=1).as_json(),
+        signature=NO_SIGNATURE,
+    )
+
+
 FREEZE = row("freeze", id=to_base64(ELECTION_ID), roll=head_json(WITH_ROLL.roll))
 THAW = row("thaw", id=to_base64(ELECTION_ID))
 ANNOUNCE = row("announce")
@@ -161,6 +178,10 @@ INVALID_WITH_ROLL = [
     ([LENGTHEN.but(signature=b"bad")], "is not signed by an officer of this cluster"),
     ([LENGTHEN.but(by=b"", signature=b"")], "must be signed by an officer"),
     ([CLOSE.but(id=bytes(16))], "is written by the cluster, and cannot be an officer's"),
+    (
+        [CLOSE.but(by=bytes(16), id=bytes(16), signature=GOOD_SIGNATURE)],
+        "is written by the cluster, and cannot be an officer's",
+    ),
     ([row("dance")], "is not an action on a sealed election"),
     ([LENGTHEN.with_fields(more=1)], "lengthen.more: is not a known field"),
     ([row("lengthen", opening_days=WITH_ROLL.opening_days)], "does not increase the days"),
@@ -181,6 +202,7 @@ INVALID_WITH_ROLL = [
     ([CLOSE, CLOSE], "closes it a second time"),
     ([DIFFERS.with_fields(node=2)], "is not proven: a signature is invalid"),
     ([DIFFERS.with_fields(signature=NO_SIGNATURE)], "is not proven: a signature is invalid"),
+    ([differs_with_a_false_voters_signature()], "is not proven: a signature is invalid"),
     ([seen(STEPS[1])], UNKNOWN_STEP),
     ([seen(STEPS[0]).with_fields(signature=NO_SIGNATURE)], "is not signed by auditor aude"),
     ([lost(2, 2)], "names a trustee as their own substitute"),
@@ -218,6 +240,7 @@ INVALID_WITH_PAPER = [
     ([row("annul", election=OTHER_HASH)], "does not belong in the log of this election"),
     ([FREEZE], "freezes the roll for an election that has an electorate"),
     ([NOTICE._replace(at_us=ENDS)], "posts a notice after voting has ended"),
+    ([row("paper-done", ENDS, marks=0, papers=0), NOTICE], "posts a notice after voting has ended"),
     ([ANNUL, NOTICE], "posts a notice after voting has ended"),
     ([NOTICE] * (MAX_NOTICES + 1), f"posts more than {MAX_NOTICES} notices"),
     ([ANNUL, DISPUTE], "records a dispute after the election was confirmed or annulled"),
@@ -325,4 +348,25 @@ def test_meetings_vote_that_closed_without_marks_takes_no_paper(meeting_vote: De
     rows = [ANNOUNCE, row("close-early", definition.opens_us + 1), mark(1, definition.opens_us)]
     assert problems_of_last(definition, rows) == [
         "marks a voter for paper after the time for paper has ended"
+    ]
+
+
+@pytest.mark.parametrize("changes", [{"by": bytes(16)}, {"signature": GOOD_SIGNATURE}])
+def test_clusters_row_with_a_signer_or_a_signature_alone_is_refused(changes) -> None:
+    problems = problems_of_last(WITH_ROLL, [FREEZE, ANNOUNCE, CLOSE.but(**changes)])
+    assert "is written by the cluster, and cannot be an officer's" in problems
+
+
+def test_node_refuses_a_loss_before_there_is_a_board() -> None:
+    auditor = auditor_after(WITH_ROLL, [FREEZE, ANNOUNCE])
+    auditor.steps = []
+    problem = auditor.try_append(lost(2, 3).as_action(WITH_ROLL))
+    assert problem == "is about an earlier step than the last one"
+
+
+def test_meetings_vote_waits_for_paper_only_if_somebody_is_marked(meeting_vote) -> None:
+    close = row("close", meeting_vote.ends_us)
+    assert problems_of_last(meeting_vote, [ANNOUNCE, close]) == []
+    assert problems_of_last(meeting_vote, [ANNOUNCE, mark(1, meeting_vote.opens_us), close]) == [
+        "closes it while paper ballots may still come"
     ]

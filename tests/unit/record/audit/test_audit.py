@@ -11,7 +11,8 @@ from quorate_record.audit import officers
 from quorate_record.audit.audit import audit, board_problems, witness
 from quorate_record.audit.report import Report
 from quorate_record.formats import archive
-from quorate_record.formats.definition import WeightClass
+from quorate_record.formats.charter import Charter
+from quorate_record.formats.definition import Definition, WeightClass
 from support.sealed.people import authority, signing_key
 from support.trust.stages import DEFINITION_READ, E, about, stage, whole, with_act
 
@@ -265,3 +266,13 @@ def test_only_a_named_auditor_can_witness_and_only_at_two_steps(audited_record) 
     record = replace(tiny, definition=replace(tiny.definition, auditors=(auditor,)))
     with pytest.raises(ValueError, match="nothing to witness now"):
         witness(record, key, now_us=1)
+
+
+def test_vote_with_the_meetings_charter_but_not_its_chairs_signature_is_refused(stored_record):
+    files = before_the_board(stored_record("version-4-electorate-meeting"))
+    forged = replace(Definition.read(files[archive.DEFINITION]), title="forged")
+    files[archive.DEFINITION] = forged.written
+    report, _ = audit(files, e=Charter.of(forged).hash)
+    assert "definition.json is not signed by the meeting's chair" in findings_of(report)
+    assert report.is_other
+    assert not report.is_anchored

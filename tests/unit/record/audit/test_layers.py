@@ -10,6 +10,7 @@ from quorate_record.audit.layers import (
     audit_layers,
     check_next_layer,
     election_history,
+    has_lost_key,
     missing_overrides,
     step_hashes,
     unauthorized_substitutions,
@@ -191,3 +192,11 @@ def test_upload_is_refused_unless_it_has_every_weight() -> None:
 def test_upload_by_a_substitute_is_refused_without_a_declared_loss() -> None:
     problems, _ = check_next_layer(stage(2), 2)
     assert problems == [f"layer-2/weight-{weight}.json {UNAUTHORIZED}" for weight in (1, 3)]
+
+
+def test_only_a_key_that_was_lost_before_its_use_keeps_a_trustee_from_helping(tiny, history):
+    assert has_lost_key(tiny, history, TOM, layer=3)
+    assert not has_lost_key(tiny, history, TOM, layer=1)
+    assert not has_lost_key(replace(tiny, openings={}), history, TESS, layer=3)
+    lost_after_use = replace(history, losses=[KeyLoss(TESS, TINA, bytes(16), b"")])
+    assert not has_lost_key(tiny, lost_after_use, TESS, layer=3)

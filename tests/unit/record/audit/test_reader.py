@@ -1,5 +1,7 @@
 """The record reader reports the files that are missing, unreadable or out of place."""
 
+from dataclasses import replace
+
 import pytest
 
 from quorate_record.audit.reader import read_record
@@ -72,3 +74,15 @@ def test_rows_end_before_the_first_unreadable_one() -> None:
     assert report.findings == [Finding("board.jsonl, row 2", "no row of a board")]
     assert len(record.rows) == 1
     assert not record.has_intact_board
+
+
+@pytest.mark.parametrize("name", [archive.DEFINITION, archive.CERTIFICATES])
+def test_record_with_an_unreadable_definition_or_certificates_is_not_read(name: str) -> None:
+    assert read_record(stage(0) | {name: b"{}"}, Report()) is None
+
+
+@pytest.mark.parametrize("changes", [{"is_removed": True}, {"group": "guests"}, {"weight": 2}])
+def test_electorate_leaves_out_an_entry_that_may_not_vote(audited_record, changes) -> None:
+    tiny = audited_record("tiny")
+    people = {**tiny.people, 1: replace(tiny.people[1], **changes)}
+    assert replace(tiny, people=people).electorate().voters == tiny.electorate().voters - 1

@@ -78,3 +78,8 @@ def changed(change: Callable[[dict[str, list[dict[str, object]]]], object]) -> b
 def test_a_non_canonical_manifest_is_refused(written: bytes) -> None:
     with pytest.raises(ValueError, match=r"."):
         booth_manifest.read_manifest(written)
+
+
+def test_manifest_over_the_size_limit_is_refused_unread() -> None:
+    with pytest.raises(ValueError, match="the list of files has more than 64 KiB"):
+        booth_manifest.read_manifest(bytes(booth_manifest.MAX_MANIFEST_BYTES + 1))

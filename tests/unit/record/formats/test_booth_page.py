@@ -31,3 +31,9 @@ def test_only_comments_that_begin_a_line_are_removed():
 def test_a_file_that_cannot_be_included_is_refused(files, error):
     with pytest.raises(ValueError, match=error):
         with_includes(PAGE, files)
+
+
+def test_missing_style_or_icon_is_refused():
+    for name in (b"style.css", b"icon.svg"):
+        with pytest.raises(ValueError, match="is included, but is not there"):
+            with_includes(b"<!-- include %b -->" % name, {})

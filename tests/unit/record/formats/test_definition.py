@@ -118,3 +118,9 @@ def test_definition_in_another_encoding_is_refused(changes, problem: str) -> Non
 def test_malformed_fingerprint_is_refused(typed: str, problem: str) -> None:
     with pytest.raises(ValueError, match=problem):
         parse_fingerprint(typed)
+
+
+def test_keys_can_be_recovered_only_with_three_trustees_outside_a_meeting() -> None:
+    assert PLAIN.helpers == 2
+    assert replace(PLAIN, trustees=(TESS, TOM)).helpers == 0
+    assert MEETING.helpers == 0

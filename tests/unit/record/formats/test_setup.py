@@ -95,3 +95,10 @@ def test_list_of_signatures_must_ascend_without_repetition() -> None:
     for wrong_order in (document["nodes"][::-1], document["nodes"][:1] * 2):
         with pytest.raises(MemberError, match="nodes: must ascend by node, nobody twice"):
             Announcement.read(to_json(document | {"nodes": wrong_order}))
+
+
+def test_signature_under_a_number_beyond_the_signers_does_not_count() -> None:
+    nodes = tuple(signed._replace(by=signed.by + 3) for signed in ANNOUNCEMENT.nodes)
+    assert announcement_gaps(DEFINITION_READ, replace(ANNOUNCEMENT, nodes=nodes)) == [
+        "0 of 3 nodes have signed: no majority"
+    ]

@@ -257,3 +257,14 @@ def test_only_the_trustees_intact_output_for_the_next_layer_is_reused(after_firs
     assert not is_opened(context, 2, files | {list_name: files[list_name][:-1]})
     substitutes_account = archive.account_name(2, 1)
     assert not is_opened(context, 2, files | {substitutes_account: member(substitutes_account)})
+
+
+def test_witness_of_the_board_is_no_witness_of_a_later_step() -> None:
+    audited = AuditedRecord.read(stage(1, BOARD_ROWS + 1), DEFINITION_READ)
+    assert len(audited.seen_us(audited.steps[0])) == 1
+    assert audited.seen_us(audited.steps[1]) == []
+
+
+def test_trustee_refuses_an_unreadable_record() -> None:
+    with pytest.raises(RefusedError, match=r"definition\.json is missing"):
+        AuditedRecord.read({}, DEFINITION_READ)

@@ -270,3 +270,9 @@ def test_help_is_refused_if_the_deposit_is_missing_or_does_not_open(declared) ->
     without_boxes = replace(toms, deposit=toms.deposit._replace(boxes=()))
     with pytest.raises(RefusedError, match="your shares of this key are wrong: there must be one"):
         release_shares(after_the_wait(TESS, with_accepts(declared, (without_boxes,))))
+
+
+def test_substitutes_key_can_be_declared_lost_after_their_own_layer(declared) -> None:
+    tess_stands_in = replace(declared.history, losses=[KeyLoss(TOM, TESS, bytes(16), b"")])
+    offer = offer_takeover(desk_of(TINA), replace(declared, history=tess_stands_in), TESS)
+    assert offer.payload["layer"] == TESS

@@ -1,6 +1,7 @@
 """Individual verification, against a record from an independent implementation."""
 
 from dataclasses import replace
+from types import SimpleNamespace
 
 import pytest
 
@@ -16,6 +17,7 @@ from quorate_record.voters.verify import (
     CheckState,
     check_abstention,
     complaint,
+    never_accepted,
     parse_voter_number,
     verify,
 )
@@ -172,3 +174,24 @@ def test_finding_in_the_record_fails_a_ballot_that_was_found(audited_record) -> 
     verified = verify(ballot, ballot.number, audited_record("tiny"), report)
     assert not verified.is_good
     assert "The record itself: 1 problem was found." in "\n".join(verified.lines())
+
+
+def test_ballot_is_not_called_unaccepted_before_the_board_exists(audited_record) -> None:
+    record = replace(audited_record("tiny"), rows=[])
+    assert never_accepted(ballot_of("ada"), record)
+    assert not never_accepted(ballot_of("ada"), replace(record, board=None))
+
+
+def test_ballot_with_a_signed_receipt_is_never_called_unaccepted(audited_record) -> None:
+    ballot = replace(ballot_of("ada"), receipt=SimpleNamespace(signers=lambda _: {1}))
+    assert not never_accepted(ballot, replace(audited_record("tiny"), rows=[]))
+
+
+def test_list_without_the_ballot_fails_its_check_and_gives_evidence(audited_record) -> None:
+    ballot = ballot_of("ada")
+    record = replace(audited_record("tiny"), lists={(1, ballot.weight): []})
+    checks = verify(ballot, ballot.number, record, Report()).checks
+    assert [check.state for check in checks[2:]] == ["missing", "not yet", "not yet"]
+    evidence, shown_to = complaint(ballot, record)
+    assert evidence.layer == 1
+    assert shown_to == "tom and tina"
