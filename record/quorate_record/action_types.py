@@ -357,6 +357,7 @@ def _read_optional_hash(fields: FieldReader, field: str) -> bytes:
 
 
 def _parse_announce(fields: FieldReader) -> Announce | AnnounceTo:
+    """Parse an announcement, which may name the electorate that votes."""
     name = _read_name(fields)
     definition = fields.data("definition", _HASH_BYTES)
     if not fields.has("electorate"):

@@ -28,13 +28,13 @@ def action_message(
         officer: the person for whom a shared certificate acts, if any.
     """
     # `act_object` is encoded already, so the canonical JSON is put together by hand.
-    signed = b'{"id":%b,"object":%b,%b"what":%b}' % (
+    action_json = b'{"id":%b,"object":%b,%b"what":%b}' % (
         to_json(to_base64(act_id)),
         act_object,
         _officer_field(officer),
         to_json(what),
     )
-    return tag("act") + cluster + sha256(signed).digest()
+    return tag("act") + cluster + sha256(action_json).digest()
 
 
 def encode_row(  # noqa: PLR0913 - a row has that many fields

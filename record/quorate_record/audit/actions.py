@@ -321,6 +321,7 @@ class ActionAuditor:
         return row.is_about(self._definition.e)
 
     def _check_election_row(self, row: Action) -> Iterator[str]:
+        """Check who may write a row about this election, and pass it to its handler."""
         handler = self._handlers.get(row.what)
         if handler is None:
             yield "is not an action on a sealed election"
@@ -400,6 +401,7 @@ class ActionAuditor:
             self.history.disputed.append(number)
 
     def _apply_withdrawal(self, row: Action, fields: FieldReader) -> Iterator[str]:
+        """Take a candidate out of a question's count."""
         question_id, name = read_withdrawal(fields)
         question = self._find_question(question_id)
         history = self.history
@@ -461,6 +463,7 @@ class ActionAuditor:
         return ""
 
     def _apply_close_early(self, row: Action, _: FieldReader) -> Iterator[str]:
+        """End the voting at the time of an officer's row."""
         history = self.history
         if not self._definition.close_by_hand:
             yield "ends the voting early, which the definition does not allow"
@@ -610,7 +613,7 @@ class ActionAuditor:
         outcome_hash = fields.data("hash", HASH_BYTES)
         if self.history.final_action is not None:
             return  # only the first final action counts
-        if outcome_hash != self.history.outcome or not outcome_hash:
+        if outcome_hash != self.history.outcome:
             yield "confirms a different outcome than the published one"
         if row.at_us < self.history.outcome_us + self._definition.complaints_s * SECOND_US:
             yield "confirms the outcome while complaints may still come"

@@ -136,8 +136,7 @@ def audit(
 
     `e` is the election hash, or the prefix of it that letters show. For a meeting's vote it may be
     the meeting's hash instead. `ca`, the hash of the CA's key, is a weaker trust anchor, since the
-    CA can create officers.
-    Without either, the audit shows only that the record is self-consistent.
+    CA can create officers. Without either, the audit shows only that the record is self-consistent.
     """
     report = Report()
     record = read_record(files, report)
@@ -189,15 +188,17 @@ def _check_anchor(record: Record, election_hash: bytes, ca: bytes, report: Repor
         # Anybody can copy a charter's fields into a definition. Only the chair can sign it.
         report.is_anchored = is_signed_by_chair(definition)
         report.is_other = not report.is_anchored
-        report.anchor = "this is a vote of the meeting that you named"
-        if report.is_other:
+        if report.is_anchored:
+            report.anchor = "this is a vote of the meeting that you named"
+        else:
             report.anchor = "this is not a vote of the meeting that you named"
             report.add_finding(archive.DEFINITION, "is not signed by the meeting's chair")
     elif election_hash:
         report.is_anchored = is_long_enough and definition.e.startswith(election_hash)
         report.is_other = not report.is_anchored
-        report.anchor = "this is the election that you named"
-        if not report.is_anchored:
+        if report.is_anchored:
+            report.anchor = "this is the election that you named"
+        else:
             report.anchor = "this is not the election that you named"
             report.add_finding(
                 archive.DEFINITION, f"is another election: {format_fingerprint(definition.e)}"
@@ -216,22 +217,22 @@ def _check_anchor(record: Record, election_hash: bytes, ca: bytes, report: Repor
 def _audit_roll(record: Record, coverage: Coverage, report: Report) -> RollAuditor:
     """Check the roll or the electorate, and set `record.people` from it."""
     roll = RollAuditor(record.definition, record.officers)
-    frozen = record.definition.roll
-    if Head.of(record.roll[: frozen.count]) != frozen:
+    frozen_head = record.definition.roll
+    if Head.of(record.roll[: frozen_head.count]) != frozen_head:
         report.add_finding(record.roll_name, "does not begin with the definition's roll")
 
-    def check_rows(rows: Sequence[bytes], first: int) -> None:
-        for index, problem in roll.problems(rows, first):
+    def check_rows(rows: Sequence[bytes], first_index: int) -> None:
+        for index, problem in roll.problems(rows, first_index):
             # Anybody can remove a certificate from a copy, so a missing one blames nobody.
             at_fault = () if index in roll.unknown_signers else coverage.board
             report.add_finding(f"{record.roll_name}, row {index + 1}", problem, at_fault)
 
     # The definition describes the roll at its head, so it is compared before later rows apply.
-    check_rows(record.roll[: frozen.count], 0)
+    check_rows(record.roll[: frozen_head.count], 0)
     for problem in _definition_problems(record.definition, roll):
         report.add_finding(archive.DEFINITION, problem, coverage.board)
-    check_rows(record.roll[frozen.count :], frozen.count)
-    if record.board is None and len(record.roll) > frozen.count:
+    check_rows(record.roll[frozen_head.count :], frozen_head.count)
+    if record.board is None and len(record.roll) > frozen_head.count:
         report.add_finding(
             record.roll_name, "has rows after the definition's, and there is no board yet"
         )
@@ -258,6 +259,7 @@ def _definition_problems(definition: Definition, roll: RollAuditor) -> Iterator[
 
 
 def _report_roll(record: Record, roll: RollAuditor, report: Report) -> None:
+    """Report the number of voters, and note the other entries and the late changes."""
     persons = record.persons()
     report.add_check("voters", len(persons), "a registrar signed for each of them")
 
@@ -344,6 +346,7 @@ def _audit_paper(
 
 
 def _build_action_auditor(record: Record, steps: list[bytes]) -> ActionAuditor:
+    """Return an auditor that can look up voters and ballots on this record's board."""
     ballots_by_key = {row.key: row.ballot for row in record.rows}
     voters = record.voters_by_key()
 
@@ -440,19 +443,22 @@ def _note_unsigned_rows(
         report.add_note(note, first=True)
 
 
-def _note_restored_nodes(signed: ElectionHistory, history: ElectionHistory, report: Report) -> None:
+def _note_restored_nodes(
+    signed_history: ElectionHistory, history: ElectionHistory, report: Report
+) -> None:
     """Note which nodes were restored. Such a row has no signature of its own.
 
-    `signed` is the history up to the last row that a majority has signed.
+    `signed_history` ends with the last row that a majority has signed.
     """
     for name in dict.fromkeys(history.restored):
         note = f"Node {name} had lost its log of receipts, and was restored"
-        if name not in signed.restored:
+        if name not in signed_history.restored:
             note += ", according to a row that the nodes have yet to sign"
         report.add_note(f"{note}.", first=True)
 
 
 def _audit_announcement(record: Record, history: ElectionHistory, report: Report) -> None:
+    """Check the announcement's signatures, and that its action is the one in the audit log."""
     if record.announcement is None:
         return
     problems = announcement_gaps(record.definition, record.announcement)

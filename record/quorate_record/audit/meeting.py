@@ -171,9 +171,9 @@ def terms_problems(definition: Definition, entitled: EntitledSet, written: bytes
             yield f"its field {name} does not match the definition"
 
     proxies_held = Counter(proxy.holder for proxy in entitled.proxies)
-    for holder, held in proxies_held.items():
-        if held > limit:
-            yield f"member {holder} holds {held} proxies, and the terms allow {limit}"
+    for holder, count in proxies_held.items():
+        if count > limit:
+            yield f"member {holder} holds {count} proxies, and the terms allow {limit}"
 
 
 def _encode_field(value: object) -> bytes:

@@ -46,10 +46,10 @@ class Officer(NamedTuple):
 class Officers:
     """The certificates that came with a record."""
 
-    def __init__(self, authority: bytes, known: dict[bytes, Officer]) -> None:
+    def __init__(self, authority: bytes, officers_by_id: dict[bytes, Officer]) -> None:
         self.authority = authority
         """The SHA-256 of the CA's SubjectPublicKeyInfo."""
-        self.known = known
+        self.known = officers_by_id
         """The officers by the id of their certificate."""
         self.used: set[bytes] = set()
         """The ids of the certificates that the rows checked so far have named."""

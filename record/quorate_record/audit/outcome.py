@@ -39,7 +39,7 @@ def audit_outcome(
     _audit_final_action(record, history, coverage, report)
     if outcome is None:
         return
-    if len(steps) <= len(record.definition.trustees):
+    if not _are_all_layers_opened(record, steps):
         report.add_finding(
             archive.OUTCOME, "is present before all layers were opened", coverage.outcome
         )
@@ -53,6 +53,10 @@ def audit_outcome(
         election_rows = {row.written for row in record.actions if row.is_about(record.definition.e)}
         if attestation.act.what != "outcome" or attestation.act.written not in election_rows:
             report.add_finding(archive.OUTCOME_SIGNED, "its action is not in the audit log")
+
+
+def _are_all_layers_opened(record: Record, steps: Sequence[bytes]) -> bool:
+    return len(steps) > len(record.definition.trustees)  # the first step is the board
 
 
 def _audit_final_action(
@@ -86,7 +90,7 @@ def report_progress(
 ) -> None:
     """Report how far the election has progressed, and any irregularities."""
     report.reached = _describe_progress(record, history, len(steps) - 1)
-    awaits_trustees = history.final_action is None and len(steps) <= len(record.definition.trustees)
+    awaits_trustees = history.final_action is None and not _are_all_layers_opened(record, steps)
     if record.board is not None and awaits_trustees:
         report.due_us = history.closed_us + history.opening_days * DAY_US
 
@@ -108,7 +112,8 @@ def report_progress(
     if record.withheld():
         weights = ", ".join(map(record.definition.format_weight, record.withheld()))
         report.add_note(f"So few ballots had a weight of {weights} that they stay sealed.")
-    for name, times in Counter(name for name, _ in history.seen).items():
+    steps_by_auditor = Counter(name for name, _ in history.seen)
+    for name, times in steps_by_auditor.items():
         steps_seen = "a step" if times == 1 else f"{times} steps"
         report.add_note(f"Auditor {name} saw {steps_seen} when it was published.")
 
@@ -128,7 +133,7 @@ def _find_margins(record: Record) -> Iterator[tuple[int, bool]]:
     try:
         results = tally.results(record.definition, record.outcome) if record.outcome else []
     except ValueError:
-        return
+        return  # results that cannot be parsed have no margins
     for question, result in zip(record.definition.questions, results, strict=False):
         is_weight = tally.is_weighted(question)
         if question.counting_method.is_motion:
@@ -219,9 +224,8 @@ def _recount(  # noqa: PLR0913, PLR0917 - a record, and what the audit knows of 
             report.add_note(note)
     elif outcome.step == step:  # otherwise the mismatch is already reported
         are_lists_intact = all(record.has_intact_list(last_layer, weight) for weight in lists)
-        differences = (
-            ", ".join(_differing_fields(recount, outcome)) or "its encoding is not canonical"
-        )
+        differing_fields = _differing_fields(recount, outcome)
+        differences = ", ".join(differing_fields) or "its encoding is not canonical"
         at_fault = coverage.outcome if are_lists_intact else ()
         report.add_finding(archive.OUTCOME, f"was counted wrongly: {differences}", at_fault)
 
@@ -253,7 +257,7 @@ def withheld_ballots(record: Record) -> Headcount:
 def doubts_of(record: Record, history: ElectionHistory) -> Doubts:
     """Return the votes that a count may lack or have wrongly: withheld, on paper or disputed.
 
-    The record must have a board.
+    The weights are right only once the record has a board.
     """
     cast_weights = {row.number: row.weight for row in record.rows}
     marked_numbers = record.marks.keys() & record.people.keys()

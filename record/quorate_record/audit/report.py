@@ -280,6 +280,7 @@ def sanitize(text: str) -> str:
 
 
 def _render_lines(report: Report, now_us: int) -> Iterator[str]:
+    """Yield the lines of the report as text, with the conclusion last."""
     if report.e:
         yield from wrapped(report.title)
         yield f"Fingerprint: {format_fingerprint(report.e)}"

@@ -3,8 +3,9 @@
 Rule 1: a batch hashes the previous one and is signed by a registrar. Keys that a voter generated
 are signed by the old ballot key and by both new keys.
 Rule 2: a number is assigned once, no key appears twice, and nothing follows a voter's removal.
-Rule 3: after the definition's head, only late voters are added and lost letters replaced.
-Replacements are limited in number, and never replace keys that a voter generated.
+Rule 3: the definition names the head of the roll at the freeze. After that head, only late voters
+are added and lost letters replaced. Replacements are limited in number, and never replace keys that
+a voter generated.
 
 An electorate has only batches, whose signatures cover its id. Its `group` is an entry's kind.
 
@@ -109,18 +110,15 @@ class RollAuditor:
         self.reissued = 0
         self.added_late = 0
         self.unknown_signers: set[int] = set()
-        self._last_added = 0
+        self._last_added_number = 0
         self._allowed_weights = {weight_class.weight for weight_class in definition.classes}
         self._allowed_kinds = set(definition.voter_groups)
         if definition.meeting:
             self._allowed_kinds |= {GUEST, card_group(definition.meeting.entitled.meeting_id)}
 
-    def problems(self, rows: Sequence[bytes], first: int = 0) -> Iterator[tuple[int, str]]:
-        """Apply more rows, and yield the index and the reason for each invalid one.
-
-        `first` is the index of the first row.
-        """
-        for index, row in enumerate(rows, first):
+    def problems(self, rows: Sequence[bytes], first_index: int = 0) -> Iterator[tuple[int, str]]:
+        """Apply more rows, and yield the index and the reason for each invalid one."""
+        for index, row in enumerate(rows, first_index):
             try:
                 for problem in self._check_row(index, row):
                     yield index, problem
@@ -137,6 +135,7 @@ class RollAuditor:
         return holders
 
     def _check_row(self, index: int, row: bytes) -> Iterator[str]:
+        """Check and apply one row: a registrar's batch, or a voter's new keys."""
         is_late = index >= self._definition.roll.count  # after the definition's head
         if row.startswith(b'{"acts"'):
             batch = FieldReader.read(from_json(row), _read_batch, "batch")
@@ -217,9 +216,9 @@ class RollAuditor:
 
     def _check_order(self, change: Add) -> Iterator[str]:
         # Numbers are random, so a list in their order reveals nothing about who an entry is.
-        if change.number <= self._last_added:
+        if change.number <= self._last_added_number:
             yield f"number {change.number} is not in ascending order"
-        self._last_added = change.number
+        self._last_added_number = change.number
 
     def _check_latecomer(self, change: Add) -> Iterator[str]:
         self.added_late += 1
@@ -231,23 +230,11 @@ class RollAuditor:
 
     def _apply_change(self, change: Act, index: int) -> Iterator[str]:
         """Apply a change to `people`, and yield the violations of rule 2."""
-        person = self.people.get(change.number)
         if isinstance(change, Add):
-            if person is not None:
-                yield f"number {change.number} is assigned twice"
-                return
-            yield from self._register_keys(change.login_key, change.ballot_key)
-            own_keys = bool(self._definition.codes) and change.group == OWN_KEYS
-            self.people[change.number] = RollEntry(
-                change.group,
-                change.weight,
-                change.ballot_key,
-                change.name,
-                since=index,
-                own_keys=own_keys,
-            )
+            yield from self._add_voter(change, index)
             return
 
+        person = self.people.get(change.number)
         if person is None or (person.is_removed and not self._brings_back(change, person)):
             yield f"number {change.number} is not on the roll"
             return
@@ -268,6 +255,20 @@ class RollAuditor:
                 person.former_keys += (person.ballot_key,)
                 person.ballot_key = change.ballot_key
                 person.key_version = next_version
+
+    def _add_voter(self, change: Add, index: int) -> Iterator[str]:
+        if change.number in self.people:
+            yield f"number {change.number} is assigned twice"
+            return
+        yield from self._register_keys(change.login_key, change.ballot_key)
+        self.people[change.number] = RollEntry(
+            group=change.group,
+            weight=change.weight,
+            ballot_key=change.ballot_key,
+            name=change.name,
+            since=index,
+            own_keys=bool(self._definition.codes) and change.group == OWN_KEYS,
+        )
 
     def _brings_back(self, change: Act, removed: RollEntry) -> bool:
         """Return whether a change may restore a removed entry (rule 4)."""
@@ -299,6 +300,7 @@ class RollAuditor:
         person.own_keys = True
 
     def _register_keys(self, *keys: bytes) -> Iterator[str]:
+        """Remember new keys, and yield the problems of those that are used or unsafe."""
         for key in keys:
             if key in self.keys:
                 yield "a key is on the roll twice"
@@ -330,6 +332,7 @@ def _read_new_keys(fields: FieldReader) -> tuple[NewKeys, tuple[bytes, ...]]:
 
 
 MAX_LIST_BYTES = 256 * MIB
+"""The size limit of a registrar's list of voters."""
 
 _REQUIRED_COLUMNS = ("number", "name", "salt")
 _ESCAPED_FORMULA_STARTS = ("'=", "'+", "'-", "'@")

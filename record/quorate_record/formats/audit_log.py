@@ -66,9 +66,9 @@ def read(written: bytes) -> Action:
 
     def read_fields(fields: FieldReader) -> Action:
         at_us = fields.integer("at")
-        by = fields.data("by")
+        signer_id = fields.data("by")
         action_id = fields.data("id")
-        if len(by) not in (0, SIGNER_BYTES) or len(action_id) not in (0, ID_BYTES):
+        if len(signer_id) not in (0, SIGNER_BYTES) or len(action_id) not in (0, ID_BYTES):
             raise fields.error("by", f"and id must have {ID_BYTES} bytes or none")
         payload = fields.mapping("object")
         signature = fields.data("signature")
@@ -76,7 +76,7 @@ def read(written: bytes) -> Action:
         if action_id and fields.has("officer"):  # rule 4
             officer = fields.text("officer", MAX_OFFICER_BYTES, least=1)
         what = fields.text("what")
-        return Action(at_us, by, action_id, payload, signature, what, written, officer)
+        return Action(at_us, signer_id, action_id, payload, signature, what, written, officer)
 
     return FieldReader.read(from_json(written), read_fields, "row")
 

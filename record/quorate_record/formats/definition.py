@@ -590,6 +590,7 @@ def _find_padding_inconsistencies(definition: Definition) -> Iterator[tuple[str,
 
 
 def _find_electorate_inconsistencies(definition: Definition) -> Iterator[tuple[str, str]]:
+    """Yield the fields that contradict having an electorate, or having none (rule 6)."""
     if not definition.codes:
         if definition.meeting and definition.meeting.entitled.guests:
             yield "meeting", "has guests, and no electorate"
@@ -605,6 +606,7 @@ def _find_electorate_inconsistencies(definition: Definition) -> Iterator[tuple[s
 
 
 def _find_meeting_inconsistencies(definition: Definition) -> Iterator[tuple[str, str]]:
+    """Yield the fields that contradict being a meeting's vote, or being none (rule 5)."""
     meeting = definition.meeting
     if meeting is None:
         if any(map(needs_meeting, definition.questions)):

@@ -69,6 +69,7 @@ class BallotFile:
 
 
 def _read_ballot_file(fields: FieldReader) -> BallotFile:
+    """Parse the fields, and check the stored ciphertext and its signature against them."""
     fields.integer("version", VERSION, VERSION)
     definition = Definition.read(to_json(fields.mapping("definition")))
     ballot_file = BallotFile(
