@@ -111,7 +111,7 @@ def test_a_full_disk_changes_nothing(tmp_path, room):
 
 
 @pytest.mark.parametrize("hard_links", [True, False])
-def test_of_two_exclusive_writers_the_first_to_finish_wins(tmp_path, monkeypatch, hard_links):
+def test_the_first_of_two_exclusive_writers_to_finish_wins(tmp_path, monkeypatch, hard_links):
     def as_on_fat(*_):
         raise OSError(errno.EPERM, "Operation not permitted")
 

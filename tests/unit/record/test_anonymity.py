@@ -42,7 +42,7 @@ def test_nobody_is_exposed_without_papers_or_in_a_withheld_weight():
     assert warned(ballots(1, 12) + ballots(5, 1, 1)) == []
 
 
-def test_envelopes_may_follow_only_from_those_without_a_ballot():
+def test_expected_papers_warn_only_for_a_weight_with_voters_who_have_not_voted():
     assert warned(ballots(1, 12) + ballots(5, 3), may_follow=True) == [("paper-few-online-of", "5")]
     assert warned(ballots(1, 12) + ballots(5, 4), may_follow=True) == []
 

@@ -71,7 +71,7 @@ def test_a_voter_proves_that_a_trustee_replaced_the_ballot(layer: int) -> None:
 
 
 @pytest.mark.long
-def test_accusations_against_the_honest_convict_nobody(over: SealedElection) -> None:
+def test_accusations_against_honest_parties_blame_nobody(over: SealedElection) -> None:
     files, true = over.files(), accusation(over, "ada", 1)
     other_key = true.__class__(**{name: getattr(true, name) for name in true.__slots__})
     rubbish = bytes(over.definition.entry_bytes(1))
@@ -126,7 +126,7 @@ def test_a_merkle_root_matches_an_independent_implementation(over: SealedElectio
         assert merkle.root(entries[:count]) == second_reader.root(entries[:count])
 
 
-def test_ballots_that_were_dropped_and_booked_as_copies_convict_the_trustee() -> None:
+def test_ballots_dropped_as_false_duplicates_blame_the_trustee() -> None:
     """All numbers add up, and only the voter knows that the ballot was not a copy."""
     election = closed_election()
     gone = election.ballots["ada"].layers[1]
@@ -143,7 +143,7 @@ def test_ballots_that_were_dropped_and_booked_as_copies_convict_the_trustee() ->
     assert verdict(election, files, accusation(election, "ada", 1)).parties == ["trustee t1"]
 
 
-def test_a_copy_under_another_number_neither_counts_nor_shields_who_drops_the_original() -> None:
+def test_a_copied_ballot_neither_counts_nor_shields_a_trustee_who_drops_the_original() -> None:
     election = SealedElection()
     election.begin()
     for name in ("bob", "cyd"):

@@ -44,7 +44,7 @@ def run(*arguments: str, folder: Path = ROOT) -> subprocess.CompletedProcess[str
     )
 
 
-def test_the_guides_command_says_what_the_guide_shows() -> None:
+def test_the_guides_command_prints_the_output_in_the_guide() -> None:
     command = re.search(r"^python record/quorate_record (.*)$", GUIDE, re.MULTILINE)
     shown = re.search(r"```text\n(.*?)```", GUIDE, re.DOTALL)
     assert command is not None
@@ -70,7 +70,7 @@ def test_the_exit_status_is_0_only_for_the_election_that_was_named(tmp_path: Pat
 
 
 @pytest.mark.long
-def test_a_command_that_cannot_be_understood_ends_with_2_and_a_line() -> None:
+def test_a_usage_error_exits_with_2_and_one_line() -> None:
     for arguments in (["audit"], ["audit", "no-such-file"], ["audit", RECORD, "--election", "E"]):
         done = run(*arguments)
         assert done.returncode == 2

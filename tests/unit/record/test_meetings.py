@@ -28,7 +28,7 @@ WITH_PHOTO = CHAIR | {"details": {"Ann": {"photo": "ab" * 32}}}
 
 
 @pytest.mark.parametrize("document", [TERMS, FULL_TERMS, motion(), DRAFT, ENTITLED])
-def test_a_document_reads_back(document):
+def test_a_meetings_document_round_trips(document):
     assert type(document).read(document.written) == document
 
 
@@ -58,7 +58,7 @@ def test_a_document_reads_back(document):
         (ENTITLED, {"presence": {"members": [1, 1]}}, "presence.present"),
     ],
 )
-def test_a_reader_names_what_is_wrong(document, changed, error):
+def test_an_invalid_document_is_refused_with_its_field(document, changed, error):
     with pytest.raises(ValueError, match=error):
         type(document).read(to_json(from_json(document.written) | changed))
 

@@ -65,7 +65,7 @@ def test_canonical_json_round_trips_and_has_one_encoding(value: Any) -> None:
 
 
 @given(data=st.binary(max_size=40))
-def test_other_bytes_are_refused_and_nothing_worse(data: bytes) -> None:
+def test_arbitrary_bytes_are_canonical_json_or_raise_value_error(data: bytes) -> None:
     try:
         value = from_json(data)
     except ValueError:

@@ -52,7 +52,7 @@ def test_format_2_has_the_lookup_key_of_the_specification() -> None:
     assert derive_lookup(CODE).hex() == "b16736894edf57544e9f1e0c8f648108"
 
 
-def test_a_letter_is_printed_in_groups_of_five() -> None:
+def test_a_code_is_printed_in_groups_of_five() -> None:
     assert format_code(CODE) == "1TCHB-GTBYN-XBF8E-V18KC-MYP96A"
 
 

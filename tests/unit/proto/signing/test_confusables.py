@@ -20,7 +20,7 @@ def test_the_name_on_the_roll_is_among_the_spellings(typed: str, enrolled: str) 
     assert skeleton(typed) == skeleton(enrolled)
 
 
-def test_an_ordinary_name_costs_one_login_and_no_name_costs_many() -> None:
+def test_an_ordinary_name_has_one_spelling_and_no_name_exceeds_the_limit() -> None:
     assert lookalikes("Zoë Ünsal") == ["Zoë Ünsal"]
     assert len(lookalikes("a'-\"\u06cc\u06a9\u0219\u021b\u0218\u021a" * 25)) <= MAX_SPELLINGS
 

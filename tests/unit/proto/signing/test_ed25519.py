@@ -41,40 +41,40 @@ ANYBODYS = [  # every way to write a point of small order; the sign of x is the 
 
 
 @pytest.mark.parametrize("key", PUBLISHED)
-def test_published_keys_are_taken(key: str) -> None:
+def test_the_keys_of_rfc_8032_are_accepted(key: str) -> None:
     assert is_voter_key(bytes.fromhex(key))
 
 
 @given(seed=st.binary(min_size=32, max_size=32))
-def test_the_key_of_every_private_key_is_taken(seed: bytes) -> None:
+def test_the_public_key_of_any_private_key_is_accepted(seed: bytes) -> None:
     assert is_voter_key(Ed25519PrivateKey.from_private_bytes(seed).public_key().public_bytes_raw())
 
 
 @pytest.mark.parametrize("key", ANYBODYS)
-def test_a_key_that_needs_no_private_key_is_refused(key: str) -> None:
+def test_a_key_of_small_order_is_refused(key: str) -> None:
     assert is_of_small_order(bytes.fromhex(key))
     assert not is_voter_key(bytes.fromhex(key))
 
 
-def test_anybody_signs_for_such_a_key() -> None:
+def test_a_signature_for_a_key_of_small_order_can_be_forged() -> None:
     """Why: the library takes this signature, which nobody's private key made."""
     identity = bytes.fromhex(ANYBODYS[0])
     Ed25519PublicKey.from_public_bytes(identity).verify(identity + bytes(32), b"whatever it is")
 
 
-def test_half_of_all_bytes_are_no_point_and_refused() -> None:
+def test_bytes_that_are_no_curve_point_are_refused() -> None:
     taken = [is_voter_key(y.to_bytes(32, "little")) for y in range(2, 402)]
     assert taken[0] is False  # 2 is the first that has no x
     assert 150 < sum(taken) < 250
 
 
 @pytest.mark.parametrize("y", range(19))
-def test_a_second_way_to_write_a_point_is_refused(y: int) -> None:
+def test_a_non_canonical_encoding_of_a_point_is_refused(y: int) -> None:
     assert not is_voter_key((P + y).to_bytes(32, "little"))
 
 
 @pytest.mark.parametrize("length", [0, 31, 33, 64])
-def test_another_length_is_no_key(length: int) -> None:
+def test_a_key_of_another_length_is_refused(length: int) -> None:
     assert not is_voter_key(b"\x58" * length)
 
 

@@ -14,7 +14,7 @@ CALLS = st.tuples(
 )
 
 
-def test_the_bytes_are_these() -> None:
+def test_the_login_message_has_the_specified_bytes() -> None:
     assert login_message(AUTHORITY, "zoë", CHALLENGE) == (
         b"quorate/login/1\0" + AUTHORITY + b"\0\0\0\x04zo\xc3\xab" + CHALLENGE
     )
@@ -36,6 +36,6 @@ def test_a_challenge_of_another_length_is_never_signed(length: int) -> None:
         login_message(AUTHORITY, "ann", bytes(length))
 
 
-def test_an_authority_is_the_hash_of_a_key() -> None:
+def test_an_authority_of_another_length_than_a_hash_is_refused() -> None:
     with pytest.raises(ValueError, match="32 bytes"):
         login_message(b"the real cluster", "ann", CHALLENGE)

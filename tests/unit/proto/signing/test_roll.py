@@ -145,7 +145,7 @@ def test_a_change_has_one_encoding(other: bytes) -> None:
 
 
 @given(count=st.integers(0, 70))
-def test_a_tree_that_grows_has_the_roots_of_the_rfc(count: int) -> None:
+def test_a_growing_merkle_tree_has_the_roots_of_rfc_9162(count: int) -> None:
     entries = [b"%d" % number for number in range(count)]
     assert merkle.root(entries) == _root(entries)
 
@@ -163,7 +163,7 @@ def _root(entries: list[bytes]) -> bytes:
 
 
 @pytest.mark.parametrize("key", TRUST["small_order"])
-def test_nobody_signs_with_a_key_that_is_everybodys(key: str) -> None:
+def test_a_key_of_small_order_verifies_no_signature(key: str) -> None:
     point, zero = bytes.fromhex(key), bytes(32)
     assert not is_signed(point, b"anything", point + zero)
 

@@ -71,7 +71,7 @@ def test_nodes_that_sign_a_board_with_a_false_row_are_named(
     assert judged(files, closed).parties == [], "if only the copy was altered"
 
 
-def test_a_minority_that_signs_is_no_board(closed: SealedElection) -> None:
+def test_a_board_signed_by_a_minority_is_invalid(closed: SealedElection) -> None:
     report = judged(sign_board(closed, closed.files(), nodes=[3]), closed)
     assert report.findings
     assert report.parties == []

@@ -51,14 +51,14 @@ def test_an_honest_election_is_good_at_every_step() -> None:
 
 
 @pytest.mark.parametrize("trustees", [1, 2, 7])
-def test_any_number_of_trustees(trustees: int) -> None:
+def test_an_honest_election_passes_with_any_number_of_trustees(trustees: int) -> None:
     election = SealedElection({"ada": 1, "bob": 1}, trustees=trustees, min_cast=1)
     election.run()
     report = judged(election.files(), election)
     assert report.is_good, report.findings
 
 
-def test_nobody_voted() -> None:
+def test_an_election_without_ballots_passes_the_audit() -> None:
     election = SealedElection()
     election.begin()
     election.close()
@@ -217,7 +217,9 @@ def test_ballots_of_a_small_class_stay_sealed_or_their_trustee_is_named(
 
 
 @pytest.mark.parametrize(("rubbish", "copies"), [(4, 0), (2, 2)])
-def test_after_great_losses_officers_let_the_next_trustee_go_on(rubbish: int, copies: int) -> None:
+def test_the_layer_after_many_lost_ballots_needs_an_officers_override(
+    rubbish: int, copies: int
+) -> None:
     """Lost are those that did not open, and copies, together."""
     voters = dict.fromkeys("abcdefgh", 1)
     election = SealedElection(voters)

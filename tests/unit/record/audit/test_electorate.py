@@ -46,7 +46,7 @@ def test_a_meeting_counts_neither_cards_nor_members_who_came_too_late():
         ("terms that nobody signed", []),
     ],
 )
-def test_only_those_who_signed_it_are_blamed(name, parties):
+def test_a_forged_record_blames_only_its_signers(name, parties):
     report, _ = audited(WRONG[name].record())
     assert (report.is_good, report.parties) == (False, parties)
 
@@ -64,7 +64,7 @@ def test_a_receipt_of_a_replaced_key_shows_a_dropped_ballot():
     assert "dropped, as shown here: 1, worth 3 votes" in report.notes[-1]
 
 
-def test_the_list_of_people_must_have_the_latecomers_too():
+def test_the_registrars_list_must_include_latecomers():
     numbers = {name: n for n, name in enumerate([*VOTERS, "ivy"], 1)} | {"late0": 50}
     rows = [f"{n},{name},{salt_of(name).hex()}\n" for name, n in numbers.items()]
     listed = "".join(["number,name,salt\n", *rows]).replace("bob", "rob").encode()

@@ -44,7 +44,7 @@ def test_an_honest_vote_passes_with_the_meetings_fingerprint(weighted, weights, 
     }
 
 
-def test_cards_are_not_missed_on_the_registrars_list():
+def test_voting_cards_need_not_be_on_the_registrars_list():
     rows = "".join(f"{number},{name},\n" for number, name in enumerate(VOTERS, 1))
     letters = {"letters.csv": f"number,name,salt\n{rows}".encode()}
     report = run_audit(AuditRequest(records={"r": honest_record()}, e=PINNED, letters=letters))
@@ -60,7 +60,7 @@ def test_the_fingerprint_of_another_meeting_is_refused():
 
 
 @pytest.mark.parametrize("cheat", CHEATS)
-def test_both_readers_find_a_cheat(cheat):
+def test_both_audit_implementations_find_a_forged_meeting_vote(cheat):
     written = cheated_record(cheat)
     report, _ = audit(archive.read(written), e=PINNED)
     assert any(cheat in finding.what for finding in report.findings), report.findings

@@ -36,14 +36,14 @@ def test_an_unsigned_close_before_the_board_is_reported(voting):
     assert any(note.endswith(f"not signed yet: {rows + 1}.") for note in report.notes)
 
 
-def test_no_ballot_is_missing_from_the_board_while_voting_is_open(voting):
+def test_a_differs_row_before_the_close_is_found(voting):
     from_a_receipt = from_json(differs(voting, "ada").put_note.object)
     del from_a_receipt["election"]
     [finding] = with_rows(voting, own(voting, "differs", **from_a_receipt)).findings
     assert "before voting has closed" in finding.what
 
 
-def test_a_key_is_not_found_again_after_its_layer_was_opened():
+def test_an_objection_to_a_loss_after_its_layer_was_opened_is_found():
     election = closed_election()
     declared = lost(election, 2, 3)
     election.give(declared)
@@ -56,7 +56,7 @@ def test_a_key_is_not_found_again_after_its_layer_was_opened():
     assert not report.parties, "anybody can add such a row to a copy"
 
 
-def test_a_loss_names_the_last_complete_step():
+def test_a_loss_must_name_the_last_complete_step():
     election = closed_election()
     stale = row_for(lost(election, 3, 1).act)
     election.open(1)

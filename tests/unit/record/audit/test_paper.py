@@ -44,7 +44,7 @@ def test_the_report_and_the_trustees_get_the_numbers_of_paper():
     assert "9 were entitled to vote, and 8 voted" in text
 
 
-def test_five_online_ballots_beside_a_paper_are_not_few():
+def test_five_online_ballots_beside_a_paper_give_no_warning():
     report, _ = audited(forge({"announcement": marks("ada", *VOTE)}, **PAPER))
     assert (report.paper.exposed, report.paper.warning) == (0, "")
 
@@ -62,7 +62,7 @@ def test_a_spoilt_answer_is_void_for_its_question_only():
 @pytest.mark.parametrize(
     "name", ["a spoilt answer without paper is invalid", "false is no spoilt answer"]
 )
-def test_other_bare_values_make_the_ballot_invalid(name):
+def test_a_bare_answer_other_than_spoilt_makes_the_ballot_invalid(name):
     assert len(audited(honest_record(name))[1].outcome.invalid) == 1
 
 
@@ -84,7 +84,7 @@ def test_the_report_shows_shares_and_counts_no_guest_as_a_voter():
         ("a mark after the board", []),
     ],
 )
-def test_only_those_who_signed_it_are_blamed(name, parties):
+def test_a_forged_record_blames_only_its_signers(name, parties):
     report, _ = audited(WRONG[name].record())
     assert (report.is_good, report.parties) == (False, parties)
 
@@ -110,7 +110,7 @@ def test_a_voter_learns_what_became_of_their_mark():
     assert describe_mark(record, 3) == ""
 
 
-def test_a_mark_that_is_only_checked_or_is_refused_leaves_nothing(monkeypatch):
+def test_a_mark_that_is_only_checked_or_is_refused_does_not_change_the_history(monkeypatch):
     _, record = audited(honest_record("paper by post"))
     announce, first, second, third = record.actions[:4]
     auditor = actions.ActionAuditor(record.definition, record.officers, (), lambda _: None)

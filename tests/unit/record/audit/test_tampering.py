@@ -70,7 +70,7 @@ def test_tampering_without_a_key_blames_nobody(kind: str) -> None:
 @pytest.mark.extended
 @pytest.mark.parametrize("kind", RECORDS)
 @pytest.mark.randomized
-def test_tampering_without_a_key_blames_nobody_in_new_ways(kind: str) -> None:
+def test_tampering_on_fresh_seeds_blames_nobody(kind: str) -> None:
     """Every seed alters them otherwise. HYPOTHESIS_PROFILE=long makes it thousands of ways."""
     times = 3 * settings().max_examples
     assert_names_nobody(RECORDS[kind](), rng=random.randrange(2**32), times=times)  # noqa: S311
@@ -89,7 +89,7 @@ def assert_names_nobody(record: bytes, rng: int, times: int) -> None:
         assert bool(second_reader.wrong(written)) is not report.is_good, (rng, altered.how)
 
 
-def test_the_record_that_nobody_altered_is_good() -> None:
+def test_an_unaltered_record_passes() -> None:
     report, _ = audit(tiny(), e=E)
     assert report.is_good
     assert report.is_anchored
@@ -97,14 +97,14 @@ def test_the_record_that_nobody_altered_is_good() -> None:
 
 
 def test_a_changed_field_is_found_and_blames_nobody() -> None:
-    """The first row of each file; `test_every_changed_field` has all rows."""
+    """The first row of each file; `test_a_change_to_any_field_is_found` has all rows."""
     assert assert_found(list(tampering.every_field(tiny(), rows=1))[::12]) > 50
 
 
 @pytest.mark.parametrize(
     "sixth", [0, *(pytest.param(n, marks=pytest.mark.long) for n in range(1, 6))]
 )
-def test_every_changed_field(sixth: int) -> None:
+def test_a_change_to_any_field_is_found(sixth: int) -> None:
     assert assert_found(islice(tampering.every_field(tiny()), sixth, None, 6)) > 150
 
 
@@ -198,7 +198,7 @@ def test_an_archive_has_one_canonical_encoding() -> None:
             archive.read(each)
 
 
-def test_a_true_record_of_another_election_is_not_the_one_that_was_asked_for() -> None:
+def test_a_valid_record_of_another_election_fails_the_fingerprint_check() -> None:
     report, _ = audit(tiny(), e=bytes(20))
     assert not report.is_anchored
     assert report.findings

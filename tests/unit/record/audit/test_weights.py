@@ -27,13 +27,13 @@ def audited_outcome(election):
 
 
 @pytest.mark.parametrize(("late_roll", "yes"), [(False, 5), (True, 6)])
-def test_by_heads_every_ballot_counts_once_whatever_the_roll_says(late_roll, yes):
+def test_an_election_by_heads_counts_each_ballot_once_despite_weights_on_the_roll(late_roll, yes):
     outcome = audited_outcome(by_heads(late_roll=late_roll))
     assert (outcome["questions"][0]["counts"], outcome["withheld"]) == ([yes, 4, 0], [])
     assert outcome["electorate"] == outcome["voted"] == {"voters": yes + 4, "weight": yes + 4}
 
 
-def test_nothing_that_uses_weights_is_by_heads():
+def test_a_definition_that_uses_weights_cannot_be_by_heads():
     valid = by_heads().definition
     quorum = Quorum(Threshold(1, 2), "weight")
     for change in (
@@ -71,7 +71,7 @@ def test_the_chair_cannot_depart_from_the_drafts_choice(drafted, small):
     assert vote.try_to_announce() is Outcome.DRAFT_CHANGED
 
 
-def test_format_5_takes_neither_such_a_draft_nor_such_a_definition():
+def test_format_5_refuses_drafts_and_definitions_with_the_newer_weight_rules():
     vote = SecretVote(weighted=True, count_every_ballot=True)
     vote.define()
     place = {"meeting": to_base64(MEETING_ID), "name": "agm", "position": 0, "replaces": ""}

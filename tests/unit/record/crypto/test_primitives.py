@@ -135,12 +135,12 @@ def test_only_canonical_json_is_accepted(spelling: bytes) -> None:
 # ---------------------------------------------------------------------- Wycheproof
 
 
-def test_wycheproof_on_ed25519() -> None:
+def test_ed25519_passes_the_wycheproof_vectors() -> None:
     for number, key, message, signature, is_good in wycheproof("ed25519"):
         assert is_signed(unhex(key), unhex(message), unhex(signature)) is is_good, number
 
 
-def test_wycheproof_on_x25519() -> None:
+def test_x25519_passes_the_wycheproof_vectors() -> None:
     """A low-order key gives a zero shared secret: the library refuses, and so do we."""
     for number, public, private, shared in wycheproof("x25519"):
         key, own = unhex(public), X25519PrivateKey.from_private_bytes(unhex(private))
@@ -152,7 +152,7 @@ def test_wycheproof_on_x25519() -> None:
             assert found == unhex(shared), number
 
 
-def test_wycheproof_on_hkdf_hmac_and_aes_gcm() -> None:
+def test_hkdf_hmac_and_aes_gcm_pass_the_wycheproof_vectors() -> None:
     for number, ikm, salt, info, okm in wycheproof("hkdf_sha256"):
         size = len(okm) // 2
         made = HKDF(SHA256(), size, unhex(salt), unhex(info)).derive(unhex(ikm))
@@ -192,7 +192,7 @@ def _forged(key: bytes) -> Iterator[tuple[bytes, bytes]]:
                 yield message, r + bytes(32)
 
 
-def test_cases_of_taming_the_many_eddsas() -> None:
+def test_ed25519_edge_cases_of_taming_the_many_eddsas_have_the_specified_results() -> None:
     """Libraries differ in these (Chalkias, Garillot, Nikolaenko 2020); nodes and auditors can't."""
     message, secret, nonce = b"a ballot", 12345, 67890
     torsion = edwards.torsion_point()

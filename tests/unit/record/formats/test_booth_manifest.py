@@ -13,7 +13,7 @@ from quorate_record.formats import booth_manifest
 FILES = {"index.html": b"<!doctype html>", "trust/bytes.js": b"export {}", "Booth.css": b""}
 
 
-def test_the_list_has_every_file_in_ascending_order_and_its_hash_is_that_of_the_page() -> None:
+def test_the_manifest_lists_every_file_in_order_and_its_hash_is_the_page_hash() -> None:
     written = booth_manifest.write_manifest(FILES)
     assert written.startswith(b'{"files":[{"name":"Booth.css","sha256":"47DEQpj8HBSa-_TImW-5')
     assert written.endswith(b'"size":9}],"version":1}')
@@ -21,7 +21,7 @@ def test_the_list_has_every_file_in_ascending_order_and_its_hash_is_that_of_the_
     assert booth_manifest.hash_of(written) == sha256(written).digest()
 
 
-def test_a_folder_is_read_whole_and_without_the_list_that_lies_in_it(tmp_path: Path) -> None:
+def test_a_folder_is_read_recursively_without_its_manifest(tmp_path: Path) -> None:
     (tmp_path / "trust").mkdir()
     for name, content in FILES.items():
         (tmp_path / name).write_bytes(content)
@@ -29,7 +29,7 @@ def test_a_folder_is_read_whole_and_without_the_list_that_lies_in_it(tmp_path: P
     assert booth_manifest.read_folder(tmp_path) == FILES
 
 
-def test_what_differs_is_named_file_by_file() -> None:
+def test_differences_between_manifests_are_named_by_file() -> None:
     served = {"index.html": b"another", "trust/bytes.js": b"export {}", "spy.js": b"fetch()"}
     wanted, found = (
         booth_manifest.read_manifest(booth_manifest.write_manifest(files))

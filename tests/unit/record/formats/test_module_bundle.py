@@ -48,6 +48,6 @@ def test_a_folder_that_names_no_bundle_or_has_it_keeps_its_files():
         (b'import { x } from "../main.js";', "must not import the entry"),
     ],
 )
-def test_a_form_that_would_change_its_meaning_is_refused(source, error):
+def test_a_module_that_bundling_would_change_is_refused(source, error):
     with pytest.raises(ValueError, match=error):
         bundle("main.js", FILES | {"in/b.js": source})

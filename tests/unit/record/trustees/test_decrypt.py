@@ -60,7 +60,7 @@ def opened_by(desk: TrusteeSession, files: Mapping[str, bytes]) -> dict[str, byt
     return open_ballots(there, LayerKey(desk.number, desk.keys.opening))
 
 
-def test_gives_the_bytes_that_the_protocol_wants_and_the_audit_takes() -> None:
+def test_a_decrypted_layer_matches_the_test_vectors_and_passes_the_audit() -> None:
     made = opened_by(desk_of(1), stage(0))
     assert made == {name: member(name) for name in made}
     assert archive.sort_names(made) == [name for name in stage(1) if name.startswith("layer-1")]
@@ -86,14 +86,14 @@ def test_one_auditor_shortens_no_wait() -> None:
         require_ready(visit(desk_of(1), stage(0, BOARD_ROWS + 1)), 1)
 
 
-def test_refuses_out_of_turn() -> None:
+def test_a_trustee_refuses_to_decrypt_out_of_turn() -> None:
     with pytest.raises(RefusedError, match="turn of tess"):
         require_ready(visit(desk_of(2), stage(0)), 2)
     with pytest.raises(RefusedError, match="opened already"):
         require_ready(visit(desk_of(1), stage(1)), 1)
 
 
-def test_refuses_a_record_that_somebody_altered() -> None:
+def test_a_trustee_refuses_an_altered_record() -> None:
     files = stage(0)
     rows = files[archive.BOARD_ROWS].splitlines(keepends=True)
     with pytest.raises(RefusedError, match="something is wrong"):
@@ -102,7 +102,7 @@ def test_refuses_a_record_that_somebody_altered() -> None:
         )
 
 
-def test_refuses_after_the_election_was_annulled() -> None:
+def test_a_trustee_refuses_to_decrypt_an_annulled_election() -> None:
     annulled = with_act(stage(0), "annul", about(reason="held again"))
     with pytest.raises(RefusedError, match="confirmed or annulled"):
         require_ready(visit(desk_of(1), annulled), 1)
@@ -141,7 +141,7 @@ def test_the_code_of_an_earlier_step_raises_no_alarm_and_opens_nothing() -> None
         begin(there, 2)
 
 
-def test_evidence_against_a_trustee_stops_the_next_until_officers_let_it_go() -> None:
+def test_evidence_against_a_trustee_blocks_the_next_layer_until_an_override() -> None:
     desk = desk_of(2)
     dropped, known = with_a_dropped_ballot()
     late = AFTER_US + DAY_US

@@ -46,14 +46,14 @@ PAPERS: dict[str, tuple[Paper, Callable[[bytes], Paper]]] = {
 
 
 @pytest.mark.parametrize("kind", PAPERS)
-def test_is_read_as_it_was_written(kind: str) -> None:
+def test_a_trustee_file_round_trips(kind: str) -> None:
     paper, read = PAPERS[kind]
     assert read(paper.written) == paper
     assert read(paper.written).written == paper.written
 
 
 @pytest.mark.parametrize("kind", PAPERS)
-def test_takes_no_file_of_another_kind_or_with_more_in_it(kind: str) -> None:
+def test_a_file_of_another_kind_or_with_extra_content_is_refused(kind: str) -> None:
     paper, read = PAPERS[kind]
     for other, (elsewhere, _) in PAPERS.items():
         if other != kind:
@@ -66,7 +66,7 @@ def test_takes_no_file_of_another_kind_or_with_more_in_it(kind: str) -> None:
         read(paper.written + b"\n")
 
 
-def test_acceptances_are_those_of_all_in_their_order() -> None:
+def test_acceptances_must_be_those_of_all_trustees_in_order() -> None:
     first, second = Accept(1, SIGNATURE), Accept(2, SIGNATURE)
     for some in ((second,), (second, first), (first, first)):
         with pytest.raises(ValueError, match="in their order"):

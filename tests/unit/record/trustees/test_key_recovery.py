@@ -73,7 +73,7 @@ def refuted(files: Mapping[str, bytes], trustee: int) -> dict[str, bytes]:
     return with_note(files, "here", object_to_loss(desk_of(trustee), case(files)).payload)
 
 
-def test_two_of_three_open_for_the_third_with_the_bytes_that_the_protocol_wants() -> None:
+def test_two_trustees_decrypt_for_the_third_with_the_bytes_of_the_test_vectors() -> None:
     given = release_shares(waited(desk_of(TESS), DECLARED))
     tina = waited(desk_of(TINA), DECLARED)
     means = recover_key(tina, [given])
@@ -84,23 +84,23 @@ def test_two_of_three_open_for_the_third_with_the_bytes_that_the_protocol_wants(
     assert report.is_good
 
 
-def test_help_is_given_once_and_then_repeated() -> None:
+def test_releasing_shares_again_gives_the_same_file() -> None:
     tess = waited(desk_of(TESS), DECLARED)
     assert release_shares(tess) == release_shares(tess)
 
 
-def test_nobody_helps_without_a_loss() -> None:
+def test_shares_are_not_released_without_a_declared_loss() -> None:
     with pytest.raises(RefusedError, match="declared lost"):
         release_shares(DecryptionContext(desk_of(TESS), case(stage(1)), LATER_US))
 
 
-def test_nobody_helps_before_it_is_the_lost_keys_turn() -> None:
+def test_shares_are_not_released_before_the_lost_keys_layer_is_next() -> None:
     files = declared_by(TESS, TINA, stage(1))
     with pytest.raises(RefusedError, match="turn of tom first"):
         release_shares(DecryptionContext(desk_of(TOM), case(files), LATER_US))
 
 
-def test_nobody_helps_after_the_owner_has_objected() -> None:
+def test_shares_are_not_released_after_the_owner_has_objected() -> None:
     files = refuted(DECLARED, TOM)
     assert audit(files, e=E)[0].is_good
     with pytest.raises(RefusedError, match="has objected"):

@@ -44,7 +44,7 @@ def test_the_signing_log_survives_a_torn_write(tmp_path: Path) -> None:
         assert memory.keys == [MADE, "accepted", "checked"]
 
 
-def test_two_commands_do_not_write_at_once(tmp_path: Path) -> None:
+def test_the_signing_log_is_locked_against_a_second_command(tmp_path: Path) -> None:
     file = tmp_path / "ada.signed"
     with open_signing_log(file), pytest.raises(BlockingIOError), open_signing_log(file):
         pass

@@ -23,14 +23,14 @@ def another_definition() -> Definition:
 
 
 @pytest.mark.parametrize("trustee", [1, 2, 3])
-def test_accepts_with_the_same_bytes_on_every_machine(trustee: int) -> None:
+def test_an_acceptance_has_the_same_bytes_on_every_machine(trustee: int) -> None:
     first, second = desk_of(trustee, accepted=False), desk_of(trustee, accepted=False, copy=True)
     made = accept(first, DEFINITION_READ)
     assert made.accept == ANNOUNCED.accepts[trustee - 1]
     assert accept(first, DEFINITION_READ) == accept(second, DEFINITION_READ) == made
 
 
-def test_accepts_one_definition_with_a_key() -> None:
+def test_a_key_accepts_only_one_definition() -> None:
     desk = desk_of(1, accepted=False)
     accept(desk, DEFINITION_READ)
     with pytest.raises(RefusedError, match="signing two would count as cheating"):
@@ -38,7 +38,7 @@ def test_accepts_one_definition_with_a_key() -> None:
     assert accept(desk, DEFINITION_READ).e == E
 
 
-def test_refuses_a_definition_with_other_keys_or_another_id() -> None:
+def test_a_trustee_refuses_a_definition_with_other_keys_or_another_id() -> None:
     tess, tom, tina = DEFINITION_READ.trustees
     forged = replace(tess, deposit_key=tom.signing_key[::-1])
     with pytest.raises(RefusedError, match="your keys are not in the definition"):
@@ -48,13 +48,13 @@ def test_refuses_a_definition_with_other_keys_or_another_id() -> None:
 
 
 @pytest.mark.parametrize("trustee", [1, 2, 3])
-def test_signs_that_everybody_accepted(trustee: int) -> None:
+def test_check_signs_complete_acceptances(trustee: int) -> None:
     desk = desk_of(trustee)
     assert check(desk, ACCEPTED).checked == ANNOUNCED.checked[trustee - 1]
     assert check(desk, ACCEPTED) == check(desk, ACCEPTED)
 
 
-def test_signs_nothing_while_somebody_has_not_accepted() -> None:
+def test_check_is_refused_while_an_acceptance_is_missing_or_unsigned() -> None:
     with pytest.raises(RefusedError, match="tina has not accepted"):
         check(desk_of(1), AllAccepted(E, ANNOUNCED.accepts[:2]))
     spoilt = replace(ANNOUNCED.accepts[1], signature=bytes(64))
@@ -63,7 +63,7 @@ def test_signs_nothing_while_somebody_has_not_accepted() -> None:
         check(desk_of(1), AllAccepted(E, others))
 
 
-def test_signs_nothing_if_a_share_does_not_match_its_commitment() -> None:
+def test_check_is_refused_if_a_share_does_not_match_its_commitment() -> None:
     desk, liar = desk_of(1), desk_of(2)
     deposit = ANNOUNCED.accepts[1].deposit
     assert deposit is not None

@@ -135,7 +135,7 @@ def test_any_number_of_trustees_opens_an_election(trustees: int) -> None:
 
 
 @pytest.mark.parametrize("trustees", [1, 2])
-def test_with_one_or_two_trustees_nobody_opens_for_another(trustees: int) -> None:
+def test_a_lost_key_cannot_be_recovered_with_one_or_two_trustees(trustees: int) -> None:
     company = Company(trustees)
     company.vote()
     with pytest.raises(RefusedError, match="held again"):
@@ -143,7 +143,7 @@ def test_with_one_or_two_trustees_nobody_opens_for_another(trustees: int) -> Non
 
 
 @pytest.mark.long
-def test_four_of_seven_do_without_the_other_three() -> None:
+def test_four_of_seven_trustees_recover_three_lost_keys() -> None:
     company = Company(7)
     company.vote()
     company.lose(1, by=3)

@@ -99,7 +99,7 @@ def test_a_record_of_another_election_is_refused() -> None:
 
 
 @pytest.mark.parametrize("told", [1, 7], ids=["that others have", "that nobody has"])
-def test_a_ballot_that_was_sealed_for_another_weight_is_lost_and_no_trustees_fault(
+def test_a_ballot_sealed_for_another_weight_is_missing_and_blames_no_trustee(
     told: int,
 ) -> None:
     """A node gave the voter that weight, so the first trustee can't open it."""
@@ -118,7 +118,7 @@ def test_a_ballot_that_was_sealed_for_another_weight_is_lost_and_no_trustees_fau
     assert complaint(ballot, book) is None
 
 
-def test_the_trustee_who_opened_for_another_is_named() -> None:
+def test_verification_names_the_substitute_who_decrypted_a_layer() -> None:
     report, book = record()
     ballot = ballot_of("ada")
     first, second, third = (trustee.name for trustee in book.definition.trustees)
