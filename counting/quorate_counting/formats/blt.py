@@ -140,7 +140,7 @@ class _BallotParser:
             raise ValueError("a ballot begins with how many voters cast it")
         if ballot_id and weight != Weight(1):  # Droop writes ids without a weight
             raise ValueError("a ballot with an id must have the weight 1")
-        if len(tokens) == 1 or tokens[-1] != "0":
+        if tokens[-1] != "0":
             raise ValueError("a ballot ends with 0")
 
         written_ranks = [tuple(rank) for rank in self._parse_ranks(tokens[1:-1])]
