@@ -130,7 +130,9 @@ def test_further_votes_could_bring_about_a_runoff_only_for_a_vacant_seat():
 
 
 def test_one_of_several_absent_papers_could_make_a_tie_for_the_chair():
-    question, result = count_totals("motion", (0, 0), casting_vote=True)
+    # One more yes makes 4 to 4, with 5 needed. Two make 5 to 4, with 6 needed.
+    majority = {"more_than": "1/2", "of": "ballots"}
+    question, result = count_totals("motion", (3, 4, 1), majority=majority, casting_vote=True)
     assert result.decision == "rejected"
     assert could_change(question, result, 2) is True
 
@@ -138,6 +140,12 @@ def test_one_of_several_absent_papers_could_make_a_tie_for_the_chair():
 def test_star_is_not_safe_while_a_third_candidate_could_reach_the_runoff():
     question = Question("q", "?", ("A", "B", "C"), "star", max=3)
     result = count(question, {pack(question, (5, 4, 4)): 9, pack(question, (5, 4, 3)): 1}, b"lot")
+    assert could_change(question, result, 1) is None
+
+
+def test_star_is_not_safe_if_its_runoff_is_tied():
+    question = Question("q", "?", ("A", "B"), "star", max=2, ties="none")
+    result = count(question, {pack(question, (3, 3)): 2}, b"lot")
     assert could_change(question, result, 1) is None
 
 

@@ -5,8 +5,16 @@ from typing import Any
 import pytest
 
 from quorate_counting import unpack
-from quorate_counting.formats import BallotFileError, BallotSet, CountOptions, ReadOptions, read
+from quorate_counting.formats import (
+    BallotFileError,
+    BallotSet,
+    CountOptions,
+    ReadOptions,
+    read,
+    sheet_transposed,
+)
 from quorate_counting.formats.rule_options import CountRules
+from quorate_counting.formats.workbook import LIMITS
 from support.workbooks import ERROR, edited, ods, xls, xlsx
 
 CLEAN = "Alder,Birch,Cedar\n1,2,3\n2,1,3\n3,1,2\n"
@@ -528,6 +536,12 @@ def test_a_sheet_that_breaks_a_limit_or_contradicts_an_option_is_refused(
     text: str, method: str, how: dict[str, Any], reason: str
 ) -> None:
     assert reason in refusal(text, method, **how)
+
+
+def test_a_table_with_too_many_cells_is_not_transposed(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(sheet_transposed, "LIMITS", LIMITS._replace(cells=5))
+    text = "Candidate,Ada,Bo\nAlder,1,2\nBirch,2,1\n"
+    assert "there may be at most 1000 choices" in refusal(text, columns="voters")
 
 
 def test_abstentions_in_a_table_of_results_are_votes_on_a_motion() -> None:
