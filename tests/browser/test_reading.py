@@ -158,7 +158,7 @@ def test_the_result_begins_with_every_outcome(chromium, council, officer, server
         assert [text.count(each) for each in ("the lot", "Adopted", "withdrew")] == [1, 1, 1]
     page.click(".count > summary")
     text = read(page)
-    assert [text.count(each) for each in ("the lot", "The quorum was")] == [1, 1]
+    assert [text.count(each) for each in ("the lot", "at random", "The quorum was")] == [1, 0, 1]
 
     page.clock.install()  # replaces `Date`, as some extensions do
     page.get_by_role("link", name="Verify this election").click()

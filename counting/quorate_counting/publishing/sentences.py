@@ -477,6 +477,8 @@ class CountWording:
             sentence = gettext("Tie, {}: {}").format(subject, among)
         if tie.by == "all":
             return gettext("{}. They all go on.").format(sentence)
+        if tie.by == "lot":
+            return gettext("{}. Drawn at random: {}.").format(sentence, chosen)
 
         tie_breaks = {**_COMMON_TIE_BREAKS, **self.question.counting_method.tie_breaks}
         tie_break = gettext(tie_breaks.get(tie.by, tie.by))

@@ -96,7 +96,7 @@ def test_the_name_of_a_file_may_be_no_text(terminal: Terminal) -> None:
 
 def test_a_tie_is_reported_with_what_broke_it(terminal: Terminal) -> None:
     tie = str(PUBLISHED / "tie-never-broken-before.blt")
-    tied = "Tie in round 2, who is elected: Alder and Birch. Broken by the lot: "
+    tied = "Tie in round 2, who is elected: Alder and Birch. Drawn at random: "
     lots = {terminal.run("count", tie, "--method", "irv", "--lot", str(n))[0] for n in range(9)}
     assert {out.partition(tied)[2] for out in lots} == {"Alder.\n", "Birch.\n"}
     standing, _ = terminal.run("count", tie, "--method", "irv", "--ties", "none")
