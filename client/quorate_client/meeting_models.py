@@ -252,7 +252,7 @@ class Meeting:
 
     @property
     def is_attendance_deleted(self) -> bool:
-        """Whether attendance and proxies were deleted. They go with the last opened vote."""
+        """Whether attendance and proxies were deleted, as they are once all opened votes are."""
         opened_votes = [vote for vote in self.votes if vote.presence]
         return bool(opened_votes) and all(vote.deleted for vote in opened_votes)
 

@@ -52,8 +52,8 @@ class Pool(Generic[C]):
 def evict_oldest(pool: Pool[C]) -> C | None:
     """Choose the longest idle connection, or else the oldest new one, but never a busy one.
 
-    A favoured connection is chosen only while there is no flood. A few new connections would
-    otherwise only evict each other.
+    While there is no flood, a favoured connection is chosen before a new one, so that a few new
+    connections do not just evict each other. During a flood, favoured connections are kept.
     """
     is_flood = len(pool.new) > pool.limit * NEW_SHARE
     if pool.idle:

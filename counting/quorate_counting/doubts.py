@@ -15,6 +15,9 @@ Every published form of a result, and the audit, calls `assess`.
    have voted. So a quorum of ballots must be met without it.
 7. The signed result never changes. `assess` derives the one that people are shown.
 
+"Votes" are what ballots count for in a question: their weight, or their number. "Heads" are always
+their number. A result has `heads` only if a weighted motion also needs a majority by heads.
+
 The booth has the same rules in `booth/counting/doubts.js`.
 """
 
@@ -86,6 +89,7 @@ def assess(question: Question, result: Result, doubts: Doubts, *, weighted: bool
 
     if doubts.papers.voters:
         absent_votes = _votes_of(doubts.papers, weighted=weighted)
+        # `could_change` is None if the totals do not tell.
         if is_undecided:
             could_change = None
         elif result.decision == "no-quorum":

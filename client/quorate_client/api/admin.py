@@ -125,7 +125,7 @@ class AdminApi(StatusApi):
     async def _choose_signing_key(self, fields: Mapping[str, object]) -> OfficerKey:
         """Return the registrar's key, or the former one that a restored sealed election needs."""
         current_key = load_officer_key(self._profile, "registrar")
-        is_on_sealed_election = "election" in fields
+        is_on_sealed_election = "election" in fields  # an action on a plain one has "name"
         if not self._profile.former_cas or not is_on_sealed_election:
             return current_key
 
@@ -158,7 +158,8 @@ class AdminApi(StatusApi):
             if election_hash := response.election.sealed:
                 target = {"election": to_base64(election_hash)}
         except NotFound:
-            # Let the action's outcome report it. Only actions on sealed elections may have a `key`.
+            # Let the action's outcome report it. The action now names the election as a plain one,
+            # so it must not have `key`, the ballot key that a paper mark has in a sealed election.
             fields = {name: value for name, value in fields.items() if name != "key"}
         except NotDone as error:
             if action_id is None:
@@ -526,7 +527,8 @@ class AdminApi(StatusApi):
     ) -> tuple[O, A]:
         """Send a registrar's request. Return outcome and response."""
         request.request_id = call.request_id
-        if hasattr(request, "officer"):  # a check-in leaves no row in the audit log
+        # The request of `set_attendance` names no officer, as it leaves no row in the audit log.
+        if hasattr(request, "officer"):
             request.officer = acting_officer()
         response = await call.run(self._routes.officers("registrar"), method, request, mutates=True)
         return parse_outcome(outcome_type, response.outcome, call.request_id), response

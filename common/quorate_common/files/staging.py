@@ -49,7 +49,10 @@ def remove_abandoned(parent: Path) -> None:
 
 @contextmanager
 def _lock_folder(folder: Path, *, wait: bool) -> Generator[bool]:
-    """Lock a folder, and yield whether it still exists."""
+    """Lock a folder, and yield whether it still exists.
+
+    Without `wait`, this raises BlockingIOError if the folder is locked already.
+    """
     try:
         descriptor = os.open(folder, os.O_RDONLY | os.O_DIRECTORY | os.O_NOFOLLOW | os.O_CLOEXEC)
     except FileNotFoundError:

@@ -137,6 +137,7 @@ def _fit_to_method(
         profile = _rankings_to_choices(question, profile)
         _check_not_all_approved(question, profile)
     elif question.kind == "choosing":
+        # This changes `profile` too, which is the same dictionary as `answers`.
         void += _remove_overvotes(question, answers, read_options, content)
 
     if question.counting_method.is_motion:
@@ -246,6 +247,7 @@ def _rankings_to_choices(question: Question, rankings: Profile) -> Profile:
 
     A shared rank that would exceed `max` is left out entirely.
     """
+    # Schulze only tells `unpack` that the answers are rankings, which may have equal ranks.
     ranking_question = replace(question, method="schulze")
     profile = dict[bytes, int]()
     has_wide_choices = is_wide(question)

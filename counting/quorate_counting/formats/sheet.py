@@ -5,6 +5,8 @@ handles the rows: titles, footers, totals, empty rows, weights and ballots that 
 
 A few unreadable ballots are void, since one spoilt paper must not stop a count. Many of them mean
 that the sheet is misread, so the file is refused.
+
+In a `Words` pattern, `<results.summary>` stands for any entry of that list in the vocabulary.
 """
 
 import re
@@ -116,10 +118,8 @@ def read_sheets(
 ) -> FileContent:
     """Return the ballots of the one table that has some. Raises BallotFileError."""
     # A sheet of one column is read only if no sheet has more.
-    build_wide_tables = [
-        table for table in tables if any(len(row.filled) > 1 for row in table.rows)
-    ]
-    tried_tables = build_wide_tables or tables
+    wide_tables = [table for table in tables if any(len(row.filled) > 1 for row in table.rows)]
+    tried_tables = wide_tables or tables
     contents_by_sheet = dict[str, FileContent]()
     for table in tried_tables:
         try:
@@ -172,6 +172,7 @@ class _SheetReader:
         self._cells = CellReader(
             question, _meaning_of_zero(self._header, read_options), read_options.empty
         )
+        """Maps a cell's text to its marks, a tuple of numbers, or to None if it has no meaning."""
         self._titles = table.rows[:header_index]
         self._remarks = list(self._titles)
         """All rows that are no ballots: titles, totals, footers and repeated headers."""
@@ -304,14 +305,15 @@ class _SheetReader:
                 and not follows_remark
                 and _may_be_option(row)
             ):
-                is_statistic = False
+                is_statistic = False  # here its label names an option; see `_ALSO_OPTIONS`
             is_total_row = row.cells[0] in total_labels
             repeats_header = row.cells == headings and any(headings[1:])
-            follows_remark = is_total_row or repeats_header or is_statistic or _is_ruler(row)
-            if follows_remark:
-                self._remarks.append(row)
-            else:
+            is_ballot = not (is_total_row or repeats_header or is_statistic or _is_ruler(row))
+            if is_ballot:
                 ballots.append(row)
+            else:
+                self._remarks.append(row)
+            follows_remark = not is_ballot
         return ballots
 
     def _find_footer(self, rows: Sequence[Row]) -> int:
@@ -398,6 +400,7 @@ class _SheetReader:
         warning, since a winner can have exactly half.
         """
         column = layout.columns[0]
+        # `column.cells` counts how often the column has each non-empty text.
         has_repeated_names = len(column.cells) < column.cells.total()
         if not layout.weight or layout.shape != "list" or has_repeated_names:
             return
@@ -696,7 +699,10 @@ class _SheetReader:
 
 
 def _meaning_of_zero(header: Row, read_options: ReadOptions) -> Marks | None:
-    """Return what 0 is among ranks. It is the lowest mark if, and only if, the highest is best."""
+    """Return what 0 is among ranks. It is the lowest mark if, and only if, the highest is best.
+
+    `(0,)` means the lowest mark, `()` means not ranked, and None means that a 0 is a mistake.
+    """
     keys = set(map(heading_key, header.cells))
     if read_options.best:
         return (0,) if read_options.best == "highest" else ()

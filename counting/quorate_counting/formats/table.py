@@ -39,6 +39,7 @@ _MAX_SHARED_ROWS = 50_000
 _MAX_REMARK_CELLS = 2
 """A remark is a text, or a label and its value. With a colon in its label it may have more."""
 
+# These are patterns for `Words`. `<rows.total>` stands for any entry of that vocabulary list.
 _TOTAL = r"<rows.total>(?: <rows.counted>)?(?:\s*[:=(].*|\s+[0-9].*)?"
 _REMARK = r"<rows.remark>|©|[-=_`*]{3}|# "
 _STATED_COUNT = (
@@ -74,7 +75,7 @@ class Table:
 
     Attributes:
         rows: the rows that have something in a cell.
-        empty_lines: the rows that have cells, all empty. A line without a separator has none.
+        empty_lines: the line numbers of the rows that have several cells, all of them empty.
         sheet: the sheet's name, or "" for CSV.
         guessed_encoding: the encoding, if the file does not show it.
         hides_rows: the workbook has hidden rows, which are read like the others.

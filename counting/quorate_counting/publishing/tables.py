@@ -28,7 +28,7 @@ class Cell:
 class Table:
     """A table. `heads` are its columns' headings, and each row is a label with its cells.
 
-    Names in the headings and labels are `isolated`.
+    Names in the headings and labels are `isolated`: their direction cannot reorder other text.
     """
 
     caption: str

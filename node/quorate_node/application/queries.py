@@ -258,6 +258,7 @@ def view_of(state: Elections, election: Election) -> ElectionView:
     secret_vote = None
     if meeting is not None and election.box.is_sealed:
         secret_vote = meeting.vote(election.name)
+    # An election may be deleted exactly while it is finished and still has its ballots.
     is_finished = check_deletion(state, election) is ActOutcome.ACCEPTED
     return ElectionView(
         name=election.name,
@@ -639,7 +640,8 @@ class ResultQueries:
 
         # A tie counts only if every ballot was counted: a missing one might have decided it.
         outcome = Outcome.read(await store.outcome(progress))
-        view = await self._await_close(progress.terms.title, timeout_s, INSIDER)
+        name = progress.terms.title  # a sealed election's title is its name
+        view = await self._await_close(name, timeout_s, INSIDER)
         has_uncounted_paper = view is not None and view.has_uncounted_paper
         is_complete = not outcome.withheld and not has_uncounted_paper
 
@@ -844,6 +846,7 @@ def find_answers(election: Election | None, question_id: str) -> _QuestionAnswer
             f"there are fewer than {MIN_BALLOTS} ballots, so voters could be identified"
         )
 
+    # Each question's own profile comes first. The profiles for majorities by heads are left over.
     for question, profile in zip(contest.terms.questions, contest.profiles, strict=False):
         if question.id != question_id:
             continue

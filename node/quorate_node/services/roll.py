@@ -66,6 +66,7 @@ class RollService(roll_pb2_grpc.RollServiceServicer):
         voter = await self._application.get_voter(request.name, timeout_s)
         if voter is None:
             return False
+        # `voter.answers` are the remembered outcomes of requests to register or unregister.
         is_repeat = any(answer.request_id == request.request_id for answer in voter.answers)
         return not is_repeat
 

@@ -50,7 +50,10 @@ class NameSearch:
                 self._phrases.add(phrase if _UNSPACED.search(phrase) else f" {phrase} ")
 
     def may_be_in(self, text: str) -> bool:
-        """Return whether a text, or an encoding of it, may have a spelling. This check is fast."""
+        """Return whether a text has the longest word of a spelling, even inside another word.
+
+        This check is fast, and also works on raw data, such as packed entries or a database file.
+        """
         folded = _fold(text)
         return any(word in folded for word in self._longest_words)
 

@@ -144,7 +144,10 @@ def revoked_proxies(entitled: EntitledSet, vote: str, rows: Sequence[SignedRow])
 
 
 def terms_problems(definition: Definition, entitled: EntitledSet, written: bytes) -> Iterator[str]:
-    """Yield each violation of rule 6. Fields that have no bearing on this vote are not read."""
+    """Yield each violation of rule 6. `written` is the meeting's terms, as canonical JSON.
+
+    Fields that have no bearing on this vote are not read.
+    """
     try:
         terms = FieldReader({"terms": from_json(written)}).mapping("terms")
         limit = FieldReader({"max_proxies": 0, **terms}).integer("max_proxies", 0, MAX_PROXIES_HELD)

@@ -102,7 +102,7 @@ def _check_character(characters: str) -> str:
 
 def make_deposit(definition: Definition, owner: int, keys: TrusteeKeys) -> Deposit | None:
     """Return a trustee's encrypted key shares, or None if there are too few trustees to share."""
-    if not definition.helpers:
+    if not definition.helpers:  # t of rule 1, or 0 if a lost key cannot be recovered
         return None
     election_hash = definition.e
     shares = _split_key(definition, owner, keys)

@@ -75,6 +75,7 @@ class Handover:
         now = raft.now()
         has_successor = bool(raft.voters_with(raft.log[-1].index))
         # Only an entry that was just sent says how long the followers take.
+        # Such an entry is not synced here yet, and no voting follower has acknowledged it.
         is_just_sent = raft.wal.dirty and not has_successor
         if now >= self._next_probe_at and is_just_sent and raft.voters:
             self._next_probe_at = now + PROBE_INTERVAL_S

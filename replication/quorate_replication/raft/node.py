@@ -99,6 +99,7 @@ class Dispatcher:
                 self._reads.on_request(peer, message)
             case m.ReadIndex() | m.NoReadIndex():
                 self._reads.on_response(message)
+            # In `VOTE_ROUND` these two messages confirm a vote. Other rounds are for reads.
             case m.ConfirmLeader() if message.round == VOTE_ROUND:
                 confirm_vote(self._raft, peer, message)
             case m.LeaderConfirmed() if message.round == VOTE_ROUND:
@@ -358,6 +359,7 @@ class RaftNode:
         return self.raft.now()
 
     def _counts(self) -> bool:
+        """Return whether this member may vote, and its copies count towards a commit."""
         return self._identity.counts
 
     # ------------------------------------------------------------------ events

@@ -211,7 +211,9 @@ class Election(Generic[Box_co]):
     restore: Restore | None = None
     """The latest restore that may have lost some of its ballots."""
     reached_us: int = 0
-    """The last of its times that the cluster clock had reached before it was set back, or 0."""
+    """The latest of its times, such as its opening or its end, that it had reached before the
+    cluster clock was set back, or 0. See `commands/clock_back.py`.
+    """
 
     def copy(self) -> Self:
         """Return an independent copy. Large maps are copied on write."""

@@ -55,7 +55,8 @@ class Forgetting:
         """Follow an election that is new, has a new end, or was closed or annulled."""
         if not election.box.is_sealed:
             is_closed = election.is_closed(self._now_us())
-            due_us = NEVER_US if is_closed else election.end_us  # NEVER_US is due at once
+            # `NEVER_US` is earlier than any clock reading, so a closed election is due at once.
+            due_us = NEVER_US if is_closed else election.end_us
             self._ends.add(due_us, election.name)
 
     def settle(self) -> None:
@@ -79,7 +80,8 @@ def _steps_of(election: Election) -> int:
     would then fall. An annulled one adds more than it could have added before.
     """
     if election.annulled_because:
-        return 2 if election.paper is None else 3
+        most_steps_before = 1 if election.paper is None else 2
+        return most_steps_before + 1
     steps = 0
     if election.participation:
         steps += 1

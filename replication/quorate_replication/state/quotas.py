@@ -27,7 +27,10 @@ class _Usage:
     maybe_open: set[str] = field(default_factory=set[str])
     """All of the creator's open elections, and possibly closed ones."""
     same_until_us: int = NEVER_US
-    """No election of `maybe_open` ends before this time on the cluster clock."""
+    """No election of `maybe_open` ends before this time on the cluster clock.
+
+    `NEVER_US` is earlier than any clock reading, so it makes the next `count_open` scan them.
+    """
 
     def count_open(self, now_us: int, open_until: Callable[[str], int | None]) -> int:
         """Return the number of open elections.
