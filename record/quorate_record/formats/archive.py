@@ -258,8 +258,10 @@ def read(archive: bytes | memoryview) -> dict[str, bytes]:
         padding_end = content_end + _padding_bytes(size)
         if padding_end > len(view):
             raise ArchiveError(f"{name} is cut off")
-        if name in files or len(files) >= MAX_FILES:
+        if name in files:
             raise ArchiveError(f"{name} is there twice")
+        if len(files) >= MAX_FILES:
+            raise ArchiveError(f"it has more than {MAX_FILES} files")
         if any(view[content_end:padding_end]):
             raise ArchiveError(f"there is data after the end of {name}")
         files[name] = bytes(view[content_start:content_end])

@@ -48,7 +48,7 @@ def test_other_encoding_is_refused(problem: str) -> None:
 
 @pytest.mark.parametrize(
     ("limit", "problem"),
-    [("MAX_FILES", "board.json is there twice"), ("MAX_BYTES", "roll.jsonl has a header that")],
+    [("MAX_FILES", "more than 1 files"), ("MAX_BYTES", "roll.jsonl has a header that")],
 )
 def test_archive_over_a_limit_is_refused(monkeypatch, limit: str, problem: str) -> None:
     monkeypatch.setattr(archive, limit, 1)
