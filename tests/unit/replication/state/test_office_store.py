@@ -245,3 +245,105 @@ def test_a_damaged_snapshot_is_refused(revisions, entries):
     chunk = snapshot_pb2.StoreChunk(revisions=revisions, changes=entries)
     with pytest.raises(SnapshotError, match="the store"):
         store.load(snapshot_pb2.SnapshotRecord(store_chunk=chunk))
+
+
+LEASE = pb.StoreLease(name="jobs", holder=ADA)
+
+
+@pytest.mark.parametrize(
+    ("fields", "reason"),
+    [
+        ({"duration_ms": store_limits.MAX_LEASE_MS + 1}, "duration_ms must be at most"),
+        ({"lease": pb.StoreLease(holder=ADA)}, "a lease needs a name"),
+        ({"lease": pb.StoreLease(name="x" * 65, holder=ADA)}, "a lease needs a name"),
+        ({"lease": pb.StoreLease(name="jobs", holder=b"short")}, "a holder of 16 bytes"),
+    ],
+)
+def test_malformed_lease_is_rejected_with_its_reason(cluster, fields, reason):
+    request = pb.PutLeaseRequest(**{"lease": LEASE, "duration_ms": 1} | fields)
+    assert cluster.apply(put_lease=request) is Outcome.MALFORMED
+    assert reason in office_store.lease_error(request)
+
+
+@pytest.mark.parametrize(
+    ("fields", "reason"),
+    [
+        ({"content": bytes(store_limits.MAX_PART_BYTES + 1)}, "content must have at most"),
+        ({"number": store_limits.MAX_PARTS}, "at most 1000 parts"),
+        ({"request_id": b"short"}, "request_id must have 16 bytes"),
+    ],
+)
+def test_malformed_part_is_rejected_with_its_reason(cluster, fields, reason):
+    request = pb.PutCommitPartRequest(**{"request_id": ADA} | fields)
+    assert cluster.apply(put_commit_part=request) is Outcome.MALFORMED
+    assert reason in office_store.part_error(request)
+
+
+@pytest.mark.parametrize(
+    ("fields", "reason"),
+    [
+        ({"head": bytes(store_limits.MAX_HEAD_BYTES + 1)}, "head must have 1 to"),
+        ({"changes": bytes(store_limits.MAX_PART_BYTES + 1)}, "upload the rest as parts"),
+        ({"fences": [LEASE] * (store_limits.MAX_LEASES + 1)}, "at most 64 fences"),
+    ],
+)
+def test_commit_beyond_a_limit_is_rejected_with_its_reason(cluster, fields, reason):
+    request = pb.CommitRecordsRequest(**{"request_id": ADA, "head": b"head"} | fields)
+    assert cluster.apply(commit_records=request) is Outcome.MALFORMED
+    assert reason in office_store.commit_error(request)
+
+
+@pytest.mark.parametrize(
+    ("limit", "content"),
+    [
+        ("MAX_RECORD_BYTES", changes({ADA: b"four"})),
+        ("MAX_PUBLIC_RECORD_BYTES", changes({}, public_record=b"four")),
+    ],
+)
+def test_record_beyond_its_limit_is_malformed(cluster, monkeypatch, limit, content):
+    monkeypatch.setattr(store_limits, limit, 3)
+    assert cluster.commit(content) is Outcome.MALFORMED
+
+
+def test_field_that_is_longer_than_any_record_is_rejected_before_it_is_joined(cluster, monkeypatch):
+    monkeypatch.setattr(store_limits, "MAX_RECORD_BYTES", 10)
+    content = changes({}, public_record=bytes(40))
+    cluster.upload(ADA, 0, content[:30])
+    assert cluster.commit(content[30:], request_id=ADA, parts=1) is Outcome.MALFORMED
+
+
+@pytest.mark.parametrize("kind", ["put_lease", "put_commit_part", "commit_records"])
+def test_request_that_does_not_decode_is_malformed(cluster, kind):
+    batch = commands.Batch(version=DataFormat.V6, commands=[commands.Command(**{kind: b"\xff"})])
+    assert cluster.state.apply(batch) == [Outcome.MALFORMED]
+
+
+def test_late_copy_of_a_part_is_not_stored_after_its_commit(cluster):
+    assert cluster.commit(request_id=ADA) is cluster.upload(ADA, 0, b"part") is DONE
+    assert cluster.store.freeze().uploads == {}
+
+
+def test_number_of_uploads_is_limited(cluster, monkeypatch):
+    monkeypatch.setattr(office_store, "MAX_UPLOADS", 1)
+    assert cluster.upload(ADA, 0, b"part") is DONE
+    assert cluster.upload(BEA, 0, b"part") is Outcome.STORE_FULL
+
+
+def test_rejected_commit_asks_for_no_purge(cluster):
+    assert cluster.commit(revision=7, purge=True) is Outcome.REVISION_DIFFERS
+    assert cluster.state.forgetting.counter == 0
+
+
+@pytest.mark.parametrize(
+    ("chunk", "reason"),
+    [
+        ({"revisions": [2, 3], "changes": [BEA]}, "is incomplete"),
+        ({"revisions": [2], "changes": [ADA]}, "has a record twice"),
+    ],
+)
+def test_second_chunk_of_a_snapshot_must_be_whole_and_new(chunk, reason):
+    store = OfficeStore()
+    store.load(snapshot_pb2.SnapshotRecord(store={"revision": 3}))
+    store.load(snapshot_pb2.SnapshotRecord(store_chunk={"revisions": [1], "changes": [ADA]}))
+    with pytest.raises(SnapshotError, match=reason):
+        store.load(snapshot_pb2.SnapshotRecord(store_chunk=chunk))

@@ -4,8 +4,10 @@ import pytest
 
 from quorate_common.data_format import DataFormat
 from quorate_proto.internal import command_pb2 as pb
-from quorate_record.trustees.relay import MAX_FILE_BYTES
-from quorate_replication.state import snapshot
+from quorate_record.formats.definition import MAX_TRUSTEES
+from quorate_record.trustees.relay import MAX_FILE_BYTES, MAX_OFFICER_BYTES
+from quorate_replication.state import relays, snapshot
+from quorate_replication.state.limits import SnapshotError
 from quorate_replication.state.machine import Elections
 from quorate_replication.state.outcome import Outcome
 from quorate_replication.state.relays import MAX_RELAYS, Relays
@@ -71,13 +73,61 @@ def test_an_older_format_has_no_relays():
 
 def test_at_the_limit_only_a_finished_election_gives_way():
     over = set()
-    relays = Relays(over.__contains__)
+    table = Relays(over.__contains__)
     *first, last = (
         pb.PutRelay(election_id=n.to_bytes(16), links=[n.to_bytes(32)])
         for n in range(MAX_RELAYS + 1)
     )
-    assert {relays.put(each) for each in first} == {Outcome.ACCEPTED}
-    assert relays.put(last) is Outcome.TOO_MANY_DRAFTS
+    assert {table.put(command) for command in first} == {Outcome.ACCEPTED}
+    assert table.put(last) is Outcome.TOO_MANY_DRAFTS
     over.add(first[7].election_id)
-    assert relays.put(last) is Outcome.ACCEPTED
-    assert relays.find(first[7].links[0]) is None
+    assert table.put(last) is Outcome.ACCEPTED
+    assert table.find(first[7].links[0]) is None
+
+
+@pytest.mark.parametrize(
+    "fields",
+    [
+        {"election_id": ID[:-1]},
+        {"draft": bytes(MAX_OFFICER_BYTES), "accepts": b"x"},
+        {"links": [number.to_bytes(32) for number in range(MAX_TRUSTEES + 1)]},
+        {"links": [ADA, ADA]},
+        {"links": [ADA[:-1]]},
+    ],
+)
+def test_malformed_relay_replaces_nothing(state, fields):
+    before = state.relays.freeze()
+    command = pb.PutRelay(**{"election_id": ID, "links": [NEW]} | fields)
+    assert apply(state, put_relay=command) is Outcome.MALFORMED
+    assert state.relays.freeze() == before
+
+
+def test_relay_without_links_is_deleted(state):
+    assert put(state) is Outcome.ACCEPTED
+    assert state.relays.freeze() == ()
+
+
+@pytest.mark.parametrize(("name", "content"), [("", b"content"), ("accept", b"")])
+def test_file_without_a_name_or_content_is_malformed(state, name, content):
+    assert send(state, ADA, name, content) is Outcome.MALFORMED
+
+
+def test_files_of_one_relay_are_limited(state, monkeypatch):
+    monkeypatch.setattr(relays, "MAX_FILES", 2)
+    assert send(state, ADA, "accept") is Outcome.MALFORMED
+
+
+def test_at_the_limit_a_closed_relay_gives_way_and_one_without_an_election_stays(
+    state, monkeypatch
+):
+    monkeypatch.setattr(relays, "MAX_RELAYS", 1)
+    other = pb.PutRelay(election_id=b"o" * 16, links=[NEW])
+    assert apply(state, put_relay=other) is Outcome.TOO_MANY_DRAFTS
+    put(state, ADA, BEA, closed=True)
+    assert apply(state, put_relay=other) is Outcome.ACCEPTED
+
+
+def test_snapshot_with_a_relay_twice_is_refused(state):
+    (relay,) = state.relays.freeze()
+    with pytest.raises(SnapshotError, match="a relay is not in sorted order"):
+        state.relays.load(relay.save())

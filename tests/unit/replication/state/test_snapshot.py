@@ -3,6 +3,7 @@
 from collections.abc import Iterator
 from hashlib import sha256
 from itertools import permutations
+from typing import Any
 
 import pytest
 
@@ -25,6 +26,8 @@ from quorate_replication.state.snapshot import (
     load,
     load_steps,
 )
+from support.actions import CHAIR, define, written
+from support.meeting_state import TERMS, motion
 from support.state_commands import (
     END,
     HOUR,
@@ -468,3 +471,48 @@ def test_a_snapshot_is_written_as_all_members_read_it(written_in: int | None, ve
         state.set_cluster_config(ClusterConfig((ClusterMember("n1"),), 1, written_in))
     (header, *_) = dump(state)
     assert pb.SnapshotRecord.FromString(header[4:]).header.version == version
+
+
+MEETING = {"meeting": {"name": "agm", "terms": TERMS.written, "stage": 1}}
+VOTE = {"meeting_part": {"vote": {"name": "fee", "draft": motion().written}}}
+CONTEST = {"election": {"name": "a", "contest": {"definition": written(define(CHAIR))}}}
+BLANK = {"packed": b"", "weight": 1}
+
+
+@pytest.mark.parametrize(
+    ("records", "reason"),
+    [
+        ([{"signer": {"certificate": b"x"}}], "a certificate that no officer signs with"),
+        ([{"roll_row": b"{}"}], "not a row of the roll's log"),
+        (
+            [{"electorate": {"id": b"e"}}, {"electorate": {"id": b"e"}}],
+            "an electorate appears twice",
+        ),
+        ([VOTE], "a part of no meeting"),
+        ([MEETING, MEETING], "'agm' is not in sorted order"),
+        ([MEETING, VOTE, VOTE], "the vote 'fee' appears twice"),
+        (
+            [MEETING, {"meeting_part": {"events": [{"kind": 4}]}}],
+            "a proxy ends that was never given",
+        ),
+        ([{"election": {"name": "a"}}, {"former": {}}], "an election that keeps none"),
+        (
+            [{"election": {"name": "a", "eligible": {"final": True}}}, {"former": {}}],
+            "an election that keeps none",
+        ),
+        ([{"election": {"name": "a"}}, {"answers": {}}], "answers to no question"),
+        ([CONTEST, {"profile": {"question": 1}}], "answers to no question"),
+        ([CONTEST, {"profile": {"entries": [BLANK, BLANK]}}], "'' is not in sorted order"),
+    ],
+)
+def test_record_that_no_state_would_write_is_refused_with_its_reason(
+    records: list[dict[str, Any]], reason: str
+) -> None:
+    stream = sealed(HEADER, *(pb.SnapshotRecord(**fields) for fields in records))
+    with pytest.raises(SnapshotError, match=reason):
+        load([stream])
+
+
+def test_header_without_a_version_is_refused() -> None:
+    with pytest.raises(SnapshotError, match="the header has no version"):
+        load([sealed(pb.SnapshotRecord(header=pb.SnapshotHeader()))])

@@ -7,6 +7,8 @@ import pytest
 
 from quorate_replication.state.outcome import Outcome
 from quorate_replication.state.snapshot import digest, dump, load
+from support.actions import announce, define, draft
+from support.sealed import SealedElection
 from support.state_commands import (
     END,
     NOON,
@@ -108,3 +110,23 @@ def test_dismantling_takes_nothing_from_the_live_state_nor_from_another_frozen_o
     assert len(list(gone.dismantle())) > 4
     assert digest(other) == before
     assert digest(machine.state) == after
+
+
+def test_annulled_election_neither_opens_nor_closes_by_the_clock() -> None:
+    machine = Machine()
+    definition = define(opens_us=NOON + 1)
+    machine.given(register("ann"), draft(definition), announce(definition))
+    assert machine.state.next_end_us() == NOON + 1
+    machine.state.annul(machine.election("board"), "a slip")
+    assert machine.state.next_end_us() is None
+    rows = len(machine.state.audit_log)
+    machine.read(END)
+    assert len(machine.state.audit_log) == rows
+
+
+def test_annulled_sealed_election_gets_no_closing_row() -> None:
+    town = SealedElection(trustees=2)
+    town.begin()
+    town.give(town.about("annul", reason="a fire"))
+    town.wait(town.definition.ends_us)
+    assert not town.held.closed

@@ -1,6 +1,7 @@
 """Elections with several questions: answers count together, and apart from who gave them."""
 
 import json
+from dataclasses import replace
 from typing import Any
 
 import pytest
@@ -8,9 +9,10 @@ import pytest
 from quorate_counting.definition import MAX_QUESTIONS
 from quorate_counting.questions import Question
 from quorate_proto.internal import command_pb2 as pb
+from quorate_proto.signing.encoding import to_json
 from quorate_replication.cluster_config import ClusterConfig, ClusterMember
 from quorate_replication.state import limits
-from quorate_replication.state.ballot_box.contest import ContestBox
+from quorate_replication.state.ballot_box.contest import ContestBox, parse_definition
 from quorate_replication.state.outcome import Outcome
 from quorate_replication.state.roll.voters import Voter
 from quorate_replication.state.snapshot import digest, dump, load
@@ -24,6 +26,7 @@ from support.state_commands import (
     SECOND,
     Machine,
     cast,
+    create,
     register,
 )
 
@@ -303,3 +306,42 @@ def test_a_frozen_state_keeps_its_answers(machine: Machine) -> None:
     for _ in frozen.dismantle():
         pass
     machine.restart()
+
+
+def test_definition_that_states_a_default_value_is_refused() -> None:
+    fields = define(CHAIR).as_json() | {"revote": False}
+    with pytest.raises(ValueError, match="a field has its default value"):
+        parse_definition(to_json(fields))
+
+
+@pytest.mark.parametrize(
+    "questions",
+    [
+        (CHAIR, ORDER),
+        (replace(CHAIR, method="irv", max=3),),
+        (replace(CHAIR, method="approval", min=2, max=3),),
+    ],
+)
+def test_one_named_choice_is_no_ballot_where_more_is_asked(
+    machine: Machine, questions: tuple[Question, ...]
+) -> None:
+    announced(machine, *questions)
+    assert machine.do(cast("ann", "Ann", election="board")) is Outcome.CHOICE_NOT_FOUND
+
+
+@pytest.mark.parametrize(
+    ("name", "result_hash", "outcome"),
+    [
+        ("unknown", bytes(32), Outcome.ELECTION_NOT_FOUND),
+        ("budget", bytes(32), Outcome.ELECTION_NOT_FOUND),
+        ("board", bytes(31), Outcome.MALFORMED),
+    ],
+)
+def test_result_needs_an_election_with_a_definition_and_a_whole_hash(
+    machine: Machine, name: str, result_hash: bytes, outcome: Outcome
+) -> None:
+    announced(machine, CHAIR)
+    machine.given(create("ann"))
+    machine.read(END)
+    command = pb.Command(record_result=pb.RecordResult(name=name, digest=result_hash))
+    assert machine.do(command) is outcome

@@ -12,6 +12,7 @@ from quorate_proto.signing.encoding import to_base64
 from quorate_proto.v1.record_pb2 import SEALED_STAGE_OPEN
 from quorate_proto.v1.store_pb2 import PutLeaseRequest, StoreLease
 from quorate_record.formats import audit_log
+from quorate_replication.state.limits import LATEST_US
 from quorate_replication.state.outcome import Outcome
 from support.actions import CHAIR, act, announce, define, delete, draft, record_result, vote
 from support.forging import judged
@@ -235,3 +236,11 @@ def test_a_secret_ballot_that_the_wrong_time_opened_takes_ballots_and_can_be_clo
     open_and_count(election)
     election.confirm()
     assert judged(election.files(), election).findings == []
+
+
+@pytest.mark.parametrize("reading_us", [0, LATEST_US + 1])
+def test_clock_is_not_set_back_to_a_reading_that_is_no_time(reading_us):
+    machine = Machine()
+    machine.read(WRONG)
+    assert machine.do(act("clock-back"), at_us=reading_us) is Outcome.MALFORMED
+    assert machine.state.clock.now_us == WRONG

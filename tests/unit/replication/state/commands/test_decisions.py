@@ -13,10 +13,23 @@ from quorate_proto.internal import command_pb2 as pb
 from quorate_proto.signing.encoding import to_base64
 from quorate_replication.state.outcome import Outcome
 from quorate_replication.state.snapshot import digest
-from support.actions import CHAIR, FEE, ORDER, act, announce, define, draft, result_in, vote
+from support.actions import (
+    CHAIR,
+    FEE,
+    ORDER,
+    act,
+    announce,
+    define,
+    draft,
+    record_result,
+    result_in,
+    vote,
+)
+from support.electorate_state import ID, Club, announcing
+from support.paper_state import WAIT_S, mark
 from support.sealed import SealedElection
 from support.sealed.memory_cluster import ENDS
-from support.state_commands import END, NOON, Machine, cast, create, register, unregister
+from support.state_commands import END, NOON, SECOND, Machine, cast, create, register, unregister
 
 HALF = Quorum(Threshold(1, 2))
 YES, NO = [0], [1]
@@ -242,3 +255,17 @@ def test_an_older_batch_rejects_everything_new_and_changes_nothing() -> None:
     older = town.batch(*commands, casting(), version=DataFormat.V4)
     assert (set(older), digest(town.state)) == ({Outcome.MALFORMED}, before)
     assert set(town.batch(*commands)) == {Outcome.ACCEPTED}
+
+
+def test_casting_vote_on_an_unknown_question_is_not_found() -> None:
+    assert holding(FEE).do(casting(question="other")) is Outcome.QUESTION_NOT_FOUND
+
+
+def test_from_format_7_a_tie_beside_an_uncounted_paper_takes_no_casting_vote() -> None:
+    club, terms = Club(), define(FEE, codes="election", paper_s=WAIT_S)
+    club.given(draft(terms), announcing(terms, club.state.roll_of(ID).log.head), mark(3))
+    assert club.vote("ada", 0) is club.vote("bob", 1) is Outcome.ACCEPTED
+    club.read(END + WAIT_S * SECOND)
+    club.given(record_result(club.state))
+    assert club.do(casting()) is Outcome.NOT_TIED
+    assert club.batch(casting(), version=DataFormat.V6) == [Outcome.ACCEPTED]

@@ -7,6 +7,7 @@ import pytest
 
 from quorate_common.data_format import DataFormat
 from quorate_proto.internal import command_pb2 as pb
+from quorate_replication.state import limits
 from quorate_replication.state.commands.deletion import expire_us
 from quorate_replication.state.commands.voting import rejection_after_deletion
 from quorate_replication.state.outcome import Outcome
@@ -244,3 +245,22 @@ def test_the_attendance_also_goes_if_the_last_vote_is_withdrawn():
     assert hall.meeting.is_attendance_deleted
     assert hall.meeting.attendance.journal == []
     assert hall.state.forgetting.counter > forgotten
+
+
+def test_unknown_election_does_not_expire():
+    machine = Machine()
+    assert machine.do(expire(machine.state)) is Outcome.ELECTION_NOT_FOUND
+
+
+def test_deletion_that_was_proposed_before_the_count_finds_the_election_open():
+    machine = counted()
+    assert machine.do(act("delete", name="board")) is Outcome.ELECTION_OPEN
+
+
+def test_result_that_is_too_large_or_no_zlib_stream_is_not_kept(monkeypatch):
+    machine = counted()
+    command = delete(machine.state)
+    command.act.kept.result = b"no zlib stream"
+    assert machine.do(command) is Outcome.MALFORMED
+    monkeypatch.setattr(limits, "MAX_KEPT_RESULT_BYTES", 10)
+    assert machine.do(delete(machine.state)) is Outcome.MALFORMED

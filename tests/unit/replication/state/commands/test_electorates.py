@@ -321,3 +321,34 @@ def test_a_planned_meeting_keeps_its_settings_and_strikes_before_an_erasure():
     hall.given(erasure, put_meeting(None, hall.terms))
     assert hall.do(put_meeting(hall.terms)) is Outcome.MEETING_IN_USE
     assert shared_rows(hall) == ["erase"]
+
+
+def test_batch_with_a_bad_electorate_id_or_surplus_details_is_malformed(club):
+    short_id = Registrar(electorate=ID[:-1]).batch(entry("dan", 4), names=["dan"])
+    assert club.refuses(short_id) is Outcome.MALFORMED
+    surplus = club.batch_of(entry("dan", 4), names=["dan"])
+    surplus.put_roll_batch.details.add(number=5)
+    assert club.refuses(surplus) is Outcome.MALFORMED
+
+
+def test_logs_of_all_electorates_together_are_limited(club, monkeypatch):
+    monkeypatch.setattr(limits, "MAX_ROLL_LOG_BYTES", club.state.roll_of(ID).log.size_bytes)
+    other = Registrar(electorate=b"o" * 16).batch(entry("dan", 4), names=["dan"])
+    assert club.refuses(other) is Outcome.ROLL_FULL
+
+
+def test_entry_keeps_its_first_salt(club):
+    command = club.batch_of(rekey("ada", 1))
+    command.put_roll_batch.details.add(number=1, key_pairs=2, salt=b"x" * len(SALT))
+    club.given(command)
+    assert club.state.roll_of(ID).roll.get("ada").salt == SALT
+
+
+def test_removed_entry_does_not_return_if_its_batch_adds_the_login_id_or_after_its_erasure():
+    hall = OwnHall()
+    hall.sign(entry("x", 9), names="x")
+    hall.sign(Remove(9))
+    both = hall.registrar.batch(entry("x", 10, code="2"), Change(9, MEMBER, 1), names="x")
+    assert hall.do(both) is Outcome.NAME_TAKEN
+    hall.given(erase("x", keys("x entry")[0]))
+    assert hall.tries(Change(9, MEMBER, 1)) is Outcome.NUMBER_UNKNOWN

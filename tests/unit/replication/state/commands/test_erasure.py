@@ -4,7 +4,8 @@ import pytest
 
 from quorate_common.data_format import DataFormat
 from quorate_proto.signing.roll import Remove
-from quorate_replication.state.commands.erasure import Reason, obstacles, opaque_id
+from quorate_record.meetings import card_name
+from quorate_replication.state.commands.erasure import Reason, find_person, obstacles, opaque_id
 from quorate_replication.state.outcome import Outcome
 from quorate_replication.state.snapshot import digest, dump
 from support.actions import CHAIR, act, announce, define, draft, erase, result_in, vote
@@ -135,3 +136,30 @@ def test_an_older_format_and_a_malformed_action_erase_nobody(machine):
     assert machine.do(erase(NAME, b"")) is Outcome.MALFORMED
     assert machine.do(act("erase", voter=NAME)) is Outcome.MALFORMED
     assert has_name(machine)
+
+
+def test_action_whose_opaque_id_is_somebodys_name_is_malformed(machine):
+    action_id = b"i" * 16
+    machine.given(register(opaque_id(action_id)))
+    assert machine.do(erase(NAME, act_id=action_id)) is Outcome.MALFORMED
+    assert has_name(machine)
+
+
+def test_ballot_that_one_clock_found_late_delays_the_erasure(machine):
+    machine.given(create("bob"))
+    assert machine.do(cast(NAME), at_us=END) is Outcome.ELECTION_CLOSED
+    machine.given(unregister(NAME))
+    assert reasons(machine, NAME) == [Reason.HAS_VOTED]
+
+
+def test_election_of_another_group_does_not_delay_the_erasure(machine):
+    machine.given(create("bob", groups=["guests"]), erase(NAME))
+    assert not has_name(machine)
+
+
+def test_neither_a_voting_card_nor_an_erased_entry_is_a_person():
+    hall, action_id = Hall(1), b"i" * 16
+    card = card_name(hall.new_card())
+    hall.given(register(NAME), erase(NAME, act_id=action_id))
+    assert find_person(hall.state, card) is None
+    assert find_person(hall.state, opaque_id(action_id)) is None

@@ -326,3 +326,24 @@ def test_an_item_without_a_vote_never_opens():
     assert (hall.meeting.item("fee").draft, hall.meeting.shown) == (report.written, "")
     assert {hall.do(each) for each in attempts} == {Outcome.DRAFT_NOT_FOUND}
     assert needs_newer_format(hall.state, put.act, DataFormat.V6)
+
+
+def test_show_of_hands_for_an_unknown_vote_is_not_found():
+    hall = prepared()
+    command = showing(hall, Hands((1, 2, 0, 0)))
+    hall.given(hall.put_vote("fee", None, replaces=motion()))
+    assert hall.do(command) is Outcome.DRAFT_NOT_FOUND
+    assert hands.why_invalid(hall.state, parse_action("meeting-hands", command.act.object)) == ""
+
+
+def test_after_the_end_only_a_show_of_hands_gets_a_copy_and_that_is_never_reworded():
+    hall = prepared()
+    hall.open("online")
+    hall.given(ballot(1, "online"), act("annul", name="online", reason="Mistyped"))
+    hall.given(showing(hall, Hands((1, 2, 0, 0))), act("annul", name="fee", reason="Mistyped"))
+    hall.given(hall.act("meeting-end"))
+    assert hall.do(hall.put_vote("online-hands", motion())) is Outcome.MEETING_ENDED
+    assert hall.do(hall.put_vote("fee-hands", motion(), replaces=motion())) is Outcome.MEETING_ENDED
+
+    hall.given(act("delete", name="online"), act("delete", name="fee"))
+    assert hall.do(hall.put_vote("fee-hands", motion())) is Outcome.MEETING_ENDED

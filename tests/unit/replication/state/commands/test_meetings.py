@@ -8,9 +8,10 @@ from quorate_common.data_format import DataFormat
 from quorate_counting.rules import Headcount, Majority, Quorum, Threshold
 from quorate_proto.signing.encoding import to_base64
 from quorate_proto.signing.roll import Change, Remove
-from quorate_record.meetings import card_group, card_name
+from quorate_record.meetings import MAX_VOTE_US, card_group, card_name
 from quorate_replication.state import limits
-from quorate_replication.state.commands.meetings import check_announcement
+from quorate_replication.state.ballot_box.contest import ContestBox
+from quorate_replication.state.commands.meetings import check_announcement, check_proxy
 from quorate_replication.state.outcome import Outcome
 from quorate_replication.state.snapshot import digest
 from support.actions import act, announce, define, draft
@@ -26,7 +27,8 @@ from support.meeting_state import (
     motion,
     put_meeting,
 )
-from support.state_commands import NOON, SECOND, create
+from support.state_commands import NOON, SECOND, Machine, create
+from unit.replication.state.rejections import rejection_of
 
 ACCEPTED, NOT_ENTITLED = Outcome.ACCEPTED, Outcome.NOT_ENTITLED
 HALF, TWO_THIRDS = Threshold(1, 2), Threshold(2, 3)
@@ -420,3 +422,138 @@ def test_a_frozen_view_does_not_follow_the_meeting():
     hall.arrive(2, 3)
     hall.open("fee")
     assert digest(frozen) == before != digest(hall.state)
+
+
+# ---------------------------------------------------------------------- rejected actions
+
+
+@pytest.fixture(scope="module")
+def prepared_hall():
+    """Return an open meeting with the unopened vote "fee", where members 1 and 2 are present."""
+    hall = Hall(3)
+    hall.arrive(1, 2)
+    hall.given(hall.put_vote("fee", motion()))
+    return hall
+
+
+@pytest.mark.parametrize("wrong", [{"name": "other"}, {"meeting": to_base64(bytes(16))}])
+def test_action_needs_the_name_and_the_id_of_one_meeting(prepared_hall, wrong):
+    command = prepared_hall.act("meeting-end", **wrong)
+    assert rejection_of(prepared_hall, command) is Outcome.MEETING_NOT_FOUND
+
+
+@pytest.mark.parametrize(("terms", "replaces"), [(TERMS, TERMS), (None, None)])
+def test_unknown_meeting_is_neither_changed_nor_deleted(terms, replaces):
+    assert rejection_of(Machine(), put_meeting(terms, replaces)) is Outcome.MEETING_NOT_FOUND
+
+
+@pytest.mark.parametrize("attachment", [b"{}", replace(TERMS, title="Other").written])
+def test_attachment_must_be_the_terms_that_were_signed(attachment):
+    command = put_meeting(TERMS)
+    command.act.attachment = attachment
+    assert rejection_of(Machine(), command) is Outcome.MALFORMED
+
+
+def test_meeting_for_members_only_needs_a_read_token():
+    machine, command = Machine(), put_meeting(replace(TERMS, audience="members"))
+    assert rejection_of(machine, command) is Outcome.MALFORMED
+    command.act.read_token = bytes(32)
+    machine.given(command)
+
+
+@pytest.mark.parametrize("limit", ["MAX_MEETINGS", "MAX_MEETINGS_BYTES"])
+def test_meetings_are_limited_in_number_and_size(monkeypatch, limit):
+    monkeypatch.setattr(limits, limit, 0)
+    assert rejection_of(Machine(), put_meeting(TERMS)) is Outcome.MEETING_FULL
+
+
+@pytest.mark.parametrize("change", [{"codes": "lasting"}, {"officers_see_voters": True}])
+def test_terms_keep_their_codes_and_who_sees_the_voters(prepared_hall, change):
+    command = put_meeting(replace(TERMS, **change), TERMS)
+    assert rejection_of(prepared_hall, command) is Outcome.MEETING_IN_USE
+
+
+def test_planned_meeting_neither_ends_nor_opens_a_vote():
+    hall = Hall(2, begun=False)
+    hall.given(hall.put_vote("fee", motion()))
+    assert rejection_of(hall, hall.act("meeting-end")) is Outcome.MEETING_NOT_OPEN
+    assert rejection_of(hall, hall.opening("fee")) is Outcome.MEETING_NOT_OPEN
+
+
+def test_ended_meeting_takes_no_new_terms_and_no_proxy():
+    hall = Hall(2)
+    assert hall.do(hall.act("meeting-begin"), at_us=NOON + SECOND) is ACCEPTED
+    assert hall.meeting.began_us == NOON, "a second beginning changes nothing"
+    hall.given(hall.act("meeting-end"))
+    command = put_meeting(replace(TERMS, title="Other"), TERMS)
+    assert rejection_of(hall, command) is Outcome.MEETING_ENDED
+    assert check_proxy(hall.state, hall.meeting, 1, 2) is Outcome.MEETING_ENDED
+
+
+@pytest.mark.parametrize("attachment", [b"{}", replace(motion(), title="Other").written])
+def test_attachment_must_be_the_draft_that_was_signed(prepared_hall, attachment):
+    command = prepared_hall.put_vote("next", motion())
+    command.act.attachment = attachment
+    assert rejection_of(prepared_hall, command) is Outcome.MALFORMED
+
+
+@pytest.mark.parametrize(("new_draft", "replaces"), [(motion(), motion()), (None, None)])
+def test_unknown_vote_is_neither_reworded_nor_deleted(prepared_hall, new_draft, replaces):
+    command = prepared_hall.put_vote("unknown", new_draft, replaces)
+    assert rejection_of(prepared_hall, command) is Outcome.DRAFT_NOT_FOUND
+
+
+@pytest.mark.parametrize("ends_us", [NOON, NOON + 2 * MAX_VOTE_US + 1])
+def test_vote_must_end_in_the_near_future(prepared_hall, ends_us):
+    command = prepared_hall.opening("fee", ends=ends_us)
+    assert rejection_of(prepared_hall, command) is Outcome.END_TIME_INVALID
+
+
+@pytest.mark.parametrize(
+    ("limit", "outcome"),
+    [("MAX_MEETINGS_BYTES", Outcome.MEETING_FULL), ("MAX_ELECTIONS", Outcome.TOO_MANY_ELECTIONS)],
+)
+def test_opening_counts_against_the_limits(prepared_hall, monkeypatch, limit, outcome):
+    monkeypatch.setattr(limits, limit, 0)
+    assert rejection_of(prepared_hall, prepared_hall.opening("fee")) is outcome
+
+
+def test_opening_whose_definition_does_not_parse_is_malformed(prepared_hall, monkeypatch):
+    def refuse(_):
+        raise ValueError
+
+    monkeypatch.setattr(ContestBox, "create", refuse)
+    assert rejection_of(prepared_hall, prepared_hall.opening("fee")) is Outcome.MALFORMED
+
+
+def test_from_format_6_an_opening_from_before_a_revocation_is_rejected():
+    hall = Hall(3)
+    hall.arrive(1)
+    hall.proxy(2, 1)
+    hall.given(hall.put_vote("fee", motion()))
+    opening = hall.opening("fee")
+    hall.given(hall.act("meeting-revoke", member=2, card=hall.card_of(2)))
+    assert rejection_of(hall, opening) is Outcome.ATTENDANCE_DIFFERS
+    assert hall.batch(opening, version=DataFormat.V5) == [ACCEPTED]
+
+
+@pytest.mark.parametrize("limit", ["MAX_EVENTS", "MAX_PRESENT"])
+def test_full_meeting_takes_no_proxy_and_no_arrival(prepared_hall, monkeypatch, limit):
+    monkeypatch.setattr(limits, limit, 0)
+    assert check_proxy(prepared_hall.state, prepared_hall.meeting, 3, 1) is Outcome.MEETING_FULL
+    assert rejection_of(prepared_hall, check_in(3)) is Outcome.MEETING_FULL
+
+
+def test_member_without_a_proxy_has_none_to_revoke(prepared_hall):
+    command = prepared_hall.act("meeting-revoke", member=3, card=1001)
+    assert rejection_of(prepared_hall, command) is Outcome.PROXY_NOT_FOUND
+
+
+@pytest.mark.parametrize(
+    ("field", "value", "outcome"),
+    [("meeting", "other", Outcome.MEETING_NOT_FOUND), ("request_id", b"", Outcome.MALFORMED)],
+)
+def test_check_in_needs_a_known_meeting_and_a_request_id(prepared_hall, field, value, outcome):
+    command = check_in(3)
+    setattr(command.check_in, field, value)
+    assert rejection_of(prepared_hall, command) is outcome

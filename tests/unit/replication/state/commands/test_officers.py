@@ -9,9 +9,11 @@ from quorate_proto.internal import command_pb2 as pb
 from quorate_proto.signing.encoding import to_base64
 from quorate_proto.signing.merkle import root
 from quorate_record.formats.audit_log import read
+from quorate_record.formats.signed_messages import Head
 from quorate_replication.state import limits
 from quorate_replication.state.outcome import Outcome
-from support.actions import BY, CHAIR, act, announce, define, draft, hash_of, vote
+from support.actions import BY, CHAIR, act, announce, define, draft, hash_of, vote, written
+from support.electorate_state import announcing
 from support.state_commands import (
     END,
     HOUR,
@@ -26,6 +28,7 @@ from support.state_commands import (
     unregister,
     withdraw,
 )
+from unit.replication.state.rejections import rejection_of
 
 BOARD = define()
 
@@ -345,3 +348,70 @@ def test_courses_calls_vote_and_are_counted_as_before(machine: Machine) -> None:
     machine.given(create("ann"), cast("ann", "no"), vote("bob", [1], election="budget"))
     assert machine.election().box.tally == [0, 2]
     assert machine.do(vote("ann", [0], election="budget")) is Outcome.ALREADY_CAST
+
+
+# ------------------------------------------------------------------ rejected actions and calls
+
+
+def test_unknown_draft_cannot_be_deleted(machine: Machine) -> None:
+    command = act("draft", definition="", name="board", replaces="")
+    assert rejection_of(machine, command) is Outcome.DRAFT_NOT_FOUND
+
+
+def test_attachment_must_be_the_definition_that_was_signed(machine: Machine) -> None:
+    command = draft(BOARD)
+    command.act.attachment = written(define(title="Other"))
+    assert rejection_of(machine, command) is Outcome.MALFORMED
+
+
+def test_action_with_an_attachment_beyond_the_limit_is_malformed(machine: Machine) -> None:
+    command = act("retention", bytes(limits.MAX_DEFINITION_BYTES + 1), seconds=60)
+    assert rejection_of(machine, command) is Outcome.MALFORMED
+
+
+def test_announcement_counts_against_the_limit_on_elections(
+    machine: Machine, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    machine.given(draft(BOARD))
+    monkeypatch.setattr(limits, "MAX_ELECTIONS", 0)
+    assert rejection_of(machine, announce(BOARD)) is Outcome.TOO_MANY_ELECTIONS
+
+
+def test_election_without_codes_is_not_announced_to_an_electorate(machine: Machine) -> None:
+    machine.given(draft(BOARD))
+    assert rejection_of(machine, announcing(BOARD, Head(1, bytes(32)))) is Outcome.MALFORMED
+
+
+@pytest.mark.parametrize("name", ["board", "budget"])
+def test_result_is_published_by_hand_only_if_the_definition_says_so(
+    machine: Machine, name: str
+) -> None:
+    announced(machine)
+    machine.given(create("ann"))
+    assert rejection_of(machine, act("publish", name=name)) is Outcome.NOT_BY_HAND
+
+
+def test_unsigned_call_with_a_signer_id_of_the_wrong_size_is_malformed(machine: Machine) -> None:
+    command = register("cyd")
+    command.by = BY[:-1]
+    assert rejection_of(machine, command) is Outcome.MALFORMED
+
+
+def test_rejected_unsigned_call_leaves_no_row(machine: Machine) -> None:
+    command = unregister("nobody")
+    command.by = BY
+    assert rejection_of(machine, command) is Outcome.VOTER_NOT_FOUND
+
+
+def test_audit_log_is_limited_in_bytes_too(
+    machine: Machine, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    machine.given(draft(BOARD))
+    monkeypatch.setattr(limits, "MAX_AUDIT_LOG_BYTES", 10)
+    assert rejection_of(machine, announce(BOARD)) is Outcome.LOG_FULL
+
+
+def test_action_id_is_not_reused_with_another_object(machine: Machine) -> None:
+    machine.given(act("retention", act_id=b"i" * 16, seconds=60))
+    again = act("retention", act_id=b"i" * 16, seconds=120)
+    assert rejection_of(machine, again) is Outcome.REQUEST_ID_REUSED

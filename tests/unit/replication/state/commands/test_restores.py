@@ -5,6 +5,7 @@ from quorate_replication.state.commands.restores import MAX_RESTORES
 from quorate_replication.state.election import Restore
 from quorate_replication.state.outcome import Outcome
 from support.actions import act, announce, define, draft
+from support.meeting_state import Hall
 from support.sealed import SealedElection
 from support.state_commands import END, HOUR, NOON, Machine, cast, create, register, withdraw
 
@@ -71,3 +72,16 @@ def test_the_list_is_bounded_and_takes_only_times():
         MAX_RESTORES,
         LATE + 1,
     ]
+
+
+def test_restore_is_noted_in_a_sealed_election_and_a_meetings_vote_but_extends_neither():
+    town, hall = SealedElection(trustees=2), Hall(2)
+    town.begin()
+    hall.arrive(1)
+    hall.open("fee")
+    for machine in (town, hall):
+        (election,) = machine.state.in_order()
+        end_us = election.end_us
+        restore(machine, note(NOON, NOON + 1, until_us=end_us + HOUR))
+        (election,) = machine.state.in_order()
+        assert (election.restore, election.end_us) == (Restore(NOON, NOON + 1), end_us)

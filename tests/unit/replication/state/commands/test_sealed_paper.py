@@ -16,11 +16,8 @@ from quorate_record.formats import archive, audit_log
 from quorate_record.formats.ballots import BoardRow
 from quorate_record.meetings import PAPER_S, card_name
 from quorate_replication.state.ballot_box.sealed import is_signed_by_voter
-from quorate_replication.state.commands.sealed import (
-    explain_refusal,
-    precheck_ballot,
-    stored_ballot,
-)
+from quorate_replication.state.commands.sealed import explain_refusal
+from quorate_replication.state.commands.sealed_ballots import precheck_ballot, stored_ballot
 from quorate_replication.state.outcome import Outcome
 from support.electorate_state import OwnElection, OwnVote
 from support.forging import record
@@ -219,3 +216,18 @@ def test_the_terms_may_not_change_between_a_votes_definition_and_its_announcemen
     hashes = {"terms": to_base64(later.digest), "replaces": to_base64(vote.terms.digest)}
     vote.give(vote.act("meeting", later.written, name="agm", **hashes))
     assert vote.try_to_announce() is Outcome.DRAFT_CHANGED
+
+
+def test_entry_gets_no_login_key_that_a_mark_has():
+    town = Postal()
+    town.mark("ada")
+    mark_key, fresh_key = public(town.ballot_key("ada")), public(signing_key("fresh"))
+    assert town.change(Reissue(town.numbers["bob"], 2, mark_key, fresh_key)) is Outcome.KEY_TAKEN
+
+
+def test_mark_with_a_false_signature_marks_nobody():
+    town = Postal()
+    command = town.marking("ada")
+    command.act.signature = town.marking("bob").act.signature
+    assert town.do(command, at_us=town.now_us) is Outcome.ACT_REFUSED
+    assert not town.own.marks

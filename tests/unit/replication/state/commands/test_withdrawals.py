@@ -2,6 +2,7 @@
 
 import pytest
 
+from quorate_proto.internal import command_pb2 as pb
 from quorate_replication.state import limits
 from quorate_replication.state.outcome import Outcome
 from quorate_replication.state.snapshot import digest
@@ -165,3 +166,20 @@ def test_a_repeated_setting_does_not_undo_what_came_after_it(machine: Machine) -
     assert machine.do(first) is Outcome.ACCEPTED
     assert machine.do(create("ann")) is Outcome.ACCEPTED
     assert machine.do(set_creators("")) is Outcome.GROUP_INVALID
+
+
+@pytest.mark.parametrize(
+    "command", [withdraw(request_id=b""), set_creators("staff", request_id=b"")]
+)
+def test_officers_call_without_a_request_id_is_malformed(
+    machine: Machine, command: pb.Command
+) -> None:
+    machine.given(create("ann"))
+    assert machine.do(command) is Outcome.MALFORMED
+
+
+def test_before_format_4_creating_cannot_be_kept_for_officers(machine: Machine) -> None:
+    command = set_creators()
+    command.set_creators.officers_alone = True
+    assert machine.batch(command, version=3) == [Outcome.ACCEPTED]
+    assert machine.do(create("ann")) is Outcome.ACCEPTED

@@ -4,9 +4,9 @@ import pytest
 
 from quorate_common.data_format import DataFormat
 from quorate_proto.internal import command_pb2 as pb
-from quorate_replication.state import snapshot
+from quorate_replication.state import limits, snapshot
 from quorate_replication.state.outcome import Outcome
-from support.registrar import Registrar, add, enter_signer, replace_keys
+from support.registrar import SALT, Registrar, add, enter_signer, replace_keys
 from support.state_commands import Machine
 
 LOOKUP = b"l" * 16
@@ -63,3 +63,13 @@ def test_one_malformed_entry_refuses_all(machine, wrong) -> None:
 def test_a_batch_of_an_older_format_refuses_details(machine) -> None:
     batch = pb.Batch(version=DataFormat.V4, commands=[details(of(1))])
     assert machine.state.apply(batch) == [Outcome.MALFORMED]
+
+
+def test_command_needs_from_one_entry_to_the_limit(machine, monkeypatch) -> None:
+    monkeypatch.setattr(limits, "MAX_ROLL_BATCH", 1)
+    assert machine.do(details()) is Outcome.MALFORMED
+    assert machine.do(details(of(1), of(2))) is Outcome.MALFORMED
+
+
+def test_voter_of_the_roll_takes_no_salt(machine) -> None:
+    assert machine.do(details(pb.VoterDetails(number=1, salt=SALT))) is Outcome.MALFORMED

@@ -10,6 +10,7 @@ from quorate_proto.signing.encoding import to_base64
 from quorate_proto.signing.roll import Act, Change, Reissue, Remove
 from quorate_replication.state import limits
 from quorate_replication.state.outcome import Outcome
+from quorate_replication.state.roll.freezes import Freeze
 from quorate_replication.state.roll.signed import CompactKeySet
 from quorate_replication.state.roll.voters import Voter
 from quorate_replication.state.snapshot import digest
@@ -335,3 +336,45 @@ def test_the_key_set_finds_whole_keys_only() -> None:
     assert two in known
     assert between not in known
     assert one[2:] + two[:2] not in known
+
+
+def test_key_set_ignores_a_match_that_spans_two_keys_of_one_shard() -> None:
+    key_set = CompactKeySet(4)
+    key_set.add((bytes([0, 0, 0, 0]), bytes([0, 0, 1, 2])))
+    assert bytes([0, 0, 0, 1]) not in key_set
+
+
+@pytest.mark.parametrize(
+    ("limit", "outcome"),
+    [("MAX_ROLL_BATCH", Outcome.MALFORMED), ("MAX_ROLL_NAMES", Outcome.ROLL_FULL)],
+)
+def test_batch_beyond_a_limit_is_rejected(
+    monkeypatch: pytest.MonkeyPatch, limit: str, outcome: Outcome
+) -> None:
+    monkeypatch.setattr(limits, limit, 1)
+    assert Admin().put(add("ada", 1), add("bob", 2), names=("ada", "bob")) is outcome
+
+
+def test_batch_with_a_cluster_id_of_the_wrong_size_is_malformed() -> None:
+    command = Registrar().batch(add("ada", 1), names=["ada"])
+    command.put_roll_batch.cluster = b"short"
+    assert Admin().refuses(command) is Outcome.MALFORMED
+
+
+def test_voter_cannot_take_a_key_that_is_known_or_has_the_wrong_size(admin: Admin) -> None:
+    known = replace_keys("ada", 5, 2, new=("bob 1 login", "ada 2 ballot"))
+    assert admin.refuses(known) is Outcome.KEY_TAKEN
+    short = replace_keys("ada", 5, 2)
+    short.replace_keys.login_key = public("ada 2 login")[:-1]
+    assert admin.refuses(short) is Outcome.PUBLIC_KEY_INVALID
+
+
+@pytest.mark.parametrize("new", [("other", "ada 2 ballot"), ("ada 2 login", "other")])
+def test_replacement_with_another_key_is_no_repeat(admin: Admin, new: tuple[str, str]) -> None:
+    admin.given(replace_keys("ada", 5, 2))
+    assert admin.refuses(replace_keys("ada", 5, 2, new=new)) is Outcome.VERSION_WRONG
+
+
+def test_voter_cannot_replace_their_keys_while_the_roll_is_frozen(admin: Admin) -> None:
+    admin.state.freezes.begin(bytes(16), Freeze(admin.state.signed.log.head))
+    assert admin.refuses(replace_keys("ada", 5, 2)) is Outcome.ROLL_FROZEN
