@@ -111,7 +111,7 @@ class Account:
 
 @pytest.mark.long
 @given(revote=st.booleans(), taken=st.lists(steps, max_size=25))
-def test_the_sums_are_those_of_each_voters_last_ballot(
+def test_profiles_add_up_each_voters_last_ballot(
     revote: bool, taken: list[tuple[Any, ...]]
 ) -> None:
     machine, account, now_us = Town(WEIGHTS), Account(revote=revote), NOON

@@ -46,7 +46,7 @@ def clock_of(*readings_us: int | None) -> ClusterClock:
         ([1, 3, 5, 7, 9], 5),
     ],
 )
-def test_the_clock_is_the_latest_moment_that_a_majority_has_read(
+def test_clock_is_the_latest_time_that_a_majority_has_read(
     readings_us: list[int | None], now_us: int
 ) -> None:
     assert clock_of(*readings_us).now_us == now_us
@@ -74,7 +74,7 @@ def test_the_clock_never_goes_back_when_members_change() -> None:
     assert clock.now_us == NOON
 
 
-def test_after_going_back_it_takes_a_majority_to_pass_the_old_peak() -> None:
+def test_clock_passes_its_old_peak_only_with_a_majority_after_readings_went_back() -> None:
     clock = clock_of(NOON, NOON, NOON)
     for member in clock.members:
         clock.observe(member, NOON - HOUR)
@@ -92,7 +92,7 @@ def test_a_non_members_reading_is_ignored() -> None:
 
 
 @pytest.mark.parametrize("impossible_us", [limits.EARLIEST_US - 1, limits.LATEST_US + 1, 2**63 - 1])
-def test_a_reading_that_is_no_time_leaves_the_earlier_one(impossible_us: int) -> None:
+def test_invalid_reading_is_ignored_and_the_earlier_one_kept(impossible_us: int) -> None:
     clock = clock_of(NOON, NOON, NOON)
     clock.observe("n1", impossible_us)
     assert clock.readings["n1"] == NOON
@@ -100,7 +100,7 @@ def test_a_reading_that_is_no_time_leaves_the_earlier_one(impossible_us: int) ->
 
 
 @pytest.mark.parametrize("extreme_us", [limits.EARLIEST_US, limits.LATEST_US])
-def test_the_first_and_the_last_time_can_be_read(extreme_us: int) -> None:
+def test_earliest_and_latest_valid_times_are_accepted_as_readings(extreme_us: int) -> None:
     assert clock_of(extreme_us, extreme_us, None).now_us == extreme_us
 
 
@@ -201,7 +201,7 @@ def test_a_ballot_read_before_the_end_is_late_when_a_majority_has_read_the_end(
     assert machine.do(cast("bob"), at_us=END - 1, by="n3") is Outcome.ELECTION_CLOSED
 
 
-def test_the_batch_whose_reading_makes_the_majority_is_late_itself(machine: Machine) -> None:
+def test_ballot_is_late_in_the_batch_whose_reading_closes_the_election(machine: Machine) -> None:
     machine.read(END, "n1")
     assert machine.do(cast("bob"), at_us=END, by="n2") is Outcome.ELECTION_CLOSED
     assert machine.is_closed()
@@ -259,20 +259,20 @@ def test_the_batch_that_sets_the_members_brings_its_own_reading() -> None:
     ],
     ids=["none", "empty name", "twice", "long name", "too many"],
 )
-def test_a_senseless_member_list_is_malformed_and_changes_nothing(members: tuple[str, ...]) -> None:
+def test_invalid_member_list_is_malformed_and_changes_nothing(members: tuple[str, ...]) -> None:
     machine = Machine()
     assert machine.do(set_members(*members)) is Outcome.MALFORMED
     assert machine.state.clock.members == ("n1", "n2", "n3")
 
 
-def test_as_many_members_as_the_limit_are_taken() -> None:
+def test_member_list_at_the_limit_is_accepted() -> None:
     machine = Machine()
     members = [f"n{number}" for number in range(limits.MAX_MEMBERS)]
     assert machine.do(set_members(*members)) is Outcome.ACCEPTED
     assert set(machine.state.clock.members) == set(members)
 
 
-def test_the_order_in_which_members_are_listed_does_not_show() -> None:
+def test_order_of_the_member_list_does_not_affect_the_state() -> None:
     forwards, backwards = Machine(members=("n1", "n2", "n3")), Machine(members=("n3", "n2", "n1"))
     assert forwards.state.clock == backwards.state.clock
 

@@ -44,7 +44,7 @@ def test_entries_come_in_order_however_they_were_added(size: int, order: str) ->
 
 @pytest.mark.parametrize("size", SIZES)
 @pytest.mark.parametrize("order", ORDERS)
-def test_it_answers_as_a_dict_does(size: int, order: str) -> None:
+def test_sorted_map_answers_lookups_as_a_dict_does(size: int, order: str) -> None:
     entries = filled(size, order)
     assert len(entries) == size
     assert entries == {key(number): number for number in range(size)}
@@ -75,7 +75,7 @@ def test_the_order_is_that_of_code_points() -> None:
     assert sorted(names, key=str.encode) == names
 
 
-def test_a_replaced_value_is_no_new_entry() -> None:
+def test_replacing_a_value_does_not_change_the_length() -> None:
     entries = filled(2 * CHUNK_KEYS)
     entries[key(7)] = -7
     assert entries[key(7)] == -7
@@ -96,7 +96,7 @@ def test_a_frozen_view_shows_no_later_change(size: int) -> None:
     assert len(entries) == 2 * (size + CHUNK_KEYS)
 
 
-def test_a_copy_and_its_origin_go_apart() -> None:
+def test_copy_and_original_change_independently() -> None:
     origin = filled(2 * CHUNK_KEYS)
     copy = origin.copy()
     origin[key(0)], copy[key(1)] = -1, -2

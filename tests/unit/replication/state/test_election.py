@@ -54,7 +54,7 @@ def test_a_second_ballot_changes_nothing(election: Election, second: str) -> Non
 
 
 @pytest.mark.parametrize("wrong", ["", "Yes", "ye", "yess", "yes ", "nope"])
-def test_a_choice_that_is_not_on_the_paper_costs_the_voter_nothing(
+def test_unknown_choice_is_rejected_and_the_voter_can_still_vote(
     election: Election, wrong: str
 ) -> None:
     assert election.count("ann", wrong, b"1") is Outcome.CHOICE_NOT_FOUND
@@ -80,19 +80,19 @@ def test_a_choice_that_is_not_on_the_paper_costs_the_voter_nothing(
         (NEVER_US, NEVER_US, True),
     ],
 )
-def test_in_time_is_before_the_end_by_both_clocks(
+def test_request_is_in_time_only_before_the_end_by_both_clocks(
     election: Election, cluster_us: int, reading_us: int, in_time: bool
 ) -> None:
     assert election.accepts_at(cluster_us, reading_us) is in_time
 
 
-def test_the_cluster_clock_decides_when_it_is_closed(election: Election) -> None:
+def test_election_is_closed_when_the_cluster_clock_reaches_its_end(election: Election) -> None:
     assert not election.is_closed(NEVER_US)
     assert not election.is_closed(END - 1)
     assert election.is_closed(END)
 
 
-def test_born_closed_is_closed_at_any_time() -> None:
+def test_election_created_after_its_end_is_closed_at_any_time() -> None:
     stillborn = an_election(born_closed=True)
     assert stillborn.is_closed(NEVER_US)
     assert not stillborn.accepts_at(NEVER_US, NEVER_US)
@@ -119,12 +119,12 @@ def test_the_end_cannot_move_to_an_invalid_time(election: Election, no_time_us: 
     assert election.end_us == END
 
 
-def test_the_end_can_move_to_the_last_time_there_is(election: Election) -> None:
+def test_end_can_move_to_the_latest_valid_time(election: Election) -> None:
     assert election.extend(b"1", limits.LATEST_US) is Outcome.ACCEPTED
     assert election.extend(b"2", limits.LATEST_US) is Outcome.END_TIME_NOT_LATER
 
 
-def test_as_many_extensions_as_the_limit_are_taken_and_one_more_is_not(
+def test_extensions_are_accepted_up_to_the_limit(
     election: Election,
 ) -> None:
     for number in range(1, limits.MAX_EXTENSIONS + 1):
@@ -152,7 +152,7 @@ LONGEST = "é" * (limits.MAX_NAME_BYTES // 2)
     ],
     ids=["shortest", "longest names", "awkward", "all groups", "all choices", "normal forms"],
 )
-def test_a_paper_within_the_limits_is_good(
+def test_ballot_paper_within_the_limits_is_accepted(
     name: str, groups: tuple[str, ...], choices: tuple[str, ...]
 ) -> None:
     assert check_ballot_paper(name, groups, choices) is Outcome.ACCEPTED

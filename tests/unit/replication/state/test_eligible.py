@@ -25,7 +25,7 @@ def in_format_4(*commands):
     return machine
 
 
-def test_batches_of_format_4_leave_the_state_that_the_release_of_that_format_holds():
+def test_batches_of_format_4_give_the_digest_of_the_release_with_that_format():
     machine = in_format_4(
         register("ann", request_id=b"1"),
         register("bob", request_id=b"2"),
@@ -37,7 +37,7 @@ def test_batches_of_format_4_leave_the_state_that_the_release_of_that_format_hol
     assert digest(machine.state).hex() == released
 
 
-def test_an_election_that_is_open_at_the_upgrade_keeps_who_voted_and_left():
+def test_election_open_at_the_upgrade_counts_departed_voters_who_had_voted():
     voters = map(register, ("ann", "bob", "cyn"))
     machine = in_format_4(*voters, create("ann"), cast("bob"), unregister("bob"))
     machine.given(unregister("cyn"))
@@ -58,7 +58,9 @@ def test_an_election_that_ended_before_the_upgrade_stops_following_the_roll():
 
 
 @pytest.mark.parametrize(("late_roll", "entitled"), [(False, 2), (True, 4)])
-def test_a_sealed_electorate_has_only_those_whose_ballots_it_would_take(late_roll, entitled):
+def test_sealed_election_counts_as_eligible_only_voters_whose_ballots_it_accepts(
+    late_roll, entitled
+):
     town = SealedElection({"ann": 1, "bob": 1}, late_roll=late_roll)
 
     def add(name, weight=1):

@@ -34,7 +34,7 @@ def counter(machine):
     return before
 
 
-def test_it_rises_when_the_clock_closes_an_election_and_again_at_its_annulment():
+def test_counter_rises_when_the_clock_closes_an_election_and_again_at_its_annulment():
     machine = with_a_ballot()
     assert counter(machine) == 0
     pass_the_end(machine)
@@ -43,7 +43,7 @@ def test_it_rises_when_the_clock_closes_an_election_and_again_at_its_annulment()
     assert counter(machine) == 2
 
 
-def test_it_does_not_fall_when_a_closed_election_without_ballots_is_removed():
+def test_counter_does_not_fall_when_a_closed_election_without_ballots_is_removed():
     machine = Machine()
     machine.given(register("ann"), create("ann"))
     pass_the_end(machine)
@@ -52,7 +52,7 @@ def test_it_does_not_fall_when_a_closed_election_without_ballots_is_removed():
     assert counter(machine) == before
 
 
-def test_what_a_command_records_is_in_the_snapshot_and_the_digest():
+def test_counter_raised_by_a_command_is_in_the_snapshot_and_the_digest():
     machine = with_a_ballot()
     before = digest(machine.state)
     machine.state.forgetting.record()
@@ -60,7 +60,7 @@ def test_what_a_command_records_is_in_the_snapshot_and_the_digest():
     assert digest(machine.state) != before
 
 
-def test_it_rises_when_a_command_drops_the_participation():
+def test_counter_rises_when_a_command_drops_the_participation():
     machine = with_a_ballot()
     pass_the_end(machine)
     before = counter(machine)

@@ -490,7 +490,7 @@ def test_a_creator_extends_also_after_registering_again(machine: Machine) -> Non
     assert machine.do(extend("ann", END + HOUR, version=2)) is Outcome.ACCEPTED
 
 
-def test_a_creator_who_left_extends_nothing(machine: Machine) -> None:
+def test_unregistered_creator_cannot_extend_their_election(machine: Machine) -> None:
     machine.given(unregister("ann"))
     assert unchanged_by(machine, extend("ann", END + HOUR)) is Outcome.INVALID_TOKEN
 
@@ -578,7 +578,7 @@ CHANGES: tuple[Change, ...] = (closes, everyone_registers_again, everyone_leaves
     ],
     ids=["cast", "extend", "create", "create closed"],
 )
-def test_a_repeated_request_gets_its_first_answer_also_after(
+def test_repeated_request_gets_its_first_answer_after_later_changes(
     machine: Machine, request_of: Callable[[], pb.Command], change: Change
 ) -> None:
     request = request_of()
@@ -588,7 +588,7 @@ def test_a_repeated_request_gets_its_first_answer_also_after(
 
 
 @pytest.mark.parametrize("change", CHANGES)
-def test_another_request_is_still_rejected_after(machine: Machine, change: Change) -> None:
+def test_new_request_is_rejected_after_later_changes(machine: Machine, change: Change) -> None:
     machine.given(cast("bob"))
     change(machine)
     assert not again(machine, cast("bob")).is_acceptance
@@ -685,7 +685,7 @@ def test_another_ballot_of_the_same_voter_is_in_time_by_a_slower_clock(machine: 
     assert machine.do(cast("bob", "yes"), at_us=END - 1) is Outcome.ACCEPTED
 
 
-def test_a_late_ballot_is_known_after_a_snapshot_and_not_before_it_was_cast(
+def test_late_ballot_is_remembered_in_later_snapshots_and_not_in_earlier_ones(
     machine: Machine,
 ) -> None:
     before = machine.state.freeze()
@@ -770,7 +770,7 @@ AWKWARD_NAMES = [
 ]
 
 
-def test_every_awkward_name_is_an_election_a_group_and_a_choice_of_its_own(
+def test_awkward_names_stay_distinct_as_elections_groups_and_choices(
     machine: Machine,
 ) -> None:
     for name in AWKWARD_NAMES:
@@ -802,7 +802,7 @@ def test_a_group_that_is_listed_twice_is_one_group(machine: Machine) -> None:
         (limits.LATEST_US + 1, Outcome.END_TIME_INVALID),
     ],
 )
-def test_an_election_ends_at_a_time_that_can_be_printed(
+def test_end_outside_the_range_of_timestamps_is_rejected(
     machine: Machine, end_us: int, outcome: Outcome
 ) -> None:
     assert machine.do(create("ann", "chair", end_us=end_us)) is outcome
@@ -821,7 +821,7 @@ def test_pages_list_the_elections_in_order_of_name(machine: Machine) -> None:
     assert [election.name for election in machine.state.in_order()] == listed
 
 
-def test_a_request_id_of_somebody_else_is_no_proof_of_having_created_an_election() -> None:
+def test_creation_with_another_voters_request_id_is_no_repeat() -> None:
     machine = Machine()
     machine.given(register("ann"), register("bob"))
     request = create("ann", "lunch", request_id=b"stolen")

@@ -34,7 +34,7 @@ def of(*voters: str) -> Machine:
 
 @pytest.mark.long
 @pytest.mark.parametrize(("attackers", "least"), [(1, 150), (10, 40), (100, 1)])
-def test_voters_who_take_all_they_can_one_after_the_other_leave_something_for_the_next(
+def test_greedy_creators_leave_capacity_for_the_next_voter(
     attackers: int, least: int, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(limits, "MAX_ELECTIONS", 2000)
@@ -105,7 +105,7 @@ def test_a_withdrawal_before_the_first_ballot_releases_the_quota(
 
 
 @pytest.mark.long
-def test_the_dearest_elections_that_one_voter_may_have_cost_a_node_little(
+def test_largest_elections_within_one_voters_quota_take_little_memory(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     """Texts that Python would keep wide, every extension, a ballot; as many as she may.

@@ -48,7 +48,9 @@ def test_keys_are_sent_once_and_other_files_are_replaced(state):
 
 
 @pytest.mark.parametrize(("definition", "left"), [(b"", [2]), (b"frozen", [1, 2])])
-def test_a_new_link_ends_the_old_one_and_drops_its_files_until_the_freeze(state, definition, left):
+def test_new_link_revokes_the_old_one_and_drops_its_files_unless_the_definition_is_fixed(
+    state, definition, left
+):
     put(state, NEW, BEA, definition=definition)
     assert send(state, ADA) is Outcome.INVALID_TOKEN
     assert senders(state) == left
@@ -71,7 +73,7 @@ def test_an_older_format_has_no_relays():
     assert apply(Elections(), DataFormat.V4, put_relay=command) is Outcome.MALFORMED
 
 
-def test_at_the_limit_only_a_finished_election_gives_way():
+def test_new_relay_at_the_limit_evicts_only_that_of_a_finished_election():
     over = set()
     table = Relays(over.__contains__)
     *first, last = (

@@ -112,7 +112,7 @@ def test_an_empty_state_comes_back_empty() -> None:
     assert digest(load(dump(Elections()))) == digest(Elections())
 
 
-def test_the_digest_is_that_of_the_records(machine: Machine, stream: bytes) -> None:
+def test_digest_is_the_hash_of_the_snapshots_records(machine: Machine, stream: bytes) -> None:
     *records, footer = dump(machine.state)
     assert digest(machine.state) == sha256(b"".join(records)).digest()
     assert footer[4:] == stream[-len(footer) + 4 :]
@@ -286,7 +286,7 @@ def test_anything_after_the_footer_is_refused(stream: bytes) -> None:
             load([stream, more])
 
 
-def test_nothing_at_all_is_no_snapshot() -> None:
+def test_empty_stream_is_refused() -> None:
     for chunks in ([], [b""], [b"", b""]):
         with pytest.raises(SnapshotError, match="damaged or cut off"):
             load(chunks)
@@ -295,7 +295,7 @@ def test_nothing_at_all_is_no_snapshot() -> None:
 # ------------------------------------------------------------------ what is sealed and still wrong
 
 
-def test_a_sealed_stream_loads() -> None:
+def test_stream_with_only_a_header_and_its_footer_loads() -> None:
     assert len(load([sealed(HEADER)]).roll) == 0
 
 
@@ -328,7 +328,7 @@ def test_a_newer_version_is_refused_by_number() -> None:
         ),
     ],
 )
-def test_a_sealed_stream_of_senseless_records_is_refused(
+def test_invalid_records_are_refused_even_under_a_valid_footer(
     records: list[pb.SnapshotRecord], why: str
 ) -> None:
     with pytest.raises(SnapshotError, match=why):
@@ -379,12 +379,12 @@ def test_the_order_of_names_restarts_with_each_election() -> None:
 @pytest.mark.parametrize(
     "records", [[voter("a"), CLOCK], [election("a"), voter("a")], [CLOCK, CLOCK]]
 )
-def test_records_in_a_place_of_another_kind_are_refused(records: list[pb.SnapshotRecord]) -> None:
+def test_record_in_the_section_of_another_kind_is_refused(records: list[pb.SnapshotRecord]) -> None:
     with pytest.raises(SnapshotError, match="record is out of order"):
         load([sealed(HEADER, *records)])
 
 
-def test_fields_that_nobody_knows_do_not_live_on_in_the_state() -> None:
+def test_unknown_fields_are_dropped_on_loading() -> None:
     known = pb.VoterState(name="ann")
     strange = pb.VoterState.FromString(known.SerializeToString() + bytes([0xFA, 0x01, 1, 7]))
     loaded = load([sealed(HEADER, pb.SnapshotRecord(voter=strange))])
@@ -409,7 +409,7 @@ def test_a_snapshot_error_is_a_value_error() -> None:
     assert issubclass(SnapshotError, ValueError)
 
 
-def test_after_a_restart_votes_go_on_where_they_were(machine: Machine) -> None:
+def test_voting_continues_after_a_restart(machine: Machine) -> None:
     again = Machine()
     again.state = load(dump(machine.state))
     assert again.do(cast("Zoë", "yes")) is Outcome.ALREADY_CAST
@@ -434,7 +434,7 @@ OLD = bytes.fromhex(
 and another extension of Ann's were late by one clock."""
 
 
-def test_a_snapshot_of_version_2_goes_on_where_it_was() -> None:
+def test_snapshot_of_version_2_loads_and_voting_continues() -> None:
     machine = Machine()
     machine.state = load([OLD])
     assert machine.election().box.choices == ("yes", "no")
@@ -458,14 +458,16 @@ def test_a_weight_and_a_number_survive_a_restart() -> None:
     assert machine.state.roll.get("ann") == ann._replace(weight=1_000_000, number=7)
 
 
-def test_a_weight_that_nobody_can_have_is_refused() -> None:
+def test_weight_beyond_the_limit_is_refused() -> None:
     heavy = pb.SnapshotRecord(voter=pb.VoterState(name="ann", weight=1_000_001))
     with pytest.raises(SnapshotError, match="weight"):
         load([sealed(HEADER, heavy)])
 
 
 @pytest.mark.parametrize(("written_in", "version"), [(None, 3), (2, 4), (3, 4), (4, 5)])
-def test_a_snapshot_is_written_as_all_members_read_it(written_in: int | None, version: int) -> None:
+def test_snapshot_has_the_version_that_every_node_can_read(
+    written_in: int | None, version: int
+) -> None:
     state = Elections()
     if written_in is not None:
         state.set_cluster_config(ClusterConfig((ClusterMember("n1"),), 1, written_in))

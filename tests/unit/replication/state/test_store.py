@@ -57,7 +57,7 @@ def test_later_commands_change_only_the_live_state(change: Callable[[Machine], N
 
 
 @pytest.mark.long
-def test_each_of_many_frozen_states_stays_what_it_was() -> None:
+def test_frozen_states_keep_their_digests_after_later_commands() -> None:
     machine = filled()
     frozen = [(machine.state.freeze(), digest(machine.state))]
     for change in CHANGES.values():
@@ -68,7 +68,7 @@ def test_each_of_many_frozen_states_stays_what_it_was() -> None:
 
 
 @pytest.mark.long
-def test_a_snapshot_is_of_the_moment_when_it_was_asked_for() -> None:
+def test_snapshot_holds_the_state_at_the_call_and_no_later_change() -> None:
     machine = filled()
     before = digest(machine.state)
     stream = dump(machine.state)
@@ -77,7 +77,7 @@ def test_a_snapshot_is_of_the_moment_when_it_was_asked_for() -> None:
 
 
 @pytest.mark.long
-def test_other_threads_write_and_digest_while_this_one_applies() -> None:
+def test_frozen_state_is_dumped_and_digested_by_other_threads_during_commands() -> None:
     machine = filled()
     with ThreadPoolExecutor() as pool:
         before = digest(machine.state)
@@ -90,7 +90,7 @@ def test_other_threads_write_and_digest_while_this_one_applies() -> None:
 
 
 @pytest.mark.long
-def test_after_a_freeze_the_live_state_goes_on_as_if_there_had_been_none() -> None:
+def test_freezing_does_not_change_how_the_live_state_applies_commands() -> None:
     frozen, plain = filled(), Machine()
     plain.state = load(dump(frozen.state))
     for change in (cast("voter 1"), cast("voter 3", "no"), extend("voter 0", END + 1)):
@@ -101,7 +101,7 @@ def test_after_a_freeze_the_live_state_goes_on_as_if_there_had_been_none() -> No
 
 
 @pytest.mark.long
-def test_dismantling_takes_nothing_from_the_live_state_nor_from_another_frozen_one() -> None:
+def test_dismantling_a_view_changes_neither_the_live_state_nor_another_view() -> None:
     machine = filled()
     before = digest(machine.state)
     gone, other = machine.state.freeze(), machine.state.freeze()

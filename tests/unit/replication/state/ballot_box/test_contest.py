@@ -96,14 +96,14 @@ def test_a_vote_is_canonical_json(machine: Machine, packed: bytes) -> None:
     assert machine.do(vote("ann", packed=packed)) is Outcome.VOTE_INVALID
 
 
-def test_one_choice_can_be_named_where_it_answers_everything(machine: Machine) -> None:
+def test_named_choice_is_counted_if_one_choice_fills_the_ballot(machine: Machine) -> None:
     announced(machine, CHAIR)
     machine.given(cast("ann", "Ben", election="board"))
     assert profiles(machine) == [{b"\1": 1}]
     assert machine.do(cast("bob", "Dan", election="board")) is Outcome.CHOICE_NOT_FOUND
 
 
-def test_the_first_ballot_stands(machine: Machine) -> None:
+def test_second_ballot_is_rejected_unless_voters_may_vote_again(machine: Machine) -> None:
     announced(machine)
     first = vote("ann", [0], [])
     machine.given(first, first)
@@ -230,7 +230,7 @@ def record(digest_: bytes, name: str = "board") -> pb.Command:
     return pb.Command(record_result=pb.RecordResult(name=name, digest=digest_))
 
 
-def test_the_first_result_is_the_result(machine: Machine) -> None:
+def test_first_reported_result_is_committed_and_a_different_one_rejected(machine: Machine) -> None:
     announced(machine)
     assert machine.do(record(b"r" * 32)) is Outcome.ELECTION_OPEN
     machine.read(END)

@@ -120,7 +120,7 @@ def test_rows_about_a_closed_election_are_not_dated_before_its_end():
     }
 
 
-def test_it_is_refused_unless_the_clock_is_ahead_and_a_repeat_changes_nothing():
+def test_setting_back_is_refused_unless_the_clock_is_ahead_and_a_repeat_changes_nothing():
     machine, command = Machine(), act("clock-back")
     machine.read(NOW + SECOND)
     assert machine.do(command, at_us=NOW) is Outcome.ACT_REFUSED
@@ -156,7 +156,7 @@ def test_an_expired_lease_stays_expired_and_a_running_one_keeps_its_time_left():
     assert {name: held.end_us for name, held in running.items()} == {"running": NOW + 60 * SECOND}
 
 
-def test_a_meeting_that_began_under_the_wrong_time_has_begun_by_now():
+def test_meetings_times_in_the_future_move_back_with_the_clock():
     hall = Hall(begun=False)
     hall.read(WRONG)
     hall.batch(hall.act("meeting-begin"), check_in(1), at_us=NOON)

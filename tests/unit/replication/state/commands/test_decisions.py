@@ -68,7 +68,7 @@ def test_an_election_without_new_rules_keeps_its_fields() -> None:
     assert set(counted(holding(CHAIR))) == {"definition", "questions", "voted"}
 
 
-def test_removing_voters_who_stayed_away_makes_no_quorum() -> None:
+def test_removing_absent_voters_does_not_produce_a_quorum() -> None:
     machine = holding(replace(FEE, quorum=HALF))
     machine.given(vote("ann", YES), unregister("cyn"), unregister("dan"))
     found = counted(machine)
@@ -153,12 +153,14 @@ def test_a_withdrawal_leaves_a_frozen_state_unchanged() -> None:
         ("No", "fee", Outcome.NOT_A_CANDIDATE),
     ],
 )
-def test_only_candidates_withdraw(name: str, question: str, outcome: Outcome) -> None:
+def test_withdrawal_must_name_a_candidate_of_a_question(
+    name: str, question: str, outcome: Outcome
+) -> None:
     machine = holding(replace(CHAIR, none_of_the_above="Cyn"), FEE)
     assert machine.do(withdrawal(name, question)) is outcome
 
 
-def test_an_election_without_a_definition_has_neither_action() -> None:
+def test_election_without_a_definition_takes_no_withdrawal_and_no_casting_vote() -> None:
     machine = Machine()
     machine.given(register("ann"), create("ann", "board"))
     assert machine.batch(withdrawal("yes", "1"), casting()) == [Outcome.NOT_BY_HAND] * 2
@@ -235,7 +237,7 @@ def test_a_sealed_election_takes_each_action_at_its_time() -> None:
 # ------------------------------------------------------------------ older formats
 
 
-def test_an_older_batch_rejects_everything_new_and_changes_nothing() -> None:
+def test_batch_of_an_older_format_rejects_decision_rules_and_changes_nothing() -> None:
     town = SealedElection(questions=(CHAIR, FEE))
     town.enroll()
     town.freeze()

@@ -53,7 +53,7 @@ def last_row(machine):
     return row["what"], row["object"]
 
 
-def test_ballots_and_participation_go_and_the_result_stays():
+def test_deletion_drops_ballots_and_participation_and_keeps_the_result():
     machine = voted(revote=True)
     machine.given(vote("ann", [2]))
     machine.read(END)
@@ -72,7 +72,7 @@ def test_ballots_and_participation_go_and_the_result_stays():
     assert last_row(machine) == ("delete", {"name": "board"})
 
 
-def test_a_repeated_ballot_is_told_deleted_whatever_became_of_its_voter():
+def test_repeated_ballot_gets_election_deleted_even_if_its_voter_has_left():
     machine = counted()
     machine.given(register("ann", "guests", key=b"n" * 32), delete(machine.state))
     assert machine.do(vote("ann", [0], request_id=RECEIPT)) is Outcome.ELECTION_DELETED
@@ -90,7 +90,7 @@ def test_a_repeat_gets_the_first_answer_and_another_deletion_leaves_no_row():
     assert (len(machine.state.audit_log), machine.state.forgetting.counter) == (rows, forgotten)
 
 
-def test_it_is_refused_until_the_election_is_counted_and_its_tie_decided():
+def test_deletion_is_refused_until_the_election_is_counted_and_its_tie_decided():
     machine = voted(FEE)
     assert machine.do(delete(machine.state, "other")) is Outcome.ELECTION_NOT_FOUND
     assert machine.do(delete(machine.state)) is Outcome.ELECTION_OPEN
@@ -210,7 +210,7 @@ def test_an_annulled_sealed_election_can_be_deleted():
     assert held.election(held.definition.title).annulled_because
 
 
-def test_a_meetings_attendance_goes_with_its_last_vote_and_the_totals_stay():
+def test_meetings_attendance_is_deleted_with_its_last_vote_and_the_totals_stay():
     hall = meeting_state.Hall()
     hall.arrive(1, 2)
     assert hall.proxy(3, 1) is Outcome.ACCEPTED
@@ -232,7 +232,7 @@ def test_a_meetings_attendance_goes_with_its_last_vote_and_the_totals_stay():
     assert (hall.election("first").presence, hall.election("first").entitled) == (presence, b"")
 
 
-def test_the_attendance_also_goes_if_the_last_vote_is_withdrawn():
+def test_attendance_is_also_deleted_if_the_last_vote_is_withdrawn():
     hall = meeting_state.Hall()
     hall.arrive(1, 2)
     for name in ("held", "unused"):

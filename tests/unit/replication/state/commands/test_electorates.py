@@ -84,7 +84,7 @@ def test_an_announcement_needs_the_exact_head_and_a_token():
     assert made(club).may_add == 10
 
 
-def test_a_login_votes_only_where_its_key_is_the_entrys(club):
+def test_login_votes_in_an_electorate_only_if_its_key_is_the_entrys(club):
     assert club.refuses(vote("ada", [0])) is Outcome.GROUP_NOT_ALLOWED
     assert club.do(vote("cyd", [0])) is Outcome.ACCEPTED
     assert club.vote("cyd") is Outcome.ALREADY_CAST
@@ -287,7 +287,7 @@ def test_a_meetings_members_and_cards_are_its_entries():
     assert (list(hall.state.electorates), shared_rows(hall)) == ([], [])
 
 
-def test_a_struck_member_returns_to_a_meeting_with_the_same_code():
+def test_removed_member_returns_to_a_meeting_with_the_same_code():
     hall = OwnHall()
     hall.given(hall.act("meeting-begin"))
     card, first = hall.new_card(), hall.registrar.batch(entry("x", 9), names="x")
@@ -310,7 +310,7 @@ def test_a_struck_member_returns_to_a_meeting_with_the_same_code():
     assert hall.now.presence.members == Headcount(6, 7)
 
 
-def test_a_planned_meeting_keeps_its_settings_and_strikes_before_an_erasure():
+def test_planned_meeting_keeps_its_settings_and_needs_a_removal_before_an_erasure():
     hall = OwnHall()
     changed = put_meeting(replace(hall.terms, audience="members"), hall.terms)
     assert hall.do(changed) is Outcome.MEETING_IN_USE

@@ -71,7 +71,7 @@ def test_the_name_leaves_every_part_of_the_state_and_the_counts_stay(machine):
     assert machine.do(erase(NAME)) is Outcome.VOTER_NOT_FOUND
 
 
-def test_a_voter_who_can_vote_or_has_voted_stays_until_the_election_is_over(machine):
+def test_voter_who_can_vote_or_has_voted_is_not_erased_until_the_election_is_over(machine):
     machine.given(create("bob"))
     assert reasons(machine, NAME) == [Reason.CAN_VOTE]
     assert machine.do(erase(NAME)) is Outcome.VOTER_IN_ELECTION
@@ -92,7 +92,7 @@ def test_an_election_that_has_not_opened_is_no_obstacle_and_loses_the_voter(mach
 
 
 @pytest.mark.parametrize("restarts", [False, True])
-def test_an_old_token_is_useless_for_whoever_gets_the_name_next(machine, restarts):
+def test_old_token_is_invalid_for_the_next_voter_with_an_erased_name(machine, restarts):
     machine.given(erase(NAME))
     if restarts:
         machine.restart()
@@ -101,7 +101,7 @@ def test_an_old_token_is_useless_for_whoever_gets_the_name_next(machine, restart
     assert machine.do(cast(NAME, version=2)) is Outcome.ACCEPTED
 
 
-def test_nobody_takes_over_an_opaque_id():
+def test_opaque_id_cannot_be_registered_as_a_name():
     hall, command = Hall(begun=False), erase("m1", keys("m1")[0])
     hall.sign(Remove(1))
     hall.given(command)

@@ -77,7 +77,7 @@ def test_a_show_of_hands_is_a_closed_vote_like_any_other():
     assert result(hall) == counted
 
 
-def test_weights_need_no_heads_unless_a_rule_does():
+def test_weighted_show_of_hands_needs_totals_by_heads_only_if_a_rule_uses_them():
     hall = prepared(motion(weighted=True))
     hall.given(showing(hall, Hands(weights=(5, 2, 0, 0))), hall.put_vote("both", motion(**BOTH)))
     hall.given(showing(hall, Hands((1, 2, 0, 0), (5, 2, 0, 0)), "both"))
@@ -106,7 +106,7 @@ def test_weights_need_no_heads_unless_a_rule_does():
         (motion([1, 2, 3]), Hands((0, 0, 0, 0)), Outcome.NOBODY_ENTITLED, ""),
     ],
 )
-def test_totals_must_fit_the_vote_and_those_entitled(draft, totals, outcome, words):
+def test_totals_of_hands_must_fit_the_vote_and_the_entitled_voters(draft, totals, outcome, words):
     hall = prepared(draft)
     command = showing(hall, totals)
     assert (hall.do(command), hall.meeting.current) == (outcome, None)
@@ -156,7 +156,7 @@ def test_an_annulled_show_of_hands_stays_on_the_agenda_even_without_hands():
     assert not hall.state.uncounted
 
 
-def test_the_chair_shows_an_unopened_vote_until_any_opens_or_it_goes():
+def test_shown_vote_is_cleared_when_any_vote_opens_or_it_is_deleted():
     hall = prepared()
 
     def show(name):
@@ -179,7 +179,7 @@ def test_the_chair_shows_an_unopened_vote_until_any_opens_or_it_goes():
         assert hall.meeting.shown == ""
 
 
-def test_the_new_rows_need_format_6_and_enter_no_record():
+def test_actions_of_the_meeting_floor_need_format_6_and_enter_no_record():
     hall = prepared()
     rows = list(hall.state.audit_log.freeze().chain(SHARED).rows())
     assert hall.do(hall.act("meeting-code", member=999)) is Outcome.NOT_A_MEMBER
@@ -240,7 +240,7 @@ def test_a_roll_call_keeps_each_members_answer_from_the_close_to_the_deletion():
 
 
 @pytest.mark.parametrize(("draft", "last"), [(motion(), "close"), (ROLL_CALL, "annul")])
-def test_no_other_vote_and_no_annulled_one_keeps_names(draft, last):
+def test_only_a_roll_call_that_is_not_annulled_keeps_answers_by_member(draft, last):
     hall = prepared(draft)
     hall.given(hall.opening("fee"), ballot(1, "fee"))
     hall.given(act(last, name="fee", **({"reason": "Noise"} if last == "annul" else {})))

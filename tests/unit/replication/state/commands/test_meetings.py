@@ -82,7 +82,7 @@ def test_a_quorum_of_those_present_or_represented_follows_the_proxies():
         (Quorum(Threshold(1, 6)), True),
     ],
 )
-def test_a_quorum_is_a_share_of_all_members(quorum, met):
+def test_quorum_is_measured_against_all_members(quorum, met):
     hall = Hall(weights={3: 5}, quorum=quorum)
     hall.arrive(1, 2)
     hall.proxy(3, 1)
@@ -198,7 +198,7 @@ def test_proxies_form_no_chains_and_stay_among_members():
         assert hall.proxy(member, holder) is Outcome.NOT_A_MEMBER
 
 
-def test_a_card_is_new_of_this_meeting_and_of_the_members_weight():
+def test_card_must_be_unused_belong_to_the_meeting_and_have_the_members_weight():
     hall = Hall()
     hall.proxy(1, 2)
     used = hall.card_of(1)
@@ -223,7 +223,7 @@ def test_a_proxy_given_in_the_hall_counts_once_the_member_leaves_and_ends_at_the
     assert not hall.now.proxies
 
 
-def test_cards_count_nowhere_else():
+def test_cards_are_not_counted_as_voters_outside_their_meeting():
     hall = Hall()
     hall.proxy(2, 1)
     card, group = card_name(hall.card_of(2)), card_group(TERMS.meeting_id)
@@ -263,7 +263,7 @@ def test_check_ins_need_a_member_and_an_open_meeting():
     assert hall.do(hall.act("meeting-begin")) is Outcome.MEETING_ENDED
 
 
-def test_nobody_can_fill_the_journal_and_a_full_hall_can_be_left(monkeypatch):
+def test_own_check_ins_are_limited_and_members_can_leave_a_full_meeting(monkeypatch):
     monkeypatch.setattr(limits, "MAX_OWN_CHECK_INS", 2)
     monkeypatch.setattr(limits, "MAX_PRESENT", 2)
     hall = Hall()
@@ -275,7 +275,7 @@ def test_nobody_can_fill_the_journal_and_a_full_hall_can_be_left(monkeypatch):
     hall.given(check_in(2, present=False), check_in(3))
 
 
-def test_somebody_who_leaves_the_roll_stops_counting_with_their_proxies():
+def test_member_removed_from_the_roll_stops_counting_with_their_proxies():
     hall = Hall()
     hall.arrive(1, 2, 3)
     hall.proxy(4, 1)
@@ -370,7 +370,7 @@ def test_meetings_votes_and_elections_never_share_a_name():
     hall.given(put_meeting(None, TERMS), create("m1", "fee"))
 
 
-def test_terms_keep_what_attendance_and_links_depend_on():
+def test_terms_that_attendance_and_links_depend_on_cannot_change():
     hall = Hall()
     hall.arrive(1)
     hall.proxy(2, 1)

@@ -99,7 +99,7 @@ def test_a_repeated_action_is_idempotent(
     assert len(machine.state.audit_log) == 2
 
 
-def test_an_id_is_taken_once(machine: Machine) -> None:
+def test_action_id_cannot_be_reused_for_another_action(machine: Machine) -> None:
     machine.given(draft(BOARD, act_id=b"1" * 16))
     other = act("annul", act_id=b"1" * 16, name="board", reason="a slip")
     assert machine.do(other) is Outcome.REQUEST_ID_REUSED
@@ -195,13 +195,13 @@ def test_replacing_a_draft_needs_its_current_hash(machine: Machine) -> None:
     machine.given(announce(other))
 
 
-def test_a_draft_can_be_thrown_away(machine: Machine) -> None:
+def test_draft_can_be_deleted(machine: Machine) -> None:
     machine.given(draft(BOARD))
     machine.given(act("draft", definition="", name="board", replaces=hash_of(BOARD)))
     assert machine.do(announce(BOARD)) is Outcome.DRAFT_NOT_FOUND
 
 
-def test_there_are_so_many_drafts_at_once(machine: Machine) -> None:
+def test_number_of_drafts_is_limited(machine: Machine) -> None:
     machine.given(*(draft(BOARD, str(number)) for number in range(limits.MAX_DRAFTS)))
     assert machine.do(draft(BOARD)) is Outcome.TOO_MANY_DRAFTS
     machine.given(announce(BOARD, "7"), draft(BOARD))
@@ -242,7 +242,7 @@ def test_a_malformed_action_is_rejected(machine: Machine, flawed: pb.Command) ->
 # ------------------------------------------------------------------ what becomes of elections
 
 
-def test_officers_extend_any_election_and_only_to_later(machine: Machine) -> None:
+def test_officers_can_move_the_end_of_any_election_but_only_later(machine: Machine) -> None:
     machine.given(create("ann"))
     announced(machine)
     for name in ("budget", "board"):
@@ -277,7 +277,7 @@ def test_an_election_ends_by_hand_only_if_its_definition_says_so(machine: Machin
     assert machine.is_closed("quick")
 
 
-def test_after_quiet_hours_it_ends_by_hand_when_it_is_ended_not_when_the_last_thing_happened(
+def test_close_by_hand_after_an_idle_period_has_the_proposers_time(
     machine: Machine,
 ) -> None:
     announced(machine, close_by_hand=True)
@@ -313,7 +313,7 @@ def test_an_election_is_taken_over_when_its_creator_has_left(machine: Machine) -
     assert machine.do(extend("bob", END + 2)) is Outcome.NOT_CREATOR
 
 
-def test_a_name_that_was_freed_gives_nobody_its_former_owners_powers(machine: Machine) -> None:
+def test_voter_with_a_reused_name_does_not_inherit_its_elections(machine: Machine) -> None:
     machine.given(create("ann"), unregister("ann"), register("ann"))  # another Ann
     assert machine.do(extend("ann", END + 1, version=2)) is Outcome.NOT_CREATOR
     machine.given(
@@ -324,7 +324,7 @@ def test_a_name_that_was_freed_gives_nobody_its_former_owners_powers(machine: Ma
     machine.given(extend("ann", END + 2, name="lunch", version=3))
 
 
-def test_officers_say_whose_voters_create_elections(machine: Machine) -> None:
+def test_officers_set_the_groups_that_may_create_elections(machine: Machine) -> None:
     machine.given(act("creators", groups=["board"]))
     assert machine.do(create("ann")) is Outcome.NOT_A_CREATOR
     machine.given(act("creators", everyone=True), create("ann"), act("creators", groups=[]))
@@ -344,7 +344,7 @@ def test_the_initial_creators_apply_unless_an_officer_has_set_them(
     assert other.do(create("ann")) is Outcome.NOT_A_CREATOR
 
 
-def test_courses_calls_vote_and_are_counted_as_before(machine: Machine) -> None:
+def test_course_calls_still_vote_and_are_counted(machine: Machine) -> None:
     machine.given(create("ann"), cast("ann", "no"), vote("bob", [1], election="budget"))
     assert machine.election().box.tally == [0, 2]
     assert machine.do(vote("ann", [0], election="budget")) is Outcome.ALREADY_CAST

@@ -80,7 +80,7 @@ def test_a_mark_needs_an_open_election_with_paper_and_an_entry_whose_keys_office
     assert (club.do(mark(1)), club.refuses(mark(2))) == (Outcome.ACCEPTED, Outcome.TOO_MANY_MARKS)
 
 
-def test_after_the_end_it_takes_only_marks_and_papers_until_they_are_done():
+def test_election_takes_only_marks_and_papers_from_its_end_until_paper_done():
     club = postal(revote=True)
     club.vote("ada", 1)
     club.given(mark(2))
@@ -111,7 +111,7 @@ def test_after_the_end_it_takes_only_marks_and_papers_until_they_are_done():
 
 
 @pytest.mark.parametrize("stops", [[], [END]], ids=["in one step", "after the end"])
-def test_the_deadline_closes_it_by_the_cluster_clock(stops):
+def test_election_that_awaits_paper_closes_at_the_deadline_by_the_cluster_clock(stops):
     club = postal()
     club.given(mark(1))
     for stop in stops:
@@ -186,7 +186,7 @@ def test_papers_count_by_weight_and_by_heads_and_a_spoilt_answer_voids_one_quest
     assert (motion_["counts"], motion_["decision"]) == ([5, 2, 0], "rejected")
 
 
-def test_a_mark_makes_the_election_touched_and_goes_with_its_annulment():
+def test_election_with_a_mark_is_annulled_instead_of_removed_and_loses_its_marks():
     club = postal()
     club.given(mark(1), act("close", name="board"), stack(Papers(ANN)))
     before = club.state.forgetting.counter
@@ -327,7 +327,7 @@ def test_from_format_7_a_deletion_keeps_the_totals_of_the_marks(version, kept):
     assert (election.missing_weight, election.disputed_marks) == kept
 
 
-def test_a_member_who_has_voted_and_was_struck_gets_no_paper():
+def test_member_who_has_voted_and_was_removed_gets_no_paper():
     hall = PaperHall()
     hall.arrive(1)
     hall.open("fee")

@@ -44,7 +44,7 @@ def test_only_elections_that_may_lack_ballots_keep_the_restore_and_get_more_time
     assert machine.do(cast("ann"), at_us=LATE) is Outcome.ACCEPTED
 
 
-def test_a_signed_list_of_ballots_lacks_none():
+def test_restore_is_not_noted_in_an_election_with_an_attested_board():
     town = SealedElection()
     town.begin()
     town.cast("ada", [0])
@@ -64,7 +64,7 @@ def test_an_officer_settles_only_the_restores_that_they_have_seen():
     assert (machine.state.restores, machine.election().restore) == ((), Restore(NOON, NOON + 2))
 
 
-def test_the_list_is_bounded_and_takes_only_times():
+def test_list_of_restores_is_bounded_and_rejects_invalid_times():
     machine = Machine()
     machine.given(*(note(at_us=LATE + each) for each in range(MAX_RESTORES + 1)))
     assert machine.do(note(until_us=2**62)) is Outcome.MALFORMED

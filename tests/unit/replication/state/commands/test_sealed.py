@@ -33,7 +33,7 @@ def test_a_whole_election_leaves_a_record_in_which_the_audit_finds_nothing() -> 
     assert report.reached == "final"
 
 
-def test_a_node_that_was_down_goes_on_at_every_step() -> None:
+def test_sealed_election_survives_a_restart_at_every_step() -> None:
     town = SealedElection()
     town.begin()
     town.restart()
@@ -49,7 +49,7 @@ def test_a_node_that_was_down_goes_on_at_every_step() -> None:
     town.restart()
 
 
-def test_the_same_ballot_again_is_accepted_again(election: SealedElection) -> None:
+def test_repeated_ballot_is_accepted_again(election: SealedElection) -> None:
     assert election.cast("ada", [0]) is Outcome.ACCEPTED
     assert election.cast("ada", [0]) is Outcome.ACCEPTED
 
@@ -73,7 +73,9 @@ def test_a_forged_ballot_does_not_replace_a_good_one(election: SealedElection) -
     assert [row.ballot for row in election.rows()] == [election.ballots["ada"].cast]
 
 
-def test_true_bytes_under_a_false_signature_do_not_stay(election: SealedElection) -> None:
+def test_ballot_with_a_false_signature_is_replaced_by_its_signed_copy(
+    election: SealedElection,
+) -> None:
     ballot = election.seal("ada", [0]).cast
     election.do(election.casting("ada", ballot, bytes(64)), at_us=election.now_us)
     assert election.cast("ada", [0]) is Outcome.ACCEPTED
@@ -85,7 +87,7 @@ def test_a_ballot_of_another_length_is_refused(election: SealedElection) -> None
     assert outcome is Outcome.VOTE_INVALID
 
 
-def test_nobody_votes_before_a_majority_of_nodes_holds_the_election() -> None:
+def test_ballot_is_early_until_a_majority_has_attested_the_announcement() -> None:
     town = SealedElection()
     town.enroll()
     town.freeze()
@@ -99,7 +101,7 @@ def test_nobody_votes_before_a_majority_of_nodes_holds_the_election() -> None:
     assert town.cast("ada", [0]) is Outcome.ACCEPTED
 
 
-def test_no_proposer_can_say_for_good_that_a_voter_is_late(election: SealedElection) -> None:
+def test_ballot_that_one_clock_found_late_can_be_sent_again(election: SealedElection) -> None:
     """She has this one ballot, and who lies, or has a wrong clock, leads for a while only."""
     ballot = election.casting("ada", election.seal("ada", [0]).cast)
     assert election.do(ballot, at_us=ENDS, by="n3") is Outcome.ELECTION_CLOSED
@@ -109,7 +111,7 @@ def test_no_proposer_can_say_for_good_that_a_voter_is_late(election: SealedElect
     assert election.do(ballot, at_us=election.now_us, by="n2") is Outcome.ACCEPTED
 
 
-def test_the_roll_is_frozen(election: SealedElection) -> None:
+def test_frozen_roll_rejects_changes_and_removals(election: SealedElection) -> None:
     for act in (Change(1, "members", 2), Remove(1)):
         assert election.do(election.roll_batch(act)) is Outcome.ROLL_FROZEN
 
@@ -129,14 +131,14 @@ def test_a_lost_letter_is_reissued_only_before_voting(election: SealedElection) 
     assert election.cast("bob", [0]) is Outcome.ACCEPTED
 
 
-def test_only_so_many_letters_are_replaced(election: SealedElection) -> None:
+def test_reissued_letters_are_limited_by_the_definition(election: SealedElection) -> None:
     for name in ("ada", "bob"):
         election.give(reissue(election, name))
         election.taken()
     assert election.do(reissue(election, "cyd")) is Outcome.ROLL_FROZEN
 
 
-def test_a_false_ballot_does_not_keep_a_letter_from_being_replaced(
+def test_forged_ballot_does_not_prevent_a_reissue(
     election: SealedElection,
 ) -> None:
     forged = election.casting("ada", election.seal("ada", [1]).cast, bytes(64))
@@ -149,7 +151,7 @@ def test_the_freeze_ends_when_the_board_is_attested(election: SealedElection) ->
     election.give(election.roll_batch(Remove(1)))
 
 
-def test_the_end_moves_only_to_later_and_before_it_has_come(election: SealedElection) -> None:
+def test_end_moves_only_later_and_only_while_the_election_is_open(election: SealedElection) -> None:
     assert election.do(election.about("extend", ends=ENDS - 1)) is Outcome.ACT_REFUSED
     election.give(election.about("extend", ends=ENDS + HOUR))
     election.wait(ENDS)
@@ -159,7 +161,7 @@ def test_the_end_moves_only_to_later_and_before_it_has_come(election: SealedElec
     assert election.do(late, at_us=election.now_us) is Outcome.ACT_REFUSED
 
 
-def test_of_two_boards_the_first_majority_stands(election: SealedElection) -> None:
+def test_first_board_that_a_majority_signs_is_committed(election: SealedElection) -> None:
     election.cast("ada", [0])
     election.wait(ENDS)
     other = signed_messages.Head.of([b"another"])
@@ -171,7 +173,7 @@ def test_of_two_boards_the_first_majority_stands(election: SealedElection) -> No
         election.attest(pb.Attest.KIND_BOARD, subject, nodes=[2])
 
 
-def test_a_node_has_one_word_about_a_board(election: SealedElection) -> None:
+def test_node_cannot_sign_two_different_boards(election: SealedElection) -> None:
     """Else one of them could fill the state, until no snapshot of it can be read."""
     election.wait(ENDS)
     election.attest(pb.Attest.KIND_BOARD, bytes(40), nodes=[3])
@@ -180,7 +182,7 @@ def test_a_node_has_one_word_about_a_board(election: SealedElection) -> None:
     assert len(election.held.pending) == 1
 
 
-def test_a_layer_has_no_files_of_a_weight_that_nobody_has(election: SealedElection) -> None:
+def test_step_with_a_weight_outside_the_definition_is_malformed(election: SealedElection) -> None:
     election.close()
     step = pb.PutStep(election=election.definition.e, layer=1, step=bytes(32))
     step.files.add(weight=2, list=bytes(32), account=bytes(32))
@@ -281,7 +283,9 @@ def test_a_trustee_can_dispute_a_loss_only_before_the_layer_is_decrypted(
     assert election.do(note) is Outcome.ACT_REFUSED
 
 
-def test_an_annulled_election_takes_nothing_more(election: SealedElection) -> None:
+def test_annulled_election_takes_no_ballot_or_action_and_ends_its_freeze(
+    election: SealedElection,
+) -> None:
     election.cast("ada", [0])
     election.give(election.about("annul", reason="a fire"))
     assert election.cast("bob", [0]) is Outcome.ELECTION_ANNULLED
@@ -292,7 +296,7 @@ def test_an_annulled_election_takes_nothing_more(election: SealedElection) -> No
 
 
 @pytest.mark.parametrize("reason", ["", "x" * 501])
-def test_it_is_annulled_for_a_reason(election: SealedElection, reason: str) -> None:
+def test_annulment_needs_a_valid_reason(election: SealedElection, reason: str) -> None:
     """Without one it would go on, on a roll that no longer stands still."""
     assert election.do(election.about("annul", reason=reason)) is Outcome.REASON_INVALID
     assert election.do(election.roll_batch(Remove(1))) is Outcome.ROLL_FROZEN
@@ -323,7 +327,7 @@ def missing(town: SealedElection, name: str) -> pb.Command:
     return pb.Command(put_note=note)
 
 
-def test_no_ballot_is_called_missing_that_may_still_come(election: SealedElection) -> None:
+def test_ballot_cannot_be_reported_missing_before_the_close(election: SealedElection) -> None:
     """Else a node and a voter make a row that convicts all who sign the log with it."""
     note = missing(election, "ada")
     assert election.do(note) is Outcome.ACT_REFUSED
@@ -332,7 +336,7 @@ def test_no_ballot_is_called_missing_that_may_still_come(election: SealedElectio
     assert election.do(note) is Outcome.ACT_REFUSED
 
 
-def test_a_ballot_is_missing_that_is_there_under_a_false_signature(
+def test_ballot_stored_with_a_false_signature_counts_as_missing(
     election: SealedElection,
 ) -> None:
     ballot = election.seal("ada", [0]).cast
@@ -341,7 +345,7 @@ def test_a_ballot_is_missing_that_is_there_under_a_false_signature(
     election.give(missing(election, "ada"))
 
 
-def test_new_keys_after_the_end_hide_no_missing_ballot_and_make_none(
+def test_new_keys_after_the_end_do_not_change_which_ballots_are_missing(
     election: SealedElection,
 ) -> None:
     lost = missing(election, "ada")
@@ -360,7 +364,7 @@ def test_an_outcome_is_published_as_it_was_counted(election: SealedElection) -> 
     assert election.do(other) is Outcome.ELECTION_OPEN
 
 
-def test_it_is_not_confirmed_while_complaints_may_come() -> None:
+def test_outcome_is_not_confirmed_during_the_time_for_complaints() -> None:
     town = SealedElection()
     town.begin()
     town.cast("ada", [0])

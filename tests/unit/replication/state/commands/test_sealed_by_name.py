@@ -29,7 +29,9 @@ def do(replay: Replay, command: pb.Command) -> Outcome:
 
 
 @pytest.mark.parametrize("vote", [{"vote": b"[[0]]"}, {"choice": "yes"}], ids=["vote", "choice"])
-def test_a_plain_ballot_is_none(replay: Replay, vote: dict[str, object]) -> None:
+def test_plain_ballot_is_rejected_by_a_sealed_election(
+    replay: Replay, vote: dict[str, object]
+) -> None:
     voter = next(each for each in replay.state.roll if each.group in replay.definition.groups)
     bearer = pb.Bearer(voter_name=voter.name, key_version=voter.key_version)
     ballot = pb.CastBallot(
@@ -55,7 +57,7 @@ def test_a_plain_ballot_is_none(replay: Replay, vote: dict[str, object]) -> None
         ("take-over", {"to": ""}),
     ],
 )
-def test_an_officer_changes_it_only_by_its_hash(
+def test_action_that_names_a_sealed_election_by_name_is_refused(
     replay: Replay, what: str, output: dict[str, object]
 ) -> None:
     before = digest(replay.state.freeze())
@@ -65,7 +67,7 @@ def test_an_officer_changes_it_only_by_its_hash(
     assert digest(replay.state.freeze()) == before
 
 
-def test_nobody_withdraws_it_by_a_call_that_no_record_shows(replay: Replay) -> None:
+def test_unsigned_call_cannot_withdraw_a_sealed_election(replay: Replay) -> None:
     change = pb.WithdrawElection(request_id=b"w" * 16, name=replay.definition.title, reason="so")
     assert do(replay, pb.Command(withdraw_election=change)) is Outcome.ACT_REFUSED
     assert replay.state.sealed(replay.e) is not None

@@ -22,7 +22,7 @@ def close_early(election, at_us=None):
     return election.do(election.about("close-early"), at_us=at_us or election.now_us)
 
 
-def test_an_early_close_counts_what_came_before_it_and_nothing_after_it():
+def test_early_close_counts_earlier_ballots_and_rejects_later_ones():
     election = begun(close_by_hand=True)
     first, second, *_ = election.voters
     assert election.cast(first, [0]) is Outcome.ACCEPTED
@@ -46,13 +46,13 @@ def test_an_early_close_counts_what_came_before_it_and_nothing_after_it():
     assert any("ended the voting early" in note for note in report.notes)
 
 
-def test_only_a_definition_that_says_so_allows_it():
+def test_early_close_needs_a_definition_that_allows_it():
     election = begun()
     assert close_early(election) is Outcome.NOT_BY_HAND
     assert election.cast(next(iter(election.voters)), [0]) is Outcome.ACCEPTED
 
 
-def test_it_is_refused_before_voting_begins_and_after_the_end():
+def test_early_close_is_refused_before_voting_begins_and_after_the_end():
     election = SealedElection(close_by_hand=True)
     for step in (election.enroll, election.freeze, election.define, election.accept):
         step()
@@ -78,13 +78,13 @@ def with_rows(election, rows):
 
 
 @pytest.mark.parametrize("forgery", FORGERIES)
-def test_both_readers_refuse_a_close_against_the_rules(forgery):
+def test_both_auditors_refuse_an_early_close_that_breaks_the_rules(forgery):
     election = begun(close_by_hand=True)
     assert not with_rows(election, FORGERIES[forgery](election)).is_good
 
 
 @pytest.mark.parametrize("allowed", [False, True])
-def test_both_readers_ask_the_definition(allowed):
+def test_both_auditors_refuse_an_early_close_that_the_definition_does_not_allow(allowed):
     election = begun(close_by_hand=allowed)
     rows = [about(election, "close-early"), own(election, "close")]
     assert with_rows(election, rows).is_good is allowed
@@ -99,7 +99,7 @@ def test_both_readers_ask_the_definition(allowed):
         ({"key_holder": "officer", "version": 3}, "the only trustee"),
     ],
 )
-def test_the_new_fields_have_one_spelling(fields, reason):
+def test_newer_fields_of_a_definition_have_one_canonical_form(fields, reason):
     usual = from_json(begun().definition.written)
     assert usual["version"] == 1
     with pytest.raises(ValueError, match=reason):

@@ -99,7 +99,7 @@ def test_a_record_has_only_its_own_rows_and_survives_erasure_and_deletion():
     assert town.state.access("Board 2027") == (READ_TOKEN, True)
 
 
-def test_a_record_of_the_old_kind_has_nothing_for_members_only():
+def test_record_with_the_shared_chain_has_no_rows_for_members_only():
     town, secret = (
         SealedElection(),
         actions.define(codes="election", audience="members", ends_us=ENDS),
@@ -131,7 +131,7 @@ def test_a_record_of_the_old_kind_has_nothing_for_members_only():
         ("token", Outcome.MALFORMED, ""),
     ],
 )
-def test_nothing_is_announced_that_would_fail_the_audit(mistake, outcome, words):
+def test_electorate_that_would_fail_the_audit_is_not_announced(mistake, outcome, words):
     wrong = {"classes": {"classes": (WeightClass(1, 8),)}, "token": {"audience": bytes(32)}}
     town = OwnElection(**wrong.get(mistake, {}))
     town.numbers["ada"] = 99 if mistake == "order" else 1

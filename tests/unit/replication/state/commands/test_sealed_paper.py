@@ -134,7 +134,7 @@ def test_receipts_under_a_marks_key_and_under_the_entrys_own_stay_evidence():
     assert len(town.state.audits[town.definition.e][0].history.differs) == 2
 
 
-def test_a_marks_key_is_fresh_and_stays_its_own():
+def test_marks_key_must_be_unused_and_is_never_given_to_an_entry():
     town = Postal()
     town.mark("ada")
     taken = public(town.ballot_key("ada"))
@@ -161,7 +161,7 @@ def test_a_mark_needs_paper_in_the_definition_and_an_open_election():
     assert early.state.next_end_us() is None
 
 
-def test_after_an_early_close_the_deadline_closes_it():
+def test_election_closed_early_awaits_paper_until_the_deadline():
     town = Postal()
     town.give(town.about("close-early"))
     assert town.tries("close-early") is town.cast("ada", [0]) is Outcome.ELECTION_CLOSED

@@ -13,7 +13,7 @@ from support.sealed.people import signing_key
 from support.sealed.secret_vote import CARD, MOTION, SecretVote
 
 
-def test_only_the_entitled_set_casts_whoever_arrives_meanwhile():
+def test_members_who_arrive_after_the_opening_cannot_cast():
     vote = SecretVote()
     vote.begin()
     vote.arrive("hal", "dan")
@@ -41,7 +41,7 @@ def test_a_check_in_does_not_outdate_a_definition():
     assert vote.try_to_announce() is Outcome.VOTE_OPENED
 
 
-def test_a_change_of_the_roll_outdates_it_also_under_the_new_head():
+def test_change_of_the_roll_outdates_a_definition_even_with_the_new_head():
     vote = SecretVote()
     vote.define()
     vote.give(vote.roll_batch(Change(1, "guests", 1)))

@@ -29,7 +29,7 @@ def machine() -> Machine:
 # ------------------------------------------------------------------ before the first ballot
 
 
-def test_an_election_that_is_withdrawn_before_its_first_ballot_has_never_been(
+def test_election_withdrawn_before_its_first_ballot_is_removed(
     machine: Machine,
 ) -> None:
     machine.given(create("ann"))
@@ -53,7 +53,7 @@ def test_a_withdrawn_election_does_not_come_back_with_the_request_that_created_i
     assert machine.state.in_order() == []
 
 
-def test_a_withdrawal_says_nothing_of_another_election_that_was_created_under_the_same_id(
+def test_withdrawal_does_not_affect_another_election_with_the_same_request_id(
     machine: Machine,
 ) -> None:
     other = create("ann", "other", request_id=b"same")
@@ -107,7 +107,7 @@ def test_an_election_that_somebody_has_voted_in_is_annulled_for_good(
     assert machine.do(create("bob")) is Outcome.NAME_TAKEN
 
 
-def test_the_first_reason_stands(machine: Machine) -> None:
+def test_second_annulment_keeps_the_first_reason(machine: Machine) -> None:
     first = withdraw(reason="first")
     machine.given(create("ann"), cast("bob"), first)
     assert machine.do(withdraw(reason="second")) is Outcome.ELECTION_ANNULLED
@@ -116,7 +116,7 @@ def test_the_first_reason_stands(machine: Machine) -> None:
 
 
 @pytest.mark.parametrize("reason", ["", "x" * (limits.MAX_REASON_BYTES + 1)])
-def test_a_withdrawal_has_a_reason(machine: Machine, reason: str) -> None:
+def test_withdrawal_needs_a_valid_reason(machine: Machine, reason: str) -> None:
     machine.given(create("ann"))
     assert machine.do(withdraw(reason=reason)) is Outcome.REASON_INVALID
     assert machine.do(withdraw("no such", reason=reason)) is Outcome.REASON_INVALID
@@ -148,7 +148,7 @@ def test_a_snapshot_that_began_before_a_withdrawal_has_the_election(machine: Mac
 # ------------------------------------------------------------------ who may create
 
 
-def test_creating_is_everybodys_until_an_officer_keeps_it_for_some_groups(
+def test_every_voter_may_create_elections_until_an_officer_names_groups(
     machine: Machine,
 ) -> None:
     machine.given(create("gil", "a"), set_creators("staff", "board"))
@@ -160,7 +160,7 @@ def test_creating_is_everybodys_until_an_officer_keeps_it_for_some_groups(
     assert machine.do(create("gil", "c")) is Outcome.ACCEPTED
 
 
-def test_a_repeated_setting_does_not_undo_what_came_after_it(machine: Machine) -> None:
+def test_repeated_setting_of_creators_does_not_undo_a_later_one(machine: Machine) -> None:
     first = set_creators("board")
     machine.given(first, set_creators())
     assert machine.do(first) is Outcome.ACCEPTED

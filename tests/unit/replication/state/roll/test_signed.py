@@ -108,7 +108,7 @@ def test_the_second_batch_with_one_sequence_number_must_be_signed_again(admin: A
     assert admin.do(other.batch(Remove(5))) is Outcome.ACCEPTED
 
 
-def test_a_batch_leaves_one_row_in_the_log_of_actions(admin: Admin) -> None:
+def test_batch_leaves_one_row_in_the_audit_log(admin: Admin) -> None:
     batch = admin.registrar.batch(Remove(5))
     batch.by = batch.put_roll_batch.by
     before = len(admin.state.audit_log)
@@ -126,7 +126,7 @@ def test_a_frozen_log_keeps_its_rows(admin: Admin) -> None:
     assert digest(frozen) == then != digest(admin.state)
 
 
-def test_a_batch_names_the_one_before_it(admin: Admin) -> None:
+def test_batch_must_name_its_predecessor(admin: Admin) -> None:
     astray = Registrar()
     astray.seq = 2
     assert admin.refuses(astray.batch(Remove(5))) is Outcome.SIGNATURE_INVALID
@@ -247,7 +247,9 @@ def test_only_the_voter_can_replace_their_own_keys(admin: Admin) -> None:
     assert admin.do(replace_keys("ada", 5, 3)) is Outcome.ACCEPTED
 
 
-def test_a_token_does_not_replace_keys_nor_does_another_key(admin: Admin) -> None:
+def test_key_replacement_needs_the_signatures_of_the_ballot_key_and_both_new_keys(
+    admin: Admin,
+) -> None:
     by_login_key = replace_keys("ada", 5, 2, old="ada 1 login")
     assert admin.refuses(by_login_key) is Outcome.SIGNATURE_INVALID
     assert admin.refuses(replace_keys("ada", 2, 2)) is Outcome.SIGNATURE_INVALID
@@ -261,7 +263,7 @@ def test_a_token_does_not_replace_keys_nor_does_another_key(admin: Admin) -> Non
         assert admin.refuses(some) is Outcome.SIGNATURE_INVALID
 
 
-def test_one_voter_does_not_fill_the_log(admin: Admin) -> None:
+def test_key_replacements_of_one_voter_are_limited(admin: Admin) -> None:
     for version in range(2, limits.MAX_KEY_PAIRS + 1):
         assert admin.do(replace_keys("ada", 5, version)) is Outcome.ACCEPTED
     assert admin.refuses(replace_keys("ada", 5, limits.MAX_KEY_PAIRS + 1)) is Outcome.TOO_MANY_KEYS
@@ -292,7 +294,7 @@ def test_a_registered_voter_moves_to_the_signed_roll_with_key_and_token(admin: A
     assert admin.do(cast("eve")) is Outcome.ACCEPTED
 
 
-def test_everything_survives_a_restart(admin: Admin) -> None:
+def test_signed_roll_survives_a_restart(admin: Admin) -> None:
     assert admin.do(replace_keys("ada", 5, 2)) is Outcome.ACCEPTED
     log = admin.state.signed.log
     before = (log.cluster, log.seq, log.before, log.root, log.rows)
@@ -305,7 +307,7 @@ def test_everything_survives_a_restart(admin: Admin) -> None:
     assert admin.refuses(first) is Outcome.ACCEPTED
 
 
-def test_older_programs_and_this_one_agree_while_both_run() -> None:
+def test_batches_of_an_older_format_reject_the_signed_rolls_commands() -> None:
     machine = Machine()
     batch = Registrar().batch(add("ada", 5), names=("ada",))
     reported = machine.batch(enter_signer(), batch, replace_keys("ada", 5, 2), version=3)

@@ -117,7 +117,7 @@ def test_the_first_of_two_rejections_is_reported(
 # ------------------------------------------------------------------ names and limits
 
 
-def test_every_awkward_name_is_a_voter_of_its_own(machine: Machine) -> None:
+def test_awkward_names_register_as_distinct_voters(machine: Machine) -> None:
     for name in AWKWARD_NAMES:
         assert machine.do(register(name, group=name)) is Outcome.ACCEPTED
     machine.restart()
@@ -134,7 +134,7 @@ def test_equal_looking_names_of_different_code_points_are_two_voters(machine: Ma
 
 
 @pytest.mark.parametrize("letter", ["x", "é", "投", "\N{BALLOT BOX WITH BALLOT}"])
-def test_a_name_of_as_many_bytes_as_the_limit_is_taken_and_one_more_is_not(
+def test_name_at_the_byte_limit_is_accepted_and_a_longer_one_rejected(
     machine: Machine, letter: str
 ) -> None:
     size = len(letter.encode())
@@ -145,7 +145,7 @@ def test_a_name_of_as_many_bytes_as_the_limit_is_taken_and_one_more_is_not(
 
 
 @pytest.mark.parametrize("size", [0, limits.PUBLIC_KEY_BYTES - 1, limits.PUBLIC_KEY_BYTES + 1])
-def test_a_key_of_another_length_is_no_key(machine: Machine, size: int) -> None:
+def test_public_key_of_the_wrong_length_is_rejected(machine: Machine, size: int) -> None:
     assert machine.do(register("ann", key=b"k" * size)) is Outcome.PUBLIC_KEY_INVALID
     assert len(machine.state.roll) == 0
 
@@ -195,7 +195,7 @@ def test_unregistering_ends_every_token(machine: Machine) -> None:
     assert not holds(machine, "ann", 1)
 
 
-def test_a_token_does_not_come_back_to_life_with_its_name(machine: Machine) -> None:
+def test_old_token_stays_invalid_when_its_name_is_registered_again(machine: Machine) -> None:
     machine.given(register("ann"), unregister("ann"))
     machine.restart()
     machine.given(register("ann"))
@@ -203,7 +203,7 @@ def test_a_token_does_not_come_back_to_life_with_its_name(machine: Machine) -> N
     assert holds(machine, "ann", 2)
 
 
-def test_no_token_at_all_is_nobodys(machine: Machine) -> None:
+def test_missing_token_matches_no_voter(machine: Machine) -> None:
     assert not holds(machine, "", 0)
     assert not holds(machine, "ann", 0)
     machine.given(register("ann"))
@@ -236,7 +236,7 @@ def test_a_repeated_replacement_is_answered_replaced_again(machine: Machine) -> 
     assert voter(machine, "ann").key_version == 2
 
 
-def test_a_late_repetition_does_not_undo_what_came_after(machine: Machine) -> None:
+def test_late_repeat_of_a_registration_does_not_undo_later_changes(machine: Machine) -> None:
     first, second, leave = register("ann", "staff"), register("ann", "board"), unregister("ann")
     machine.given(first, second)
     assert machine.do(first) is Outcome.ACCEPTED
@@ -301,7 +301,7 @@ def test_a_voter_who_leaves_stays_counted(machine: Machine) -> None:
     assert "ann" in machine.election().participation
 
 
-def test_a_voter_who_moves_to_another_group_votes_where_that_group_may(machine: Machine) -> None:
+def test_voter_who_changes_group_votes_in_the_new_groups_elections(machine: Machine) -> None:
     machine.given(register("ann"), create("ann"), create("ann", "board only", groups=["board"]))
     machine.given(cast("ann"), register("ann", "board"))
     assert machine.do(cast("ann", election="budget", version=2)) is Outcome.GROUP_NOT_ALLOWED
@@ -311,7 +311,7 @@ def test_a_voter_who_moves_to_another_group_votes_where_that_group_may(machine: 
 # ------------------------------------------------------------------ paging
 
 
-def test_pages_list_the_registered_in_order_of_name() -> None:
+def test_pages_list_registered_voters_in_order_of_name() -> None:
     machine = Machine()
     for name in ("b", "", "ab", "c", "é", "a", "gone"):
         machine.do(register(name))
@@ -324,7 +324,7 @@ def test_pages_list_the_registered_in_order_of_name() -> None:
     assert roll.page("é", 2) == ([], "")
 
 
-def test_the_roll_holds_every_name_ever_in_order() -> None:
+def test_roll_iterates_over_registered_and_former_voters_in_order() -> None:
     roll = Roll()
     for name in ("b", "a", "c"):
         roll.register(b"1", name, "staff", KEY)
@@ -366,7 +366,7 @@ def test_a_request_id_reused_with_another_key_or_group_is_rejected(
     assert machine.state.roll.get("ann") == next(iter(machine.state.roll))
 
 
-def test_a_page_looks_at_so_many_names_and_no_more(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_page_scans_a_limited_number_of_names(monkeypatch: pytest.MonkeyPatch) -> None:
     """A million names that have left the roll must not hold up who votes."""
     monkeypatch.setattr(limits, "MAX_SCANNED", 4)
     roll = Roll()
@@ -379,7 +379,7 @@ def test_a_page_looks_at_so_many_names_and_no_more(monkeypatch: pytest.MonkeyPat
     assert roll.page("7", 10) == ([], "")
 
 
-def test_a_page_is_short_to_send() -> None:
+def test_page_of_voters_is_limited_in_bytes() -> None:
     roll = Roll()
     for number in range(300):
         roll.register(b"1", f"{number:0256}", "g" * 256, KEY)
@@ -388,7 +388,7 @@ def test_a_page_is_short_to_send() -> None:
     assert page.next_after == page.records[-1].name
 
 
-def test_the_roll_knows_every_key_that_it_has_seen_and_hardly_any_other() -> None:
+def test_key_filter_finds_every_former_key_with_few_false_positives() -> None:
     roll = Roll()
     keys = [sha256(b"%d" % number).digest() for number in range(3000)]
     assert not roll.may_have_key(keys[0])
