@@ -159,9 +159,7 @@ def _has_electorate(state: StateStore, election_id: bytes) -> bool:
 
 
 def announce(state: StateStore, act: pb.Act, row: Action) -> Outcome:
-    """Create a sealed election from the definition in the attachment."""
-    if len(act.attachment) > limits.MAX_ANNOUNCEMENT_BYTES:
-        return Outcome.MALFORMED
+    """Create a sealed election from the attachment, whose size `apply_action` has checked."""
     definition, announcement = _read_announcement(act.attachment, row.written)
     terms = parse_sealed_definition(definition)
     signed_hash = from_base64(announcement.act.payload["election"])
