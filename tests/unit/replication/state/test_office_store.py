@@ -347,3 +347,9 @@ def test_second_chunk_of_a_snapshot_must_be_whole_and_new(chunk, reason):
     store.load(snapshot_pb2.SnapshotRecord(store_chunk={"revisions": [1], "changes": [ADA]}))
     with pytest.raises(SnapshotError, match=reason):
         store.load(snapshot_pb2.SnapshotRecord(store_chunk=chunk))
+
+
+def test_released_lease_is_removed(cluster):
+    assert cluster.lease(ADA, 8) is DONE
+    assert cluster.lease(ADA, 0) is NOT_HELD
+    assert cluster.store.leases == {}

@@ -21,6 +21,7 @@ from quorate_replication.state.outcome import Outcome
 from quorate_replication.state.snapshot import (
     MAX_RECORD_BYTES,
     STEP_BYTES,
+    SnapshotLoader,
     digest,
     dump,
     load,
@@ -518,3 +519,27 @@ def test_record_that_no_state_would_write_is_refused_with_its_reason(
 def test_header_without_a_version_is_refused() -> None:
     with pytest.raises(SnapshotError, match="the header has no version"):
         load([sealed(pb.SnapshotRecord(header=pb.SnapshotHeader()))])
+
+
+def test_parts_of_an_election_out_of_order_are_refused() -> None:
+    late = pb.SnapshotRecord(late=pb.LateChunk())
+    with pytest.raises(SnapshotError, match="participation that follows no election"):
+        load([sealed(HEADER, election("a"), late, ballots("b"))])
+
+
+@pytest.mark.parametrize("extra", [CLOCK, pb.SnapshotRecord(footer=pb.SnapshotFooter())])
+def test_record_after_the_footer_is_named_as_the_reason(extra: pb.SnapshotRecord) -> None:
+    with pytest.raises(SnapshotError, match="bytes after the footer"):
+        load([sealed(HEADER) + framed(extra.SerializeToString())])
+
+
+def test_footer_alone_is_refused() -> None:
+    with pytest.raises(SnapshotError, match="damaged or cut off"):
+        load([sealed()])
+
+
+def test_loader_takes_no_footer() -> None:
+    loader = SnapshotLoader()
+    loader.take([HEADER])
+    with pytest.raises(SnapshotError, match="an unknown kind"):
+        loader.take([pb.SnapshotRecord(footer=pb.SnapshotFooter())])

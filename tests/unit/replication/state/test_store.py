@@ -19,6 +19,7 @@ from support.state_commands import (
     extend,
     register,
     unregister,
+    withdraw,
 )
 
 VOTERS = 2000
@@ -122,6 +123,13 @@ def test_annulled_election_neither_opens_nor_closes_by_the_clock() -> None:
     rows = len(machine.state.audit_log)
     machine.read(END)
     assert len(machine.state.audit_log) == rows
+
+
+def test_removed_election_does_not_open() -> None:
+    machine = Machine()
+    definition = define(opens_us=NOON + 1)
+    machine.given(draft(definition), announce(definition), withdraw("board"))
+    assert machine.state.next_end_us() is None
 
 
 def test_annulled_sealed_election_gets_no_closing_row() -> None:

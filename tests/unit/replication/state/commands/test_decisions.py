@@ -271,3 +271,7 @@ def test_from_format_7_a_tie_beside_an_uncounted_paper_takes_no_casting_vote() -
     club.given(record_result(club.state))
     assert club.do(casting()) is Outcome.NOT_TIED
     assert club.batch(casting(), version=DataFormat.V6) == [Outcome.ACCEPTED]
+
+
+def test_motion_without_a_casting_vote_takes_none_even_before_the_count() -> None:
+    assert holding(replace(FEE, casting_vote=False)).do(casting()) is Outcome.NOT_TIED

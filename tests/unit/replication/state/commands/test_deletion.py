@@ -264,3 +264,9 @@ def test_result_that_is_too_large_or_no_zlib_stream_is_not_kept(monkeypatch):
     assert machine.do(command) is Outcome.MALFORMED
     monkeypatch.setattr(limits, "MAX_KEPT_RESULT_BYTES", 10)
     assert machine.do(delete(machine.state)) is Outcome.MALFORMED
+
+
+def test_open_election_without_a_definition_is_not_deleted():
+    machine = Machine()
+    machine.given(register("ann"), create("ann"), cast("ann"))
+    assert machine.do(act("delete", name="budget")) is Outcome.ELECTION_OPEN

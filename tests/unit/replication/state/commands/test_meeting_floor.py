@@ -342,6 +342,7 @@ def test_after_the_end_only_a_show_of_hands_gets_a_copy_and_that_is_never_reword
     hall.given(ballot(1, "online"), act("annul", name="online", reason="Mistyped"))
     hall.given(showing(hall, Hands((1, 2, 0, 0))), act("annul", name="fee", reason="Mistyped"))
     hall.given(hall.act("meeting-end"))
+    assert hall.do(hall.act("meeting-begin")) is Outcome.MEETING_ENDED
     assert hall.do(hall.put_vote("online-hands", motion())) is Outcome.MEETING_ENDED
     assert hall.do(hall.put_vote("fee-hands", motion(), replaces=motion())) is Outcome.MEETING_ENDED
 

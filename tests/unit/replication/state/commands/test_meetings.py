@@ -6,6 +6,7 @@ import pytest
 
 from quorate_common.data_format import DataFormat
 from quorate_counting.rules import Headcount, Majority, Quorum, Threshold
+from quorate_proto.signing.electorate import GUEST
 from quorate_proto.signing.encoding import to_base64
 from quorate_proto.signing.roll import Change, Remove
 from quorate_record.meetings import MAX_VOTE_US, card_group, card_name
@@ -27,6 +28,7 @@ from support.meeting_state import (
     motion,
     put_meeting,
 )
+from support.registrar import add
 from support.state_commands import NOON, SECOND, Machine, create
 from unit.replication.state.rejections import rejection_of
 
@@ -557,3 +559,20 @@ def test_check_in_needs_a_known_meeting_and_a_request_id(prepared_hall, field, v
     command = check_in(3)
     setattr(command.check_in, field, value)
     assert rejection_of(prepared_hall, command) is outcome
+
+
+def test_opening_must_sign_the_current_draft(prepared_hall):
+    command = prepared_hall.opening("fee", draft=to_base64(bytes(32)))
+    assert rejection_of(prepared_hall, command) is Outcome.DRAFT_CHANGED
+
+
+def test_card_needs_the_name_of_its_number():
+    hall = Hall(2)
+    hall.sign(add("somebody", 1001, card_group(TERMS.meeting_id)), names=["somebody"])
+    assert hall.proxy(2, 1, card=1001) is Outcome.CARD_INVALID
+
+
+def test_meeting_without_an_electorate_has_no_guests():
+    hall = Hall(2)
+    hall.sign(add("m77", 77, GUEST), names=["m77"])
+    assert rejection_of(hall, check_in(77)) is Outcome.NOT_A_MEMBER

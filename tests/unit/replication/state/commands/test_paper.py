@@ -27,7 +27,7 @@ from quorate_replication.state.outcome import Outcome
 from support import actions
 from support.actions import act, delete, record_result, result_in
 from support.electorate_state import ID, Club, announcing, entry, rekey, with_login
-from support.meeting_state import NO, ballot, motion, put_meeting
+from support.meeting_state import NO, ballot, check_in, motion, put_meeting
 from support.paper_state import WAIT_S, PaperHall, done, mark, stack
 from support.state_commands import END, HOUR, NOON, SECOND
 
@@ -334,3 +334,26 @@ def test_member_who_has_voted_and_was_removed_gets_no_paper():
     hall.given(ballot(1, "fee"))
     hall.sign(Remove(1))
     assert hall.do(mark(1, "fee")) is Outcome.NOT_ENTITLED
+
+
+def test_no_paper_is_uncounted_if_every_mark_has_one_at_the_deadline():
+    club = postal()
+    club.given(mark(1))
+    club.read(END)
+    assert club.do(stack(Papers(ANN)), at_us=END) is Outcome.ACCEPTED
+    club.read(DEADLINE)
+    assert not club.election("board").has_uncounted_paper
+
+
+def test_withdrawing_one_vote_leaves_the_meetings_electorate():
+    hall = PaperHall()
+    hall.arrive(1)
+    hall.open("fee")
+    hall.given(act("annul", name="fee", reason="Mistyped"))
+    assert hall.state.electorates.get(hall.terms.meeting_id) is not None
+
+
+def test_login_of_the_roll_checks_in_only_while_its_key_is_the_entrys():
+    hall = PaperHall()
+    hall.sign(rekey("m1", 1))
+    assert hall.do(check_in(1)) is Outcome.NOT_A_MEMBER

@@ -158,6 +158,13 @@ def test_secret_vote_needs_a_free_freeze_and_an_id_that_was_never_frozen(monkeyp
     assert rejection_of(vote, announcement(vote)) is Outcome.ACT_REFUSED
 
 
+def test_secret_vote_needs_the_rolls_current_head_even_if_the_same_members_are_entitled():
+    vote = SecretVote()
+    vote.define()
+    vote.give(vote.roll_batch(Reissue(1, 2, *keys("ada", 2))))
+    assert rejection_of(vote, announcement(vote)) is Outcome.ROLL_DIFFERS
+
+
 def test_secret_vote_must_have_the_drafted_rule_for_few_ballots_and_the_charters_keys():
     vote = SecretVote(weighted=True, count_every_ballot=True)
     vote.define()

@@ -5,7 +5,8 @@ import pytest
 from quorate_proto.internal import command_pb2 as pb
 from quorate_proto.signing.encoding import to_base64, to_json
 from quorate_replication.state import limits
-from quorate_replication.state.commands.sealed_audit import check_note
+from quorate_replication.state.commands.electorates import awaits_board
+from quorate_replication.state.commands.sealed_audit import check_note, has_valid_ballot
 from quorate_replication.state.outcome import Outcome
 from support.sealed import SealedElection
 from support.sealed.memory_cluster import ENDS
@@ -106,3 +107,25 @@ def test_note_that_the_auditor_refuses_is_explained(town):
     command = note(town)
     assert rejection_of(town, command) is Outcome.ACT_REFUSED
     assert check_note(town.state, command.put_note)
+
+
+def test_action_with_an_object_beyond_the_limit_is_malformed(town):
+    command = town.about("page", text="x" * limits.MAX_SEALED_OBJECT_BYTES)
+    assert rejection_of(town, command) is Outcome.MALFORMED
+
+
+def test_annulled_election_awaits_no_board_no_paper_and_no_restore(annulled):
+    annulled.give(pb.Command(note_restore=pb.NoteRestore(to_us=1, at_us=2)))
+    election = annulled.election(annulled.definition.title)
+    assert not awaits_board(election)
+    assert not election.takes_paper_at(annulled.now_us)
+    assert election.restore is None
+
+
+def test_election_that_was_never_restored_is_not_ahead_of_its_record(town):
+    assert not town.held.is_ahead_of_record(town.state.audit_log.freeze())
+
+
+def test_voter_without_a_ballot_has_no_valid_ballot(town):
+    election = town.election(town.definition.title)
+    assert not has_valid_ballot(town.state, election, town.state.roll.get("ada"))

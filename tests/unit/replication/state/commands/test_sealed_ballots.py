@@ -4,14 +4,17 @@ import pytest
 
 from quorate_record.meetings import card_group
 from quorate_replication.state.ballot_box import VoteError
+from quorate_replication.state.commands.erasure import obstacles
 from quorate_replication.state.commands.sealed_ballots import (
     may_vote,
     precheck_ballot,
     stored_ballot,
 )
 from quorate_replication.state.outcome import Outcome
+from support.actions import vote
 from support.sealed import SealedElection
 from support.sealed.memory_cluster import ENDS, OPENS
+from support.state_commands import cast, register
 from unit.replication.state.rejections import rejection_of
 
 
@@ -109,3 +112,15 @@ def test_sealed_box_takes_no_plain_answers(town):
 
 def test_older_format_has_no_sealed_ballots(town):
     assert rejection_of(town, ballot_of(town, "bob"), version=3) is Outcome.MALFORMED
+
+
+def test_plain_ballot_is_rejected_for_its_kind_before_its_group_is_checked(town):
+    title = town.definition.title
+    town.give(register("guest", "guests"))
+    assert rejection_of(town, cast("guest", "Ann", election=title)) is Outcome.CHOICE_NOT_FOUND
+    assert rejection_of(town, vote("guest", [0], election=title)) is Outcome.VOTE_INVALID
+
+
+def test_voter_who_is_not_on_the_signed_roll_is_no_obstacle_to_an_erasure(town):
+    town.give(register("unsigned", "members"))
+    assert not list(obstacles(town.state, town.state.roll.get("unsigned"), town.now_us))

@@ -231,3 +231,14 @@ def test_mark_with_a_false_signature_marks_nobody():
     command.act.signature = town.marking("bob").act.signature
     assert town.do(command, at_us=town.now_us) is Outcome.ACT_REFUSED
     assert not town.own.marks
+
+
+def test_entry_whose_paper_is_counted_can_get_new_keys_before_the_board():
+    vote = PaperVote()
+    vote.begin()
+    vote.mark("ada")
+    vote.give(vote.about("close-early"))
+    assert vote.cast("ada", [0]) is Outcome.ACCEPTED
+    vote.give(vote.about("paper-done", marks=1, papers=1))
+    new_keys = public(signing_key("new login")), public(signing_key("new ballot"))
+    assert vote.change(Reissue(vote.numbers["ada"], 2, *new_keys)) is Outcome.ACCEPTED

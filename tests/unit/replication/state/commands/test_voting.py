@@ -4,6 +4,7 @@ import pytest
 
 from quorate_common.data_format import DataFormat
 from quorate_proto.internal import command_pb2 as pb
+from quorate_record.meetings import card_group
 from quorate_replication.state import limits
 from quorate_replication.state.commands.voting import rejection_after_deletion
 from quorate_replication.state.outcome import Outcome
@@ -73,6 +74,7 @@ def test_deleted_election_with_an_electorate_is_closed_for_everybody():
     club.announce()
     club.read(END)
     club.given(record_result(club.state))
-    club.given(delete(club.state), register("gil", "guests"))
-    guest = pb.Bearer(voter_name="gil", key_version=1)
-    assert rejection_after_deletion(club.state, "board", guest) is Outcome.ELECTION_CLOSED
+    club.given(delete(club.state), register("gil", "guests"), register("card", card_group(ID)))
+    for name in ("gil", "card"):
+        bearer = pb.Bearer(voter_name=name, key_version=1)
+        assert rejection_after_deletion(club.state, "board", bearer) is Outcome.ELECTION_CLOSED

@@ -1,11 +1,12 @@
 """The limits on officers' certificates."""
 
 import pytest
+from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
 
 from quorate_replication.state import limits
 from quorate_replication.state.outcome import Outcome
 from quorate_replication.state.roll.signers import Signer, Signers
-from support.registrar import enter_signer
+from support.registrar import enter_signer, officer_key
 
 
 @pytest.fixture
@@ -30,3 +31,10 @@ def test_full_table_takes_a_known_certificate_but_no_new_one(signer, monkeypatch
     signers = Signers([signer])
     assert signers.enter(signer) is Outcome.ACCEPTED
     assert signers.enter(signer._replace(certificate=b"another")) is Outcome.MALFORMED
+
+
+def test_key_in_compressed_form_is_malformed(signer):
+    compressed = (
+        officer_key().public_key().public_bytes(Encoding.X962, PublicFormat.CompressedPoint)
+    )
+    assert Signers().enter(signer._replace(key=compressed)) is Outcome.MALFORMED

@@ -7,7 +7,7 @@ import pytest
 from quorate_proto.internal import command_pb2 as pb
 from quorate_replication.state import limits
 from quorate_replication.state.outcome import Outcome
-from quorate_replication.state.roll.voters import Roll, Voter
+from quorate_replication.state.roll.voters import KeyBloomFilter, Roll, Voter
 from support.state_commands import (
     KEY,
     OTHER_KEY,
@@ -396,3 +396,9 @@ def test_key_filter_finds_every_former_key_with_few_false_positives() -> None:
         roll.register(b"1", f"{number}", "staff", key)
     assert all(map(roll.may_have_key, keys[:1500]))
     assert not any(map(roll.may_have_key, keys[1500:]))
+
+
+def test_key_filter_has_no_key_of_another_length() -> None:
+    key_filter = KeyBloomFilter()
+    key_filter.add(b"k" * 32, b"short")
+    assert not key_filter.may_have(b"short")
