@@ -46,7 +46,7 @@ def test_a_folder_that_is_not_private_is_neither_read_nor_written(folder, monkey
 
 
 @pytest.mark.parametrize("place", ["/dev/null/cache", "relative"])
-def test_without_a_place_nothing_is_kept(tmp_path, monkeypatch, place):
+def test_a_cache_folder_that_is_unusable_stores_nothing(tmp_path, monkeypatch, place):
     monkeypatch.chdir(tmp_path)
     monkeypatch.setenv("XDG_CACHE_HOME", place)
     save_cached("page", b"", b"code")

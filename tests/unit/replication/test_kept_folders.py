@@ -32,9 +32,7 @@ FIRST_SNAPSHOT = 1
 
 
 @pytest.mark.parametrize("kept", KEPT, ids=lambda path: path.name)
-def test_what_an_earlier_version_left_is_read_and_makes_the_same_state(
-    kept: Path, tmp_path: Path
-) -> None:
+def test_a_folder_of_an_earlier_version_gives_the_same_state(kept: Path, tmp_path: Path) -> None:
     reported = json.loads((kept / "kept.json").read_text())
     member = json.loads((kept / "member.json").read_text())
     disk = OsDisk(Path(copytree(kept, tmp_path / "data")))

@@ -43,7 +43,7 @@ def test_a_loaded_dump_is_the_same_state() -> None:
     assert snapshot.digest(other.state) == snapshot.digest(machine.state)
 
 
-def test_a_dump_is_of_the_moment_when_it_was_asked_for() -> None:
+def test_a_dump_holds_the_state_at_the_time_of_the_call() -> None:
     machine = ElectionMachine()
     empty, dump = snapshot.digest(machine.state), machine.dump()
     machine.apply(pb.Batch(version=LATEST_FORMAT, commands=[REGISTER]).SerializeToString())

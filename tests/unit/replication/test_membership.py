@@ -1,4 +1,4 @@
-"""Who the members are, as a value: what may follow what, and its bytes."""
+"""The cluster configuration: which one may follow which, and its encoding."""
 
 from dataclasses import replace
 from itertools import combinations
@@ -22,26 +22,26 @@ from support.transport_messages import rosters as any_roster
 THREE = ClusterConfig(tuple(ClusterMember(name, f"{name}:1") for name in ("n1", "n2", "n3")), 4, 3)
 
 
-def test_a_member_that_is_new_begins_as_a_learner_whatever_is_asked_for() -> None:
+def test_a_new_member_is_always_added_as_a_learner() -> None:
     grown = THREE.with_member(ClusterMember("n4", "n4:1", votes=True))
     assert grown.get("n4") == ClusterMember("n4", "n4:1", votes=False, since=5)
     assert grown.voters == THREE.voters
     assert grown.can_follow(THREE)
 
 
-def test_two_changes_at_once_may_not_follow() -> None:
+def test_a_configuration_may_not_change_two_voters_at_once() -> None:
     assert not THREE.without("n1").without("n2").can_follow(THREE)
     both = replace(THREE.without("n1").without("n2"), number=5)
     assert not both.can_follow(THREE)
     assert THREE.without("n1").can_follow(THREE)
 
 
-def test_nobody_votes_who_was_no_learner_before() -> None:
+def test_a_new_voter_must_have_been_a_learner() -> None:
     at_once = replace(THREE, number=5, members=(*THREE.members, ClusterMember("n4")))
     assert not at_once.can_follow(THREE)
 
 
-def test_the_last_voter_stays_and_so_does_the_format() -> None:
+def test_a_configuration_may_not_remove_the_last_voter_or_lower_the_format() -> None:
     alone = replace(THREE, members=THREE.members[:1])
     assert not alone.without("n1").can_follow(alone)
     assert not replace(THREE, number=5, format=2).can_follow(THREE)
@@ -53,7 +53,7 @@ steps = st.lists(
 
 
 @given(steps)
-def test_any_two_majorities_that_follow_one_another_have_a_member_in_common(
+def test_majorities_of_consecutive_configurations_overlap(
     changes: list[tuple[str, bool]],
 ) -> None:
     now = THREE
@@ -78,7 +78,7 @@ def majorities(config: ClusterConfig) -> list[set[str]]:
 
 
 @given(any_roster)
-def test_data_packed_is_unpacked_the_same(config: ClusterConfig) -> None:
+def test_an_encoded_configuration_decodes_to_the_same(config: ClusterConfig) -> None:
     assert rosters.decode_config(config.encode()) == config
 
 
@@ -98,7 +98,7 @@ def test_data_packed_is_unpacked_the_same(config: ClusterConfig) -> None:
         ),
     ],
 )
-def test_what_no_cluster_could_work_with_is_no_configuration(wrong: ClusterConfig) -> None:
+def test_an_invalid_configuration_is_refused(wrong: ClusterConfig) -> None:
     with pytest.raises(ValueError, match="no cluster configuration"):
         rosters.decode_config(wrong.encode())
 

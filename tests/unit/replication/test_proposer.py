@@ -135,7 +135,7 @@ async def test_a_definite_refusal_is_tried_again_until_it_commits() -> None:
         assert await answer is Outcome.ACCEPTED
 
 
-async def test_data_committed_unheard_gets_its_first_answer_when_it_is_repeated() -> None:
+async def test_a_command_whose_answer_was_lost_gets_its_first_outcome_on_retry() -> None:
     async with running() as (proposer, script):
         answer = begin(proposer, register("Ada"))
         await script.lose(commit=True)
@@ -147,7 +147,7 @@ async def test_data_committed_unheard_gets_its_first_answer_when_it_is_repeated(
         assert voter.key_version == 1
 
 
-async def test_data_lost_is_committed_when_it_is_repeated() -> None:
+async def test_a_lost_batch_is_committed_on_retry() -> None:
     async with running() as (proposer, script):
         answer = begin(proposer, register("Ada"))
         await script.lose(commit=False)
@@ -180,7 +180,7 @@ async def test_a_batch_that_always_takes_longer_than_the_first_timeout_is_answer
         assert await begin(proposer, register("Ada")) is Outcome.ACCEPTED
 
 
-async def test_time_up_before_anything_went_out_is_definite(
+async def test_a_timeout_before_any_submission_is_definite(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(subject, "MAX_IN_FLIGHT", 1)
@@ -192,7 +192,7 @@ async def test_time_up_before_anything_went_out_is_definite(
         ada.cancel()
 
 
-async def test_time_up_after_nothing_but_refusals_is_definite() -> None:
+async def test_a_timeout_after_only_refusals_is_definite() -> None:
     async with running() as (proposer, script):
         refusing = asyncio.create_task(_for_ever(script.refuse))
         with pytest.raises(NotCommitted):
@@ -209,13 +209,13 @@ async def test_a_new_disk_proposes_nothing_before_it_knows_the_format() -> None:
         assert script.batches == []
 
 
-async def test_time_up_while_a_batch_is_out_is_unknown() -> None:
+async def test_a_timeout_while_a_batch_is_in_flight_is_indefinite() -> None:
     async with running() as (proposer, _):
         with pytest.raises(OutcomeUnknown):
             await propose(proposer, register("Ada"), SOON_S)
 
 
-async def test_time_up_after_one_lost_answer_is_unknown_whatever_comes_later() -> None:
+async def test_a_timeout_after_one_lost_answer_is_indefinite_whatever_follows() -> None:
     async with running() as (proposer, script):
 
         async def lose_one_then_refuse() -> None:
@@ -228,7 +228,7 @@ async def test_time_up_after_one_lost_answer_is_unknown_whatever_comes_later() -
         script_task.cancel()
 
 
-async def test_time_up_in_the_moment_of_the_answer_is_not_called_definite() -> None:
+async def test_a_timeout_at_the_moment_of_the_answer_is_not_definite() -> None:
     async with running() as (proposer, script):
         loop = asyncio.get_running_loop()
         answer = asyncio.create_task(propose(proposer, register("Ada"), SOON_S))
@@ -245,7 +245,7 @@ async def test_time_up_in_the_moment_of_the_answer_is_not_called_definite() -> N
             await answer
 
 
-async def test_time_up_when_a_batch_is_about_to_leave_is_not_called_definite() -> None:
+async def test_a_timeout_just_before_a_batch_is_submitted_is_not_definite() -> None:
     async with running() as (proposer, script):
         await asyncio.sleep(0)  # so that it waits for work
         with pytest.raises(OutcomeUnknown):
@@ -254,7 +254,7 @@ async def test_time_up_when_a_batch_is_about_to_leave_is_not_called_definite() -
         assert names(batch) == ["Ada"]
 
 
-async def test_requests_gather_while_as_many_batches_are_out_as_may_be() -> None:
+async def test_requests_are_batched_while_the_most_batches_are_in_flight() -> None:
     async with running() as (proposer, script):
         first: list[asyncio.Task[Outcome]] = []
         for number in range(subject.MAX_IN_FLIGHT):
@@ -299,14 +299,14 @@ async def test_a_batch_is_cut_at_256_kib() -> None:
         assert all(batch.ByteSize() <= 256 * 1024 for batch in script.batches)
 
 
-async def test_a_command_longer_than_a_batch_is_refused_at_the_listener() -> None:
+async def test_a_command_larger_than_a_batch_is_refused_at_once() -> None:
     async with running() as (proposer, script):
         with pytest.raises(Overloaded, match="larger than"):
             await propose(proposer, register("Ada", 300_000), TIMEOUT_S)
         assert script.batches == []
 
 
-async def test_a_caller_who_left_is_not_sent_again_and_harms_nobody() -> None:
+async def test_a_cancelled_request_is_not_retried_and_affects_no_other() -> None:
     async with running() as (proposer, script):
         staying, leaving = begin(proposer, register("Ada")), begin(proposer, register("Bob"))
         await asyncio.sleep(0)
@@ -335,7 +335,7 @@ async def test_barriers_and_commands_share_a_batch_and_keep_their_answers() -> N
         assert await asyncio.gather(*answers) == expected
 
 
-async def test_too_many_waiting_requests_are_refused_at_the_listener(
+async def test_too_many_waiting_requests_are_refused_at_once(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(subject, "MAX_WAITING", 3)

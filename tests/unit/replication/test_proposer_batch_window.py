@@ -1,4 +1,4 @@
-"""Who waits for others, so that they share a round, and for how long."""
+"""The batch window: when a request waits for others, and for how long."""
 
 import asyncio
 
@@ -16,7 +16,7 @@ def after_a_round_of_two(waited: asyncio.Event) -> BatchWindow:
     return callers
 
 
-async def test_a_round_leaves_as_soon_as_it_has_as_many_as_the_last() -> None:
+async def test_a_batch_is_ready_once_it_has_as_many_requests_as_the_last() -> None:
     callers = after_a_round_of_two(asyncio.Event())
     with callers:
         assert not callers.is_ready(1)
@@ -24,7 +24,7 @@ async def test_a_round_leaves_as_soon_as_it_has_as_many_as_the_last() -> None:
             assert callers.is_ready(2)
 
 
-async def test_a_member_that_stays_alone_waits_once_and_then_never_again() -> None:
+async def test_a_lone_request_waits_only_right_after_concurrent_ones() -> None:
     waited = asyncio.Event()
     callers = after_a_round_of_two(waited)
     with callers:
@@ -36,7 +36,7 @@ async def test_a_member_that_stays_alone_waits_once_and_then_never_again() -> No
         assert callers.is_ready(1)
 
 
-async def test_a_round_that_never_comes_back_is_not_waited_for_long() -> None:
+async def test_a_lost_round_delays_the_next_only_briefly() -> None:
     waited = asyncio.Event()
     callers = after_a_round_of_two(waited)
     with callers:

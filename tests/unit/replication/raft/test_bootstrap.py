@@ -1,4 +1,4 @@
-"""What a crash has left half-done is finished when the disk is opened."""
+"""Opening a member's storage finishes what a crash has interrupted, or refuses the start."""
 
 import errno
 from dataclasses import replace
@@ -48,7 +48,7 @@ def test_a_new_disk_counts_though_it_was_killed_between_snapshot_and_member_file
     assert again.standing is not Standing.REPLACING
 
 
-def test_a_disk_whose_snapshot_tells_of_its_replacement_does_not_start(tmp_path: Path) -> None:
+def test_a_disk_whose_snapshot_records_its_replacement_does_not_start(tmp_path: Path) -> None:
     first, config = opened(tmp_path), replace(roster_of(ALL), number=1)
     first.identity.save_config(config)
     first.identity.caught_up()

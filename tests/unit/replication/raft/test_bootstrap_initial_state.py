@@ -115,7 +115,7 @@ def crashes(stream: bytes) -> Iterator[tuple[str, CrashingDisk]]:
         at += 1
 
 
-def test_a_state_that_is_missing_is_no_empty_state(old: Elections) -> None:
+def test_a_missing_initial_state_file_refuses_the_start(old: Elections) -> None:
     disk = new_folder(b"".join(dump(old)))
     disk.remove(name_of(b"".join(dump(old))))
     with pytest.raises(EngineStartError, match="is missing, the state that this cluster begins"):
@@ -125,7 +125,7 @@ def test_a_state_that_is_missing_is_no_empty_state(old: Elections) -> None:
     )
 
 
-def test_a_state_that_was_damaged_on_its_way_is_refused(old: Elections) -> None:
+def test_a_damaged_initial_state_file_is_refused(old: Elections) -> None:
     stream = b"".join(dump(old))
     disk = new_folder(stream)
     disk.files[name_of(stream)].data[-1] ^= 1

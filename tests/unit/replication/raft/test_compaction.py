@@ -1,6 +1,6 @@
 """Snapshots: written off the thread, streamed in checked chunks, installed never over newer state.
 
-Hazards 1, 3, 4, 8 and 21.
+Defects 1, 3, 4, 8 and 21.
 """
 
 import errno
@@ -79,7 +79,7 @@ def test_a_member_that_lacks_a_snapshot_installs_it(
     assert member.member.raft.applied_index == 9
 
 
-def test_each_chunk_is_acknowledged_with_how_far_it_has_come(
+def test_each_chunk_is_acknowledged_with_the_offset_reached(
     lone: MakeLone, make_snapshot: MakeSnapshot
 ) -> None:
     member = lone(0, 1, term=2)
@@ -134,7 +134,7 @@ def test_an_overtaken_snapshot_leaves_the_state_as_it_is(
     assert digest(member.machine.state) == before
 
 
-def test_entries_behind_a_snapshot_that_came_while_it_was_checked_are_kept(
+def test_entries_that_arrive_while_a_snapshot_is_verified_are_kept(
     lone: MakeLone, make_snapshot: MakeSnapshot
 ) -> None:
     member = lone(0, 1, 1, term=1)
@@ -146,7 +146,7 @@ def test_entries_behind_a_snapshot_that_came_while_it_was_checked_are_kept(
     assert member.log[-1].index == 8
 
 
-def test_a_snapshot_that_is_not_the_one_it_was_said_to_be_is_not_installed(
+def test_a_snapshot_with_another_index_than_announced_is_refused(
     lone: MakeLone, make_snapshot: MakeSnapshot
 ) -> None:
     member = lone(0, 1, term=2)
@@ -204,7 +204,7 @@ def test_a_chunk_of_an_older_term_is_not_taken(lone: MakeLone, make_snapshot: Ma
 # ------------------------------------------------------------------ writing and cutting
 
 
-def test_a_snapshot_is_written_when_it_is_due_and_the_log_cut_once_it_is_durable(
+def test_a_due_snapshot_is_written_and_the_log_compacted_once_it_is_durable(
     lone: MakeLone,
 ) -> None:
     member = lone(0, 1, term=1, snapshot_entries=50)
@@ -232,7 +232,7 @@ def test_a_snapshot_waits_while_the_machine_has_no_descriptor_for_it(lone: MakeL
     assert member.store.header() is not None
 
 
-def test_a_snapshot_that_a_former_leader_never_finished_sending_holds_up_none_of_ours(
+def test_an_abandoned_incoming_snapshot_does_not_block_our_own(
     lone: MakeLone, make_snapshot: MakeSnapshot
 ) -> None:
     member = lone(0, 1, term=1, snapshot_entries=50)
@@ -258,7 +258,7 @@ def test_a_snapshot_holds_the_state_of_its_index_whatever_is_applied_meanwhile(
     assert digest(frozen.state) == at_that_time != digest(member.machine.state)
 
 
-def test_a_restart_from_a_snapshot_and_the_log_behind_it_has_everything(lone: MakeLone) -> None:
+def test_a_restart_restores_the_snapshot_and_the_entries_after_it(lone: MakeLone) -> None:
     member = lone(0, 1, term=1, snapshot_entries=50)
     applied(member, 60)
     member.later.finish()
@@ -270,7 +270,7 @@ def test_a_restart_from_a_snapshot_and_the_log_behind_it_has_everything(lone: Ma
     assert before != digest(member.machine.state)
 
 
-def test_a_kill_between_the_snapshot_and_the_cut_of_the_log_loses_nothing(lone: MakeLone) -> None:
+def test_a_kill_between_snapshot_and_compaction_loses_nothing(lone: MakeLone) -> None:
     member = lone(0, 1, term=1, snapshot_entries=50)
     applied(member, 60)
     job = member.store.write(62, 1, member.machine.dump())

@@ -1,6 +1,6 @@
 """Snapshots on their way to followers: in chunks, within bounds, and begun again when lost.
 
-Hazards 1 and 21.
+Defects 1 and 21.
 """
 
 import errno
@@ -33,7 +33,9 @@ def leader_with_snapshot(lone: MakeLone) -> Lone:
     return member
 
 
-def test_a_member_that_lacks_what_was_cut_gets_the_snapshot_chunk_by_chunk(lone: MakeLone) -> None:
+def test_a_follower_that_lacks_compacted_entries_gets_the_snapshot_in_chunks(
+    lone: MakeLone,
+) -> None:
     leader = leader_with_snapshot(lone)
     leader.receive("n3", AppendReply(2, 2, success=False, reset=True))
     data = (leader.folder / "snapshot").read_bytes()
@@ -46,7 +48,7 @@ def test_a_member_that_lacks_what_was_cut_gets_the_snapshot_chunk_by_chunk(lone:
     assert got == data
 
 
-def test_a_member_that_is_down_is_sent_nothing_and_does_not_keep_the_log_from_being_cut(
+def test_a_follower_that_is_down_is_sent_nothing_and_does_not_block_compaction(
     lone: MakeLone,
 ) -> None:
     leader = leader_with_snapshot(lone)
@@ -65,7 +67,7 @@ def test_a_member_that_is_down_is_sent_nothing_and_does_not_keep_the_log_from_be
     assert leader.log[0].index > before + 20
 
 
-def test_a_full_log_that_cannot_be_cut_makes_no_snapshot_after_another(
+def test_a_full_log_that_cannot_be_compacted_causes_no_repeated_snapshots(
     lone: MakeLone, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(compaction, "MAX_LOG_BYTES", 100)
@@ -80,7 +82,7 @@ def test_a_full_log_that_cannot_be_cut_makes_no_snapshot_after_another(
     assert member.store.header() == written
 
 
-def test_what_arrived_and_was_never_answered_is_asked_after(lone: MakeLone) -> None:
+def test_the_last_chunk_is_resent_if_a_complete_transfer_is_not_answered(lone: MakeLone) -> None:
     leader = leader_with_snapshot(lone)
     leader.receive("n3", AppendReply(2, 2, success=False, reset=True))
     chunk = leader.sent(SnapshotChunk, "n3")[-1]
@@ -142,7 +144,9 @@ def test_a_follower_that_gets_a_snapshot_hears_heartbeats_too(lone: MakeLone) ->
     assert len(leader.sent(AppendEntries, "n3")) >= 4
 
 
-def test_after_the_snapshot_come_the_entries_behind_it(lone: MakeLone) -> None:
+def test_a_follower_that_installed_the_snapshot_is_sent_the_entries_after_it(
+    lone: MakeLone,
+) -> None:
     leader = leader_with_snapshot(lone)
     leader.receive("n3", AppendReply(2, 2, success=False, reset=True))
     index = leader.sent(SnapshotChunk, "n3")[-1].index
@@ -151,7 +155,7 @@ def test_after_the_snapshot_come_the_entries_behind_it(lone: MakeLone) -> None:
     assert sent == list(range(index + 1, leader.log[-1].index + 1))
 
 
-def test_no_more_chunks_are_under_way_than_are_acknowledged_in_time(
+def test_chunks_in_flight_are_limited_and_each_acknowledgement_releases_one(
     lone: MakeLone, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(compaction, "CHUNK_BYTES", PIECE)

@@ -1,4 +1,4 @@
-"""Who may stand for leader, and when (hazards 14 and 15)."""
+"""Pre-vote, leader stickiness, check-quorum and leadership transfer (defects 14 and 15)."""
 
 import pytest
 
@@ -24,7 +24,7 @@ def test_a_member_that_was_cut_off_asks_before_it_disturbs(lone: MakeLone) -> No
 
 
 @pytest.mark.parametrize("standing", [Standing.VOTER, Standing.REPLACING])
-def test_no_deadline_that_passes_while_it_looks_lets_it_stand_unasked(
+def test_a_deadline_that_passes_during_a_step_does_not_skip_the_pre_vote(
     lone: MakeLone, standing: Standing
 ) -> None:
     """Stock compares the deadline with a clock reading of its own."""
@@ -36,7 +36,7 @@ def test_no_deadline_that_passes_while_it_looks_lets_it_stand_unasked(
         assert not member.sent(RequestVote)
 
 
-def test_it_stands_once_a_majority_would_vote_for_it(lone: MakeLone) -> None:
+def test_a_member_campaigns_after_a_majority_of_pre_votes(lone: MakeLone) -> None:
     member = lone(0, 1, term=1)
     member.pass_time(1.1)
     member.receive("n3", PreVote(2))
@@ -45,14 +45,14 @@ def test_it_stands_once_a_majority_would_vote_for_it(lone: MakeLone) -> None:
     assert member.member.raft.is_leader
 
 
-def test_a_pre_vote_of_another_term_is_none(lone: MakeLone) -> None:
+def test_a_pre_vote_of_another_term_does_not_count(lone: MakeLone) -> None:
     member = lone(0, 1, term=1)
     member.pass_time(1.1)
     member.receive("n3", PreVote(5))
     assert not member.sent(RequestVote)
 
 
-def test_in_five_one_pre_vote_repeated_is_one(lone: MakeLone) -> None:
+def test_a_repeated_pre_vote_counts_once(lone: MakeLone) -> None:
     member = lone(0, 1, term=1, names=("n1", "n2", "n3", "n4", "n5"))
     member.pass_time(1.1)
     member.receive("n3", PreVote(2))
@@ -98,7 +98,7 @@ def test_a_leader_is_not_disturbed_by_a_candidate(lone: MakeLone) -> None:
     assert member.member.raft.is_leader
 
 
-def test_whom_the_leader_asked_to_take_over_is_voted_for_all_the_same(lone: MakeLone) -> None:
+def test_a_transfer_candidate_gets_the_vote_despite_a_live_leader(lone: MakeLone) -> None:
     member = lone(0, 1, term=1)
     member.follow("n2", 1)
     member.receive("n3", RequestVote(2, 2, 1, transfer=True))
@@ -117,7 +117,9 @@ def test_a_member_that_has_not_heard_a_leader_for_long_would_vote_for_a_longer_l
     assert member.sent(PreVote, "n3") == [PreVote(2)]
 
 
-def test_a_member_that_is_behind_in_terms_is_told_so_when_it_asks(lone: MakeLone) -> None:
+def test_a_pre_vote_request_of_an_old_term_is_answered_with_the_current_term(
+    lone: MakeLone,
+) -> None:
     member = lone(0, 1, term=9)
     member.receive("n3", RequestPreVote(6, 50, 5))  # may be the only one that can be elected
     assert member.sent(AppendReply, "n3") == [AppendReply(9, 0, success=False, reset=False)]
@@ -134,7 +136,7 @@ def test_a_member_votes_once_in_a_term_also_after_a_restart(lone: MakeLone) -> N
     assert member.sent(Vote) == []
 
 
-def test_a_leader_without_a_majority_steps_down_and_names_nobody(lone: MakeLone) -> None:
+def test_a_leader_without_a_majority_steps_down_and_reports_no_leader(lone: MakeLone) -> None:
     member = lone(0, 1, term=1)
     member.lead()
     member.pass_time(1.1)
@@ -142,7 +144,7 @@ def test_a_leader_without_a_majority_steps_down_and_names_nobody(lone: MakeLone)
     assert member.member.status.leader == ""
 
 
-def test_copies_that_do_not_count_do_not_keep_a_leader(lone: MakeLone) -> None:
+def test_replies_of_members_that_do_not_count_do_not_satisfy_check_quorum(lone: MakeLone) -> None:
     member = lone(0, 1, term=1)
     member.lead()
     for _ in range(12):
@@ -151,7 +153,7 @@ def test_copies_that_do_not_count_do_not_keep_a_leader(lone: MakeLone) -> None:
     assert not member.member.raft.is_leader
 
 
-def test_a_member_with_a_new_disk_neither_stands_nor_votes(lone: MakeLone) -> None:
+def test_a_member_with_a_new_disk_neither_campaigns_nor_votes(lone: MakeLone) -> None:
     member = lone(standing=Standing.REPLACING)
     member.pass_time(5)
     member.receive("n2", RequestPreVote(3, 9, 2))
@@ -159,14 +161,14 @@ def test_a_member_with_a_new_disk_neither_stands_nor_votes(lone: MakeLone) -> No
     assert member.network.sent == []
 
 
-def test_the_leader_may_ask_to_take_over_at_once(lone: MakeLone) -> None:
+def test_timeout_now_from_the_leader_starts_an_election_at_once(lone: MakeLone) -> None:
     member = lone(0, 1, term=1)
     member.follow("n2", 1)
     member.receive("n2", TimeoutNow(1))
     assert member.sent(RequestVote, "n3") == [RequestVote(2, 2, 1, transfer=True)]
 
 
-def test_nobody_else_may(lone: MakeLone) -> None:
+def test_timeout_now_from_another_member_is_ignored(lone: MakeLone) -> None:
     member = lone(0, 1, term=1)
     member.follow("n2", 1)
     member.receive("n3", TimeoutNow(1))
@@ -183,7 +185,7 @@ def test_a_vote_that_comes_when_its_candidacy_is_long_over_does_not_count(lone: 
     assert not member.member.raft.is_leader
 
 
-def test_a_pre_vote_majority_of_before_it_voted_for_another_is_over(lone: MakeLone) -> None:
+def test_a_won_pre_vote_lapses_when_the_member_votes_for_another(lone: MakeLone) -> None:
     member = lone(0, 1, term=1)
     member.pass_time(1.1)
     member.member.received("n3", PreVote(2))
@@ -193,7 +195,7 @@ def test_a_pre_vote_majority_of_before_it_voted_for_another_is_over(lone: MakeLo
     assert member.sent(RequestVote) == []
 
 
-def test_a_change_to_hand_over_ends_with_its_term(lone: MakeLone) -> None:
+def test_a_transfer_request_lapses_with_its_term(lone: MakeLone) -> None:
     member = lone(0, 1, term=1)
     member.follow("n2", 1)
     member.member.received("n2", TimeoutNow(1))
@@ -206,7 +208,7 @@ def test_a_change_to_hand_over_ends_with_its_term(lone: MakeLone) -> None:
     assert member.sent(RequestVote) == []
 
 
-def test_a_leader_that_is_silent_is_named_no_longer(lone: MakeLone) -> None:
+def test_a_follower_forgets_a_silent_leader(lone: MakeLone) -> None:
     member = lone(0, 1, term=1)
     member.follow("n2", 1)
     member.pass_time(1.1)
@@ -214,7 +216,7 @@ def test_a_leader_that_is_silent_is_named_no_longer(lone: MakeLone) -> None:
     assert not member.member.status.caught_up
 
 
-def test_a_leader_that_leaves_asks_nobody_who_is_gone_and_not_always_the_same(
+def test_a_stopping_leader_asks_connected_followers_in_turn(
     lone: MakeLone,
 ) -> None:
     member = lone(0, 1, term=1, names=("n1", "n2", "n3", "n4", "n5"))
@@ -229,7 +231,7 @@ def test_a_leader_that_leaves_asks_nobody_who_is_gone_and_not_always_the_same(
     assert asked == {"n2", "n3"}
 
 
-def test_a_leader_that_leaves_asks_the_one_that_has_everything(lone: MakeLone) -> None:
+def test_a_stopping_leader_asks_the_follower_with_the_whole_log(lone: MakeLone) -> None:
     member = lone(0, 1, term=1)
     member.lead()
     last = member.log[-1].index
@@ -239,7 +241,9 @@ def test_a_leader_that_leaves_asks_the_one_that_has_everything(lone: MakeLone) -
     assert member.sent(TimeoutNow, "n3")
 
 
-def test_when_the_leader_is_lost_others_stand_soon(lone: MakeLone) -> None:
+def test_a_follower_campaigns_soon_after_losing_its_connection_to_the_leader(
+    lone: MakeLone,
+) -> None:
     member = lone(0, 1, term=1)
     member.follow("n2", 1)
     member.member.disconnected("n2")
@@ -248,7 +252,7 @@ def test_when_the_leader_is_lost_others_stand_soon(lone: MakeLone) -> None:
     assert member.sent(RequestPreVote)
 
 
-def test_a_leader_that_is_there_all_the_same_is_followed_again(lone: MakeLone) -> None:
+def test_a_leader_that_is_heard_after_a_disconnection_is_followed_again(lone: MakeLone) -> None:
     member = lone(0, 1, term=1)
     member.follow("n2", 1)
     member.member.disconnected("n2")

@@ -1,4 +1,4 @@
-"""Nothing that counts leaves before its bytes are synced (hazards 5 and 6)."""
+"""No vote or acknowledgement is sent before its data is synced (defects 5 and 6)."""
 
 import errno
 import os
@@ -28,7 +28,7 @@ def test_entries_are_acknowledged_after_they_are_synced(lone: MakeLone) -> None:
     assert member.network.unsynced_when_sent == []
 
 
-def test_one_sync_serves_all_entries_of_a_turn_and_one_acknowledgement_tells_of_them(
+def test_entries_of_one_step_share_one_sync_and_one_acknowledgement(
     lone: MakeLone, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     member = lone(0, 1, term=1)
@@ -75,7 +75,7 @@ def test_the_leaders_own_copy_counts_after_it_is_synced(lone: MakeLone) -> None:
     assert not member.journal.dirty
 
 
-def test_an_acknowledgement_that_a_new_term_has_overtaken_does_not_leave(lone: MakeLone) -> None:
+def test_a_held_acknowledgement_is_dropped_when_the_term_changes(lone: MakeLone) -> None:
     member = lone(0, 1, term=1)
     member.member.received("n2", AppendEntries(1, 1, 2, 1, (entry(3, 1),)))
     member.member.received("n3", RequestVote(5, 0, 0, transfer=True))
@@ -91,7 +91,7 @@ def test_a_member_with_a_new_disk_says_that_its_copy_does_not_count(lone: MakeLo
     )
 
 
-def test_after_a_failed_sync_nothing_leaves(
+def test_nothing_is_sent_after_a_failed_sync(
     lone: MakeLone, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     member = lone(0, 1, term=1)

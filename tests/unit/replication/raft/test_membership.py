@@ -1,4 +1,4 @@
-"""Members that change: what a leader appends, and from when on it counts."""
+"""Membership changes: which configurations a leader appends, and when they take effect."""
 
 import json
 from dataclasses import replace
@@ -81,14 +81,14 @@ def ask(member: Lone, config: ClusterConfig, *, forced: bool = False) -> list[Pr
     return reported
 
 
-def test_what_the_cluster_began_with_goes_into_the_log_once_all_can_read_it(lone: MakeLone) -> None:
+def test_the_initial_configuration_is_logged_once_all_members_can_read_it(lone: MakeLone) -> None:
     member = leader(lone)
     (first,) = configs_in(member)
     assert (first.number, first.format, first.names) == (1, LATEST_FORMAT, ("n1", "n2", "n3"))
     assert member.membership.config == first
 
 
-def test_nothing_that_one_member_cannot_read_is_written(lone: MakeLone) -> None:
+def test_a_format_is_not_enabled_until_every_member_supports_it(lone: MakeLone) -> None:
     member = leader(lone, reads=0)
     assert configs_in(member) == []
     greets(member, "n2")
@@ -99,7 +99,7 @@ def test_nothing_that_one_member_cannot_read_is_written(lone: MakeLone) -> None:
     assert len(configs_in(member)) == 1
 
 
-def test_no_newer_format_is_written_while_a_member_is_down_that_may_come_back_as_it_was(
+def test_a_format_is_not_enabled_while_a_member_is_down(
     lone: MakeLone,
 ) -> None:
     member = leader(lone, reads=0)
@@ -179,7 +179,9 @@ def test_a_leader_hands_over_rather_than_remove_itself(lone: MakeLone) -> None:
     assert member.sent(TimeoutNow)
 
 
-def test_under_load_it_takes_nothing_more_until_a_follower_has_all_it_has(lone: MakeLone) -> None:
+def test_a_leader_that_is_to_be_removed_pauses_proposals_until_a_follower_catches_up(
+    lone: MakeLone,
+) -> None:
     member = leader(lone)
     without = member.member.status.configuration.without("n1")
     reported: list[ProposalResult] = []
@@ -200,7 +202,7 @@ def test_under_load_it_takes_nothing_more_until_a_follower_has_all_it_has(lone: 
     assert [type(each) for each in reported] == [Dropped, Committed, Committed]
 
 
-def test_a_change_after_which_no_majority_works_is_refused_unless_forced(lone: MakeLone) -> None:
+def test_a_change_without_a_live_quorum_is_refused_unless_forced(lone: MakeLone) -> None:
     member = leader(lone)
     member.member.disconnected("n3")
     without = member.member.status.configuration.without("n2")
@@ -210,7 +212,7 @@ def test_a_change_after_which_no_majority_works_is_refused_unless_forced(lone: M
     assert member.member.status.configuration == without
 
 
-def test_a_follower_asks_the_leader(lone: MakeLone) -> None:
+def test_a_follower_forwards_a_change_and_reports_the_leaders_refusal(lone: MakeLone) -> None:
     member = lone(0, 1, term=1)
     member.follow("n2", 1)
     reported = ask(member, ClusterConfig((ClusterMember("n1"), ClusterMember("n2")), 1, 3))
@@ -246,7 +248,7 @@ def _replacement_of_n1(after: Entry) -> AppendEntries:
     return AppendEntries(1, entries[-1].index, after.index, after.term, entries)
 
 
-def test_a_disk_that_hears_of_its_own_replacement_ends_for_good(lone: MakeLone) -> None:
+def test_a_disk_that_applies_its_own_replacement_stops_for_good(lone: MakeLone) -> None:
     member = lone(0, 1, term=1)
     with pytest.raises(Removed, match="its disk replaced"):
         member.receive("n2", _replacement_of_n1(member.log[-1]))
@@ -254,7 +256,7 @@ def test_a_disk_that_hears_of_its_own_replacement_ends_for_good(lone: MakeLone) 
         member.reopen()
 
 
-def test_the_disk_that_replaces_another_keeps_its_membership_whenever_it_starts_again(
+def test_a_replacement_disk_stays_a_member_across_restarts(
     lone: MakeLone,
 ) -> None:
     member = lone(standing=Standing.REPLACING)
@@ -267,7 +269,7 @@ def test_the_disk_that_replaces_another_keeps_its_membership_whenever_it_starts_
     assert member.member.status.votes
 
 
-def test_a_learner_does_not_stand_and_grants(lone: MakeLone) -> None:
+def test_a_learner_does_not_campaign_but_grants_votes(lone: MakeLone) -> None:
     member = lone(0, 1, term=1)
     learner = ClusterConfig(
         (ClusterMember("n1", votes=False), ClusterMember("n2"), ClusterMember("n3")), 1, 3
@@ -282,7 +284,7 @@ def test_a_learner_does_not_stand_and_grants(lone: MakeLone) -> None:
     assert member.sent(PreVote, "n3") == [PreVote(2)]
 
 
-def test_only_those_who_vote_are_asked_and_counted(lone: MakeLone) -> None:
+def test_only_voters_are_asked_for_votes_and_counted(lone: MakeLone) -> None:
     member = lone(0, 1, term=1)
     known = ClusterConfig(
         (
@@ -305,7 +307,7 @@ def test_only_those_who_vote_are_asked_and_counted(lone: MakeLone) -> None:
     assert not member.member.raft.is_leader
 
 
-def test_a_snapshot_tells_who_the_members_are(lone: MakeLone) -> None:
+def test_an_installed_snapshot_sets_the_configuration(lone: MakeLone) -> None:
     member = leader(lone)
     config = member.member.status.configuration
     assert member.machine.state.cluster_config == config
@@ -315,7 +317,7 @@ def test_a_snapshot_tells_who_the_members_are(lone: MakeLone) -> None:
 # ------------------------------------------------------------------ who calls
 
 
-def test_a_member_that_lacks_what_it_has_acknowledged_is_rejected(lone: MakeLone) -> None:
+def test_a_member_that_lacks_entries_which_it_acknowledged_is_rejected(lone: MakeLone) -> None:
     member = leader(lone)
     acknowledge(member, "n2")
     end = member.member.raft.commit_index
@@ -323,7 +325,9 @@ def test_a_member_that_lacks_what_it_has_acknowledged_is_rejected(lone: MakeLone
     assert isinstance(greets(member, "n2", last_index=end), Welcome)
 
 
-def test_where_to_look_comes_from_the_log_the_settings_and_the_callers(lone: MakeLone) -> None:
+def test_peer_addresses_come_from_the_configuration_the_settings_and_handshakes(
+    lone: MakeLone,
+) -> None:
     member = leader(lone)
     greets(member, "n4", config_number=99)  # a peer that knows a newer config may be a member
     whom = member.member.handshake.peers_to_dial()

@@ -1,4 +1,4 @@
-"""A member whose disk was lost comes back (hazard 23)."""
+"""A member whose disk was lost comes back (defect 23)."""
 
 from dataclasses import replace
 
@@ -29,7 +29,7 @@ def joining(lone: MakeLone) -> Lone:
     return member
 
 
-def test_it_votes_again_once_it_has_all_that_was_committed_when_it_asked(lone: MakeLone) -> None:
+def test_a_new_disk_votes_once_it_has_applied_its_read_index(lone: MakeLone) -> None:
     member = joining(lone)
     question = member.sent(RequestReadIndex, "n2")[-1]
     member.receive("n2", ReadIndex(question.id, 4))
@@ -41,7 +41,7 @@ def test_it_votes_again_once_it_has_all_that_was_committed_when_it_asked(lone: M
     assert member.sent(Vote) == [Vote(2)]
 
 
-def test_it_stays_so_after_a_restart(lone: MakeLone) -> None:
+def test_a_new_disk_keeps_its_standing_after_a_restart(lone: MakeLone) -> None:
     member = joining(lone)
     member.receive("n2", ReadIndex(member.sent(RequestReadIndex)[-1].id, 1))
     assert member.member.status.votes
@@ -57,14 +57,14 @@ def test_it_does_not_ask_before_old_candidates_have_given_up(lone: MakeLone) -> 
     assert member.sent(RequestReadIndex) == []
 
 
-def test_it_asks_again_when_there_is_no_read_index(lone: MakeLone) -> None:
+def test_a_new_disk_asks_again_when_there_is_no_read_index(lone: MakeLone) -> None:
     member = joining(lone)
     member.member.disconnected("n2")
     member.member.connected("n2")
     ask_again(member)
 
 
-def test_it_asks_again_when_the_answer_is_lost(lone: MakeLone) -> None:
+def test_a_new_disk_asks_again_when_the_answer_is_lost(lone: MakeLone) -> None:
     member = joining(lone)
     ask_again(member)
 

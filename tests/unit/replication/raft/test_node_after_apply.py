@@ -1,4 +1,4 @@
-"""What a member does for those who sign for sealed ballots beside it."""
+"""The hook after each applied entry, and notifications to those who sign sealed ballots."""
 
 from unittest.mock import Mock
 
@@ -32,7 +32,7 @@ def _member(lone: MakeLone, on_cast: Mock) -> tuple[Lone, list[bytes]]:
     return member, [batch.SerializeToString() for batch in batches]
 
 
-def test_a_leader_tells_a_commit_at_once_to_signers_and_to_nobody_else(lone: MakeLone) -> None:
+def test_a_leader_sends_a_commit_at_once_only_to_signers(lone: MakeLone) -> None:
     member, (batch, _) = _member(lone, Mock(return_value=["n1", "n3", "no member"]))
     member.lead()
     member.member.proposals.propose(batch, lambda _: None)
@@ -44,7 +44,7 @@ def test_a_leader_tells_a_commit_at_once_to_signers_and_to_nobody_else(lone: Mak
     assert member.sent(AppendEntries, "n2") == []
 
 
-def test_the_cast_hook_gets_the_proposer_and_how_far_behind_this_member_is(lone: MakeLone) -> None:
+def test_the_cast_hook_gets_the_proposer_and_the_apply_lag(lone: MakeLone) -> None:
     on_cast = Mock(return_value=[])
     member, batches = _member(lone, on_cast)
     entries = tuple(Entry(b"\0" + batch, index, 1) for index, batch in enumerate(batches, 3))
@@ -53,7 +53,7 @@ def test_the_cast_hook_gets_the_proposer_and_how_far_behind_this_member_is(lone:
     assert received == [("n2", 101), ("n2", 100)]
 
 
-async def test_a_notification_is_an_answer_that_an_older_program_drops() -> None:
+async def test_a_notification_is_sent_as_a_response_with_id_0() -> None:
     here, there, sent = RpcChannel(), RpcChannel(), list[RpcRequest | RpcResponse]()
     here.send_here = lambda _peer, message: sent.append(message)
     there.on_notification = Mock()

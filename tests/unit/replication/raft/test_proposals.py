@@ -1,4 +1,4 @@
-"""Proposals: into the log once, and back with a true outcome (hazard 17)."""
+"""Proposals: into the log once, and back with a true outcome (defect 17)."""
 
 import pytest
 
@@ -37,13 +37,13 @@ def test_an_entry_that_a_majority_has_is_committed_with_its_outcomes(lone: MakeL
     assert "ann" in {voter.name for voter in member.machine.state.roll}
 
 
-def test_without_a_leader_it_is_refused_for_certain(lone: MakeLone) -> None:
+def test_a_proposal_without_a_leader_is_dropped(lone: MakeLone) -> None:
     member = lone(0, 1, term=1)
     assert isinstance(propose(member)[0], Dropped)
     assert len(member.log) == 2
 
 
-def test_a_follower_forwards_it_and_answers_when_it_is_applied_here(lone: MakeLone) -> None:
+def test_a_follower_forwards_a_proposal_and_answers_once_it_is_applied(lone: MakeLone) -> None:
     member = lone(0, 1, term=1)
     member.follow("n2", 1)
     results = propose(member)
@@ -56,7 +56,7 @@ def test_a_follower_forwards_it_and_answers_when_it_is_applied_here(lone: MakeLo
     assert results == [Committed([Outcome.ACCEPTED])]
 
 
-def test_another_entry_in_its_place_is_a_definite_answer(lone: MakeLone) -> None:
+def test_a_proposal_whose_index_another_entry_took_is_dropped(lone: MakeLone) -> None:
     member = lone(0, 1, term=1)
     member.follow("n2", 1)
     results = propose(member)
@@ -65,7 +65,7 @@ def test_another_entry_in_its_place_is_a_definite_answer(lone: MakeLone) -> None
     assert [type(result) for result in results] == [Dropped]
 
 
-def test_what_the_leader_does_not_take_is_refused_for_certain(lone: MakeLone) -> None:
+def test_a_proposal_that_the_leader_refuses_is_dropped(lone: MakeLone) -> None:
     member = lone(0, 1, term=1)
     member.follow("n2", 1)
     results = propose(member)
@@ -73,7 +73,9 @@ def test_what_the_leader_does_not_take_is_refused_for_certain(lone: MakeLone) ->
     assert [type(result) for result in results] == [Dropped]
 
 
-def test_when_the_way_to_the_leader_breaks_it_is_unknown_at_once(lone: MakeLone) -> None:
+def test_a_proposal_is_indeterminate_when_the_connection_to_the_leader_breaks(
+    lone: MakeLone,
+) -> None:
     member = lone(0, 1, term=1)
     member.follow("n2", 1)
     results = propose(member)
@@ -81,7 +83,7 @@ def test_when_the_way_to_the_leader_breaks_it_is_unknown_at_once(lone: MakeLone)
     assert [type(result) for result in results] == [Indeterminate]
 
 
-def test_when_leadership_is_lost_it_is_unknown_at_once(lone: MakeLone) -> None:
+def test_a_proposal_is_indeterminate_when_leadership_is_lost(lone: MakeLone) -> None:
     member = lone(0, 1, term=1)
     member.lead()
     results = propose(member)
@@ -89,7 +91,7 @@ def test_when_leadership_is_lost_it_is_unknown_at_once(lone: MakeLone) -> None:
     assert [type(result) for result in results] == [Indeterminate]
 
 
-def test_an_answer_that_a_snapshot_has_overtaken_is_unknown(lone: MakeLone) -> None:
+def test_a_proposal_that_a_snapshot_has_passed_is_indeterminate(lone: MakeLone) -> None:
     member = lone(0, 1, 1, term=1, committed=3)
     member.follow("n2", 1)
     results = propose(member)
@@ -97,7 +99,7 @@ def test_an_answer_that_a_snapshot_has_overtaken_is_unknown(lone: MakeLone) -> N
     assert [type(result) for result in results] == [Indeterminate]
 
 
-def test_an_answer_to_a_process_that_ran_here_before_is_nobodys(lone: MakeLone) -> None:
+def test_a_reply_to_an_earlier_process_matches_no_proposal(lone: MakeLone) -> None:
     member = lone(0, 1, term=1)
     member.follow("n2", 1)
     results = propose(member)
@@ -122,7 +124,7 @@ def test_a_forwarded_proposal_of_this_term_is_taken(lone: MakeLone) -> None:
     assert member.sent(Proposed, "n3") == [Proposed(7, member.log[-1].index, 2)]
 
 
-def test_a_leader_that_leaves_takes_no_more(lone: MakeLone) -> None:
+def test_a_stopping_leader_refuses_proposals(lone: MakeLone) -> None:
     member = lone(0, 1, term=1)
     member.lead()
     member.member.transfer_leadership()
@@ -131,7 +133,7 @@ def test_a_leader_that_leaves_takes_no_more(lone: MakeLone) -> None:
     assert member.sent(NotProposed, "n3") == [NotProposed(7)]
 
 
-def test_a_leader_that_nobody_acknowledges_does_not_grow_without_end(
+def test_a_leader_limits_its_uncommitted_entries(
     lone: MakeLone, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(proposals, "MAX_UNCOMMITTED", 10)
@@ -156,7 +158,7 @@ def test_a_callback_that_raises_applies_nothing_twice(lone: MakeLone) -> None:
     assert member.member.raft.applied_index == member.log[-1].index
 
 
-def test_the_leader_sends_at_once_what_it_has_appended(lone: MakeLone) -> None:
+def test_the_leader_sends_new_entries_at_once(lone: MakeLone) -> None:
     member = lone(0, 1, term=1)
     member.lead()
     propose(member)  # and no time passes
@@ -165,7 +167,7 @@ def test_the_leader_sends_at_once_what_it_has_appended(lone: MakeLone) -> None:
     )
 
 
-def test_a_message_holds_no_more_than_a_frame_takes(lone: MakeLone) -> None:
+def test_entries_are_split_into_messages_that_fit_a_frame(lone: MakeLone) -> None:
     member = lone(0, 1, term=1)
     large = [Entry(b"\0" + bytes(200_000), index, 1) for index in range(3, 23)]
     for each in large:
@@ -191,7 +193,7 @@ def test_a_follower_that_does_not_acknowledge_is_not_sent_everything(lone: MakeL
     assert 0 < under_way < 6 << 20
 
 
-def test_a_connection_without_room_is_tried_again_from_where_it_was(lone: MakeLone) -> None:
+def test_sending_resumes_at_the_same_index_when_a_connection_has_room_again(lone: MakeLone) -> None:
     member = lone(0, 1, term=1)
     member.lead()
     member.network.full.add("n3")

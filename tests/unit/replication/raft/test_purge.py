@@ -140,7 +140,7 @@ def test_a_leader_waits_for_no_follower_and_sends_no_snapshot_to_one_that_lags(
 
 
 @pytest.mark.long
-def test_many_closes_share_few_snapshots_if_these_are_slow(member: Lone) -> None:
+def test_many_closes_share_few_snapshots_if_snapshots_are_slow(member: Lone) -> None:
     snapshots = 0
     for number in range(100):
         name = f"vote {number}"

@@ -29,7 +29,7 @@ def test_a_late_duplicate_deletes_no_acknowledged_entry(lone: MakeLone) -> None:
     assert terms(member.log) == [(1, 0), (2, 1), (3, 1), (4, 1)]
 
 
-def test_a_heartbeat_from_before_deletes_no_acknowledged_entry(lone: MakeLone) -> None:
+def test_a_delayed_heartbeat_deletes_no_acknowledged_entry(lone: MakeLone) -> None:
     member = lone(0, 1, 1, term=1)
     member.receive("n2", append((2, 1), term=1))
     assert terms(member.log)[-1] == (3, 1)
@@ -47,7 +47,7 @@ def test_a_message_commits_only_what_it_proved(lone: MakeLone) -> None:
     assert member.member.raft.commit_index == 2
 
 
-def test_an_entry_that_the_leader_contradicts_is_replaced_with_all_behind_it(
+def test_a_conflicting_entry_is_replaced_with_all_after_it(
     lone: MakeLone,
 ) -> None:
     member = lone(0, 1, 1, 1, term=2, committed=2)
@@ -56,7 +56,7 @@ def test_an_entry_that_the_leader_contradicts_is_replaced_with_all_behind_it(
     assert member.sent(AppendReply)[-1].next_index == 4
 
 
-def test_new_entries_behind_known_ones_are_added_and_the_known_ones_not_written_again(
+def test_only_the_new_entries_of_a_message_are_written(
     lone: MakeLone,
 ) -> None:
     member = lone(0, 1, 1, term=1)
@@ -76,7 +76,9 @@ def test_a_leader_that_contradicts_a_committed_entry_stops_the_node(
     assert terms(member.log)[-1] == (3, 1)
 
 
-def test_a_leader_of_an_older_term_is_told_so_and_changes_nothing(lone: MakeLone) -> None:
+def test_a_leader_of_an_older_term_is_sent_the_current_term_and_changes_nothing(
+    lone: MakeLone,
+) -> None:
     member = lone(0, 2, term=2)
     member.receive("n2", append((1, 0), entry(2, 1), term=1))
     assert terms(member.log) == [(1, 0), (2, 2)]
@@ -115,7 +117,7 @@ def test_an_acknowledgement_counts_nothing_that_the_leader_does_not_have(lone: M
     assert member.member.raft.match_index("n2") == member.log[-1].index
 
 
-def test_an_acknowledgement_never_makes_the_leader_send_again_what_is_on_its_way(
+def test_an_acknowledgement_never_makes_the_leader_resend_entries_in_flight(
     lone: MakeLone,
 ) -> None:
     member = lone(0, 1, 1, 1, 1, term=1)
@@ -144,7 +146,7 @@ def test_what_a_peer_had_before_its_connection_broke_is_not_counted_on(lone: Mak
     assert member.member.raft.match_index("n2") == 0
 
 
-def test_a_follower_with_a_gap_asks_for_what_follows_its_committed_entries(
+def test_a_follower_with_a_gap_asks_for_the_entries_after_its_commit_index(
     lone: MakeLone,
 ) -> None:
     member = lone(0, 1, 1, 1, term=2, committed=2)  # entries 3 and 4 may be contradicted
@@ -162,7 +164,7 @@ def test_a_gap_is_filled_once_however_many_messages_reveal_it(lone: MakeLone) ->
     assert [m.entries[0].index for m in filling] == [2]
 
 
-def test_a_gap_is_filled_again_when_that_seems_to_be_lost(lone: MakeLone) -> None:
+def test_a_gap_is_filled_again_after_a_timeout(lone: MakeLone) -> None:
     member = lone(0, 1, 1, 1, term=1)
     member.lead()
     gap = AppendReply(2, 2, success=False, reset=True)
@@ -173,7 +175,7 @@ def test_a_gap_is_filled_again_when_that_seems_to_be_lost(lone: MakeLone) -> Non
     assert [m.entries[0].index for m in filling] == [2, 2]
 
 
-def test_what_was_on_its_way_over_a_broken_connection_is_sent_again(lone: MakeLone) -> None:
+def test_entries_lost_with_a_connection_are_sent_again(lone: MakeLone) -> None:
     member = lone(0, 1, 1, 1, term=1)
     member.lead()
     member.receive("n2", AppendReply(2, 2, success=False, reset=True))
@@ -184,7 +186,7 @@ def test_what_was_on_its_way_over_a_broken_connection_is_sent_again(lone: MakeLo
     assert [m.entries[0].index for m in member.sent(AppendEntries, "n2") if m.entries] == [2]
 
 
-def test_what_the_leader_committed_is_known_even_where_it_is_not_proven(lone: MakeLone) -> None:
+def test_a_follower_knows_the_leaders_commit_index_beyond_its_own_log(lone: MakeLone) -> None:
     member = lone(0, 1, term=2)
     member.receive("n2", append((9, 2), term=2, committed=12))
     assert member.member.raft.commit_index == 1

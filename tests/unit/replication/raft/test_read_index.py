@@ -1,4 +1,4 @@
-"""ReadIndex: a stale or isolated member never says that it is current (hazard 16)."""
+"""ReadIndex: a stale or isolated member never says that it is current (defect 16)."""
 
 import pytest
 
@@ -41,7 +41,7 @@ def test_a_leader_answers_once_a_majority_still_follows_it(lone: MakeLone) -> No
     assert reported == [True]
 
 
-def test_a_confirmation_from_before_the_question_does_not_count(lone: MakeLone) -> None:
+def test_a_confirmation_from_before_the_read_does_not_count(lone: MakeLone) -> None:
     member = leading(lone)
     first = ask(member)
     round_ = member.sent(ConfirmLeader)[-1].round
@@ -57,7 +57,7 @@ def test_a_confirmation_of_another_term_does_not_count(lone: MakeLone) -> None:
     assert reported == []
 
 
-def test_in_five_one_confirmation_is_no_majority(lone: MakeLone) -> None:
+def test_one_confirmation_is_no_majority_of_five(lone: MakeLone) -> None:
     member = lone(0, 1, term=1, names=("n1", "n2", "n3", "n4", "n5"))
     member.lead()
     for peer in ("n2", "n3"):
@@ -97,7 +97,7 @@ def test_a_leader_that_is_cut_off_answers_no_read(lone: MakeLone) -> None:
     assert reported == [False]
 
 
-def test_a_question_that_was_lost_on_its_way_is_asked_again(lone: MakeLone) -> None:
+def test_a_lost_round_of_confirmation_is_sent_again(lone: MakeLone) -> None:
     member = leading(lone)
     reported = ask(member)
     member.forget()
@@ -106,7 +106,7 @@ def test_a_question_that_was_lost_on_its_way_is_asked_again(lone: MakeLone) -> N
     assert reported == [True]
 
 
-def test_a_follower_whose_answer_is_lost_says_after_a_while_that_there_is_no_read_index(
+def test_a_forwarded_read_without_an_answer_times_out(
     lone: MakeLone,
 ) -> None:
     member = lone(0, 1, term=1)
@@ -116,7 +116,7 @@ def test_a_follower_whose_answer_is_lost_says_after_a_while_that_there_is_no_rea
     assert reported == [False]
 
 
-def test_a_read_that_waits_to_catch_up_does_not_wait_for_ever(lone: MakeLone) -> None:
+def test_a_read_whose_index_is_never_applied_times_out(lone: MakeLone) -> None:
     member = lone(0, 1, term=1)
     member.follow("n2", 1)
     reported = ask(member)
@@ -158,7 +158,7 @@ def test_a_follower_asks_the_leader_and_waits_until_it_has_applied_that_much(
     assert reported == [True]
 
 
-def test_a_follower_whose_leader_has_no_read_index_says_so(lone: MakeLone) -> None:
+def test_a_forwarded_read_fails_if_the_leader_has_no_read_index(lone: MakeLone) -> None:
     member = lone(0, 1, term=1)
     member.follow("n2", 1)
     reported = ask(member)
@@ -166,7 +166,7 @@ def test_a_follower_whose_leader_has_no_read_index_says_so(lone: MakeLone) -> No
     assert reported == [False]
 
 
-def test_a_follower_that_loses_its_leader_says_that_there_is_no_read_index(lone: MakeLone) -> None:
+def test_a_forwarded_read_fails_when_the_leader_is_lost(lone: MakeLone) -> None:
     member = lone(0, 1, term=1)
     member.follow("n2", 1)
     reported = ask(member)
@@ -179,7 +179,7 @@ def test_without_a_leader_there_is_no_read_index(lone: MakeLone) -> None:
     assert ask(member) == [False]
 
 
-def test_a_followers_question_is_answered_with_what_was_committed_when_it_came(
+def test_a_followers_read_index_is_the_commit_index_at_its_request(
     lone: MakeLone,
 ) -> None:
     member = leading(lone)
@@ -189,7 +189,7 @@ def test_a_followers_question_is_answered_with_what_was_committed_when_it_came(
     assert member.sent(ReadIndex, "n3") == [ReadIndex(5, committed)]
 
 
-def test_a_question_of_another_term_is_not_answered(lone: MakeLone) -> None:
+def test_a_read_request_of_another_term_gets_no_index(lone: MakeLone) -> None:
     member = leading(lone)
     member.receive("n3", RequestReadIndex(1, 5))
     assert member.sent(NoReadIndex, "n3") == [NoReadIndex(5)]

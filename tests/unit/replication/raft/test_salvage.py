@@ -1,4 +1,4 @@
-"""What is read from the disk of a member that is down, when a majority of the others is lost."""
+"""Rebuilding the state from one stopped member's disk, after a majority of disks is lost."""
 
 import errno
 from unittest.mock import patch
@@ -26,7 +26,7 @@ def names_in(member: Lone) -> list[str]:
     return [voter.name for voter in state_in(member).roll]
 
 
-def test_the_whole_log_counts_committed_or_not(lone: MakeLone) -> None:
+def test_a_salvage_applies_uncommitted_entries_too(lone: MakeLone) -> None:
     member = lone(0, term=1)
     applied(member, 4)
     last = member.log[-1]
@@ -39,7 +39,7 @@ def test_the_whole_log_counts_committed_or_not(lone: MakeLone) -> None:
     assert names_in(member) == ["2", "3", "4", "5", "zoe"]
 
 
-def test_what_is_in_the_snapshot_is_not_done_twice(lone: MakeLone) -> None:
+def test_a_salvage_does_not_apply_entries_of_the_snapshot_again(lone: MakeLone) -> None:
     member = lone(0, term=1, snapshot_entries=5)
     applied(member, 12)
     member.later.finish()
@@ -49,7 +49,7 @@ def test_what_is_in_the_snapshot_is_not_done_twice(lone: MakeLone) -> None:
     assert digest(state_in(member)) == digest(member.machine.state)
 
 
-def test_a_damaged_log_counts_up_to_the_damage(lone: MakeLone) -> None:
+def test_a_salvage_applies_a_damaged_log_up_to_the_damage(lone: MakeLone) -> None:
     member = lone(0, term=1)
     applied(member, 6)
     member.journal.close()
@@ -62,7 +62,7 @@ def test_a_damaged_log_counts_up_to_the_damage(lone: MakeLone) -> None:
     assert 0 < len(names_in(member)) < 6
 
 
-def test_an_older_copy_counts_as_far_as_it_goes(lone: MakeLone) -> None:
+def test_a_salvage_reads_an_older_copy_and_reports_it_as_one(lone: MakeLone) -> None:
     member = lone(0, term=1)
     applied(member, 4)
     member.membership.record_rejection(RejectReason.OTHER_START)

@@ -1,4 +1,4 @@
-"""One member alone in its thread, with real parts: what it makes of what it finds."""
+"""One member in its own thread, with a real disk: starts, restarts and failures."""
 
 import asyncio
 import errno
@@ -147,7 +147,7 @@ def alone(tmp_path: Path) -> Alone:
     return Alone(tmp_path)
 
 
-async def test_metrics_hooks_hear_of_commits_and_the_logs_syncs_and_not_of_a_snapshots(
+async def test_metrics_report_commits_and_log_syncs_but_not_snapshot_syncs(
     alone: Alone,
 ) -> None:
     syncs, commands = await alone.measured(20, snapshot_entries=5)
@@ -163,7 +163,7 @@ async def test_a_restart_keeps_every_entry(alone: Alone) -> None:
 
 
 @pytest.mark.long
-async def test_a_restart_after_the_log_was_cut_keeps_every_entry(alone: Alone) -> None:
+async def test_a_restart_after_compaction_keeps_every_entry(alone: Alone) -> None:
     digest = await alone.fill(55, snapshot_entries=10)
     assert (alone.data / "snapshot").exists()
     async with alone.running() as replica:
@@ -171,7 +171,7 @@ async def test_a_restart_after_the_log_was_cut_keeps_every_entry(alone: Alone) -
         assert (await replica.digest())[1] == digest
 
 
-async def test_nobody_sees_the_state_without_its_snapshot(alone: Alone) -> None:
+async def test_the_first_read_after_a_restart_sees_the_snapshot(alone: Alone) -> None:
     await alone.fill(55, snapshot_entries=10)
     async with alone.running() as replica:
         assert await replica.read(lambda state: len(state.roll)) >= 40
@@ -235,7 +235,7 @@ async def test_a_disk_that_refuses_to_sync_ends_the_node_and_acknowledges_nothin
         assert await replica.propose(registration("ann"), TIMEOUT_S) is Outcome.ACCEPTED
 
 
-async def test_a_member_that_cannot_remember_whom_it_met_ends_rather_than_go_on(
+async def test_a_member_that_cannot_record_a_peer_rejects_it_and_stops(
     alone: Alone, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     driver = one_of_two(alone)
@@ -272,7 +272,7 @@ async def test_a_kill_between_installing_a_snapshot_and_resetting_the_log_is_rep
         assert await replica.read(lambda state: len(state.roll)) == 51
 
 
-async def test_a_thread_that_hangs_knows_no_leader(alone: Alone) -> None:
+async def test_a_thread_that_hangs_reports_no_leader(alone: Alone) -> None:
     engine = await alone.start_only()
     await until(lambda: engine.status.leader == "n1")
     go_on = threading.Event()
@@ -319,7 +319,7 @@ async def test_a_write_that_hangs_is_reported_as_a_slow_sync(alone: Alone, monke
         await engine.stop()
 
 
-async def test_a_new_disk_that_no_majority_is_left_to_fill_says_so_once(
+async def test_the_loss_of_a_majority_of_disks_is_logged_once(
     alone: Alone, caplog: pytest.LogCaptureFixture
 ) -> None:
     driver = one_of_two(alone, new_disk=True)
@@ -330,7 +330,7 @@ async def test_a_new_disk_that_no_majority_is_left_to_fill_says_so_once(
     await driver.stop()
 
 
-async def test_a_needless_replace_is_mentioned(
+async def test_replace_on_a_voters_folder_is_logged_as_having_no_effect(
     alone: Alone, caplog: pytest.LogCaptureFixture
 ) -> None:
     await alone.fill(1)
@@ -355,7 +355,7 @@ async def test_a_defect_ends_the_node_rather_than_apply_twice(
     await engine.stop()
 
 
-async def test_data_written_after_a_stop_was_told_is_nothing(alone: Alone) -> None:
+async def test_nothing_is_written_after_a_stop(alone: Alone) -> None:
     async with alone.running() as replica:
         await replica.propose(registration("ann"), TIMEOUT_S)
     files = {path.name: path.read_bytes() for path in alone.data.iterdir()}
@@ -372,7 +372,7 @@ async def test_an_idle_member_writes_nothing(alone: Alone) -> None:
         assert await settled_sizes(alone.data) == sizes
 
 
-async def test_digests_are_made_off_the_thread_of_any_state(alone: Alone) -> None:
+async def test_a_replicas_digest_is_that_of_its_state(alone: Alone) -> None:
     async with alone.running() as replica:
         await replica.propose(registration("ann"), TIMEOUT_S)
         index, digest = await replica.digest()

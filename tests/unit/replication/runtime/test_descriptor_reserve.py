@@ -70,7 +70,7 @@ def test_the_disk_works_when_unknown_clients_have_all_descriptors(tmp_path: Path
         (OSError(errno.EIO, "Input/output error"), DiskFailure),
     ],
 )
-def test_a_shortage_of_the_machine_is_not_blamed_on_the_disk(
+def test_a_lack_of_descriptors_or_memory_is_not_blamed_on_the_disk(
     error: Exception, kind: type[FailStop]
 ) -> None:
     found = as_fail_stop(error, "/data")

@@ -77,7 +77,7 @@ def test_a_sound_folder_is_described(folder: Path) -> None:
     assert files(folder) == before
 
 
-def test_the_report_can_be_read_and_be_json(folder: Path) -> None:
+def test_the_report_is_rendered_as_text_and_as_json(folder: Path) -> None:
     report = inspect_folder(OsDisk(folder))
     text = render(report)
     for words in (str(folder), "n1 of cluster c", "up to entry 6", "entries 1 to 9", "\nOK"):
@@ -137,7 +137,7 @@ def lose_the_snapshot(folder: Path) -> None:
         (lose_the_snapshot, "begins with entry 50, but .*snapshot is missing"),
     ],
 )
-def test_what_is_wrong_is_found_and_nothing_is_changed(
+def test_each_kind_of_damage_is_reported_and_nothing_is_changed(
     folder: Path, harm: Callable[[Path], None], words: str
 ) -> None:
     harm(folder)
@@ -161,7 +161,7 @@ def test_a_new_folder_is_no_problem(tmp_path: Path) -> None:
     assert list(tmp_path.iterdir()) == []
 
 
-def test_a_folder_in_use_can_be_looked_into(folder: Path) -> None:
+def test_a_folder_in_use_can_be_inspected(folder: Path) -> None:
     wal = WriteAheadLog.open(OsDisk(folder), key=b"o" * 16, segment_bytes=100)
     wal.compact(6)
     for index in range(10, 40):

@@ -108,7 +108,7 @@ def live(disk: CrashingDisk, watched: Watched) -> None:
     wal.close()
 
 
-def test_a_crash_anywhere_leaves_what_was_synced_and_no_more_than_was_written() -> None:
+def test_a_crash_anywhere_keeps_synced_entries_and_invents_none() -> None:
     watched = Watched()
 
     def run(disk: CrashingDisk) -> None:
@@ -143,7 +143,7 @@ def test_a_second_crash_while_recovering_changes_nothing() -> None:
                 )
 
 
-def test_a_crash_while_a_snapshot_is_written_and_the_log_cut_loses_nothing() -> None:
+def test_a_crash_during_a_snapshot_and_compaction_loses_nothing() -> None:
     acknowledged = 0
 
     def run(disk: CrashingDisk) -> None:
@@ -260,7 +260,7 @@ def membership(disk: CrashingDisk, *, replace: bool = False, fresh: bytes = OWN)
     )
 
 
-def test_a_crash_anywhere_in_a_members_life_forgets_nothing_that_others_were_told() -> None:
+def test_a_crash_anywhere_keeps_what_a_member_has_announced_to_its_peers() -> None:
     reported: dict[str, object] = {}
 
     def run(disk: CrashingDisk) -> None:
@@ -291,7 +291,7 @@ def test_a_crash_anywhere_in_a_members_life_forgets_nothing_that_others_were_tol
             assert not isinstance(greet(member, wrong), Welcome), where
 
 
-def test_a_crash_while_a_lost_disk_is_replaced_never_leaves_a_voter_that_must_not_be() -> None:
+def test_a_crash_while_a_lost_disk_is_replaced_never_makes_it_vote_too_early() -> None:
     caught_up = False
 
     def run(disk: CrashingDisk) -> None:
@@ -309,7 +309,7 @@ def test_a_crash_while_a_lost_disk_is_replaced_never_leaves_a_voter_that_must_no
 
 
 @pytest.mark.parametrize("operation", ["append", "sync", "rename", "sync_folder"])
-def test_an_error_while_the_member_file_is_written_teaches_nothing(operation: str) -> None:
+def test_a_failed_write_of_the_member_file_leaves_the_standing_unchanged(operation: str) -> None:
     disk = CrashingDisk()
     member = membership(disk, replace=True)
     member.save_config(replace(member.config, number=1))

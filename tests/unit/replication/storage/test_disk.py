@@ -1,4 +1,4 @@
-"""The real disk: what the seam promises, with system calls that fall short."""
+"""The real disk keeps the promises of its interface, also with short writes."""
 
 import os
 from pathlib import Path
@@ -37,7 +37,7 @@ def test_data_appended_is_read_again(disk: Disk, tmp_path: Path) -> None:
     found.close()
 
 
-def test_a_write_that_the_system_cuts_short_is_gone_on_with(
+def test_a_short_write_is_continued(
     disk: Disk, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     whole = os.write
@@ -70,7 +70,7 @@ def test_files_are_for_their_owner_only_and_not_for_child_processes(
         os.close(descriptor)
 
 
-def test_only_regular_files_are_named(disk: Disk, tmp_path: Path) -> None:
+def test_only_regular_files_are_listed(disk: Disk, tmp_path: Path) -> None:
     write(disk, "b", b"")
     write(disk, "a", b"")
     (tmp_path / "folder").mkdir()
@@ -78,7 +78,7 @@ def test_only_regular_files_are_named(disk: Disk, tmp_path: Path) -> None:
     assert disk.names() == ["a", "b"]
 
 
-def test_an_open_file_stays_what_it_is_when_it_is_renamed_over(disk: Disk) -> None:
+def test_an_open_file_keeps_its_content_when_another_is_renamed_over_it(disk: Disk) -> None:
     write(disk, "a", b"old")
     write(disk, "b", b"new")
     file = disk.open("a")
@@ -99,7 +99,7 @@ def test_create_empties_truncate_cuts_and_remove_removes(disk: Disk, tmp_path: P
     assert disk.names() == []
 
 
-def test_what_is_not_there_raises_as_the_system_does(disk: Disk) -> None:
+def test_a_missing_file_raises_file_not_found(disk: Disk) -> None:
     for use in (disk.open, disk.append_to, disk.remove):
         with pytest.raises(FileNotFoundError):
             use("none")

@@ -1,4 +1,4 @@
-"""Membership: which disk may speak under a member's name."""
+"""A member's identity, and which disks are accepted under a peer's name."""
 
 import json
 import shutil
@@ -71,7 +71,7 @@ def hello(
 # ------------------------------------------------------------------ how it begins
 
 
-def test_a_folder_that_init_made_is_a_voters_once(folder: Path) -> None:
+def test_a_folder_with_a_marker_starts_as_a_voter_and_the_marker_is_removed(folder: Path) -> None:
     bootstrap_marker(folder)
     assert member(folder).counts
     assert not (folder / "newborn.json").exists()
@@ -82,13 +82,13 @@ def test_an_empty_folder_of_a_replaced_disk_does_not_count_even_alone(folder: Pa
     assert member(folder, replace_disk=True).standing is Standing.REPLACING
 
 
-def test_what_it_is_survives_a_restart(folder: Path) -> None:
+def test_incarnation_and_standing_survive_a_restart(folder: Path) -> None:
     member(folder, replace_disk=True)
     again = member(folder, fresh=NEW)
     assert again.hello() == Hello("c", "n1", OWN, Standing.REPLACING, format=LATEST_FORMAT)
 
 
-def test_replace_changes_nothing_where_there_is_a_member(folder: Path) -> None:
+def test_replace_has_no_effect_on_an_existing_member(folder: Path) -> None:
     bootstrap_marker(folder)
     member(folder)
     assert member(folder, replace_disk=True, fresh=NEW).hello() == Hello(
@@ -145,7 +145,7 @@ def test_a_member_that_has_met_others_is_refused_without_its_wal(folder: Path) -
 
 
 @pytest.mark.long
-def test_every_file_cut_short_and_every_form_but_its_own_is_refused(folder: Path) -> None:
+def test_a_truncated_or_malformed_member_file_is_refused(folder: Path) -> None:
     bootstrap_marker(folder)
     greet(member(folder), hello())
     whole = (folder / "member.json").read_text()
@@ -169,7 +169,7 @@ def test_a_folder_in_a_newer_format_asks_for_a_newer_program(folder: Path) -> No
         member(folder)
 
 
-def test_until_a_newer_format_is_in_the_log_the_program_before_can_read_the_folder(
+def test_the_previous_version_can_read_the_folder_until_a_newer_format_is_logged(
     folder: Path,
 ) -> None:
     own = member(folder)
@@ -205,7 +205,7 @@ def test_every_flipped_bit_of_the_member_file_is_noticed(folder: Path) -> None:
             data_dir.read(OsDisk(folder))
 
 
-def test_the_member_file_of_the_version_before_is_read(folder: Path) -> None:
+def test_a_member_file_of_the_previous_version_is_read(folder: Path) -> None:
     former = {
         "version": 1,
         "cluster_id": "c",
@@ -232,7 +232,7 @@ def test_a_folder_that_is_used_for_something_else_is_refused(folder: Path, repla
     assert not (folder / "member.json").exists()
 
 
-def test_a_disk_that_cannot_be_written_is_one_clear_line(folder: Path) -> None:
+def test_a_disk_that_cannot_be_written_is_reported_in_one_line(folder: Path) -> None:
     bootstrap_marker(folder)
     (folder / "member.json.partial").mkdir()
     with pytest.raises(EngineStartError, match=r"cannot use .*member\.json: Is a directory"):
@@ -242,7 +242,7 @@ def test_a_disk_that_cannot_be_written_is_one_clear_line(folder: Path) -> None:
 # ------------------------------------------------------------------ handshake
 
 
-def test_a_new_acquaintance_is_welcomed_and_remembered(folder: Path) -> None:
+def test_a_new_peer_is_welcomed_and_recorded(folder: Path) -> None:
     bootstrap_marker(folder)
     assert greet(member(folder), hello()) == Welcome(OWN, Standing.VOTER)
     again = member(folder)
@@ -259,7 +259,7 @@ def test_a_wiped_disk_is_rejected(folder: Path, standing: Standing) -> None:
     assert not welcomed(own, "n2", Welcome(NEW, standing))
 
 
-def test_a_replaced_disk_takes_the_place_of_the_lost_one_which_never_comes_back(
+def test_a_replacement_disk_is_accepted_and_the_lost_one_is_rejected_afterwards(
     folder: Path,
 ) -> None:
     own = member(folder)
@@ -269,7 +269,7 @@ def test_a_replaced_disk_takes_the_place_of_the_lost_one_which_never_comes_back(
     assert isinstance(greet(member(folder), hello(incarnation=NEW)), Welcome)
 
 
-def test_a_replaced_disk_says_so_until_every_other_member_has_met_it(folder: Path) -> None:
+def test_a_replacement_disk_declares_itself_new_until_every_peer_has_met_it(folder: Path) -> None:
     own = member(folder, replace_disk=True)
     welcomed(own, "n2", Welcome(OTHER, Standing.VOTER))
     catch_up(own)
@@ -283,7 +283,7 @@ def test_a_replaced_disk_says_so_until_every_other_member_has_met_it(folder: Pat
     assert member(folder).hello().standing is Standing.VOTER
 
 
-def test_a_replaced_disk_that_all_have_met_is_a_voters_at_once(folder: Path) -> None:
+def test_a_replacement_disk_that_all_peers_have_met_becomes_a_voter_at_once(folder: Path) -> None:
     own = member(folder, replace_disk=True)
     welcomed(own, "n2", Welcome(OTHER, Standing.VOTER))
     welcomed(own, "n3", Welcome(THIRD, Standing.VOTER))
@@ -307,7 +307,7 @@ def test_unknown_clients_are_rejected(folder: Path) -> None:
         assert greet(own, hello(name)) == Rejected(RejectReason.NOT_A_MEMBER)
 
 
-def test_meeting_again_writes_nothing(folder: Path) -> None:
+def test_a_repeated_handshake_writes_nothing(folder: Path) -> None:
     own = member(folder)
     greet(own, hello())
     welcomed(own, "n2", Welcome(OTHER, Standing.VOTER))
@@ -320,7 +320,7 @@ def test_meeting_again_writes_nothing(folder: Path) -> None:
 # ------------------------------------------------------------------ starts
 
 
-def test_each_start_is_counted_before_it_speaks(folder: Path) -> None:
+def test_each_start_is_recorded_before_the_first_handshake(folder: Path) -> None:
     bootstrap_marker(folder)
     for number, run in enumerate((OWN, NEW), start=1):
         own = member(folder)
@@ -407,7 +407,7 @@ def test_a_member_is_welcome_after_any_number_of_starts_that_reached_nobody(fold
         assert isinstance(meet(own, started(folder / "n2", run)), Welcome)
 
 
-def test_a_copy_without_starts_is_rejected_in_a_version_that_its_program_knows(
+def test_a_copy_without_a_start_count_is_rejected_with_a_reason_that_it_knows(
     folder: Path,
 ) -> None:
     own = member(folder)
@@ -415,7 +415,7 @@ def test_a_copy_without_starts_is_rejected_in_a_version_that_its_program_knows(
     assert greet(own, hello()) == Rejected(RejectReason.OTHER_INCARNATION)
 
 
-def test_a_replaced_disk_begins_to_count_again(folder: Path) -> None:
+def test_a_replacement_disk_may_count_its_starts_from_one(folder: Path) -> None:
     own = member(folder)
     greet(own, hello(starts=7, run=OWN))
     new = hello(incarnation=NEW, standing=Standing.REPLACING, starts=1, run=NEW)
@@ -423,7 +423,7 @@ def test_a_replaced_disk_begins_to_count_again(folder: Path) -> None:
     assert isinstance(greet(own, new), Welcome)
 
 
-def test_a_member_that_says_hello_as_an_older_program_does_is_addressed_like_that(
+def test_a_peer_with_an_older_hello_is_addressed_in_that_version(
     folder: Path,
 ) -> None:
     own = member(folder)
@@ -436,7 +436,7 @@ def test_a_member_that_says_hello_as_an_older_program_does_is_addressed_like_tha
     assert (own.hello("n2").starts, own.supports_rpc("n2")) == (1, True)
 
 
-def test_who_was_updated_is_greeted_in_new_words_though_it_has_not_called_yet(folder: Path) -> None:
+def test_an_upgraded_peer_gets_the_newest_hello_before_it_has_called(folder: Path) -> None:
     """Or it would take us for an older program, and no format would ever be switched on."""
     own = member(folder)
     own.record_start(OWN)
@@ -464,7 +464,7 @@ def test_a_replaced_disk_counts_once_it_has_caught_up(folder: Path) -> None:
 
 
 @pytest.mark.parametrize("listed", [("n1",), ("n1", "n2"), ("n1", "n2", "n3", "n4")])
-def test_the_marker_says_who_founds_the_cluster_and_not_the_settings(
+def test_the_initial_members_come_from_the_marker_and_not_the_settings(
     folder: Path, listed: tuple[str, ...]
 ) -> None:
     bootstrap_marker(folder, members=["n1", "n2", "n3"], format=3)
@@ -483,7 +483,7 @@ def on_an_empty_folder(folder: Path, *listed: str) -> NodeIdentity:
     )
 
 
-def test_an_empty_folder_founds_no_cluster_of_its_own(folder: Path) -> None:
+def test_an_empty_folder_does_not_bootstrap_a_cluster_alone(folder: Path) -> None:
     with pytest.raises(EngineStartError, match=r"nothing says that it is new.*--replace"):
         on_an_empty_folder(folder, "n1")
     assert list(folder.iterdir()) == []
@@ -502,7 +502,7 @@ def test_a_member_that_asks_counts_once_every_other_member_has_welcomed_it(folde
     assert member(folder).counts
 
 
-def test_a_member_that_was_rejected_when_it_asked_can_still_be_told_to_replace(
+def test_an_empty_disk_that_was_rejected_can_be_restarted_with_replace(
     folder: Path,
 ) -> None:
     on_an_empty_folder(folder, *ALL)
@@ -510,7 +510,7 @@ def test_a_member_that_was_rejected_when_it_asked_can_still_be_told_to_replace(
     assert member(folder, replace_disk=True).standing is Standing.REPLACING
 
 
-def test_where_the_settings_say_no_place_the_data_do(folder: Path) -> None:
+def test_the_stored_configuration_takes_precedence_over_the_settings(folder: Path) -> None:
     own = member(folder)
     own.save_config(ClusterConfig((ClusterMember("n1", "a:1"), ClusterMember("n2", "b:2")), 7, 3))
     again = member(folder, listed=("n1", "n2", "n4"))
@@ -519,7 +519,7 @@ def test_where_the_settings_say_no_place_the_data_do(folder: Path) -> None:
     )
 
 
-def test_a_member_that_joins_does_not_count_before_the_log_has_told_it_who_the_others_are(
+def test_a_joining_member_does_not_count_before_it_has_a_configuration(
     folder: Path,
 ) -> None:
     bootstrap_marker(folder, joining=True)
@@ -534,13 +534,13 @@ def test_a_member_that_joins_does_not_count_before_the_log_has_told_it_who_the_o
 @pytest.mark.parametrize(
     "more", [{"members": ["n2"]}, {"members": "n1"}, {"joining": 1}, {"x": 1}, {"format": "3"}]
 )
-def test_a_marker_that_says_what_it_cannot_is_refused(folder: Path, more: dict[str, Any]) -> None:
+def test_a_marker_with_invalid_fields_is_refused(folder: Path, more: dict[str, Any]) -> None:
     bootstrap_marker(folder, **more)
     with pytest.raises(EngineStartError, match=r"newborn\.json can't be read"):
         member(folder)
 
 
-def test_a_member_that_was_removed_is_told_so_for_good(folder: Path) -> None:
+def test_a_removed_member_is_rejected_permanently(folder: Path) -> None:
     own = member(folder)
     now = ClusterConfig((ClusterMember("n1"), ClusterMember("n3")), 5, 3)
     late = replace(hello(starts=1, run=NEW), format=3, config_number=4)
@@ -563,7 +563,7 @@ def test_the_old_disk_of_a_name_that_was_added_again_is_not_taken_for_the_new_on
     assert isinstance(greet(own, new, now), Welcome)
 
 
-def test_a_later_member_whose_disk_was_emptied_is_not_told_that_it_was_removed(
+def test_an_added_member_with_an_emptied_disk_is_not_rejected_as_removed(
     folder: Path,
 ) -> None:
     now = ClusterConfig(
@@ -573,19 +573,19 @@ def test_a_later_member_whose_disk_was_emptied_is_not_told_that_it_was_removed(
     assert greet(member(folder), empty, now) == Rejected(RejectReason.OTHER_INCARNATION)
 
 
-def test_a_member_that_waits_to_be_added_is_not_told_that_it_was_removed(folder: Path) -> None:
+def test_a_member_that_waits_to_be_added_is_not_rejected_as_removed(folder: Path) -> None:
     waiting = replace(hello("n4", standing=Standing.REPLACING, starts=1, run=NEW), format=3)
     now = replace(roster_of(ALL), number=5, format=3)
     assert greet(member(folder), waiting, now) == Rejected(RejectReason.NOT_A_MEMBER)
 
 
-def test_an_unknown_peer_who_knows_of_a_newer_configuration_may_know_better(folder: Path) -> None:
+def test_an_unknown_peer_with_a_newer_configuration_is_welcomed(folder: Path) -> None:
     knowing = replace(hello("n4", starts=1, run=NEW), format=3, config_number=6)
     now = replace(roster_of(ALL), number=5, format=3)
     assert isinstance(greet(member(folder), knowing, now), Welcome)
 
 
-def test_a_program_that_cannot_read_the_log_is_told_before_it_takes_part(folder: Path) -> None:
+def test_a_peer_that_cannot_read_the_logs_format_is_rejected(folder: Path) -> None:
     now = replace(roster_of(ALL), number=5, format=4)
     old = replace(hello(starts=1, run=NEW), format=3, config_number=5)
     assert greet(member(folder), old, now) == Rejected(RejectReason.TOO_OLD)
@@ -593,7 +593,7 @@ def test_a_program_that_cannot_read_the_log_is_told_before_it_takes_part(folder:
     assert greet(member(folder), older, now) == Rejected(RejectReason.NOT_A_MEMBER)
 
 
-def test_data_of_a_former_version_are_of_all_whom_they_name_or_know(folder: Path) -> None:
+def test_a_version_1_folder_takes_its_members_from_settings_and_known_peers(folder: Path) -> None:
     opened = member(folder)
     greet(opened, hello("n2"))
     path = folder / "member.json"

@@ -70,7 +70,7 @@ def start(program: str, folder: Path) -> subprocess.Popen[str]:
     )
 
 
-def test_a_process_that_is_killed_while_it_appends_rolls_and_cuts_loses_nothing(
+def test_a_process_killed_while_it_appends_rotates_and_compacts_loses_nothing(
     tmp_path: Path,
 ) -> None:
     rng = Random(os.urandom(8))  # noqa: S311 - only to stop at different moments
@@ -92,7 +92,7 @@ def test_a_process_that_is_killed_while_it_appends_rolls_and_cuts_loses_nothing(
     assert first > 1, "it never came to a cut"
 
 
-def test_a_disk_that_is_full_ends_the_process_and_what_was_synced_is_there(tmp_path: Path) -> None:
+def test_a_full_disk_ends_the_process_and_synced_entries_survive(tmp_path: Path) -> None:
     with start(FILLER, tmp_path) as process:
         out, error = process.communicate(timeout=60)
     *acknowledged, message = out.splitlines()

@@ -90,7 +90,7 @@ def test_small_pieces_are_gathered_into_large_blocks(
     assert disk.operations.count("append") == 1_000_000 // BLOCK_BYTES + 3  # header, rest, end
 
 
-def test_the_job_can_be_interrupted_at_each_block_and_the_old_snapshot_stands(
+def test_a_write_interrupted_at_any_block_leaves_the_old_snapshot(
     store: SnapshotStore,
 ) -> None:
     finish(store.write(1, 1, [b"old"]))
@@ -104,7 +104,7 @@ def test_the_job_can_be_interrupted_at_each_block_and_the_old_snapshot_stands(
         assert b"".join(store.stream()) == b"old"
 
 
-def test_no_file_cut_short_is_read(disk: CrashingDisk, store: SnapshotStore) -> None:
+def test_a_truncated_snapshot_is_refused(disk: CrashingDisk, store: SnapshotStore) -> None:
     whole = file_of(42, 7, b"state" * 20)
     for length in range(len(whole)):
         put(disk, whole[:length])
@@ -112,7 +112,7 @@ def test_no_file_cut_short_is_read(disk: CrashingDisk, store: SnapshotStore) -> 
             list(store.stream())
 
 
-def test_no_file_with_a_changed_bit_is_read(disk: CrashingDisk, store: SnapshotStore) -> None:
+def test_a_snapshot_with_a_flipped_bit_is_refused(disk: CrashingDisk, store: SnapshotStore) -> None:
     whole = file_of(42, 7, b"state" * 20)
     for bit in range(8 * len(whole)):
         changed = bytearray(whole)
@@ -122,7 +122,9 @@ def test_no_file_with_a_changed_bit_is_read(disk: CrashingDisk, store: SnapshotS
             list(store.stream())
 
 
-def test_no_file_of_other_parts_is_read(disk: CrashingDisk, store: SnapshotStore) -> None:
+def test_a_snapshot_whose_valid_parts_do_not_belong_together_is_refused(
+    disk: CrashingDisk, store: SnapshotStore
+) -> None:
     """Each block is right by itself, but they are not those, or not all, or in another order."""
     one, two = b"1" * BLOCK_BYTES, b"2" * BLOCK_BYTES
     whole = file_of(42, 7, one, two)
@@ -159,7 +161,7 @@ def test_a_newer_format_asks_for_a_newer_program(disk: CrashingDisk, store: Snap
 # ------------------------------------------------------------------ receiving
 
 
-def test_data_received_and_verified_is_in_force(store: SnapshotStore) -> None:
+def test_a_received_and_verified_snapshot_is_installed(store: SnapshotStore) -> None:
     data = file_of(42, 7, b"state" * 1000)
     receive(store, 42, 7, data)
     assert store.header() is None
@@ -172,7 +174,7 @@ def test_data_received_and_verified_is_in_force(store: SnapshotStore) -> None:
     file.close()
 
 
-def test_data_received_is_durable_when_it_is_in_force(
+def test_a_received_snapshot_is_durable_once_it_is_installed(
     disk: CrashingDisk, store: SnapshotStore
 ) -> None:
     receive(store, 42, 7, file_of(42, 7, b"state"))
@@ -183,7 +185,7 @@ def test_data_received_is_durable_when_it_is_in_force(
     assert disk.operations[-2:] == ["rename", "sync_folder"]
 
 
-def test_a_piece_out_of_order_or_beyond_the_end_is_not_taken(store: SnapshotStore) -> None:
+def test_a_chunk_out_of_order_or_beyond_the_end_is_refused(store: SnapshotStore) -> None:
     receiver = store.receiver(42, 7, 10)
     assert receiver.add(0, b"01234")
     assert not receiver.add(0, b"01234")
@@ -194,7 +196,7 @@ def test_a_piece_out_of_order_or_beyond_the_end_is_not_taken(store: SnapshotStor
     assert receiver.complete
 
 
-def test_only_a_whole_file_of_that_snapshot_is_verified(
+def test_verification_accepts_only_the_complete_announced_snapshot(
     disk: CrashingDisk, store: SnapshotStore
 ) -> None:
     assert not finish(store.verify_incoming(42, 7))
@@ -262,20 +264,20 @@ def indexes(wal: WriteAheadLog) -> list[int]:
     return [entry.index for entry in wal.log]
 
 
-def test_what_comes_after_the_snapshot_is_kept() -> None:
+def test_entries_after_the_snapshot_are_kept() -> None:
     for index in range(3, 8):
         wal = wal_of(3, 7)
         reconcile(wal, snapshot(index), "data")
         assert indexes(wal) == list(range(index, 8))
 
 
-def test_a_wal_that_ends_before_the_snapshot_gives_way() -> None:
+def test_a_wal_that_ends_before_the_snapshot_is_reset() -> None:
     wal = wal_of(1, 7)
     reconcile(wal, snapshot(8), "data")
     assert wal.log == [Entry(b"\x01", 8, 5)]
 
 
-def test_a_wal_that_contradicts_the_snapshot_gives_way() -> None:
+def test_a_wal_that_contradicts_the_snapshot_is_reset() -> None:
     wal = wal_of(1, 7)
     reconcile(wal, snapshot(4, term=6), "data")
     assert wal.log == [Entry(b"\x01", 4, 6)]
@@ -302,7 +304,7 @@ def test_without_a_snapshot_a_wal_from_the_beginning_is_left_as_it_is() -> None:
 @pytest.mark.parametrize(
     ("header", "state"), [(None, "is missing"), (snapshot(2), "ends with entry 2")]
 )
-def test_a_wal_that_begins_behind_the_snapshot_is_refused(
+def test_a_wal_that_begins_after_the_snapshot_is_refused(
     header: SnapshotHeader | None, state: str
 ) -> None:
     disk = CrashingDisk()

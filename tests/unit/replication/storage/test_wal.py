@@ -51,7 +51,7 @@ def test_data_synced_is_there_after_a_restart(disk: CrashingDisk) -> None:
     assert wal.content_bytes == sum(len(entry.command) for entry in log)
 
 
-def test_one_write_and_one_sync_carry_all_since_the_last(disk: CrashingDisk) -> None:
+def test_all_changes_since_the_last_sync_take_one_write_and_one_sync(disk: CrashingDisk) -> None:
     wal = WriteAheadLog.open(disk)
     disk.operations.clear()
     fill(wal, 1, 50)
@@ -84,7 +84,7 @@ def test_a_reset_leaves_a_sentinel(disk: CrashingDisk) -> None:
     assert wal.commit_index == 100
 
 
-def test_a_cut_removes_the_segments_before_it_and_only_those(disk: CrashingDisk) -> None:
+def test_compaction_removes_only_the_segments_before_its_index(disk: CrashingDisk) -> None:
     wal = WriteAheadLog.open(disk, segment_bytes=400)
     for index in range(1, 41):
         fill(wal, index, index)
@@ -118,7 +118,7 @@ def test_a_segment_is_kept_while_a_kept_entry_is_in_it(disk: CrashingDisk) -> No
     ]
 
 
-def test_the_first_segment_that_is_left_tells_term_and_vote(disk: CrashingDisk) -> None:
+def test_term_and_vote_survive_the_removal_of_older_segments(disk: CrashingDisk) -> None:
     wal = WriteAheadLog.open(disk, segment_bytes=400)
     wal.save_vote(5, "n3")
     for index in range(1, 31):
@@ -165,7 +165,9 @@ def test_data_read_at_start_is_synced_before_it_is_relied_on(disk: CrashingDisk)
     assert all(inode.synced == len(inode.data) for inode in found.files.values())
 
 
-def test_what_a_failed_sync_left_in_the_systems_cache_is_written_again(disk: CrashingDisk) -> None:
+def test_pages_that_a_failed_sync_left_in_the_cache_are_rewritten_at_start(
+    disk: CrashingDisk,
+) -> None:
     """Linux takes pages for written that it could not write: a later sync says that all is well."""
     wal = WriteAheadLog.open(disk)
     fill(wal, 1, 3)
@@ -183,7 +185,7 @@ def test_what_a_failed_sync_left_in_the_systems_cache_is_written_again(disk: Cra
         assert WriteAheadLog.open(found.after_power_cut(rng)).last_index == 9
 
 
-def test_the_first_segment_that_is_left_tells_which_entry_came_before_it(
+def test_the_sentinel_survives_the_removal_of_older_segments(
     disk: CrashingDisk,
 ) -> None:
     """So a log whose beginning is lost never looks like a new one."""
@@ -242,7 +244,7 @@ def test_an_entry_that_is_too_large_changes_nothing(disk: CrashingDisk) -> None:
     assert not wal.dirty
 
 
-def test_a_cut_to_an_entry_that_is_not_there_is_refused(disk: CrashingDisk) -> None:
+def test_compaction_to_an_entry_outside_the_log_is_refused(disk: CrashingDisk) -> None:
     wal = WriteAheadLog.open(disk)
     fill(wal, 1, 3)
     for index in (0, 4):
@@ -294,7 +296,7 @@ def test_a_wal_that_is_gone_beside_a_snapshot_is_refused(disk: CrashingDisk) -> 
     assert disk.names() == ["snapshot"]
 
 
-def test_a_wal_that_was_emptied_is_no_new_one_where_there_must_be_one(
+def test_an_emptied_wal_is_refused_where_one_must_exist(
     disk: CrashingDisk,
 ) -> None:
     wal = WriteAheadLog.open(disk, must_exist=False)

@@ -50,7 +50,7 @@ def test_a_record_is_read_as_it_was_written(body: Body, sequence: int, durable: 
 
 
 @given(bodies, st.data())
-def test_no_changed_bit_is_read_over(body: Body, data: st.DataObject) -> None:
+def test_a_record_with_a_flipped_bit_is_invalid(body: Body, data: st.DataObject) -> None:
     record = bytearray(encode(body, 7, 3))
     bit = data.draw(st.integers(0, 8 * len(record) - 1))
     record[bit // 8] ^= 1 << bit % 8
@@ -90,7 +90,7 @@ def test_a_record_with_a_payload_of_another_form_is_refused() -> None:
             decode(record, Frame(1, 0, kind, HEADER_BYTES, len(record)))
 
 
-def test_only_a_record_that_knew_of_the_sync_proves_it() -> None:
+def test_only_a_valid_record_written_after_a_sync_proves_it() -> None:
     early, late = encode(Mark(), 12, 9), encode(Mark(), 13, 10)
     assert not proves_durable(b"???" + early, 0, 10)
     assert proves_durable(b"???" + late, 0, 10)
@@ -98,7 +98,7 @@ def test_only_a_record_that_knew_of_the_sync_proves_it() -> None:
     assert not proves_durable(b"???" + late, 0, 11)
 
 
-def test_no_text_can_contain_what_a_record_begins_with() -> None:
+def test_the_record_magic_is_not_valid_utf_8() -> None:
     with pytest.raises(UnicodeDecodeError):
         MAGIC.decode()
 
@@ -118,7 +118,7 @@ def test_headers_that_a_voter_sends_do_not_use_up_the_search() -> None:
     assert not proves_durable((header + bytes(100)) * 2000, 0, 10)
 
 
-def test_looking_for_proof_ends_in_doubt_on_data_made_to_take_long(
+def test_a_search_that_exceeds_its_budget_counts_as_proof(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     """2 MiB of headers that each claim almost a MiB: checked one by one it would be 73 GB."""

@@ -59,7 +59,7 @@ def recovered(disk: CrashingDisk) -> WriteAheadLog:
     return wal
 
 
-def test_every_length_that_a_last_write_can_have_is_recovered_to_what_was_before() -> None:
+def test_a_log_truncated_at_any_length_recovers_its_complete_records() -> None:
     """Also the acknowledged ones: a file that ends early says nothing of what is missing."""
     disk = closed()
     data = content(disk)
@@ -74,7 +74,7 @@ def test_every_length_that_a_last_write_can_have_is_recovered_to_what_was_before
 
 
 @pytest.mark.parametrize("tail", [bytes(4096), b"\xff" * 99, bytes(range(256)) * 20])
-def test_zeros_and_rubbish_behind_the_last_record_are_cut(tail: bytes) -> None:
+def test_zeros_and_garbage_after_the_last_record_are_truncated(tail: bytes) -> None:
     disk = closed()
     data = content(disk)
     padded = with_content(disk, data + tail)
@@ -83,7 +83,7 @@ def test_zeros_and_rubbish_behind_the_last_record_are_cut(tail: bytes) -> None:
 
 
 @pytest.mark.long
-def test_each_bit_of_a_closed_wal_is_guarded() -> None:
+def test_a_flipped_bit_anywhere_in_a_closed_wal_is_detected() -> None:
     """All but those of the last mark, which protects the others and says nothing itself."""
     disk = closed(entries=4)
     data = content(disk)
@@ -113,7 +113,7 @@ def test_damage_in_any_of_several_segments_is_refused() -> None:
             WriteAheadLog.open(with_content(disk, bytes(flipped), name))
 
 
-def test_damage_at_the_end_of_an_older_segment_is_told_where_it_is() -> None:
+def test_damage_at_the_end_of_an_older_segment_is_reported_with_its_offset() -> None:
     """No later record of that segment proves anything; that there is a newer segment does."""
     disk = closed(entries=60, segment_bytes=600)
     name = disk.names()[1]
@@ -202,7 +202,7 @@ def with_a_segment_begun() -> CrashingDisk:
     return disk.after_kill()
 
 
-def test_a_segment_that_was_being_made_is_removed() -> None:
+def test_a_segment_that_was_being_created_is_removed() -> None:
     disk = with_a_segment_begun()
     name = disk.names()[-1]
     data = content(disk, name)

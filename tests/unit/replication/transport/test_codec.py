@@ -42,7 +42,7 @@ def entries(*commands: bytes, first: int = 2, term: int = 3) -> AppendEntries:
     return AppendEntries(9, 0, 1, 1, made)
 
 
-def test_every_kind_of_message_is_tried_here() -> None:
+def test_the_examples_cover_every_kind_of_message() -> None:
     assert set(ALL) == set(get_args(Message)) | set(get_args(HandshakeMessage))
     assert {type(message) for message in ONE_OF_EACH} == set(get_args(Message))
 
@@ -79,7 +79,7 @@ def test_the_bytes_of_each_kind_stay_as_they_are() -> None:
     ]
 
 
-def test_an_entry_takes_up_what_the_limits_say_besides_its_command() -> None:
+def test_an_entrys_overhead_in_a_frame_matches_the_constant() -> None:
     grown = len(encode(entries(b"\0abc"))) - len(encode(entries()))
     assert grown == ENTRY_OVERHEAD_BYTES + 4
 
@@ -94,7 +94,7 @@ def test_an_entry_takes_up_what_the_limits_say_besides_its_command() -> None:
     ],
     ids=lambda message: type(message).__name__,
 )
-def test_what_is_as_long_as_it_may_be_passes(message: Message | HandshakeMessage) -> None:
+def test_a_message_at_its_size_limit_is_accepted(message: Message | HandshakeMessage) -> None:
     assert decode(encode(message)) == message
 
 
@@ -130,12 +130,14 @@ def test_what_is_as_long_as_it_may_be_passes(message: Message | HandshakeMessage
     ],
     ids=lambda message: type(message).__name__,
 )
-def test_what_the_receiver_would_refuse_is_not_sent(message: Message | HandshakeMessage) -> None:
+def test_a_message_that_decoding_would_refuse_is_not_encoded(
+    message: Message | HandshakeMessage,
+) -> None:
     with pytest.raises(WireError):
         encode(message)
 
 
-def test_what_is_no_message_is_not_sent() -> None:
+def test_an_object_that_is_no_message_is_not_encoded() -> None:
     with pytest.raises(WireError, match="str is no message"):
         encode("Vote")  # type: ignore[arg-type]
 
@@ -185,7 +187,7 @@ def test_a_malformed_frame_is_refused_and_says_why(frame: bytes, why: str) -> No
         decode(frame)
 
 
-def test_a_newer_protocol_is_told_apart_whatever_its_handshake_looks_like() -> None:
+def test_a_newer_protocol_version_is_recognised_whatever_follows_it() -> None:
     newer = b"\x01" + (PROTOCOL_VERSION + 1).to_bytes(2, "big") + b"?"
     with pytest.raises(WireError, match=r"version 4 of the protocol.*upgrade this member"):
         decode(newer)

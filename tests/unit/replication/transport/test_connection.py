@@ -1,4 +1,4 @@
-"""Addresses, listeners, and log lines about strangers."""
+"""Name resolution, listening sockets, source addresses, and closed connections."""
 
 import socket
 from unittest.mock import Mock
@@ -22,7 +22,7 @@ async def test_a_name_is_resolved_to_all_its_addresses() -> None:
     assert (socket.AF_INET, ("127.0.0.1", 7000)) in await resolve("localhost", 7000)
 
 
-async def test_a_number_is_resolved_to_itself() -> None:
+async def test_an_ip_address_is_resolved_to_itself() -> None:
     assert await resolve("127.0.0.1", 7000) == [(socket.AF_INET, ("127.0.0.1", 7000))]
 
 
@@ -34,7 +34,7 @@ async def test_a_name_is_listened_on() -> None:
 
 
 @pytest.mark.parametrize("every", ["0.0.0.0", "[::]"])  # noqa: S104 - for a moment
-async def test_every_address_means_both_kinds(every: str) -> None:
+async def test_a_wildcard_address_listens_on_ipv4_and_ipv6(every: str) -> None:
     kinds = [socket.AF_INET, socket.AF_INET6] if socket.has_ipv6 else [socket.AF_INET]
     listeners = await listen(f"{every}:0")
     assert sorted(listener.family for listener in listeners) == kinds
@@ -63,7 +63,9 @@ def test_a_socket_that_reached_itself_is_refused() -> None:
         ("[::ffff:127.0.1.1]:7601", None),
     ],
 )
-def test_only_a_loopback_address_of_ones_own_is_dialled_from(bind: str, source: str | None) -> None:
+def test_only_a_members_own_loopback_address_is_a_source_address(
+    bind: str, source: str | None
+) -> None:
     assert source_address(bind) == source
 
 
@@ -75,13 +77,15 @@ def test_only_a_loopback_address_of_ones_own_is_dialled_from(bind: str, source: 
         (("192.0.2.1", 7601), "0.0.0.0"),  # noqa: S104  could not be reached from a loopback address
     ],
 )
-def test_only_loopback_addresses_are_dialled_from_one(address: SocketAddress, source: str) -> None:
+def test_a_source_address_is_bound_only_for_loopback_targets(
+    address: SocketAddress, source: str
+) -> None:
     with socket.socket() as sock:
         bind_source(sock, "127.0.1.1", address)
         assert sock.getsockname()[0] == source
 
 
-def test_the_port_that_is_dialled_from_is_kept_from_nobody() -> None:
+def test_binding_a_source_address_reserves_no_port() -> None:
     with socket.socket() as sock:
         bind_source(sock, "127.0.1.1", ("127.0.1.2", 7601))
         assert sock.getsockname()[1] == 0  # chosen at the connect, for that connection only

@@ -124,7 +124,9 @@ async def test_a_certificate_of_no_other_member_is_disconnected(
     assert pair[0].greeter.greeted == ["n3"]
 
 
-async def test_another_members_name_is_not_taken_on_ones_word(pair: Pair, tmp_path: Path) -> None:
+async def test_a_hello_whose_name_differs_from_the_certificate_is_disconnected(
+    pair: Pair, tmp_path: Path
+) -> None:
     stream = await dial_as("n2", tmp_path, pair[0].port)
     stream[1].write(framed(encode(hello("n3"))) + framed(encode(Vote(1))))
     await hung_up(stream)
@@ -185,14 +187,16 @@ async def test_a_member_that_sends_nonsense_loses_only_its_connection(
     await close(again)
 
 
-async def test_what_comes_before_the_handshake_is_not_delivered(pair: Pair, tmp_path: Path) -> None:
+async def test_messages_before_the_handshake_are_not_delivered(pair: Pair, tmp_path: Path) -> None:
     stream = await dial_as("n2", tmp_path, pair[0].port)
     await write(stream, Vote(1))
     await hung_up(stream)
     assert pair[0].events.of("n2") == []
 
 
-async def test_a_frame_cut_by_the_end_is_not_delivered(pair: Pair, tmp_path: Path) -> None:
+async def test_a_frame_cut_off_by_a_disconnection_is_not_delivered(
+    pair: Pair, tmp_path: Path
+) -> None:
     stream = await greet_as("n2", tmp_path, pair[0].port)
     stream[1].write(framed(encode(Vote(1))) + framed(encode(Vote(2)))[:-1])
     stream[1].close()
@@ -216,9 +220,7 @@ async def test_fuzzed_frames_of_a_member_cost_only_connections(pair: Pair, tmp_p
         await hung_up(stream)
 
 
-async def test_recorded_bytes_are_worth_nothing_on_another_connection(
-    pair: Pair, tmp_path: Path
-) -> None:
+async def test_bytes_replayed_on_another_connection_are_refused(pair: Pair, tmp_path: Path) -> None:
     recorded = bytearray()
 
     async def pump(reader: asyncio.StreamReader, writer: asyncio.StreamWriter, keep: bool) -> None:

@@ -75,7 +75,7 @@ def is_alone(member: Member) -> bool:
     return not member.events.peers
 
 
-async def test_who_shows_a_revoked_certificate_is_hung_up_on_and_let_in_again_with_another(
+async def test_a_peer_with_a_revoked_certificate_is_disconnected_until_it_has_another(
     start: Start, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(connection, "REVOCATION_CHECK_S", 0.005)
@@ -142,7 +142,7 @@ async def test_a_member_that_returns_under_another_address_is_found(start: Start
     await exchange(one, moved)
 
 
-async def test_nothing_of_the_older_connection_arrives_once_the_newer_is_welcome(
+async def test_an_older_connection_delivers_nothing_once_a_newer_is_accepted(
     start: Start, tmp_path: Path
 ) -> None:
     one = await start("n1")
@@ -175,7 +175,7 @@ async def greet_as_start(stream: Stream, run: bytes) -> None:
 
 
 @pytest.mark.parametrize("talks", [True, False])
-async def test_a_copy_of_a_member_that_still_talks_is_rejected(
+async def test_a_second_copy_is_rejected_while_the_first_still_sends(
     start: Start, tmp_path: Path, talks: bool
 ) -> None:
     one = await start("n1", timeouts=Timeouts(duplicate_check_s=0.5))
@@ -212,7 +212,7 @@ async def test_a_member_known_with_another_disk_is_told_to_use_replace(start: St
         (RejectReason.NOT_A_MEMBER, "it does not list this node as a member"),
     ],
 )
-async def test_a_member_rejected_says_why_once_and_dials_on(
+async def test_a_rejected_member_logs_the_reason_once_and_keeps_dialing(
     start: Start, caplog: pytest.LogCaptureFixture, refusal: RejectReason, words: str
 ) -> None:
     two = await start("n2")
@@ -225,7 +225,7 @@ async def test_a_member_rejected_says_why_once_and_dials_on(
     await until(lambda: one.events.peers == {"n2"}, "it is let in at last")
 
 
-async def test_a_member_that_stays_away_is_a_line_for_each_reason_and_no_more(
+async def test_each_reason_for_an_unreachable_peer_is_logged_once(
     tmp_path: Path, caplog: pytest.LogCaptureFixture
 ) -> None:
     """A machine that is gone gives no answer at one dial, and no route to it at the next."""
@@ -251,7 +251,7 @@ async def test_a_member_that_stays_away_is_a_line_for_each_reason_and_no_more(
         await one.network.stop()
 
 
-async def test_a_member_that_calls_ends_the_wait_at_its_silent_former_port(start: Start) -> None:
+async def test_a_peers_call_ends_the_wait_at_its_silent_former_port(start: Start) -> None:
     one = await start("n1", timeouts=Timeouts(handshake_s=3600, called_s=0.01))
     with socket.create_server(("127.0.0.1", 0)) as silent:
         silent.setblocking(False)
@@ -352,7 +352,7 @@ async def play(
     return server
 
 
-async def test_the_handshake_tells_an_updated_program_from_an_older_one(
+async def test_alpn_distinguishes_an_upgraded_peer_from_an_older_one(
     start: Start, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     one, two = await start("n1"), await start("n2")
@@ -363,7 +363,7 @@ async def test_the_handshake_tells_an_updated_program_from_an_older_one(
 
 
 @pytest.mark.parametrize("output", [Vote(1), Welcome(incarnation("n2"), hello("n2").standing)])
-async def test_a_member_that_was_dialled_may_say_welcome_once_and_nothing_else(
+async def test_a_dialed_peer_that_sends_more_than_one_welcome_is_disconnected(
     start: Start, tmp_path: Path, output: Vote | Welcome, caplog: pytest.LogCaptureFixture
 ) -> None:
     async def chatter(stream: Stream) -> None:
@@ -378,7 +378,9 @@ async def test_a_member_that_was_dialled_may_say_welcome_once_and_nothing_else(
     assert any("out of turn" in line for line in caplog.messages)
 
 
-async def test_a_peer_that_reads_nothing_fills_no_memory(start: Start, tmp_path: Path) -> None:
+async def test_the_send_queue_to_a_peer_that_reads_nothing_is_bounded(
+    start: Start, tmp_path: Path
+) -> None:
     ended = asyncio.Event()
 
     async def sleep(_: Stream) -> None:
@@ -454,7 +456,7 @@ async def test_stopping_in_the_middle_of_dialling_leaves_nothing_behind(
         assert member.events.told == reported
 
 
-async def test_an_address_that_is_taken_is_named(start: Start, tmp_path: Path) -> None:
+async def test_an_address_in_use_is_named_in_the_error(start: Start, tmp_path: Path) -> None:
     one = await start("n1")
     bind = f"127.0.0.1:{one.port}"
     with pytest.raises(EngineStartError, match=f"^cannot listen for peers on {bind}: Address alr"):
@@ -462,7 +464,9 @@ async def test_an_address_that_is_taken_is_named(start: Start, tmp_path: Path) -
 
 
 @pytest.mark.parametrize("bind", ["no-such-host.invalid:7000", "127.0.0.1", "192.0.2.1:7000"])
-async def test_an_address_that_is_not_here_is_named(tmp_path: Path, bind: str) -> None:
+async def test_an_address_of_another_machine_is_named_in_the_error(
+    tmp_path: Path, bind: str
+) -> None:
     with pytest.raises(EngineStartError, match=f"^cannot listen for peers on {bind}: [^\n]+$"):
         await Member("n2", tmp_path, Directory(), bind=bind).start()
 

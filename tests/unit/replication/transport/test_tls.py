@@ -1,4 +1,4 @@
-"""Who a certificate is of, and what is said of files that are no good."""
+"""The member that a certificate identifies, and the errors for unusable TLS files."""
 
 import ssl
 from collections.abc import Callable
@@ -42,7 +42,7 @@ def names(*uris: str) -> dict[str, object]:
         (None, None),
     ],
 )
-def test_a_certificate_is_of_the_one_member_that_its_uri_names(
+def test_a_certificate_identifies_a_member_only_by_exactly_one_uri(
     certificate: dict[str, object] | None, name: str | None
 ) -> None:
     assert peer_name(certificate) == name
@@ -96,7 +96,7 @@ def encrypted_key(tls: PeerTls) -> None:
         (encrypted_key, r"node\.pem and .*node\.key are not a certificate and its key"),
     ],
 )
-def test_a_file_that_is_no_good_is_named_in_one_line(
+def test_an_unusable_tls_file_is_named_in_one_line(
     tmp_path: Path,
     context: Callable[[PeerTls], object],
     spoil: Callable[[PeerTls], None],
