@@ -154,3 +154,8 @@ def test_a_key_that_was_saved_on_windows_is_read(encoding):
 def test_a_file_that_is_not_encrypted_with_age_is_refused():
     with pytest.raises(AgeError, match=r"^not encrypted with age$"):
         decrypt(b"PK\x03\x04 a zip file")
+
+
+def test_a_public_key_is_refused_where_a_private_one_is_needed():
+    with pytest.raises(AgeError, match="not a file with one private key"):
+        Identity.parse(IDENTITY.recipient.written)

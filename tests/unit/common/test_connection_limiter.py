@@ -56,3 +56,10 @@ def test_capped_limits_keep_their_proportion():
     assert ConnectionLimits(1000, 100).capped(50) == ConnectionLimits(50, 5)
     assert ConnectionLimits(1000, 100).capped(5000) == ConnectionLimits(1000, 100)
     assert ConnectionLimits(1000, 100).capped(-3) == ConnectionLimits(1, 1)
+
+
+def test_an_address_below_its_own_limit_still_meets_the_total_limit():
+    limiter = ConnectionLimiter(ConnectionLimits(total=2, per_address=2))
+    limiter.admit("first", "a")
+    limiter.admit("second", "b")
+    assert limiter.admit("third", "b") == Overflow(2, is_per_address=False, evicted="first")

@@ -107,3 +107,14 @@ def test_the_limits_and_the_formats_are_the_same_everywhere() -> None:
     assert limits.MAX_MEMBERS == MAX_MEMBERS
     assert limits.MAX_NAME_BYTES == MAX_NAME_BYTES
     assert LATEST_FORMAT == 8
+
+
+@pytest.mark.parametrize("step", [-1, 0, 2])
+def test_a_configuration_may_follow_only_with_the_next_number(step: int) -> None:
+    assert replace(THREE, number=THREE.number + 1).can_follow(THREE)
+    assert not replace(THREE, number=THREE.number + step).can_follow(THREE)
+
+
+def test_a_configuration_of_the_first_format_does_not_decode() -> None:
+    with pytest.raises(ValueError, match="it has no number or format"):
+        rosters.decode_config(replace(THREE, format=1).encode())

@@ -51,3 +51,12 @@ def test_on_windows_a_file_that_stays_open_elsewhere_is_not_replaced(tmp_path, m
         atomic_write(path, b"new")
     assert rename.call_count > 1
     assert [file.read_bytes() for file in tmp_path.iterdir()] == [b"old"]
+
+
+def test_a_disk_error_of_an_exclusive_write_is_not_taken_for_a_lack_of_hard_links(tmp_path):
+    with (
+        patch.object(os, "link", side_effect=OSError(errno.EIO, "broken")),
+        pytest.raises(OSError, match="broken"),
+    ):
+        atomic_write(tmp_path / "file", b"content", replace=False)
+    assert not list(tmp_path.iterdir())

@@ -133,3 +133,12 @@ def test_a_damaged_initial_state_file_is_refused(old: Elections) -> None:
         opened(disk)
     disk.files[name_of(stream)].data[-1] ^= 1  # brought once more
     assert opened(disk).wal.log[0].index == INDEX
+
+
+def test_a_valid_state_with_another_digest_than_its_name_is_refused(old: Elections) -> None:
+    stream = b"".join(dump(old))
+    other = b"".join(dump(Elections()))
+    disk = new_folder(stream)
+    disk.files[name_of(stream)] = Inode(bytearray(other), len(other))
+    with pytest.raises(EngineStartError, match="is damaged: copy this node's whole folder"):
+        opened(disk)

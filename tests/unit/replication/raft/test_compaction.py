@@ -395,3 +395,33 @@ def test_a_snapshot_from_before_the_log_is_answered_with_the_commit_index(lone: 
     member.later.finish()
     member.receive("n2", SnapshotChunk(1, 3, 1, 0, 1, b"x"))
     assert member.sent(AppendReply)[-1] == AppendReply(1, 11, success=False, reset=True)
+
+
+def test_no_snapshot_is_begun_while_one_is_being_received(
+    lone: MakeLone, make_snapshot: MakeSnapshot
+) -> None:
+    member = lone(0, 1, term=1, snapshot_entries=2)
+    member.receive("n2", chunks(make_snapshot(9, 1)[0], 9, 1, term=1)[0])
+    applied(member, 2)
+    assert member.later.jobs == []
+
+
+def test_an_incoming_snapshot_that_the_log_has_passed_no_longer_blocks_our_own(
+    lone: MakeLone, make_snapshot: MakeSnapshot
+) -> None:
+    member = lone(0, 1, term=1, snapshot_entries=2)
+    member.receive("n2", chunks(make_snapshot(4, 1)[0], 4, 1, term=1)[0])
+    applied(member, 2)
+    member.step()
+    assert len(member.later.jobs) == 1
+
+
+def test_a_partial_snapshot_survives_the_loss_of_another_peer(
+    lone: MakeLone, make_snapshot: MakeSnapshot
+) -> None:
+    member = lone(0, 1, term=2)
+    first, second, *_ = chunks(make_snapshot(9, 2)[0], 9, 2, term=2)
+    member.receive("n2", first)
+    member.member.disconnected("n3")
+    member.receive("n2", second)
+    assert member.sent(SnapshotReply)[-1].offset == 2 * PIECE

@@ -81,3 +81,13 @@ def test_a_slow_leader_without_a_quicker_follower_syncs_after_the_probe(leader: 
     leader.pass_time(2 * leader.options.heartbeat_s)
     assert not leader.journal.dirty
     assert leader.sent(TimeoutNow) == []
+
+
+def test_a_follower_that_acknowledges_after_the_probe_is_not_asked_to_take_over(
+    leader: Lone,
+) -> None:
+    make_disk_slow(leader)
+    propose(leader)
+    leader.pass_time(2 * leader.options.heartbeat_s)
+    acknowledge(leader, "n2")
+    assert leader.sent(TimeoutNow) == []

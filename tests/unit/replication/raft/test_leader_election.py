@@ -12,7 +12,7 @@ from quorate_replication.transport.messages import (
     TimeoutNow,
     Vote,
 )
-from support.single_raft_node import MakeLone
+from support.single_raft_node import Lone, MakeLone
 
 
 def test_a_member_that_was_cut_off_asks_before_it_disturbs(lone: MakeLone) -> None:
@@ -258,3 +258,39 @@ def test_a_leader_that_is_heard_after_a_disconnection_is_followed_again(lone: Ma
     member.member.disconnected("n2")
     member.receive("n2", AppendEntries(1, 0, 2, 1))
     assert member.member.status.leader == "n2"
+
+
+def test_a_member_with_a_new_disk_ignores_a_request_to_take_over(lone: MakeLone) -> None:
+    member = lone(standing=Standing.REPLACING)
+    member.follow("n2", 1)
+    member.receive("n2", TimeoutNow(1))
+    assert not member.member.raft.transfer_requested
+
+
+@pytest.mark.parametrize("term", [1, 3])
+def test_a_request_to_take_over_of_another_term_is_ignored(lone: MakeLone, term: int) -> None:
+    member = lone(0, 1, term=2)
+    member.follow("n2", 2)
+    member.receive("n2", TimeoutNow(term))
+    assert member.sent(RequestVote) == []
+
+
+def candidate_of_term_2(lone: MakeLone) -> Lone:
+    member = lone(0, 1, term=1)
+    member.follow("n2", 1)
+    member.receive("n2", TimeoutNow(1))
+    return member
+
+
+def test_a_vote_from_a_node_that_is_no_voter_does_not_count(lone: MakeLone) -> None:
+    member = candidate_of_term_2(lone)
+    member.receive("n9", Vote(2))
+    assert not member.member.raft.is_leader
+
+
+def test_a_vote_of_an_older_term_does_not_use_up_its_voters_vote(lone: MakeLone) -> None:
+    member = candidate_of_term_2(lone)
+    member.receive("n3", Vote(1))
+    assert not member.member.raft.is_leader
+    member.receive("n3", Vote(2))
+    assert member.member.raft.is_leader

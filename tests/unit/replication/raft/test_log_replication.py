@@ -7,6 +7,7 @@ from unittest.mock import patch
 import pytest
 
 from quorate_replication.errors import DiskFailure
+from quorate_replication.raft import node
 from quorate_replication.transport.messages import (
     AppendEntries,
     AppendReply,
@@ -141,3 +142,26 @@ def test_slow_syncs_in_a_row_are_logged_once(
     for index in (3, 4):
         member.receive("n2", AppendEntries(1, 1, index - 1, 1, (entry(index, 1),)))
     assert caplog.text.count("the disk took 0.30 s to sync") == 1
+
+
+def test_a_rejection_is_sent_at_once_and_does_not_wait_for_the_sync(lone: MakeLone) -> None:
+    member = lone(0, 1, term=1)
+    member.member.received("n2", AppendEntries(1, 1, 9, 1))
+    assert member.sent(AppendReply) == [AppendReply(1, 2, success=False, reset=True)]
+
+
+def test_a_follower_sends_no_commit_index(lone: MakeLone) -> None:
+    member = lone(0, 1, term=1)
+    member.follow("n2", 1)
+    member.member.send_commit("n3")
+    assert member.network.sent == []
+
+
+def test_a_step_applies_only_as_many_entries_as_it_has_time_for(
+    lone: MakeLone, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(node, "MAX_APPLY_S", 0.0)
+    member = lone(0, 1, term=1)
+    member.member.received("n2", AppendEntries(1, 3, 2, 1, (entry(3, 1),)))
+    assert member.member.step()
+    assert member.member.raft.applied_index == 2

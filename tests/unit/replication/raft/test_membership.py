@@ -10,6 +10,7 @@ from quorate_common.data_format import LATEST_FORMAT
 from quorate_replication.cluster_config import ClusterConfig, ClusterMember, decode_config
 from quorate_replication.engine import Committed, Dropped, ProposalResult
 from quorate_replication.errors import Removed, RemovedError
+from quorate_replication.raft import membership
 from quorate_replication.raft.membership import CONFIG_ENTRY
 from quorate_replication.transport.messages import (
     AppendEntries,
@@ -360,3 +361,83 @@ def test_a_cluster_that_starts_in_the_latest_format_logs_its_initial_configurati
     member.lead()
     acknowledge(member, "n2")
     assert [(config.number, config.format) for config in configs_in(member)] == [(1, LATEST_FORMAT)]
+
+
+def test_a_valid_next_change_is_refused_until_the_previous_one_is_applied(lone: MakeLone) -> None:
+    member = leader(lone)
+    first = member.member.status.configuration.with_member(ClusterMember("n4"))
+    second = first.with_member(ClusterMember("n5"))
+    ask(member, first)
+    ask(member, second)
+    assert configs_in(member)[-1] == first
+    acknowledge(member, "n2")
+    ask(member, second)
+    assert configs_in(member)[-1] == second
+
+
+def test_a_change_of_two_voters_is_refused_even_if_forced(lone: MakeLone) -> None:
+    member = leader(lone)
+    current = member.member.status.configuration
+    alone = replace(current, members=current.members[:1], number=current.number + 1)
+    (result,) = ask(member, alone, forced=True)
+    assert isinstance(result, Dropped)
+    assert voters(member) == ["n1", "n2", "n3"]
+
+
+def leader_with_learner(lone: MakeLone) -> Lone:
+    """Return a leader that has committed the addition of n4, and has not heard from it."""
+    member = leader(lone)
+    ask(member, member.member.status.configuration.with_member(ClusterMember("n4", "n4:1")))
+    acknowledge(member, "n2", "n3")
+    member.member.connected("n4")
+    return member
+
+
+def test_a_learner_that_lags_too_far_is_not_promoted(
+    lone: MakeLone, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(membership, "MAX_LEARNER_LAG", 1)
+    member = leader_with_learner(lone)
+    commit_index = member.member.raft.commit_index
+    member.receive("n4", AppendReply(1, commit_index - 1, success=True, reset=False))
+    assert "n4" not in voters(member)
+    member.receive("n4", AppendReply(1, commit_index, success=True, reset=False))
+    assert "n4" in voters(member)
+
+
+def test_a_learner_that_is_disconnected_is_not_promoted(lone: MakeLone) -> None:
+    member = leader_with_learner(lone)
+    member.member.disconnected("n4")
+    acknowledge(member, "n4")
+    assert "n4" not in voters(member)
+
+
+def test_a_learner_ignores_a_request_to_take_over(lone: MakeLone) -> None:
+    member = lone(0, 1, term=1)
+    config = member.roster.with_format(3).with_member(ClusterMember("n1", votes=False))
+    member.receive("n2", AppendEntries(1, 3, 2, 1, (Entry(CONFIG_ENTRY + config.encode(), 3, 1),)))
+    member.receive("n2", TimeoutNow(1))
+    assert not member.member.raft.transfer_requested
+
+
+def test_a_peer_of_an_older_version_is_not_rejected_for_its_missing_last_index(
+    lone: MakeLone,
+) -> None:
+    member = leader(lone, reads=0)
+    acknowledge(member, "n2")
+    assert isinstance(greets(member, "n2", reads=0, last_index=0), Welcome)
+
+
+def test_a_wiped_disk_is_rejected_as_another_disk_and_not_as_an_older_copy(lone: MakeLone) -> None:
+    member = leader(lone)
+    acknowledge(member, "n2")
+    answer = greets(member, "n2", incarnation=b"w" * 16, last_index=0)
+    assert answer == Rejected(RejectReason.OTHER_INCARNATION)
+
+
+def test_a_leader_ignores_an_acknowledgement_from_a_node_that_is_no_member(lone: MakeLone) -> None:
+    member = leader(lone)
+    acknowledge(member, "n9")
+    member.member.send_commit("n9")
+    assert member.member.raft.match_index("n9") == 0
+    assert member.sent(AppendEntries, "n9") == []

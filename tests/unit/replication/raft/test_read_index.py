@@ -233,3 +233,28 @@ def test_a_leader_that_steps_down_fails_a_followers_open_request(lone: MakeLone)
     member.receive("n2", AppendReply(3, 0, success=False, reset=False))
     assert member.sent(NoReadIndex, "n3") == [NoReadIndex(7)]
     assert member.sent(ReadIndex) == []
+
+
+def test_a_follower_gives_no_read_index(lone: MakeLone) -> None:
+    member = lone(0, 1, term=1)
+    member.follow("n2", 1)
+    member.receive("n3", RequestReadIndex(1, 7))
+    assert member.sent(NoReadIndex, "n3") == [NoReadIndex(7)]
+
+
+def test_a_leader_with_too_many_reads_refuses_a_followers(
+    lone: MakeLone, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(read_index, "MAX_WAITING", 1)
+    member = leading(lone)
+    ask(member)
+    member.receive("n3", RequestReadIndex(2, 7))
+    assert member.sent(NoReadIndex, "n3") == [NoReadIndex(7)]
+
+
+def test_an_answer_to_another_request_releases_no_read(lone: MakeLone) -> None:
+    member = lone(0, 1, term=1)
+    member.follow("n2", 1)
+    reported = ask(member)
+    member.receive("n2", ReadIndex(member.sent(RequestReadIndex)[-1].id + 1, 1))
+    assert reported == []

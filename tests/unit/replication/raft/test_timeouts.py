@@ -170,3 +170,13 @@ def test_a_confirmation_that_was_not_asked_for_does_not_count_a_late_vote(lone):
     member.receive("n3", Vote(term))
     member.receive("n3", LeaderConfirmed(term, VOTE_ROUND))
     assert not member.member.raft.is_leader
+
+
+def test_a_further_late_vote_does_not_restart_the_confirmation(lone):
+    member = lone(0, 1, term=1)
+    term = stand(member, "n2")
+    member.pass_time(1.2)
+    member.receive("n2", Vote(term))
+    member.receive("n3", Vote(term))
+    member.receive("n2", LeaderConfirmed(term, VOTE_ROUND))
+    assert member.member.raft.is_leader

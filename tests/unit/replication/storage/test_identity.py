@@ -610,3 +610,26 @@ def test_a_marker_that_is_not_a_json_object_is_refused(folder: Path, content: st
     (folder / "newborn.json").write_text(content)
     with pytest.raises(EngineStartError, match=r"newborn\.json can't be read"):
         member(folder)
+
+
+def test_an_empty_disk_that_nobody_declared_lost_does_not_count_by_catching_up(
+    folder: Path,
+) -> None:
+    (folder / ".hidden").touch()  # so that `member` writes no marker
+    own = member(folder)
+    catch_up(own)
+    assert own.standing is Standing.ASKING
+
+
+def test_a_peer_is_known_only_with_the_disk_that_it_showed(folder: Path) -> None:
+    own = member(folder)
+    greet(own, hello("n2", OTHER))
+    assert own.knows("n2", OTHER)
+    assert not own.knows("n2", THIRD)
+
+
+def test_a_peer_that_never_answered_is_sent_no_earlier_runs(folder: Path) -> None:
+    own = member(folder)
+    own.record_start(NEW)
+    greet(own, hello("n2"))
+    assert own.hello("n2", up_to_date=True).previous_runs == ()

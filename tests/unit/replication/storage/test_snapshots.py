@@ -327,3 +327,38 @@ def test_a_snapshot_with_a_damaged_header_is_not_opened_for_sending(
     put(disk, b"X" + file_of(5, 1, b"state")[1:])
     with pytest.raises(SnapshotDamaged, match="its header can't be read"):
         store.open()
+
+
+def with_crc(fields: bytes) -> bytes:
+    return fields + pack("<I", value(fields))
+
+
+def block(length: int, data: bytes) -> bytes:
+    """Return a block or trailer whose checksum is right, whatever its length field says."""
+    return pack("<II", length, value(pack("<I", length) + data)) + data
+
+
+def trailer(stream: bytes, extra_bytes: int = 0) -> bytes:
+    return block(0, pack("<QI", len(stream) + extra_bytes, value(stream)))
+
+
+HEADER = with_crc(pack("<8sIQQ", b"QUORSNAP", 1, 5, 1))
+OVERSIZED = bytes(BLOCK_BYTES + 1)
+
+
+@pytest.mark.parametrize(
+    ("data", "message"),
+    [
+        (with_crc(pack("<8sIQQ", b"OTHERFMT", 1, 5, 1)) + trailer(b""), "its header can't be read"),
+        (HEADER + block(len(OVERSIZED), OVERSIZED) + trailer(OVERSIZED), "block at byte 32"),
+        (HEADER + block(0, b"short"), "block at byte 32"),
+        (HEADER + block(1, b"x") + trailer(b"x", extra_bytes=1), "parts don't belong together"),
+    ],
+    ids=["another magic", "an oversized block", "a short trailer", "another length"],
+)
+def test_a_malformed_snapshot_is_refused_though_its_checksums_are_right(
+    disk: CrashingDisk, store: SnapshotStore, data: bytes, message: str
+) -> None:
+    put(disk, data)
+    with pytest.raises(SnapshotDamaged, match=message):
+        list(store.stream())

@@ -1,6 +1,9 @@
 """Records: bytes and back, limits, and what proves that something was synced."""
 
+import struct
+
 import pytest
+from google_crc32c import value as crc32c
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -125,3 +128,15 @@ def test_a_search_that_exceeds_its_budget_counts_as_proof(
     monkeypatch.setattr(wal_format, "MAX_CHECKED_BYTES", 1 << 30)
     header = encode(Entry(bytes(900_000), 1, 1), 12, 11)[:HEADER_BYTES]
     assert proves_durable(header * ((2 << 20) // HEADER_BYTES), 0, 10)
+
+
+@pytest.mark.parametrize(
+    ("length", "payload_bytes"),
+    [(10, 9), (wal_format.MAX_PAYLOAD_BYTES + 1, wal_format.MAX_PAYLOAD_BYTES + 1)],
+    ids=["beyond the data", "beyond the limit"],
+)
+def test_a_record_with_an_impossible_length_is_invalid_though_its_checksum_is_right(
+    length: int, payload_bytes: int
+) -> None:
+    covered = struct.pack("<IQQB", length, 1, 0, RecordType.ENTRY) + bytes(payload_bytes)
+    assert frame_at(MAGIC + struct.pack("<I", crc32c(covered)) + covered, 0) is None

@@ -315,3 +315,23 @@ def test_a_salvage_ignores_a_newest_segment_that_was_being_created() -> None:
 
 def test_a_salvage_reports_an_only_segment_without_records() -> None:
     assert salvage(disk_with([]), seed=0).damage.startswith(f"{FIRST} is damaged")
+
+
+def test_a_valid_record_with_another_sequence_number_is_not_replayed() -> None:
+    disk = disk_with([BEGIN, entry(1)])
+    stale = encode(entry(2), sequence=2, durable=0)
+    assert recover(with_content(disk, content(disk) + stale)).state.log == [entry(1)]
+
+
+OTHER_MAGIC = b"OTHERFMT" + encode_header(1)[8:-4]
+
+
+@pytest.mark.parametrize(
+    "header",
+    [OTHER_MAGIC + pack("<I", value(OTHER_MAGIC)), encode_header(1)[:-4] + bytes(4)],
+    ids=["another magic", "another checksum"],
+)
+def test_a_segment_with_synced_records_and_an_invalid_header_is_refused(header: bytes) -> None:
+    disk = closed(entries=1)
+    with pytest.raises(WalError, match="is damaged at offset 0"):
+        recover(with_content(disk, header + content(disk)[len(header) :]))

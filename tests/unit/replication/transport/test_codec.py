@@ -16,6 +16,7 @@ from quorate_replication.transport.messages import (
     MAX_NUMBER,
     MAX_PREVIOUS_RUNS,
     MAX_PROPOSAL_BYTES,
+    MAX_SNAPSHOT_BYTES,
     PROTOCOL_VERSION,
     AppendEntries,
     AppendReply,
@@ -193,3 +194,15 @@ def test_a_newer_protocol_version_is_recognised_whatever_follows_it() -> None:
         decode(newer)
     with pytest.raises(WireError, match="no version 0"):
         decode(b"\x01\0\0" + encode(HELLO)[3:])
+
+
+def test_a_hello_with_an_overlong_address_is_not_encoded() -> None:
+    hello = Hello("c", "n1", bytes(16), Standing.VOTER, format=3, address="a" * 256)
+    with pytest.raises(WireError, match="an address is not 0 to 255 bytes long"):
+        encode(hello)
+
+
+@pytest.mark.parametrize("size", [0, MAX_SNAPSHOT_BYTES + 1])
+def test_a_chunk_of_an_empty_or_oversized_snapshot_is_not_encoded(size: int) -> None:
+    with pytest.raises(WireError, match="no snapshot has that size"):
+        encode(SnapshotChunk(1, 1, 1, 0, size, b""))

@@ -11,7 +11,9 @@ import ssl
 from asyncio import sslproto
 from collections.abc import AsyncIterator
 from contextlib import AsyncExitStack
+from dataclasses import replace
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
 
@@ -21,8 +23,8 @@ from quorate_replication.transport import listener
 from quorate_replication.transport.codec import encode, framed
 from quorate_replication.transport.connection import Timeouts
 from quorate_replication.transport.dialer import DIALER_DESCRIPTORS
-from quorate_replication.transport.listener import MAX_UNAUTHENTICATED
-from quorate_replication.transport.messages import MAX_FRAME_BYTES, Vote
+from quorate_replication.transport.listener import MAX_UNAUTHENTICATED, InboundConnection
+from quorate_replication.transport.messages import MAX_FRAME_BYTES, Standing, Vote
 from support.transport_peers import (
     AUTHORITY,
     OTHER_AUTHORITY,
@@ -315,3 +317,50 @@ async def test_a_caller_beyond_the_limit_of_unauthenticated_ones_evicts_another(
     assert caplog.text.count("too many callers have not proven who they are") == 1
     await close(second)
     await member.network.stop()
+
+
+def caller(previous_run: Mock | None) -> tuple[InboundConnection, Mock]:
+    """Return a new connection to n1, and a mock for its listener."""
+    accepting = Mock()
+    accepting.local.name = "n1"
+    accepting.local.timeouts = Timeouts(duplicate_check_s=0.0)
+    accepting.previous_run.return_value = previous_run
+    return InboundConnection(accepting, Mock(), "127.0.0.1", 1), accepting
+
+
+@pytest.mark.parametrize("name", [None, "n1"])
+async def test_a_certificate_of_no_other_member_is_refused_before_any_hello(
+    name: str | None,
+) -> None:
+    connection, accepting = caller(previous_run=None)
+    connection.identified(name)
+    accepting.log_disconnect.assert_called_once_with(
+        connection, "its certificate is of no other member"
+    )
+
+
+async def test_a_caller_that_leaves_during_the_duplicate_check_is_not_answered() -> None:
+    connection, accepting = caller(Mock(incarnation=hello("n2").incarnation, closed=True))
+    connection.identified("n2")
+    connection.on_message(hello("n2"))
+    connection.abort()
+    await timers_that_are_due()
+    accepting.local.handshake.on_hello.assert_not_called()
+
+
+async def test_a_replacement_disk_is_rejected_while_the_old_one_still_sends() -> None:
+    previous = Mock(incarnation=b"o" * 16, closed=False, last_message_at=float("inf"))
+    connection, accepting = caller(previous)
+    connection.identified("n2")
+    connection.on_message(replace(hello("n2"), standing=Standing.REPLACING))
+    await timers_that_are_due()
+    accepting.log_disconnect.assert_called_once_with(
+        connection, "turned away, another copy of it runs"
+    )
+
+
+async def timers_that_are_due() -> None:
+    loop = asyncio.get_running_loop()
+    have_run = asyncio.Event()
+    loop.call_later(1e-6, have_run.set)
+    await have_run.wait()

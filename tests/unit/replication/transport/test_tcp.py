@@ -494,9 +494,10 @@ async def test_a_peer_that_hangs_up_during_the_tls_handshake_is_logged(
 ) -> None:
     second = await start("n2")
     second.network.set_peers({})
-    # asyncio may return from the handshake without ever having told the protocol of a connection.
-    with patch.object(
-        OutboundConnection, "connection_made", lambda _, transport: transport.abort()
+    # The handshake returns, but the protocol hears of neither the connection nor its end.
+    with (
+        patch.object(OutboundConnection, "connection_made", lambda _, transport: transport.abort()),
+        patch.object(OutboundConnection, "connection_lost"),
     ):
         await start("n1")
         await until(lambda: "n2 at n2:7000: it hung up" in caplog.text, "the reason is logged")
@@ -511,3 +512,19 @@ async def test_a_network_that_is_not_running_dials_nobody(tmp_path: Path) -> Non
     await member.network.stop()
     member.network.set_peers({"n2": ("n2:7000",)})
     assert asyncio.all_tasks() == tasks
+
+
+async def test_a_peer_that_has_rejected_this_member_is_not_dialed_at_once_when_it_calls(
+    start: Start, caplog: pytest.LogCaptureFixture
+) -> None:
+    second = await start("n2")
+    second.network.set_peers({})
+    second.greeter.refusal = RejectReason.NOT_A_MEMBER
+    first = await start("n1", timeouts=Timeouts(slow_redial_s=600.0))
+    await until(lambda: "it rejects this member" in caplog.text, "n1 is rejected")
+    del first.directory.ports["n2"]  # so that a further dial would fail at once, and be logged
+    second.network.set_peers({"n1": ("n1:7000",)})
+    await until(lambda: "n1" in second.events.peers, "n2 has called n1")
+    assert second.network.send("n1", Vote(1))
+    await until(lambda: first.events.heard, "n1 has heard n2")
+    assert "n2:7000: its name did not resolve" not in caplog.text
