@@ -17,6 +17,10 @@ from quorate_operations.chaos.run.report.tables import (
 )
 
 FULL_WIDTH_COLUMNS = 5  # a table with this many columns takes the whole width of the page
+TIMELINE_NOTE = (
+    "A fault's bar ends when the fault is undone. Restarted nodes may need some more time to load"
+    " and to elect a leader. Casts begin once the first voters are registered."
+)
 
 CSS = """
 :root {
@@ -90,6 +94,7 @@ def render_page(run: Run, verdict: Verdict) -> str:
         *(tag("p", caveat, class_="caveat") for caveat in caveats(run, verdict, figures)),
         tag("h2", "Timeline"),
         tag("div", timeline.draw_timeline(run), class_="wide"),
+        tag("p", TIMELINE_NOTE, class_="note"),
         *(_render_table(table) for table in violation_tables(verdict)),
         tag("div", *(_render_table(table) for table in tables), class_="tables"),
     )
