@@ -35,7 +35,7 @@ def test_run_on_broken_nodes_fails_with_exit_status_1(tmp_path: Path) -> None:
 
 def test_interrupted_run_removes_its_cluster_and_leaves_the_users_alone(tmp_path: Path) -> None:
     real = tmp_path / "cluster"
-    provision(real, plan_cluster(nodes=3))
+    provision(real, plan_cluster(nodes=3, client_port=7401))
     before = {path: path.stat().st_mtime_ns for path in real.rglob("*")}
     scratch = tmp_path / "scratch"
     scratch.mkdir()

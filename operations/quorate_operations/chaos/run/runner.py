@@ -123,7 +123,7 @@ class Runner(Generic[C]):
 
     async def read_final_state(self) -> None:
         """Resolve the unknown outcomes, let all elections close, and read every node's state."""
-        self.narrator.report("the faults are over; waiting for the last elections to close")
+        self.narrator.report("waiting for the last elections to close")
         await self.cluster.wait_ready()
         await self.workload.resolve()
         await self.workload.wait_until_closed()
@@ -179,6 +179,7 @@ class Runner(Generic[C]):
 
     async def _finish_voting(self, voting: asyncio.Task[None]) -> None:
         """Stop the workload. Without a majority its last calls would be repeated for ever."""
+        self.narrator.report("the faults are over; waiting for the last calls")
         self.workload.stop()
         timeout_s = STOPPED_LAST_CALLS_TIMEOUT_S if self.stopped else LAST_CALLS_TIMEOUT_S
         await asyncio.wait({voting}, timeout=timeout_s)

@@ -1,10 +1,13 @@
-"""The nemesis on a cluster of fakes: which faults it makes, narrates and records."""
+"""The nemesis and the runner on a cluster of fakes: what they make, narrate and record."""
 
+import asyncio
+import random
 from dataclasses import replace
 from pathlib import Path
 
 import pytest
 
+from quorate_operations.chaos.run import runner, schedule
 from quorate_operations.chaos.run.active_fault import Planned
 from quorate_operations.chaos.run.cluster import disks, namespace
 from quorate_operations.chaos.run.cluster.base import Cluster, NodeError
@@ -13,6 +16,7 @@ from quorate_operations.chaos.run.faults.catalog import compose_kinds
 from quorate_operations.chaos.run.narrator import Narrator
 from quorate_operations.chaos.run.nemesis import Nemesis
 from quorate_operations.chaos.run.tools import ToolError, run_tool
+from quorate_operations.chaos.run.workload.load import Size, Workload
 from quorate_proto.v1.cluster_pb2 import NodeStatus
 
 NOW_S = 12.0
@@ -72,7 +76,7 @@ async def test_fault_is_narrated_with_its_time_and_target() -> None:
 
 
 async def test_late_run_still_makes_each_essential_fault_once() -> None:
-    schedule = [
+    plan = [
         planned("kill-leader", "leader"),
         planned("pause-leader", "leader"),
         planned("kill-majority", "majority"),
@@ -80,7 +84,7 @@ async def test_late_run_still_makes_each_essential_fault_once() -> None:
         planned("kill-leader", "leader"),
     ]
     nemesis = nemesis_of(FakeCluster(), [])
-    await nemesis.run(schedule, until_s=NOW_S - 1)
+    await nemesis.run(plan, until_s=NOW_S - 1)
     assert [(fault.kind, fault.majority) for fault in nemesis.faults] == [
         ("kill-leader", True),
         ("pause-leader", True),
@@ -106,9 +110,9 @@ async def test_failed_fault_blames_the_cluster_unless_a_tool_failed(error, raise
 
 
 async def test_target_that_selects_no_node_is_refused() -> None:
-    schedule = [replace(planned("kill-all", "all"), target="all-links")]
+    plan = [replace(planned("kill-all", "all"), target="all-links")]
     with pytest.raises(ValueError, match="does not select nodes"):
-        await nemesis_of(FakeCluster(), []).run(schedule, until_s=60)
+        await nemesis_of(FakeCluster(), []).run(plan, until_s=60)
 
 
 @pytest.mark.parametrize(
@@ -156,3 +160,35 @@ def test_plain_folder_is_not_filled(tmp_path: Path, monkeypatch) -> None:
 async def test_failed_tool_is_reported_with_its_last_line(command, message) -> None:
     with pytest.raises(ToolError, match=message):
         await run_tool(*command)
+
+
+class StuckWorkload(Workload):
+    """Gets one answer that no call should get, and never ends."""
+
+    async def run(self) -> None:
+        self.recorder.unexpected.append("a wrong receipt")
+        await asyncio.Event().wait()
+
+    async def prepare(self) -> None:
+        pass
+
+
+async def test_cluster_that_does_not_recover_gets_a_failed_verdict(monkeypatch) -> None:
+    monkeypatch.setattr(runner, "CALM_S", 0)
+    monkeypatch.setattr(runner, "STOPPED_LAST_CALLS_TIMEOUT_S", 0)
+    monkeypatch.setattr(schedule, "CALM_S", (0, 0))
+    cluster = FakeCluster()
+    cluster.start_error = NodeError("n1 cannot read its log")
+    kinds = [replace(kind, seconds=(0, 0)) for kind in compose_kinds(3) if kind.name == "kill-all"]
+    scenario = runner.Scenario(seed=1, seconds=1, kinds=kinds, left_out={}, command="")
+    workload = StuckWorkload(lambda: None, random.Random(1), Size())  # noqa: S311
+
+    run, verdict = await runner.Runner(scenario, cluster, workload, print).run()
+
+    assert run.stopped == "kill-all: n1 cannot read its log"
+    assert {violation.rule for violation in verdict.violations} == {
+        "did-not-recover",
+        "not-converged",
+        "nothing-was-tried",
+        "unexpected-answer",
+    }
