@@ -249,3 +249,9 @@ def test_invalid_settings_are_reported_in_json_if_the_log_is_json(tmp_path: Path
     line = [sys.executable, "-m", "quorate_node", f"--config={file}"]
     done = subprocess.run(line, capture_output=True, check=False, timeout=60)
     assert (done.returncode, "[tls] is needed" in json.loads(done.stderr)["message"]) == (6, True)
+
+
+def test_a_variable_with_another_prefix_is_not_blamed(tmp_path: Path, monkeypatch) -> None:
+    monkeypatch.setenv("QUORATE_NODE_RAFT__HEARTBEAT_S", "0.4")
+    monkeypatch.setenv("ANOTHER_TOOL_RAFT__HEARTBEAT_S", "0.4")
+    assert "ANOTHER_TOOL" not in error(written(tmp_path))

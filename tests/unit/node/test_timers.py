@@ -9,7 +9,8 @@ import pytest
 
 from quorate_node import timers
 from quorate_node.timers import wait_for_change
-from quorate_replication import EngineStatus, Replica
+from quorate_replication import Elections, EngineStatus, Replica
+from quorate_replication.cluster_config import ClusterConfig
 from quorate_replication.engine import Engine
 from support.state_commands import HOUR, NOON
 
@@ -100,3 +101,19 @@ async def test_the_members_are_announced_only_with_a_sane_clock(monkeypatch, is_
     replica.read.side_effect = [False, False, True]  # whether the state knows the members
     await timers.announce_members(replica, clock_at(NOON, is_sane))
     assert replica.propose.called is is_sane
+
+
+@pytest.mark.parametrize("learns_at_barrier", [False, True])
+async def test_members_are_not_announced_if_the_log_has_a_configuration(learns_at_barrier) -> None:
+    state = Elections()
+
+    def learn_configuration(*_: object) -> None:
+        state.cluster_config = ClusterConfig()
+
+    replica = AsyncMock()
+    replica.read.side_effect = lambda query: query(state)
+    replica.barrier.side_effect = learn_configuration
+    replica.propose.side_effect = AssertionError("the members were announced")
+    if not learns_at_barrier:
+        learn_configuration()
+    await timers.announce_members(replica, clock_at(NOON))

@@ -1,6 +1,7 @@
 """A node waits before it believes a leap of its machine's clock."""
 
 import asyncio
+from unittest.mock import Mock
 
 import pytest
 
@@ -209,3 +210,26 @@ async def test_the_cluster_clock_is_not_set_back_to_a_time_that_is_in_doubt(node
     node.wall_us += MONTH
     with pytest.raises(NotCommitted, match="leapt"):
         await node.checks.check_setting_back()
+
+
+def test_a_correction_by_the_first_comparison_with_the_members_is_no_leap():
+    peers = Mock(clock_is_known=False)
+    clock = NodeClock(peers, leap_wait_s=600, start_wait_s=0)
+    peers.reading_us.return_value = NOON - MONTH
+    clock.reading_us()
+    peers.clock_is_known = True
+    peers.reading_us.return_value = NOON
+    assert (clock.reading_us(), clock.wait) == (NOON, None)
+
+
+@pytest.mark.parametrize("doubt", ["skew", "leap"])
+def test_a_node_whose_own_clock_is_in_doubt_does_not_call_the_cluster_clock_ahead(doubt):
+    peers = Mock(offset_us=0)
+    peers.reading_us.return_value = NOON
+    clock = NodeClock(peers, leap_wait_s=600, start_wait_s=0)
+    assert clock.cluster_ahead_us(NOON + MONTH) == MONTH
+    if doubt == "skew":
+        peers.clock_is_sane.return_value = False
+    else:
+        peers.reading_us.return_value = NOON + MONTH
+    assert clock.cluster_ahead_us(NOON + MONTH) == 0

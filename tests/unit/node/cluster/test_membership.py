@@ -198,3 +198,7 @@ async def test_a_member_whose_machine_refuses_the_connection_is_added(replica, n
     network.connect.side_effect = ConnectionRefusedError
     _, after = await admin_of(replica).put(member("n4"), ADD, [], 5)
     assert "n4" in after.names
+
+
+def test_the_majority_check_leaves_the_last_voter_to_the_refusal_of_remove() -> None:
+    check_majority(config("n1"), "n1", [])

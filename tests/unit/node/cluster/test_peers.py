@@ -8,6 +8,7 @@ import logging
 from dataclasses import replace
 from time import time_ns
 from typing import Any, cast
+from unittest.mock import Mock
 
 import pytest
 from hypothesis import given
@@ -270,3 +271,50 @@ async def test_with_one_member_dead_a_majority_agrees_only_if_the_other_reads_th
 
     peers = PeerMonitor(lambda: OTHERS, ask, lambda: time_ns() // 1000, 2_000_000)
     assert await peers.majority_agrees() is agrees
+
+
+class StillClocks:
+    """A machine whose uptime and clock are 0, and other members that report `times_us` by name."""
+
+    def __init__(self, monkeypatch: pytest.MonkeyPatch, **times_us: int) -> None:
+        monkeypatch.setattr(peers, "uptime_us", lambda: 0)
+        self.times_us = times_us
+        self.monitor = PeerMonitor(lambda: OTHERS, self._ask, lambda: 0, limit_us=2_000_000)
+
+    async def _ask(self, name: str, _question: bytes, _timeout_s: float) -> bytes | None:
+        if name not in self.times_us:
+            return None
+        status = NodeStatus(name=name, reachable=True)
+        status.clock.FromMicroseconds(self.times_us[name])
+        return status.SerializeToString()
+
+
+async def test_an_isolated_node_neither_knows_its_clock_nor_logs_a_skew(monkeypatch, caplog):
+    monitor = StillClocks(monkeypatch).monitor
+    monkeypatch.setattr(
+        peers, "asyncio", Mock(gather=asyncio.gather, sleep=Mock(side_effect=EOFError))
+    )
+    with pytest.raises(EOFError):  # after one round
+        await monitor.run()
+    assert not monitor.clock_is_known
+    assert caplog.messages == []
+
+
+async def test_a_clock_that_was_never_sane_reads_the_members_median(monkeypatch):
+    monitor = StillClocks(monkeypatch, n2=90_000_000, n3=90_000_000).monitor
+    await monitor.poll()
+    assert monitor.reading_us() == 90_000_000
+
+
+async def test_a_member_that_has_fallen_silent_confirms_no_time(monkeypatch):
+    clocks = StillClocks(monkeypatch, n2=0)
+    assert await clocks.monitor.majority_agrees()
+    clocks.times_us.clear()
+    assert not await clocks.monitor.majority_agrees()
+
+
+async def test_a_status_with_a_digest_confirms_no_time(monkeypatch):
+    """Computing the digest may take seconds, which would look like skew."""
+    monitor = StillClocks(monkeypatch, n2=90_000_000, n3=90_000_000).monitor
+    await monitor.poll(digest_within_s=5)
+    assert monitor.offset_us == 0

@@ -200,3 +200,9 @@ async def test_trailers_list_only_logged_ascii_endpoints(own_of, number, address
     config = ClusterConfig((ClusterMember("n1", "host:2", address),), number=number)
     reporter = own_of(QuietReplica(replace(SERVING, configuration=config)))
     assert reporter.member_endpoints("client") == endpoints
+
+
+@pytest.mark.parametrize(("slow_sync_s", "is_reported"), [(0.0, False), (1.5, True)])
+async def test_a_slow_sync_is_reported_only_if_there_was_one(own_of, slow_sync_s, is_reported):
+    report = await own_of(QuietReplica(replace(SERVING, slow_sync_s=slow_sync_s))).report()
+    assert report.HasField("slow_sync") is is_reported

@@ -5,7 +5,7 @@ import json
 from collections.abc import Iterable
 from dataclasses import replace
 from typing import cast
-from unittest.mock import AsyncMock, patch
+from unittest.mock import AsyncMock, Mock, patch
 
 import pytest
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
@@ -521,3 +521,68 @@ def test_the_service_attests_only_while_the_clock_is_sane(is_clock_sane: bool) -
 
     among_three(state, talk)
     assert _pending_kinds(state) == ([Attest.KIND_BOARD] if is_clock_sane else [])
+
+
+@pytest.mark.parametrize("field", ["meeting", "codes"])
+async def test_voters_of_a_meeting_or_an_electorate_are_not_counted_on_the_roll(announced, field):
+    definition = Mock(cluster=DEFINITION.cluster, ca=DEFINITION.ca, nodes=DEFINITION.nodes)
+    definition.configure_mock(**{"meeting": None, "codes": None, field: True})
+    node_info = NodeInfo("n1", lambda: [DEFINITION.ca])
+    assert await definition_problem(definition, node_info, FIRST_NODE.key, announced) == ""
+
+
+def test_a_conflicting_statement_is_refused_and_never_proposed(caplog) -> None:
+    async def talk(first: Node, *_: Node) -> None:
+        signed_log = first.receipts.signed_log
+        signed_log.record_statement(Attest.KIND_ANNOUNCED, DEFINITION.election_id, b"another")
+        first.replica.propose = AsyncMock()
+        await _election(first).advance()
+        first.replica.propose.assert_not_called()
+
+    among_three(_reach("announced"), talk)
+    assert "it has already signed a conflicting statement" in caplog.text
+
+
+def test_a_refused_definition_is_logged_once(caplog) -> None:
+    async def talk(first: Node, *_: Node) -> None:
+        attester = _election(first, name="n9")
+        await attester.advance()
+        await attester.advance()
+
+    among_three(_reach("announced"), talk)
+    assert caplog.text.count(OTHER_NODE) == 1
+
+
+def test_an_attester_proposes_the_report_of_a_loss_once() -> None:
+    async def talk(first: Node, *_: Node) -> None:
+        first.receipts.signed_log.begin([E])
+        first.replica.propose = AsyncMock()
+        attester = _election(first)
+        await attester.advance()
+        await attester.advance()
+        first.replica.propose.assert_called_once()
+
+    among_three(_reach("open"), talk)
+
+
+def test_a_board_that_is_compared_and_signed_is_not_built_again() -> None:
+    async def talk(first: Node, *_: Node) -> None:
+        documents = Documents()
+        attester = _election(first, documents)
+        await attester.advance()
+        documents.board = AsyncMock(side_effect=AssertionError("it was built again"))
+        await attester.advance()
+
+    among_three(_reach("closed"), talk)
+
+
+@pytest.mark.parametrize("stage", ["open", "final"])
+async def test_the_service_sleeps_while_no_election_needs_an_attestation(stage, monkeypatch):
+    sleep = AsyncMock(side_effect=EOFError("one round"))
+    monkeypatch.setattr(attestation, "wait_for_change", sleep)
+    replica = OneState(_reach(stage), lambda _: None)
+    receipts = Mock(signed_log=Mock(lost=[]))
+    service = AttestationService(Mock(), replica, receipts, Mock(), Documents(), lambda: False)
+    with pytest.raises(ExceptionGroup):
+        await service.run()
+    sleep.assert_called_once_with(replica, replica.changes, None)  # without a timeout

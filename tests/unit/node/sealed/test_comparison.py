@@ -167,3 +167,12 @@ async def test_a_limited_number_of_missing_ballots_is_reported(monkeypatch) -> N
     ask = AsyncMock(side_effect=[_board(MANY[:3]).summary(b""), *[bytes(8) + b"{}"] * 3])
     comparer = comparison.BoardComparer(Mock(), ask, Mock())
     assert len(await comparer.missing(E, Signer("n2", bytes(32)), _board([]))) == 2
+
+
+def test_a_node_compares_its_own_log_without_a_request(finished) -> None:
+    async def talk(first: Node, *_: Node) -> None:
+        own_entry = finished.sealed(E).box.terms.nodes[0]
+        assert await first.comparing.missing(E, own_entry, _board([])) == []
+        assert first.asked == 0
+
+    among_three(finished, talk)

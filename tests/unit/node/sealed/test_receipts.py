@@ -343,3 +343,21 @@ def test_only_a_deleted_elections_ballots_leave_the_signed_log(monkeypatch) -> N
         assert await count_after_one_round(first) == 0
 
     among_three(state, talk)
+
+
+def test_a_statement_is_signed_again_but_no_conflicting_one(state: Elections) -> None:
+    async def talk(first: Node, *_: Node) -> None:
+        signature = await first.receipts.sign_statement(1, E, b"a statement")
+        assert signature is not None
+        assert await first.receipts.sign_statement(1, E, b"another") is None
+        assert await first.receipts.sign_statement(1, E, b"a statement") == signature
+
+    among_three(state, talk)
+
+
+def test_an_unknown_election_has_no_definition(state: Elections) -> None:
+    async def talk(first: Node, *_: Node) -> None:
+        with pytest.raises(LookupError, match="no sealed election of that name"):
+            await first.receipts.definition(bytes(32))
+
+    among_three(state, talk)
