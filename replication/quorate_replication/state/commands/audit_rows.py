@@ -1,5 +1,9 @@
 """Writes audit log rows: for signed actions, for unsigned calls, and for the cluster's events.
 
+An unsigned call is an officer's request that carries no signature, such as registering a voter. An
+event is something that the cluster does by itself, such as closing an election. This file also
+chooses a row's chain, which decides whether records publish it; see `state/audit_log.py`.
+
 A voter's name in a row is hashed, salted with the secret request id. The audit log is published
 with an election's record, but the roll is not.
 """
@@ -70,7 +74,10 @@ def _earliest_row_us(state: StateStore, act: pb.Act) -> int:
 
 
 def can_name_officer(officer: str, data_format: int) -> bool:
-    """Return whether a row can hold this name of an officer. An empty name always fits."""
+    """Return whether a row can hold this name of an officer. An empty name always fits.
+
+    The name is that of the person for whom a certificate acts. Rows hold it from format 5 on.
+    """
     if not officer:
         return True
     return data_format >= DataFormat.V5 and len(officer.encode()) <= MAX_OFFICER_BYTES
@@ -93,6 +100,7 @@ def chain_of(state: StateStore, name: str) -> bytes:
     election = state.elections.get(name)
     if holds(election, SealedBox) and election.electorate_id:
         return UNPUBLISHED
+    # With `sealed=True`, it also counts that the election is for members only, or shows who voted.
     if holds(election, ContestBox) and election.box.terms.has_electorate(sealed=True):
         return UNPUBLISHED
     return SHARED
@@ -170,7 +178,8 @@ def _request_id(command: pb.Command) -> bytes:
     if kind is None:
         return b""
     if kind != "put_roll_batch":
-        return getattr(getattr(command, kind), "request_id", b"")
+        inner_command = getattr(command, kind)
+        return getattr(inner_command, "request_id", b"")
 
     batch = command.put_roll_batch
     if not batch.electorate:

@@ -1,10 +1,15 @@
 """Setting the cluster clock back, after a majority has read a time that lay in the future.
 
+No reading moves the cluster clock back (`state/clock.py`), so it would stay in the future, and
+close new elections early. The officer's action `clock-back` repairs that.
+
 Rule 1: the clock goes back to the proposer's reading. That node has just compared its clock with
         a majority's.
-Rule 2: nothing is undone. Each election first stores the last of its times that the clock has
-        reached, so it stays open or closed. Later rows of the audit log are not dated before that.
-Rule 3: a lease or an upload keeps the time that it has left, so an expired one stays expired.
+Rule 2: nothing is undone. Each election first stores the latest milestone that it has passed, such
+        as its opening or its end, in `Election.reached_us`. So it stays open or closed. Later rows
+        of the audit log are not dated before that.
+Rule 3: a lease or an upload of the officers' store keeps the time that it has left, so an expired
+        one stays expired.
 Rule 4: a meeting's times that lie ahead become the new time. Its rules compare them with the
         present, and would refuse a show of hands from before the meeting began.
 """
@@ -44,7 +49,11 @@ def set_back(state: StateStore, _: SetClockBack, __: pb.Act, batch: pb.Batch) ->
 
 
 def _reached_times(state: StateStore, election: Election) -> Iterator[int]:
-    """Yield the times that an election has reached, and by which its rules judge later steps."""
+    """Yield the milestones that an election has passed.
+
+    They are its opening and its end, and in a sealed election the publication of the outcome and
+    the end of the time for complaints. Later actions are judged by them.
+    """
     now_us = state.clock.now_us
     if election.has_opened(now_us):
         yield election.box.opens_us

@@ -1,7 +1,8 @@
 """The signed actions `notice`, `disputed` and `disclose`, and the summary of all corrections.
 
-A notice is a text that officers add to the ballot. A dispute records that a member says that the
-ballot under their entry is not theirs.
+A correction is anything that officers change after the announcement. A notice is a text that they
+add to the ballot. A dispute records that a member says that the ballot under their entry is not
+theirs. A disclosure makes public an election or a meeting that was for members only.
 
 Rule 1: a notice comes before the end, and stays for good.
 Rule 2: a dispute is about an entry that has a ballot, or a mark for paper. The ballot stays and
@@ -145,7 +146,8 @@ def _check_dispute(state: StateStore, election: Election, number: int) -> Outcom
     if number in election.marks:
         return Outcome.ACCEPTED
 
-    # Participation is by login id, which may have returned to a meeting under a new number.
+    # Ballots are stored by login id. A member who left a meeting's electorate may be back under a
+    # new number, and a ballot from before that was not cast under this one.
     entitled = election.entitlement
     was_entitled = entitled is None or number in entitled.voters
     has_cast = was_entitled and entry.name in election.participation

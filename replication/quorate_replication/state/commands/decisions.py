@@ -1,12 +1,15 @@
 """The signed actions that bear on a result: a candidate's withdrawal, and the casting vote.
 
+A casting vote is the chair's yes or no on a motion whose count is a tie.
+
 Rule 1: a candidate withdraws only before the close. Ballots stay as they are, and later ones may
 still name the candidate. The count skips them.
 Rule 2: a casting vote follows the committed count, which it never changes. A motion has only one.
 Rule 3: an unsealed motion is counted again here, to see that it is tied. That is quick, since it
 has at most five distinct answers. For a sealed motion the state has only the outcome's hash, so the
 proposing node checks the tie, and so does every audit.
-Rule 4: a tie takes no casting vote if a ballot is withheld or uncounted, since that could break it.
+Rule 4: a tie takes no casting vote if a sealed ballot was withheld from the count, or a paper was
+not counted in time, since that ballot might have broken the tie.
 
 A sealed election keeps both actions only as rows of the audit log. Its history is read from those.
 """
@@ -104,7 +107,8 @@ def may_break_ties(election: Election, version: int) -> bool:
 def has_open_tie(state: StateStore, election: Election[ContestBox]) -> bool:
     """Return whether a closed election has a tied motion that waits for its casting vote."""
     box = election.box
-    if b'"casting_vote"' not in box.definition:  # so that listing elections parses few of them
+    # Searching the bytes first saves parsing most definitions when elections are listed.
+    if b'"casting_vote"' not in box.definition:
         return False
     for question in box.terms.questions:
         is_undecided = question.casting_vote and question.id not in box.casting_votes

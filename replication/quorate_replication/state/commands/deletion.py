@@ -1,9 +1,13 @@
 """Deleting an election's ballots and participation: by an officer, or after the retention period.
 
+The election itself stays, with its definition and its result. "Participation" is the list of who
+has voted. The retention period is one setting for the whole cluster.
+
 Rule 1: only a finished election is deleted, since no later step needs its ballots.
 Rule 2: the result stays. For an election with a definition it comes with the command, because
         nodes count outside the state machine. It must have the hash that was committed.
-Rule 3: every deletion leaves a row in the audit log, and raises the forgetting counter.
+Rule 3: every deletion leaves a row in the audit log, and makes the nodes remove the ballots from
+        their disks; see `state/forgetting.py`.
 Rule 4: the retention period runs by the cluster clock alone, so one wrong clock deletes nothing.
 """
 
@@ -128,7 +132,7 @@ def _delete(
                 withheld_ballots=kept.withheld_ballots, withheld_weight=kept.withheld_weight
             )
     elif holds(election, ContestBox) and not election.annulled_because:
-        if not kept.result:  # it was counted only after the proposing node had looked
+        if not kept.result:  # the proposing node built the command before the election was counted
             return Outcome.ELECTION_OPEN
         if not _is_result(kept.result, election.box.result):
             return Outcome.MALFORMED

@@ -1,6 +1,11 @@
 """Commands on electorates: the registrar's batches, and binding one at an announcement.
 
-Besides the rules of the signed roll:
+An electorate is the list of voters of one election or meeting; see `state/electorates.py`. An
+entry's kind is member, member with their own keys, guest or voting card. A latecomer is an entry
+added after the announcement. A board is the public list of a sealed election's ballots.
+
+`check_batch` and `put_batch` also take the batches of the cluster's own roll. Besides the rules in
+`roll/signed.py`, an electorate has these:
 
 Rule 1: an entry's kind never changes, and keys that only its member knows are never replaced.
 Rule 2: an announced election takes only latecomers, up to its limit, and new keys. In a sealed
@@ -60,8 +65,8 @@ def can_change(state: StateStore, electorate: Electorate, reading_us: int = 0) -
 def find_code(state: StateStore, lookup: bytes) -> tuple[Electorate, Voter] | None:
     """Return the electorate that has a code's lookup key, and the entry.
 
-    A lasting code may be in several electorates. Then the newest that is not over is returned, or
-    the newest of all if all are over.
+    A member's lasting code serves many elections, so it may be in several electorates. Then the
+    newest that is not over is returned, or the newest of all if all are over.
     """
     matches = list(state.electorates.with_code(lookup))
     for electorate, entry in matches:
@@ -86,6 +91,7 @@ class _Rules:
         self._is_frozen = self._election is not None or any(map(awaits_board, elections))
         """Whether it takes only additions and new keys (rules 2 and 4)."""
 
+        # Only a meeting has voting cards, but an unannounced electorate may still go to a meeting.
         self._allowed_kinds = list(KINDS)
         if self._election is None:
             self._allowed_kinds.append(card_group(electorate.id))
@@ -138,8 +144,8 @@ class _Rules:
 def _has_ballot(election: Election, entry: Voter) -> bool:
     """Return whether a ballot depends on an entry's keys.
 
-    A paper's ballot has the key of its mark instead. A forged ballot does not count until the
-    close, because the voter's own can still replace it.
+    A paper's ballot has the key of its mark instead. While a sealed election is open, a ballot with
+    a bad signature is ignored, because the voter's own can still replace it.
     """
     if entry.number in election.marks:
         return False

@@ -1,5 +1,8 @@
 """Erasing a person: an opaque id replaces their login id wherever the state has it.
 
+`erase` applies an officer's action to erase a person, and `obstacles` lists the reasons why it must
+wait. A board, below, is the public list of a sealed election's ballots.
+
 Rule 1: nothing is dropped from an election, so turnouts, results and boards stay the same.
 Rule 2: the login id is free afterwards, and the next person to get it is a new voter. So a person
         is not erased while they have a ballot in an election that is not over, or can cast one.
@@ -87,7 +90,7 @@ def erase(state: StateStore, action: Erase, act: pb.Act, batch: pb.Batch) -> Out
     voter = find_person(state, _find_name(state, action, act.attachment))
     if voter is None:
         return Outcome.VOTER_NOT_FOUND
-    if any(obstacles(state, voter, batch.clock_us)):  # rule 2
+    if any(obstacles(state, voter, batch.clock_us)):  # rules 2 and 5
         return Outcome.VOTER_IN_ELECTION
 
     entries = state.electorates.entries_of(voter.name)
@@ -111,7 +114,8 @@ def _find_name(state: StateStore, action: Erase, attachment: bytes) -> str:
     """Return the login id that an erasure refers to, or "".
 
     The action has only a salted hash of it, so that the name is not written to the log again. The
-    attachment has the salt and the person's login key, by which the candidates are found.
+    attachment has the salt and the person's login key. The voters with that key are looked up, and
+    the one whose name gives the hash is meant.
     """
     login_key = attachment[SALT_BYTES:]
     rolls = [state.roll, *(electorate.roll for electorate in state.electorates)]
@@ -149,7 +153,8 @@ def obstacles(state: StateStore, voter: Voter, reading_us: int) -> Iterator[Obst
     now_us = max(state.clock.now_us, reading_us)
     running = [election for election in state.elections.values() if not state.is_over(election)]
     for election in running:
-        # A ballot that one clock found late is remembered, so that a repeat is not counted.
+        # A ballot that was rejected as late counts too: its id is kept under the name, so that a
+        # repeat of it is rejected again.
         if voter.name in election.participation or voter.name in election.late:
             yield Obstacle(Reason.HAS_VOTED, election.name)
         elif _can_vote(state, election, voter.name, now_us):
@@ -168,7 +173,7 @@ def obstacles(state: StateStore, voter: Voter, reading_us: int) -> Iterator[Obst
 def _electorate_obstacles(state: StateStore, name: str) -> Iterator[Obstacle]:
     """Yield an obstacle for each entry that an announcement or a board still needs (rule 5)."""
     for electorate, entry in state.electorates.entries_of(name):
-        if not electorate.name:
+        if not electorate.name:  # not announced yet
             yield Obstacle(Reason.ROLL_FROZEN, "")
         if not entry.registered:
             continue
@@ -178,6 +183,7 @@ def _electorate_obstacles(state: StateStore, name: str) -> Iterator[Obstacle]:
 
 
 def _meeting_obstacles(state: StateStore, meeting: Meeting, name: str) -> Iterator[Obstacle]:
+    """Yield an obstacle if a person may attend an open meeting, or gives or holds a proxy."""
     voter = state.roll_of(meeting.electorate_id).roll.get(name)
     attendance = meeting.attendance
     if voter is None or not voter.number or meeting.stage is Stage.ENDED:

@@ -1,5 +1,8 @@
 """The signed action `meeting-hands`: a show of hands, which opens and closes a vote in one step.
 
+The chair counts hands in the room, and enters only the totals. The action names the revision of
+the attendance at that moment, from which follows who was entitled to vote.
+
 Rule 1: it is an ordinary closed election afterwards, whose profile holds the chair's totals.
 Rule 2: it can be entered later, even after the meeting, so it may name any revision of the
 attendance. Only the chair vouches for the time that it names.
@@ -30,6 +33,7 @@ def enter(
 
     draft = VoteDraft.read(vote.draft)
     terms = draft.definition_by_hands(meeting.terms, action.held_us)
+    # `measures_of` is empty unless the vote has one question, in which everybody picks one answer.
     if draft.secret or draft.roll_call or not measures_of(terms):
         return Outcome.NOT_BY_HAND
     entitled = meetings.replay_signed_set(state, meeting, draft, action)
@@ -73,7 +77,7 @@ def _check_setting(
 
 
 def why_invalid(state: StateStore, action: ShowOfHands) -> str:
-    """Return why a show of hands got VOTE_INVALID."""
+    """Return why a show of hands got VOTE_INVALID, or "". Nodes ask this for the error message."""
     meeting = state.meetings.get(action.name)
     if meeting is None:
         return ""

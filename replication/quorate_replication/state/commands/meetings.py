@@ -1,7 +1,11 @@
 """Commands on general meetings: officers' actions, check-ins, and who may cast in a vote.
 
-A vote's entitled set lists the members and voting cards that have a ballot in it. It follows from
-one revision of the attendance; see `meetings/attendance.py`.
+An officer creates a meeting, prepares its agenda and begins it. Members check in and give proxies.
+The chair opens one vote at a time, and each becomes an election of the vote's name.
+
+A vote's entitled set lists the members and voting cards that have a ballot in it. A voting card is
+the entry with which a proxy's holder votes. The set follows from one revision of the attendance,
+that is, from its first so many events; see `meetings/attendance.py`.
 
 Rule 1: an opening fixes the entitled set for good. Every ballot is checked against that set only,
 so a member and their proxy's holder never both vote, whoever arrives or leaves meanwhile.
@@ -71,7 +75,7 @@ def on_meeting(
 ) -> Callable[[StateStore, A, pb.Act, pb.Batch], Outcome]:
     """Make a handler that first finds the meeting, and then calls `change` with the present time.
 
-    Only a show of hands can follow the meeting's end.
+    An ended meeting takes no more actions, except those that enter a show of hands afterwards.
     """
 
     def handle(state: StateStore, action: A, act: pb.Act, batch: pb.Batch) -> Outcome:
@@ -115,7 +119,7 @@ def _is_for_hands(state: StateStore, meeting: Meeting, action: object, batch: pb
 
 
 def time_of(state: StateStore, batch: pb.Batch) -> int:
-    """Return the present time as the audit log has it.
+    """Return the present time as the audit log has it: never negative, and within JSON's integers.
 
     The proposer's clock counts too, because the cluster clock lags while the cluster is idle.
     """
@@ -128,6 +132,7 @@ def _hash(written: bytes) -> bytes:
 
 
 def _is_taken(state: StateStore, name: str) -> bool:
+    """Return whether an election, a meeting, a vote or a draft has the name."""
     return state.has_name(name) or name in state.drafts
 
 
@@ -202,9 +207,9 @@ def _may_replace_terms(meeting: Meeting, new: MeetingTerms) -> bool:
         return False
     if new.audience != old.audience or new.officers_see_voters != old.officers_see_voters:
         return False
-    if old.charter and new.charter != old.charter:
+    if old.charter and new.charter != old.charter:  # it fixes the keys for secret votes, once set
         return False
-    if attendance.revision and new.groups != old.groups:
+    if attendance.revision and new.groups != old.groups:  # a check-in or a proxy relies on them
         return False
     return all(len(proxies) <= new.max_proxies for proxies in attendance.held.values())
 
@@ -273,7 +278,10 @@ def put_vote(state: StateStore, meeting: Meeting, action: PutVote, act: pb.Act, 
 
 
 def _index_in_agenda(meeting: Meeting, before: Vote | None, position: int) -> int:
-    """Return where an item goes: to a position from 1, or else where it was, or else last."""
+    """Return an item's index in the new agenda.
+
+    `position` counts from 1. If it is 0, the item stays where it was, and a new one goes last.
+    """
     if position:
         return position - 1
     return len(meeting.votes) if before is None else meeting.votes.index(before)
@@ -336,7 +344,10 @@ def open_vote(
 def replay_signed_set(
     state: StateStore, meeting: Meeting, draft: VoteDraft, action: OpenVote | ShowOfHands
 ) -> EntitledSet | Outcome:
-    """Return the entitled set that the chair has signed (rule 2), or the rejection."""
+    """Compute a vote's entitled set, and return it if it has the hash that the chair has signed.
+
+    Otherwise return the rejection. See rule 2.
+    """
     entitled = entitled_set(state, meeting, draft.excluded, action.revision)
     if entitled.digest != action.entitled:
         return Outcome.ATTENDANCE_DIFFERS
@@ -386,13 +397,13 @@ def _is_recent(meeting: Meeting, revision: int, now_us: int) -> bool:
     journal = meeting.attendance.journal
     if revision > len(journal):
         return False
-    if revision == len(journal):
+    if revision == len(journal):  # nothing has changed since
         return True
 
     last_vote = meeting.current
     if last_vote is not None and revision < EntitledSet.read(last_vote.entitled).revision:
         return False
-    outdated_us = journal[revision].at_us  # the next event
+    outdated_us = journal[revision].at_us  # the first event that the revision lacks
     return now_us - outdated_us <= MAX_STALE_US
 
 
@@ -430,7 +441,10 @@ def has_open_vote(state: StateStore, meeting: Meeting) -> bool:
 
 
 def _drop_unannounced(state: StateStore, meeting: Meeting) -> Meeting:
-    """Undo the opening of a secret vote that was never announced. Return the mutable meeting."""
+    """Undo the opening of a secret vote that was never announced. Return the mutable meeting.
+
+    A secret vote takes two actions: the opening, and then a sealed election's announcement.
+    """
     meeting = state.meetings.mutable(meeting)
     for vote in meeting.votes:
         if vote.turn and vote.name not in state.elections:
@@ -514,7 +528,7 @@ def check_announcement(
         return Outcome.VOTE_OPENED
     if _hash(vote.entitled) != entitled:  # also if the vote has not been opened
         return Outcome.ATTENDANCE_DIFFERS
-    drafted = VoteDraft.read(vote.draft).definition(meeting.terms, 0).questions
+    drafted = VoteDraft.read(vote.draft).definition(meeting.terms, 0).questions  # the end is unused
     if _without_weighting(drafted) != _without_weighting(questions):
         return Outcome.DRAFT_CHANGED
     return Outcome.ACCEPTED
@@ -526,7 +540,10 @@ def _without_weighting(questions: Iterable[Question]) -> list[Question]:
 
 
 def attach(state: StateStore, election: Election) -> None:
-    """Give a new election the entitled set of its vote. Any other election stays as it is."""
+    """Give a new election the entitled set of the meeting's vote of the same name.
+
+    An election that is no meeting's vote stays as it is.
+    """
     meeting_and_vote = state.meetings.find_vote(election.name)
     if meeting_and_vote is None:
         return
@@ -610,7 +627,7 @@ def revoke_proxy(
 
 
 def show_code(state: StateStore, meeting: Meeting, action: ShowCode, *_: object) -> Outcome:
-    """Accept the record that an officer at the door has shown somebody's code.
+    """Accept the action that says that an officer at the door has shown a person their login code.
 
     Its row in the audit log is the only change.
     """
@@ -621,6 +638,7 @@ def check_in(state: StateStore, command: pb.CheckIn, batch: pb.Batch) -> Outcome
     """Record that a member arrives or leaves. A repeated request changes nothing.
 
     An officer at the door names the member by number. Members who check themselves in have a token.
+    `command.present` is true for an arrival, and false for a departure.
     """
     meeting = state.meetings.get(command.meeting)
     at_door = command.HasField("member")

@@ -1,4 +1,7 @@
-"""The commands of the officers' store. Each is a serialized request of `StoreService`."""
+"""The commands of the officers' store. Each is a serialized request of `StoreService`.
+
+This file decodes them. `state/office_store.py` explains the store, and has its rules.
+"""
 
 from google.protobuf.message import DecodeError
 
@@ -17,7 +20,8 @@ def apply(state: StateStore, command: pb.Command, batch: pb.Batch) -> Outcome:
     if batch.version < DataFormat.V6:
         return Outcome.MALFORMED
     now_us = state.clock.now_us
-    # A lease or an upload lasts from this time; see rule 4 in `state/office_store.py`.
+    # A lease or an upload lasts from this time. The proposer's clock counts too, because the
+    # cluster clock stands still while the cluster is idle.
     start_us = max(now_us, batch.clock_us) if limits.is_time(batch.clock_us) else now_us
     try:
         if command.HasField("put_lease"):
@@ -33,5 +37,5 @@ def apply(state: StateStore, command: pb.Command, batch: pb.Batch) -> Outcome:
     is_repeated = state.office.has_committed(commit.request_id)
     outcome = state.office.commit(commit)
     if commit.purge and outcome is Outcome.ACCEPTED and not is_repeated:
-        state.forgetting.record()
+        state.forgetting.record()  # makes the nodes remove the earlier values from their disks
     return outcome

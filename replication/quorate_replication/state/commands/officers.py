@@ -2,6 +2,10 @@
 
 `quorate_record.action_types` declares and parses the actions. A handler sees only the signed object
 and its attachment. The proposing node has checked the signature and the officer's role.
+
+An action on a sealed election goes to `SEALED_HANDLERS`, and every other to `HANDLERS`. Some names
+are in both tables. An accepted action leaves a row in one chain of the audit log, and the chain
+decides which elections' records publish the row; see `state/audit_log.py`.
 """
 
 from collections.abc import Callable, Mapping
@@ -91,7 +95,7 @@ def apply_action(state: StateStore, act: pb.Act, batch: pb.Batch) -> Outcome:
         return Outcome.LOG_FULL
 
     if is_sealed:
-        # The auditor's rules reject an unknown name.
+        # An action without a handler of its own is unknown, and the check of its row rejects it.
         handler = SEALED_HANDLERS.get(act.what, sealed_audit.log_if_allowed)
         return sealed.apply_sealed_action(state, handler, act, batch)
 
@@ -103,7 +107,8 @@ def apply_action(state: StateStore, act: pb.Act, batch: pb.Batch) -> Outcome:
             chain = _chain_for(state, act.what, action, batch)
         state.audit_log.add(action_row(state, act, batch.clock_us), act.id, chain)
     elif isinstance(action, CountPapers):
-        # The log now holds these answers, and perhaps no close is to come that would purge them.
+        # The rejected papers' answers are in the log, and perhaps no later close will make the
+        # nodes remove them. So this node is told to do that now; see `forgetting.py`.
         state.forgetting.residue += 1
     return outcome
 
@@ -150,7 +155,11 @@ def needs_newer_format(state: StateStore, act: pb.Act, data_format: int) -> bool
 
 
 def _format_of_document(state: StateStore, act: pb.Act) -> DataFormat:
-    """Return the format that the definition or draft of an action needs. Raises ValueError."""
+    """Return the format that the definition or draft of an action needs. Raises ValueError.
+
+    An empty `digest` means that the action deletes its document. Without a document, the answer is
+    format 4, which brought signed actions.
+    """
     match parse_action(act.what, act.object):
         case PutDraft(definition=digest) if digest:
             return _format_of_definition(act.attachment)
@@ -323,7 +332,11 @@ def _bind_electorate(
 def _electorate_for(
     state: StateStore, action: Announce | AnnounceTo, terms: Definition
 ) -> Electorate | Outcome | None:
-    """Return the electorate that an announcement names, None if it needs none, or the rejection."""
+    """Return the electorate that an announcement names, None if it needs none, or the rejection.
+
+    An `AnnounceTo` names an electorate, and an `Announce` does not. The definition decides which of
+    the two is right.
+    """
     if not terms.has_electorate(sealed=False):
         return Outcome.MALFORMED if isinstance(action, AnnounceTo) else None
     if not isinstance(action, AnnounceTo):

@@ -1,6 +1,9 @@
 """The signed actions on paper ballots: `paper`, `paper-ballots` and `paper-done`.
 
-A mark lets one entry or voting card, given by its number, vote on paper instead of online.
+An officer first marks a voter or a voting card, given by its number (`paper`). That mark lets it
+vote on paper instead of online. Tellers then enter the papers in stacks (`paper-ballots`), in which
+equal papers form a pile. `paper-done` closes the election. A roll call is a meeting's vote that
+records how each member voted.
 
 Rule 1: a number has a mark or an online ballot, never both. The log's order settles a race, and
 neither is ever undone.
@@ -192,9 +195,10 @@ def _read_papers(box: ContestBox, papers: Sequence[Papers]) -> Iterator[Sequence
 
 def _choose_marks(paper: Paper, papers: Sequence[Papers]) -> list[int] | None:
     """Return the number of an unused mark for each paper, or None if there are too few (rule 3)."""
-    is_roll_call = bool(papers[0].member)
+    is_roll_call = bool(papers[0].member)  # `_read_papers` has checked that all piles agree in this
 
-    # The numbers by weight and member, descending, so that `pop` takes the lowest.
+    # The numbers of the unused marks, by weight and member. Outside a roll call papers name nobody,
+    # so the member is 0 for all. Each list descends, so that `pop` takes the lowest number.
     unused = defaultdict[tuple[int, int], list[int]](list)
     for number, paper_mark in sorted(paper.marks.items(), reverse=True):
         if not paper_mark.counted:

@@ -4,6 +4,10 @@ Their definitions name the old CA and the old receipt keys. The old cluster may 
 have gone on after the backup. If nodes signed two versions of one statement, that would count as
 proof that they cheated.
 
+So `quorate restore` puts each such election on hold (`hold`), and an officer later releases it
+(`resume`). The election's record is the file with which anybody can audit it. `restores.py` has
+what a restore means for all other elections.
+
 Rule 1: the log in such an election's record branches off at the restore, and takes only the
 election's own rows from then on. The audit log has those rows too, so the election's history is
 read as usual.
@@ -13,7 +17,8 @@ which it could enter the record.
 Rule 3: if the former registrar's key was restored, it signs every action. Otherwise any registrar
 may act, but the record then ends before that row, and the nodes sign nothing more. So while the
 nodes can still count, such a registrar may only annul.
-Rule 4: the officer's statement adopts what the old cluster's newest record has beyond the backup.
+Rule 4: with that statement, the officer may hand in the old cluster's newest record. Its rows,
+steps and signatures that the backup lacks are then adopted.
 """
 
 from quorate_proto.internal import command_pb2 as pb
@@ -31,7 +36,7 @@ from quorate_replication.state.store import StateStore
 
 
 def hold(state: StateStore, command: pb.HoldElection) -> Outcome:
-    """Put an election on hold. It may have been restored before."""
+    """Put an election on hold. It may already have been through an earlier restore."""
     election = state.sealed(command.election)
     log = state.audit_log.freeze()
     if election is None:
@@ -42,6 +47,8 @@ def hold(state: StateStore, command: pb.HoldElection) -> Outcome:
         box.restored = box.restored._replace(is_held=True, can_sign=False)
         return Outcome.ACCEPTED
 
+    # The record's log is fixed as it is now. After an earlier restore it has branched off already,
+    # so that point stays, and all rows behind it count as adopted.
     record_log = box.record_log(log)
     shared = record_log.count if box.restored is None else box.restored.shared
     box.restored = Restored(
@@ -57,7 +64,10 @@ def hold(state: StateStore, command: pb.HoldElection) -> Outcome:
 
 
 def awaits_statement(box: SealedBox) -> bool:
-    """Return whether an election is on hold, and has a step left for officers or trustees."""
+    """Return whether an election waits for an officer's statement that the old cluster is gone.
+
+    It does if it is on hold, has a board, and is not final, since only then is there work left.
+    """
     is_held = box.restored is not None and box.restored.is_held
     return is_held and box.ballots is not None and box.last_actions is None
 
@@ -121,7 +131,10 @@ def _adopt_rows(state: StateStore, box: SealedBox, rows: list[Action]) -> None:
 
 
 def _adopt_attestation(state: StateStore, box: SealedBox, adopted: pb.Adoption, kind: int) -> None:
-    """Commit exactly the record's signatures of one kind, whichever the backup had collected."""
+    """Take over the nodes' signatures of one kind from the old cluster's record.
+
+    Those that the backup had collected are dropped first, so that both records have the same ones.
+    """
     signatures = [signature for signature in adopted.attests if signature.kind == kind]
     if signatures:
         box.drop_pending(kind)

@@ -1,5 +1,8 @@
 """Notes of a restore from a backup, by which officers and voters learn of it.
 
+A restore goes back to the backup's time, `to_us`, so ballots that were cast later are lost.
+`quorate restore` and `quorate recover` apply `note` to the new cluster's first state.
+
 Rule 1: the cluster lists a restore until an officer states that it is dealt with.
 Rule 2: an election that may have lost ballots keeps the latest such restore for good.
 Rule 3: no row about a restore enters an election's record, because the old cluster's record may
@@ -20,7 +23,10 @@ MAX_RESTORES = 20
 
 
 def note(state: StateStore, command: pb.NoteRestore) -> Outcome:
-    """Note a restore, and keep open the unsealed elections for as long as the operator asks."""
+    """Note a restore, and extend the open unsealed elections, so that voters can vote again.
+
+    They end no earlier than `command.open_until_us`. If that is 0, no end changes.
+    """
     restore = Restore(command.to_us, command.at_us)
     until_us = command.open_until_us
     if not all(map(limits.is_time, (restore.to_us, restore.at_us, until_us))):

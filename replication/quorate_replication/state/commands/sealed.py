@@ -1,9 +1,15 @@
 """Officers' actions on sealed elections: freezing the roll, announcing, extending and ending.
 
-An action names the election by its hash, or by its id before it is announced. An election on the
-cluster's roll needs a freeze of that roll first. A meeting's vote has no such action, because its
-announcement freezes the roll. An election with an electorate freezes nothing, and its rows go to a
-chain of their own.
+A sealed election is a secret ballot. `ballot_box/sealed.py` lists its stages and defines its words.
+An action names the election by its hash, or by its id before it is announced.
+
+Its voters come from one of three places:
+
+- The cluster's signed roll. An officer must freeze that roll first; see `roll/freezes.py`.
+- An electorate, which is a list of its own. Its definition then has the field `codes`. It freezes
+  nothing, and its rows go to a chain of their own in the audit log.
+- A meeting's entitled set. If the meeting uses the cluster's roll, the announcement itself freezes
+  that roll. Otherwise the definition has `codes`, and the electorate is the meeting's.
 
 `sealed_audit.py` checks each row, `sealed_ballots.py` takes the ballots, and `sealed_counting.py`
 has the nodes' attestations and the trustees' steps.
@@ -122,7 +128,8 @@ def freeze_roll(state: StateStore, act: pb.Act, row: Action) -> Outcome:
     was_frozen_before = freeze_row(state, row.payload["id"]) is not None
     if state.freezes.is_full or was_frozen_before:
         return Outcome.ACT_REFUSED
-    if _has_electorate(state, election_id):  # after its board, nothing would end the freeze
+    if _has_electorate(state, election_id):
+        # It needs no freeze. And if its board is attested already, nothing would ever end one.
         return Outcome.ACT_REFUSED
     state.freezes.begin(election_id, Freeze(head))
     return Outcome.ACCEPTED
@@ -165,14 +172,15 @@ def announce(state: StateStore, act: pb.Act, row: Action) -> Outcome:
     signed_hash = from_base64(announcement.act.payload["election"])
     if signed_hash != terms.e or not limits.is_name(terms.title):
         return Outcome.MALFORMED
-    needs_token = bool(terms.audience) and not terms.meeting  # a meeting has its own token
+    # For members only, `audience` is the hash of the read token. A meeting has its own token.
+    needs_token = bool(terms.audience) and not terms.meeting
     if needs_token and not _is_read_token_of(terms, act.read_token):
         return Outcome.MALFORMED
 
     outcome = _check_setting(state, terms)
     if outcome is not Outcome.ACCEPTED:
         return outcome
-    if trustee_gaps(terms, announcement):
+    if trustee_gaps(terms, announcement):  # a trustee's or the chair's signature is missing
         return Outcome.ACT_REFUSED
     if terms.title in state.elections:
         return Outcome.NAME_TAKEN
@@ -241,7 +249,7 @@ def _attach_voters(state: StateStore, election: Election[SealedBox], read_token:
 
 
 def _check_setting(state: StateStore, terms: Definition) -> Outcome:
-    """Check a definition against the roll, its freeze, and the meetings."""
+    """Check that a definition states the roll as it is now, and fits its freeze or meeting."""
     if terms.meeting:
         return _check_meeting_vote(state, terms, terms.meeting.entitled)
 
@@ -288,6 +296,8 @@ def _check_meeting_vote(state: StateStore, terms: Definition, entitled: Entitled
         return Outcome.ACT_REFUSED
 
     draft = VoteDraft.read(vote.draft)
+    # The definition must say what the draft says. `small` is whether a weight class with very few
+    # ballots is decrypted or stays sealed.
     drafted = draft.definition(meeting.terms, 0)
     if terms.small != small_in_meeting(drafted, count_every_ballot=draft.count_every_ballot):
         return Outcome.DRAFT_CHANGED
@@ -315,7 +325,7 @@ def _is_id_used(state: StateStore, election_id: bytes) -> bool:
 
 
 def _has_meetings_charter(state: StateStore, terms: Definition) -> bool:
-    """Return whether a vote has the keys that its meeting's terms fix in their charter."""
+    """Return whether a vote has the keys that its meeting's charter fixes for all secret votes."""
     meeting = state.meetings.of_vote(terms.title)
     charter = Charter.of(terms)
     return meeting is not None and charter is not None and charter.written == meeting.terms.charter
@@ -415,7 +425,10 @@ _TOO_MANY_FREEZES = "the roll is already frozen for the maximum number of electi
 
 
 def explain_refusal(state: StateStore, act: pb.Act, reading_us: int) -> str:
-    """Return the rule that an action breaks, or "". Changes nothing."""
+    """Return the rule that an action breaks, or "". Changes nothing.
+
+    An outcome has no room for a reason, so a node asks this after it has got ACT_REFUSED.
+    """
     if act.what in _REFUSALS:
         return _REFUSALS[act.what]
     row = action_row(state, act, reading_us)
@@ -426,6 +439,7 @@ def explain_refusal(state: StateStore, act: pb.Act, reading_us: int) -> str:
     except ValueError as error:
         return str(error)
 
+    # The action names its election by name, and so is one for unsealed elections.
     if isinstance(action, Dispute):
         election = state.elections.get(action.name)
         if election is not None and not election.box.is_sealed:

@@ -1,7 +1,12 @@
 """Checks each new row about a sealed election by the rules that its auditors will apply.
 
-A row enters the audit log only if `quorate_record.audit.actions` allows it. The auditor's state
-follows from the rows, so snapshots omit it. It is built on first use and then kept current.
+A row enters the audit log only if `quorate_record.audit.actions` allows it, so that an audit does
+not fail later on a row that the cluster has accepted. The "auditor" in this file is that module's
+`ActionAuditor`, and not a person. It reads an election's rows in order, and keeps their history:
+for example its extensions, its published outcome and its final action.
+
+The auditor's state follows from the rows, so snapshots omit it. It is built on first use and then
+kept current, in `state.audits`.
 
 Most rows are officers' actions. A note is a row that the cluster adds itself.
 """
@@ -35,7 +40,15 @@ from quorate_replication.state.store import StateStore
 
 HELD = "the election is on hold since a restore; an officer must run `quorate election resume`"
 _NOTES = frozenset({"restored", "differs", "seen", "here"})
-"""The names of the rows that the cluster may add as notes."""
+"""The names of the rows that the cluster may add as notes.
+
+- `restored`: a node has lost its log of signed receipts.
+- `differs`: a voter has a receipt for a ballot that the board lacks.
+- `seen`: a person named as an auditor has signed that they saw a published step.
+- `here`: a trustee objects to a row that declares their key lost.
+
+`docs/security/sealed-format.md` has their fields.
+"""
 
 
 # ---------------------------------------------------------------------- the auditor
@@ -48,7 +61,7 @@ class _Officers:
         self._signers = signers
         self.is_replaying = True
         """While true, every signature passes. The log's rows were verified when they were added,
-        and verifying 10,000 marks again would take seconds.
+        and verifying 10,000 of them again, as for marks for paper, would take seconds.
         """
 
     def signed(self, by: bytes, message: bytes, signature: bytes) -> bool:
@@ -61,7 +74,7 @@ def history_of(state: StateStore, box: SealedBox) -> ElectionHistory:
 
 
 def audit_head(state: StateStore, box: SealedBox) -> Head:
-    """Return the head of the audit log, as an election's record has that log."""
+    """Return the number and Merkle root of the audit log's rows in an election's record."""
     if box.restored is None and box.chain == SHARED:
         return state.audit_log.shared_head
     return Head.of(box.record_log(state.audit_log.freeze()).rows())
@@ -70,6 +83,7 @@ def audit_head(state: StateStore, box: SealedBox) -> Head:
 def _current_auditor(state: StateStore, box: SealedBox) -> ActionAuditor:
     """Return the election's auditor, after it has read every row of the log."""
     auditor, rows_read = state.audits.get(box.e, (None, 0))
+    # A new auditor keeps this object: it trusts the old rows below, and verifies all later ones.
     officers = _Officers(state.signed.signers)
     if auditor is None:
         auditor = ActionAuditor(box.terms, officers, (), _find_no_ballot)
@@ -89,6 +103,7 @@ def _find_no_ballot(_: bytes) -> None:
 
 
 def _replay(auditor: ActionAuditor, row: Action) -> None:
+    """Add a logged row to the auditor's history. `problems` does that while it is iterated."""
     for _ in auditor.problems([row]):
         pass  # the row was checked when it was appended
 
@@ -108,8 +123,8 @@ def check_row(
 ) -> str:
     """Return why a row may not enter the log, or "" if it may.
 
-    With `commit`, the auditor takes an allowed row as read, so the caller must append it next.
-    `number` is that of the voter whom a `differs` row is about.
+    With `commit`, the auditor adds an allowed row to its history, so the caller must append the row
+    to the log next. `number` is that of the voter whom a `differs` note is about.
     """
     auditor = _current_auditor(state, box)
     auditor.cast = partial(_find_ballot, state, box, number)
@@ -124,7 +139,11 @@ def check_row(
 
 
 def _why_restore_forbids(box: SealedBox, row: Action) -> str:
-    """Return how a row breaks rule 2 or 3 of `restored.py`, or ""."""
+    """Return why a restore forbids a row, or "". See rules 2 and 3 of `restored.py`.
+
+    An election on hold takes at most an annulment. Afterwards, officers' rows need the former
+    registrar's key. If that was not restored, they may only annul while a count is still possible.
+    """
     restored = box.restored
     if restored is None:
         return ""
@@ -153,7 +172,7 @@ def _why_restore_forbids(box: SealedBox, row: Action) -> str:
 def log_if_allowed(state: StateStore, act: pb.Act, row: Action) -> Outcome:
     """Accept an action on an announced election if the auditor's rules allow its row.
 
-    The auditor then takes the row as read, so no rejection may follow an acceptance here.
+    The auditor then has the row in its history, so no rejection may follow an acceptance here.
     `apply_sealed_action` appends the row.
     """
     fields = row.payload
@@ -164,6 +183,7 @@ def log_if_allowed(state: StateStore, act: pb.Act, row: Action) -> Outcome:
         return Outcome.ELECTION_ANNULLED
     if election.deletion is not None:
         return Outcome.ELECTION_DELETED
+    # An officer may publish only the outcome that a majority of the nodes has counted.
     if act.what == "outcome" and from_base64(fields.get("hash")) != election.box.outcome:
         return Outcome.ELECTION_OPEN
     if act.what == "annul" and not _is_reason(fields.get("reason")):
@@ -228,10 +248,15 @@ def _is_logged(state: StateStore, box: SealedBox, note: pb.PutNote) -> bool:
 
 
 def _find_ballot(state: StateStore, box: SealedBox, number: int, key: bytes) -> bytes | None:
-    """Return the ballot that a voter cast with a key: b"" for none, None if the key is not theirs.
+    """Return the ballot that the voter with this number cast with a key.
 
-    The answer is also None before the close, because a ballot may still arrive, and once the
-    ballots are deleted. A ballot with a bad signature does not count and reaches no board.
+    The auditor asks this to check a `differs` note. The answer is one of:
+
+    - the ballot's ciphertext;
+    - b"" if the key is the voter's and has no ballot. A ballot with a bad signature counts as none,
+      and reaches no board;
+    - None if the key is not the voter's. It is also None before the close, because a ballot may
+      still arrive, and once the ballots are deleted.
     """
     signed_roll = state.roll_of(box.terms.electorate_id)
     election = state.sealed(box.e)
@@ -260,7 +285,10 @@ def has_valid_ballot(state: StateStore, election: Election[SealedBox], voter: Vo
 
 
 def _casting_key(state: StateStore, election: Election[SealedBox], voter: Voter) -> bytes:
-    """Return the key of a voter's row on the board: their mark's, or their own at the close."""
+    """Return the key that a voter's ballot must be signed with to reach the board.
+
+    That is the key of their mark for paper, or else their own ballot key as it was at the close.
+    """
     mark = election.marks.get(voter.number)
     if mark is not None:
         return mark.key
@@ -280,6 +308,7 @@ def _ballot_key_before(voter: Voter, rows: Sequence[bytes], end: int) -> bytes:
     if not has_changed_since:
         return voter.ballot_key
 
+    # The last change before `end` that gave the voter keys has the answer.
     for position in reversed(range(end)):
         if not number_field.search(rows[position]):
             continue

@@ -1,5 +1,9 @@
 """Casting a ballot in a sealed election. It takes one call, and no login.
 
+The voter sends their number, the encrypted ballot, and a signature by their ballot key. The state
+mostly stores the ballot without verifying that signature, so a stored ballot may be forged. The
+board, which is the public list of the ballots, takes only valid ones.
+
 Rule 1: a signature is verified here only if the voter already has a ballot. Each node verifies it
 before signing a receipt, and no ballot with a bad signature reaches the board.
 Rule 2: if a voter has two ballots, both are verified and a forged one gives way. So a dishonest
@@ -70,7 +74,8 @@ def _add_ballot(
     if on_paper and election.paper is not None:
         election.paper.count(command.number)
     terms = election.box.terms
-    if not earlier_ballot and terms.version >= RULES_VERSION:  # a forged one has added the weight
+    # A forged earlier ballot has already added the voter's weight. Old definitions keep no total.
+    if not earlier_ballot and terms.version >= RULES_VERSION:
         election.box.weight += terms.ballot_weight(command.number, voter.weight)
     return Outcome.ACCEPTED
 
@@ -161,7 +166,7 @@ def _find_voter(
     if not may_vote(state, election, command.number, voter.group, voter.weight):
         return Outcome.GROUP_NOT_ALLOWED
 
-    ballot_bytes = election.box.terms.entry_bytes(0)
+    ballot_bytes = election.box.terms.entry_bytes(0)  # with no layer decrypted yet
     if len(command.signature) != SIGNATURE_BYTES or len(command.ballot) != ballot_bytes:
         return Outcome.VOTE_INVALID
     return election, voter

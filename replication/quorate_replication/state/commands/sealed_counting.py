@@ -4,6 +4,9 @@ An attestation is a statement that a majority of the nodes signs: that the elect
 which ballots are on its board, what its outcome is, or that it is final. For each kind, the first
 majority that signs the same subject is committed. So all nodes hold the same signatures, and their
 records have the same bytes.
+
+A statement's subject is the part on which nodes could differ: the head of a board, or the hash of
+an outcome. `ballot_box/sealed.py` lists the stages, and defines board, head and step.
 """
 
 from quorate_proto.internal import command_pb2 as pb

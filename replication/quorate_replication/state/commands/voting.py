@@ -26,8 +26,8 @@ from quorate_replication.state.store import StateStore
 def cast_ballot(state: StateStore, command: pb.CastBallot, batch: pb.Batch) -> Outcome:
     """Count a ballot, or reject it.
 
-    The checks follow the course's `CastVote`, in its order, and the comments give its status codes.
-    The steps between them belong to features that the course does not have.
+    The course API (`proto/voting.proto`) prescribes the checks of `CastVote` and their order. The
+    comments give its status codes. The steps between them belong to features that it does not have.
     """
     bearer = command.bearer
     request_id = command.request_id
@@ -37,10 +37,12 @@ def cast_ballot(state: StateStore, command: pb.CastBallot, batch: pb.Batch) -> O
     election = state.elections.get(command.election_name)
 
     if election is None or election.box.is_sealed or election.is_closed(state.clock.now_us):
-        # The log now holds this choice, and no close is to come that would purge it.
+        # This ballot is in the log, and no later end of its election will make the nodes remove
+        # it. So this node is told to do that now; see `forgetting.py`.
         state.forgetting.residue += 1
 
-    # This comes before the token, so that the first answer stays true after a change of keys.
+    # Repeats are answered before the token is checked, so that the first answer stays true
+    # after a change of keys.
     if outcome := _check_repeat_and_deletion(election, voter_name, request_id):
         return outcome
 
@@ -58,7 +60,8 @@ def cast_ballot(state: StateStore, command: pb.CastBallot, batch: pb.Batch) -> O
     if election.box.is_sealed:  # it takes sealed ballots only; see `sealed_ballots.py`
         return Outcome.VOTE_INVALID if command.vote else Outcome.CHOICE_NOT_FOUND
 
-    # Course code 3: the voter's group must be allowed. In a meeting, the entitled set decides.
+    # Course code 3: the voter's group must be allowed. In a meeting's vote, they must instead be in
+    # the entitled set, which its opening has fixed.
     voter = _find_voter_in(state, election, bearer, login)
     weight = 0 if voter is None else _weight_of(election, voter, card)
     if voter is None or not weight:
@@ -127,7 +130,10 @@ def _weight_of(election: Election, voter: VoterSummary, card: int) -> int:
 
 
 def _weight_by_proxy(entitled: EntitledSet, voter: VoterSummary, card: int) -> int:
-    """Return the weight of a voting card's ballot; 0 unless the voter is the card or holds it."""
+    """Return the weight of a voting card's ballot, or 0 if the voter may not cast it.
+
+    The caller may be logged in as the card itself, or as the member or guest who holds its proxy.
+    """
     is_the_card = card == voter.number and is_card_group(voter.group)
     if is_the_card or any(proxy.card == card for proxy in entitled.cards_of(voter.number)):
         return entitled.weight_of(card)
@@ -175,7 +181,8 @@ def _add_late_request(
 def rejection_after_deletion(state: StateStore, name: str, bearer: pb.Bearer) -> Outcome:
     """Return what a new ballot would get if the named election's ballots had not been deleted.
 
-    The course API has no code for the deletion, and its requests are never repeats.
+    The course API has no status code for a deleted election, so its service asks this instead. Its
+    requests are never repeats, so none can be a ballot that was counted before the deletion.
     """
     voter = state.roll_of(bearer.electorate).roll.summary(bearer.voter_name, bearer.key_version)
     if voter is None:
@@ -183,7 +190,7 @@ def rejection_after_deletion(state: StateStore, name: str, bearer: pb.Bearer) ->
     election = state.elections[name]
     if election.annulled_because or _weight_of(election, voter, card=0):
         return Outcome.ELECTION_CLOSED
-    if election.electorate_id:  # nothing says any more who had an entry
+    if election.electorate_id:  # the electorate is deleted too, so the voter may have been in it
         return Outcome.ELECTION_CLOSED
     return Outcome.GROUP_NOT_ALLOWED
 
@@ -195,7 +202,7 @@ def create_election(state: StateStore, command: pb.CreateElection, batch: pb.Bat
     """Create an election for a voter, or reject it."""
     # Format 2 brought quotas, a limit on the ballot paper, and the comparison of repeats.
     bounded = batch.version >= DataFormat.V2
-    groups = tuple(dict.fromkeys(command.groups))
+    groups = tuple(dict.fromkeys(command.groups))  # without repeats, in their order
     choices = tuple(command.choices)
     paper = pack_ballot_paper(groups, choices)
 
@@ -230,7 +237,8 @@ def _answer_repeated_creation(
 ) -> Outcome | None:
     """Return the answer to a request that has already created an election, or None.
 
-    `paper` is compared with that election's ballot paper, unless it is None.
+    `paper` has the request's packed groups and choices, which must be those of that election. It is
+    None in format 1, which did not compare them.
     """
     creator = command.bearer.voter_name
     if state.withdrawals.created(command.name, creator, command.request_id):
