@@ -6,9 +6,10 @@ from quorate_proto.internal import snapshot_pb2 as pb
 
 
 class Access(NamedTuple):
-    """The setting of one election or meeting. Without a `read_token`, it has always been public.
+    """The setting of one election or meeting.
 
-    The token keeps working after a disclosure.
+    Without a `read_token`, it has always been public. With one, it is for members only, until an
+    officer discloses it, which makes it public. The token keeps working after that.
     """
 
     read_token: bytes = b""

@@ -1,5 +1,12 @@
 """The audit log, an append-only row for each action, and the record of withdrawn elections.
 
+A row is canonical JSON. It records an officer's signed action, an officer's unsigned call such as
+registering a voter, or an event of the cluster itself. `commands/audit_rows.py` writes the rows.
+
+A sealed election's record, which auditors check, contains only a part of the log. So the rows are
+sorted into chains: a chain is the rows that were added under one name, in the order of the log.
+A head is a number of rows together with their Merkle root.
+
 Rule 1: an action's id is used once. A repeated action gets its first answer.
 Rule 2: the log is bounded. When it is full, officers' actions are rejected, because nothing is done
 without a row. Unsigned calls may fill only half of it.
@@ -41,7 +48,8 @@ class Entry(NamedTuple):
 class FrozenAuditLog:
     """An immutable view of the audit log, or of a part of it."""
 
-    # The rows and the chains are shared with the live log. It only grows, so `count` bounds them.
+    # The rows and the chains are shared with the live log, which only grows. Rows from position
+    # `count` on were added after the view was made, and are ignored.
     _rows: Sequence[Entry]
     count: int
     _chains: Mapping[bytes, Sequence[Entry]] = field(default_factory=dict[bytes, Sequence[Entry]])
@@ -57,7 +65,7 @@ class FrozenAuditLog:
     def chain(self, name: bytes) -> "FrozenAuditLog":
         """Return one chain of the whole log."""
         entries = self._chains.get(name, ())
-        count = bisect_left(entries, self.count, key=_POSITION)
+        count = bisect_left(entries, self.count, key=_POSITION)  # those that this view includes
         return FrozenAuditLog(entries, count)
 
     def branch(self, shared: int, rows: Iterable[bytes]) -> "FrozenAuditLog":
@@ -73,7 +81,7 @@ class AuditLog:
     def __init__(self) -> None:
         self._rows: list[Entry] = []
         self._chains: dict[bytes, list[Entry]] = {}
-        self._positions: dict[bytes, int] = {}  # by id; rows of the cluster have none
+        self._positions: dict[bytes, int] = {}  # by action id; the cluster's own rows have no id
         self._tree = MerkleTree()
         self._shared_tree = MerkleTree()
         self._bytes = 0
@@ -111,7 +119,7 @@ class AuditLog:
         return cast("int", self._parse_row(action_id)["at"])
 
     def is_same(self, action_id: bytes, action_name: str, action_object: bytes) -> bool:
-        """Return whether the row with this id has this name and object."""
+        """Return whether the row with this id has this action's name and signed JSON object."""
         row = self._parse_row(action_id)
         return row["what"] == action_name and to_json(row["object"]) == action_object
 

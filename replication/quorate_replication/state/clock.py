@@ -14,7 +14,10 @@ from dataclasses import dataclass, field, replace
 from quorate_replication.state.limits import is_time
 
 NEVER_US = -(2**63)
-"""Earlier than any clock reading."""
+"""The distant past: earlier than any clock reading. It stands for "no reading yet".
+
+As a deadline it has always passed, so it also means "due at once".
+"""
 AHEAD_US = 10_000_000
 """The cluster clock counts as ahead of a reading beyond this. It is a rule of format 8."""
 

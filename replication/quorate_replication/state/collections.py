@@ -4,6 +4,9 @@
 dict of at most `CHUNK_KEYS`, and a sorted list of bounds finds a key's chunk. A frozen view shares
 the chunks. The next write copies the one chunk that it changes.
 
+For example, with the bounds ["", "m"], chunk 0 holds "ann" and "bob", and chunk 1 holds "max". So
+`bisect_right(bounds, key) - 1`, which recurs below, is the position of a key's chunk.
+
 No library fits. `sortedcontainers` copies every entry to freeze. `immutables` has no order, so a
 dump would sort a million keys in one call and hold the interpreter lock for a second. Here the
 longest call sorts, copies or splits one chunk. Small dicts also avoid rehashing a large table
@@ -25,7 +28,10 @@ D = TypeVar("D")
 _FEW_CHUNKS = 4
 """`SortedView.shared` reads at most this many chunks."""
 CHUNK_KEYS = 682
-"""Fills a dict table of 1024 slots. Half a chunk fits a table of half the size."""
+"""The most keys that CPython puts into a dict table of 1024 slots.
+
+After a split, each half fits a table of half the size.
+"""
 
 
 class SortedView(Mapping[str, V]):
@@ -104,7 +110,10 @@ class SortedView(Mapping[str, V]):
                 yield name
 
     def shared(self, keys: Sequence[str]) -> list[str]:
-        """Intern keys: return this map's own string objects where it has them, to save memory."""
+        """Return the keys, as this map's own string objects where it has them.
+
+        A caller that stores those instead of equal copies saves memory.
+        """
         positions = {bisect_right(self._bounds, key) - 1 for key in keys}
         if len(positions) > _FEW_CHUNKS:  # each chunk has too few of the keys to be worth reading
             return list(keys)

@@ -1,6 +1,17 @@
 """One election: its end, who is eligible, who has voted, and its ballot box.
 
-Turnout and quorums count as eligible everybody who could vote at any time while it was open:
+An election goes through these times:
+
+- `box.opens_us`: voting starts.
+- `end_us`: online voting ends, and the election is "closed" (`is_closed`).
+- `deadline_us`: at the latest now it takes no more paper ballots, and is "over" (`is_over`). While
+  it is closed but not over, it "awaits paper". Without paper ballots, the deadline is the end.
+
+Two clocks judge a request. `cluster_us` is the cluster clock (`clock.py`). `reading_us` is the
+clock of the proposer, which is the node that put the request into the log.
+
+A voter is "entitled" while they may vote in the election. Turnout and quorums count as "eligible"
+everybody who was entitled at any time while it was open:
 
 Rule 1: a name counts once, however often it leaves and returns, as it has only one ballot.
 Rule 2: a voter counts with the greatest weight that they had while entitled, so the ballots never
@@ -38,12 +49,17 @@ _LISTED_RESTORE_BYTES = 40
 
 @dataclass(slots=True)
 class Eligible:
-    """The eligible voters. Until the end, only their difference from the roll is stored."""
+    """The number and weight of an election's eligible voters.
+
+    Until the end, only the difference from the voters who are entitled now is stored. If 10 are
+    entitled, and Ann, of weight 3, has left the roll, then `former` is {"Ann": 3}, `surplus` is one
+    voter of weight 3, and 11 are eligible.
+    """
 
     final: Headcount | None = None
     """Their number and weight, once those can no longer change."""
     surplus: Headcount = field(default_factory=Headcount)
-    """What `former` adds to the voters entitled now."""
+    """The voters and the weight that `former` adds to those who are entitled now."""
     former: SortedMap[int] = field(default_factory=SortedMap[int])
     """By name, the greatest weight of each voter who now has less, or is no longer entitled."""
 
@@ -92,6 +108,7 @@ class Deletion(NamedTuple):
 
     at_us: int
     ballots: int
+    """How many ballots it had."""
     result: bytes = b""
     """Of an election with a definition: the result, compressed with zlib."""
     unopened: int = 0
@@ -128,18 +145,21 @@ class Restore(NamedTuple):
 
 @dataclass(slots=True)
 class Corrections:
-    """What officers have changed since the announcement, apart from the end."""
+    """What officers have changed since the announcement, apart from the end.
+
+    `commands/electorates.py` adds latecomers and new keys, and `commands/corrections.py` the rest.
+    """
 
     added: int = 0
     """The number of latecomers who were added to the electorate."""
     may_add: int = 0
     """The limit on `added`."""
     rekeyed: int = 0
-    """How often an entry got new keys."""
+    """How often a voter of the electorate got new keys."""
     notices: tuple[bytes, ...] = ()
     """The audit log's row of each notice."""
     disputed: dict[int, int] = field(default_factory=dict[int, int])
-    """The weight of each disputed ballot, by its entry's number."""
+    """By voter number, the weight of each ballot that its voter says they did not cast."""
 
     def save(self) -> pb.CorrectionsState | None:
         """Return its part of a snapshot record, if it has one."""
@@ -174,20 +194,26 @@ class Election(Generic[Box_co]):
 
     name: str
     creator: str
+    """The voter who created it; empty if an officer announced it, or it was left to nobody."""
     request_id: bytes
+    """The request that created it, by which a repeat is recognised."""
     box: Box_co
     end_us: int
     born_closed: bool
-    """Whether its end had passed when it was created, by the proposer's clock."""
+    """Whether its end had passed when it was created, by the proposer's clock.
+
+    It is then closed from the start, even if the cluster clock lags behind.
+    """
     participation: SortedMap[bytes] = field(default_factory=SortedMap[bytes])
     extensions: dict[bytes, int] = field(default_factory=dict[bytes, int])
     """The new end that each extension set, by request id, in log order."""
     late: SortedMap[tuple[bytes, ...]] = field(default_factory=SortedMap[tuple[bytes, ...]])
-    """By voter, the requests that only the proposer's clock found late. They are remembered, or a
-    repeat through a node with a slower clock would be counted.
+    """By voter, the ids of the ballots that were rejected because the proposer's clock was past the
+    end, while the cluster clock was not. They are remembered, or a repeat through a node with a
+    slower clock would be counted.
     """
     late_extensions: tuple[bytes, ...] = ()
-    """Extensions, and withdrawals of candidates, that were rejected in the same way."""
+    """The ids of extensions, notices and withdrawals of candidates that were late in that way."""
     annulled_because: str = ""
     """An officer's reason; empty unless it is annulled."""
     creator_since: int = 0
@@ -195,10 +221,11 @@ class Election(Generic[Box_co]):
     eligible: Eligible | None = None
     """None until the cluster writes format 5."""
     entitled: bytes = b""
-    """The entitled set as canonical JSON, if it is a meeting's vote."""
+    """In a meeting's vote, who has a ballot: an `EntitledSet` as canonical JSON. Else empty."""
     presence: Presence | None = None
     """The totals of `entitled`. Snapshots hold both with the meeting, and not with the election."""
     deletion: Deletion | None = None
+    """None until its ballots are deleted."""
     electorate_id: bytes = b""
     """The id of its own or its meeting's electorate; empty if the roll says who may vote."""
     access: Access = PUBLIC
@@ -211,8 +238,9 @@ class Election(Generic[Box_co]):
     restore: Restore | None = None
     """The latest restore that may have lost some of its ballots."""
     reached_us: int = 0
-    """The latest of its times, such as its opening or its end, that it had reached before the
-    cluster clock was set back, or 0. See `commands/clock_back.py`.
+    """0 unless an officer has set the cluster clock back. Then it is the latest milestone, such as
+    the opening or the end, that the election had passed by then. Milestones up to this time stay
+    passed, whatever the clock says. See `commands/clock_back.py`.
     """
 
     def copy(self) -> Self:
@@ -268,19 +296,22 @@ class Election(Generic[Box_co]):
 
     @property
     def marks(self) -> Mapping[int, Mark]:
-        """The marks for paper ballots, by number."""
+        """The notes of who votes on paper instead of online, by voter number. See `paper.py`."""
         return {} if self.paper is None else self.paper.marks
 
     @property
     def missing_weight(self) -> int:
-        """The weight of the marks without a ballot; 0 if a deletion has not kept it."""
+        """The weight of the voters who were marked for paper, and whose paper was not counted.
+
+        It is 0 if the ballots were deleted before format 7.
+        """
         if self.deletion is not None:
             return self.deletion.missing_weight
         return sum(mark.weight for mark in self.marks.values() if not mark.counted)
 
     @property
     def disputed_marks(self) -> int | None:
-        """How many of the disputes are about marks; None if a deletion has not kept that."""
+        """How many disputes are by voters marked for paper; None if a deletion lost that number."""
         if self.deletion is not None and self.paper is not None and self.paper.totals.marks:
             return self.deletion.disputed_marks
         return len(self.marks.keys() & self.corrections.disputed.keys())
@@ -310,16 +341,23 @@ class Election(Generic[Box_co]):
 
     @property
     def closes_us(self) -> int:
-        """When the clock closes it. A meeting's vote without marks does not wait for paper."""
+        """When it will be over, unless an officer acts first.
+
+        That is `deadline_us`, but a meeting's vote in which nobody is marked for paper ends at once
+        with online voting.
+        """
         return self.end_us if self.entitled and not self.marks else self.deadline_us
 
     @property
     def due_us(self) -> int:
-        """When the cluster clock ends its present phase."""
+        """When the clock next changes it: at its end, or at its deadline once it awaits paper."""
         return self.deadline_us if self.awaits_paper else self.end_us
 
     def member_of(self, number: int) -> int:
-        """Return the member whom a voting card represents. Any other number stands for itself."""
+        """Return the number of the member whose ballot is cast under a number.
+
+        A proxy's holder casts under the number of a voting card. Any other is a member's own.
+        """
         entitled = self.entitlement
         return number if entitled is None else entitled.voters.get(number, number)
 
@@ -383,7 +421,8 @@ class Election(Generic[Box_co]):
         """Count a ballot: the answers in `vote`, or one named `choice` if `vote` is empty.
 
         It rejects a voter who has voted and may not vote again, and then an invalid choice.
-        `number` is that of the voter or the voting card, for a roll call.
+        `number` is that of the voter or the voting card. Only a roll call uses it: that is a
+        meeting's vote which records how each member voted.
         """
         box = self.box
         previous_request = self.participation.get(voter)
@@ -397,12 +436,12 @@ class Election(Generic[Box_co]):
             return Outcome.VOTE_INVALID if vote else Outcome.CHOICE_NOT_FOUND
 
         if self.entitled and isinstance(box, ContestBox):
-            box.call_roll(self.member_of(number), packed)
+            box.call_roll(self.member_of(number), packed)  # does nothing unless it is a roll call
         self.participation[voter] = request_id
         return Outcome.ACCEPTED
 
     def extend(self, request_id: bytes, end_us: int, *, bounded: bool = True) -> Outcome:
-        """Move the end later. `bounded` selects the limit that applies since format 2."""
+        """Move the end later. `bounded` is false for format 1, which allowed more extensions."""
         limit = limits.MAX_EXTENSIONS if bounded else limits.MAX_EXTENSIONS_V1
         if not limits.is_time(end_us):
             return Outcome.END_TIME_INVALID
@@ -438,7 +477,10 @@ class Election(Generic[Box_co]):
 
 
 def holds(election: Election | None, kind: type[Box_co]) -> TypeGuard[Election[Box_co]]:
-    """Return whether there is an election, and its ballot box is of the given kind."""
+    """Return whether there is an election, and its ballot box is of the given kind.
+
+    After `holds(election, SealedBox)`, the type checker knows the class of `election.box`.
+    """
     return election is not None and type(election.box) is kind
 
 

@@ -1,7 +1,11 @@
 """Electorates: each is the signed roll of one election or meeting.
 
-An electorate has batches, a log and entries, as the cluster's roll does. An entry's group states
-its kind: a member, a member with keys of their own, a guest or a voting card.
+Instead of using the cluster's roll, an election or a meeting can have its own list of voters. That
+list is its electorate. Like the cluster's signed roll (`roll/signed.py`), it is changed by batches
+that a registrar signs, and keeps a log of them.
+
+Its voters are called entries. An entry's `group` is no group of the organisation, but states its
+kind: a member, a member with keys of their own, a guest or a voting card.
 `commands/electorates.py` has the rules for changing one.
 
 Rule 1: the first batch creates it, and an announcement binds it to one election or meeting.
@@ -27,6 +31,7 @@ class FrozenElectorate(NamedTuple):
     """An immutable view of an electorate."""
 
     head: pb.ElectorateRecord
+    """Its own fields, as they are written to a snapshot."""
     voters: SortedView[bytes]
     log: FrozenRollLog
 
@@ -41,7 +46,7 @@ class Electorate(SignedRoll):
         """The name of its election or meeting; empty until that is announced."""
         self.is_meeting = False
         self.last_added = 0
-        """The voter number in its latest change."""
+        """The voter number in its latest change, kept to update `is_sorted`."""
         self.is_sorted = True
         """Whether it has only additions of voters, ascending by number.
 

@@ -1,5 +1,11 @@
 """Keeps each election's count of eligible voters in step with the roll and the cluster clock.
 
+A voter is "entitled" while they may vote, and "eligible" if they were entitled at any time while
+the election was open. Turnout and quorums use the eligible voters; `election.py` has the rules.
+
+The tracker gives a new election its `Eligible`, updates it whenever the roll reports a changed
+voter, and makes it final when online voting ends.
+
 The indexes here follow from the elections, so no snapshot holds them. An election from before
 format 5 gets its `Eligible` with the first batch of that format: from the roll as it is then, and
 from who has voted. Until then the state is byte for byte what an older node holds.
@@ -49,8 +55,8 @@ class EligibleTracker:
         self._missing: set[str] = set()
         """The names of the elections that have no count yet."""
         self._open_groups: dict[str, frozenset[str]] = {}
-        """By name, the groups of each election that voters may still leave."""
-        self._ends = DeadlineHeap()
+        """By election name, the groups that may vote, while voters can still leave the election."""
+        self._ends = DeadlineHeap()  # when `settle` must look at each election again
 
     def size(self, election: Election) -> Headcount:
         """Return an election's eligible voters. Before format 5, they are its groups as of now."""
@@ -59,7 +65,10 @@ class EligibleTracker:
         return election.eligible.size(self._entitled_now(election))
 
     def watch(self, election: Election) -> None:
-        """Follow an election that is new, or has a new end."""
+        """Have `settle` start an election's count, or make it final at the end.
+
+        Call it for an election that is new, or has a new end.
+        """
         if election.eligible is None:
             self._missing.add(election.name)
         elif election.eligible.final is None:
@@ -70,7 +79,7 @@ class EligibleTracker:
 
     def ended(self, name: str) -> None:
         """Note that an election was closed or annulled, perhaps before its end."""
-        self._ends.add(NEVER_US, name)
+        self._ends.add(NEVER_US, name)  # a time that has passed, so the next `settle` looks at it
 
     def forget(self, name: str) -> None:
         """Stop following an election that was withdrawn."""
@@ -116,7 +125,8 @@ class EligibleTracker:
             pass  # an electorate only grows, so its size is the count
         elif not holds(election, SealedBox):
             self._count_departed_voters(election, eligible)
-        elif not election.box.terms.late_roll:  # nobody can join it or leave it any more
+        elif not election.box.terms.late_roll:
+            # The roll is frozen and late additions may not vote, so the count is known already.
             self._finalize(election)
         self.watch(election)
 
@@ -136,10 +146,12 @@ class EligibleTracker:
 
         size = self.size(election)
         voted = election.voted
+        # The roll may have gained voters since the freeze. Without `late_roll`, they may not vote.
         if holds(election, SealedBox) and not election.box.terms.late_roll:
             late = self._joined_late(election.box)
             size = Headcount(size.voters - late.voters, size.weight - late.weight)
-        # Of voters who left before format 5, only the ballots remain.
+        # Voters who left before format 5 were not tracked, though their ballots count. So the count
+        # is raised to at least the ballots.
         size = Headcount(max(size.voters, voted.voters), max(size.weight, voted.weight))
         if (eligible := self._mutable(election).eligible) is not None:
             eligible.finalize(size)
@@ -151,7 +163,8 @@ class EligibleTracker:
         if not holds(election, SealedBox):
             return self._roll.groups.of(election.box.groups)
 
-        # A sealed election takes only the signed roll, and only the weights of its classes.
+        # A sealed election takes only voters of the signed roll, and only those with a weight that
+        # its definition lists as a class. If it counts `by_heads`, everybody has the weight 1.
         terms = election.box.terms
         voters_by_weight = self._roll.signed_groups.weights(election.box.groups)
         if terms.by_heads:
@@ -164,7 +177,7 @@ class EligibleTracker:
         )
 
     def _joined_late(self, box: SealedBox) -> Headcount:
-        """Return how many of `_entitled_now` joined after the roll was frozen."""
+        """Return those of the voters entitled now who joined after the roll was frozen."""
         terms = box.terms
         freeze = self._freezes.get(terms.election_id)
         if freeze is None:

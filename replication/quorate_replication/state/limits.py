@@ -32,21 +32,21 @@ MAX_ELECTIONS = 10_000
 MAX_TEXT_BYTES = 32 << 20
 """All ballot papers and definitions together."""
 QUOTA_DIVISOR = 8
-"""One creator may hold at most an eighth of the two limits above (see `quotas`)."""
+"""One creator may hold at most an eighth of `MAX_ELECTIONS` and `MAX_TEXT_BYTES` (see `quotas`)."""
 MAX_OPEN_PER_CREATOR = 500
 
 MAX_EXTENSIONS = 20
 MAX_LATE_REQUESTS = 8
-"""A voter's requests that only the proposer's clock found late. After that, all count as late."""
+"""How many late requests are remembered for a voter (`Election.late`). After that, all are late."""
 
 MAX_DEFINITION_BYTES = 64 << 10
 
 MAX_ANNOUNCEMENT_BYTES = 160 << 10
 """A sealed election's definition, plus the signed documents of seven trustees."""
 MAX_ADOPTION_BYTES = 224 << 10
-"""What the old cluster's record adds after a restore, apart from its files: about 700 rows.
+"""The most that a restored election may take over from the old cluster's record: about 700 rows.
 
-It must fit into a log entry.
+Its files do not count. It must fit into a log entry. See `commands/restored.py`.
 """
 MAX_DRAFTS = 100
 
@@ -75,6 +75,7 @@ MAX_AUDIT_ROWS = 200_000
 MAX_AUDIT_LOG_BYTES = 96 << 20
 """A row takes about 550 bytes of memory."""
 MAX_OBJECT_BYTES = action_types.MAX_OBJECT_BYTES
+"""The JSON object of an action or a note in the audit log."""
 
 MAX_SEALED_OBJECT_BYTES = action_types.MAX_SEALED_OBJECT_BYTES
 """The object of an action on a sealed election. A snapshot record must hold 64 such rows."""
@@ -140,10 +141,11 @@ def is_time(time_us: int) -> bool:
 SNAPSHOT_VERSION = 8
 """The newest version of snapshots that this code reads and writes."""
 PARTICIPANTS_PER_RECORD = 1000
+"""Voters, or similar small entries, in one snapshot record."""
 ANSWERED_PER_RECORD = 100
-"""One voter's answers may take 16 KiB."""
+"""Voters with their answers in one snapshot record. One voter's answers may take 16 KiB."""
 SEALED_PER_RECORD = 100
-"""One sealed ballot may take 4.5 kB."""
+"""Sealed ballots in one snapshot record. One may take 4.5 kB."""
 
 T = TypeVar("T")
 

@@ -1,4 +1,11 @@
-"""The state machine: `apply` takes a batch and returns an outcome for each command."""
+"""The state machine: `apply` takes a batch and returns an outcome for each command.
+
+This file moves the clock, closes the elections that are over, and passes each command to its
+handler. Most handlers are in `commands/`. The data that they change is in `store.py`.
+
+An officer's request is either a signed action (the command `act`) or an unsigned call, such as
+registering a voter. Both leave a row in the audit log; see `commands/audit_rows.py`.
+"""
 
 from google.protobuf.message import DecodeError
 
@@ -57,7 +64,7 @@ class Elections(StateStore):
 
     def apply(self, batch: pb.Batch) -> list[Outcome]:
         """Apply a batch; return one outcome for each of its commands, in order."""
-        self.cast.clear()
+        self.cast.clear()  # it lists the sealed ballots of one batch only
 
         # The batch's clock reading may end elections. That happens before any of its commands.
         self.clock.observe(batch.proposer, batch.clock_us)
@@ -79,10 +86,12 @@ class Elections(StateStore):
                 outcomes.append(self._apply_command(command, batch))
                 self.eligible.settle(may_start=counts_eligible)
                 if not command.HasField("cast_sealed"):
-                    self.version = object()
+                    self.version = object()  # tells caches that they are out of date
 
+        # A command for an unknown voter may have brought an erased name back into the log, so this
+        # node must clean its disk again.
         if self.roll.erased and not _NO_SUCH_VOTER.isdisjoint(outcomes):
-            self.forgetting.residue += 1  # the entry may have brought an erased name into the log
+            self.forgetting.residue += 1
         return outcomes
 
     def set_cluster_config(self, config: ClusterConfig) -> None:
@@ -103,7 +112,10 @@ class Elections(StateStore):
         return summary if has_result else summary._replace(counts=())
 
     def _close_due(self) -> None:
-        """Close the elections that are over by the cluster clock, and log that."""
+        """Close the elections that are over by the cluster clock, and log that.
+
+        An election that a voter created needs no such step: its end time alone closes it.
+        """
         for election in self.due_to_close():
             if self.await_paper(election):
                 continue
@@ -117,7 +129,8 @@ class Elections(StateStore):
     def _apply_command(self, command: pb.Command, batch: pb.Batch) -> Outcome:
         """Apply a command, and log it if it is an officer's unsigned call."""
         is_unsigned_call = command.WhichOneof("kind") in audit_rows.UNSIGNED_COMMANDS
-        # The audit log came with format 4. In a lab cluster, `by` names no officer.
+        # The audit log came with format 4. `by` is the calling officer's id. It is empty in a lab
+        # cluster, where clients have no certificates.
         leaves_row = is_unsigned_call and bool(command.by) and batch.version >= DataFormat.V4
         if not leaves_row:
             return self._dispatch(command, batch)
@@ -129,7 +142,8 @@ class Elections(StateStore):
         if not is_repeat and not self.audit_log.has_room(signed=False):
             return Outcome.LOG_FULL
 
-        # The chain is looked up first, because the command may remove its election.
+        # The row's chain (see `audit_log.py`) depends on the election, which the command may
+        # remove. So it is looked up first.
         chain = audit_rows.chain_of_call(self, command)
         outcome = self._dispatch(command, batch)
         if outcome.is_acceptance and not is_repeat:
@@ -265,13 +279,14 @@ class Elections(StateStore):
         """Set the groups that may create elections."""
         if not _is_request_id(command.request_id):
             return Outcome.MALFORMED
-        # `at_first` and `officers_alone` came with format 4. An older node ignores them.
+        # `at_first` asks for the change only if the groups were never set. It and `officers_alone`
+        # came with format 4, and an older node ignores them.
         has_format_4 = batch.version >= DataFormat.V4
         was_set_before = bool(self.creators.request_ids)
         if has_format_4 and command.at_first and was_set_before:
             return Outcome.ACCEPTED
 
-        groups = tuple(dict.fromkeys(command.groups))
+        groups = tuple(dict.fromkeys(command.groups))  # without repeats, in their order
         officers_alone = has_format_4 and command.officers_alone and not groups
         self.creators, outcome = self.creators.change(
             command.request_id, groups, officers_alone=officers_alone

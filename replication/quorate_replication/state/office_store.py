@@ -1,5 +1,17 @@
 """The officers' store: opaque records with a revision, and leases. See `quorate/v1/store.proto`.
 
+The officers' desks share their data through this store. They encrypt it, so to a node a record is
+only an id and a value. `commands/office_store.py` passes their requests on to this file.
+
+- A commit changes any number of records at once, if the store still has the revision that the desk
+  has read. A commit that is too large for one log entry is first uploaded in parts.
+- A change is a record's id followed by its value. The store keeps each record's latest change, in
+  the order of the revisions. A desk catches up by reading pages of the changes after its revision.
+- The horizon is the revision up to which deletions are forgotten. A desk that is further behind
+  must read all records again.
+- A lease is a named lock that expires. A commit may list leases as its `fences`, and is then
+  rejected unless each still has the holder that it names.
+
 Rule 1. A commit takes the next revision for itself, and one more for each record. So every change
         has a revision of its own, which is the cursor of a page.
 Rule 2. A repeated commit is recognised by its request id. Once the id is forgotten, the commit's
@@ -77,10 +89,12 @@ class Summary:
 
     revision: int = 0
     head: bytes = b""
+    """What the desks authenticate the records with. Each commit replaces it; nodes only keep it."""
     horizon: int = 0
-    """The latest revision whose deletion no page reports any more (rule 3)."""
+    """The latest revision whose deletions are forgotten (rule 3)."""
     recovery_key: bytes = b""
     public_record: bytes | None = None
+    """The one record that anybody may read, or None if no commit has set it."""
     public_hash: bytes = b""
 
     def with_public_record(self, content: bytes) -> "Summary":
@@ -99,14 +113,14 @@ class ChangePage(NamedTuple):
 
 @dataclass(slots=True)
 class _Changes:
-    """A parsed `StoreChanges`. `records` are by id, each as in `ChangePage`."""
+    """A parsed `StoreChanges`. `records` maps each id to its change: that id, then the value."""
 
     records: dict[bytes, bytes]
     clear: bool = False
     public_record: bytes | None = None
 
     def merge(self, message: pb.StoreChanges) -> bool:
-        """Add some fields of the message. Return false if one of their records is malformed."""
+        """Add one piece of a `StoreChanges`. Return false if one of its records is malformed."""
         for record in message.records:
             record_id = record.id
             value = record.value
@@ -217,7 +231,7 @@ class OfficeStore:
     # ------------------------------------------------------------------ leases and uploads
 
     def put_lease(self, command: pb.PutLeaseRequest, now_us: int, start_us: int) -> Outcome:
-        """Take, renew or release a lease.
+        """Take, renew or release a lease. The outcome says whether the caller holds it afterwards.
 
         `now_us` is the cluster clock, and `start_us` the time from which the lease lasts (rule 4).
         """
@@ -246,7 +260,7 @@ class OfficeStore:
         if part_error(command):
             return Outcome.MALFORMED
         request_id = command.request_id
-        if self.has_committed(request_id):  # a late copy
+        if self.has_committed(request_id):  # a delayed copy of a part that was already used
             return Outcome.ACCEPTED
 
         parts = self._parts_of(request_id) | {command.number: command.content}
@@ -311,7 +325,7 @@ class OfficeStore:
         return self._commit_changes(command, changes)
 
     def _take_parts(self, request_id: bytes, count: int) -> deque[bytes] | None:
-        """Remove an upload and return its parts, unless one is missing."""
+        """Remove an upload and return its first `count` parts. If one is missing, return None."""
         parts = self._parts_of(request_id)
         if not all(number in parts for number in range(count)):
             return None
@@ -320,6 +334,7 @@ class OfficeStore:
 
     def _commit_changes(self, command: pb.CommitRecordsRequest, changes: _Changes) -> Outcome:
         """Apply a commit's parsed changes, if the store has room for them."""
+        # First find the size that the store would have after the commit.
         records = changes.records
         replaced_keys = list[str]()
         size = _size(records.values())
@@ -343,12 +358,13 @@ class OfficeStore:
         self.summary = summary
         self.size = size
 
+        # A changed record leaves its old place, and goes to the end under its new revision.
         self._remove(replaced_keys)
         self._append(range(commit_revision + 1, summary.revision + 1), records)
         self._drop_tombstones()
         self._remember_commit(command.request_id)
-        if command.purge:
-            self._uploads = {}  # they may hold earlier values
+        if command.purge:  # the desk wants all earlier values gone, and uploads may hold some
+            self._uploads = {}
         return Outcome.ACCEPTED
 
     def _remember_commit(self, request_id: bytes) -> None:
@@ -367,6 +383,7 @@ class OfficeStore:
                 self._tombstones[key] = None
 
     def _remove(self, keys: list[str]) -> None:
+        """Remove the changes with these keys. The caller updates `_keys`."""
         self._changes.delete_all(keys)
         for key in self._tombstones.keys() & keys:
             del self._tombstones[key]
@@ -524,14 +541,14 @@ _BAD_LEASE = (
 
 
 def lease_error(request: pb.PutLeaseRequest) -> str:
-    """Return why a request is malformed, or ""."""
+    """Return why a request for a lease is malformed, or ""."""
     if request.duration_ms > api.MAX_LEASE_MS:
         return f"duration_ms must be at most {api.MAX_LEASE_MS}"
     return "" if _is_lease(request.lease) else _BAD_LEASE
 
 
 def part_error(request: pb.PutCommitPartRequest) -> str:
-    """Return why a request is malformed, or ""."""
+    """Return why a request to upload a part is malformed, or ""."""
     if len(request.content) > api.MAX_PART_BYTES:
         return f"content must have at most {api.MAX_PART_BYTES} bytes"
     if request.number >= api.MAX_PARTS:

@@ -8,6 +8,8 @@ class Outcome(enum.IntEnum):
     """Acceptance, or the first rejection that applies. Rejections are in the order of checking.
 
     The numbers are stored in snapshots: never renumber, only add.
+
+    Where a docstring below begins with a name such as RegisterVoter, only that command gets it.
     """
 
     ACCEPTED = 1

@@ -1,6 +1,7 @@
 """The paper ballots of one election: who is marked for one, and how many are counted.
 
-A mark takes one voter out of online voting, and lets them hand in a paper instead.
+A mark is an officer's note that takes one voter out of online voting, and lets them hand in a paper
+instead. It is stored under the number of the voter, or of the voting card of a proxy.
 `commands/paper.py` has the rules. A mark holds no name, so erasure leaves it alone.
 """
 
@@ -11,7 +12,7 @@ from quorate_proto.internal import snapshot_pb2 as pb
 
 
 class Mark(NamedTuple):
-    """The mark of one entry or voting card, as in `quorate.v1.PaperMark`."""
+    """The mark of one voter or voting card, as in `quorate.v1.PaperMark`."""
 
     member: int
     """Whose ballot it is: the marked number, or the member whom a marked card represents."""
@@ -26,7 +27,7 @@ class Mark(NamedTuple):
 
 
 class PaperTotals(NamedTuple):
-    """The numbers that a result states."""
+    """The numbers that a result states: papers counted, marks made after the end, and all marks."""
 
     ballots: int = 0
     late_marks: int = 0
@@ -41,9 +42,9 @@ class Paper:
     """The seconds from the end of online voting to the deadline for papers."""
     totals: PaperTotals = field(default_factory=PaperTotals)
     marks: dict[int, Mark] = field(default_factory=dict[int, Mark])
-    """By the number of the entry or card."""
+    """By the number of the voter or card."""
     keys: set[bytes] = field(default_factory=set[bytes])
-    """The marks' ballot keys. Snapshots omit them."""
+    """The marks' ballot keys. They follow from `marks`, so snapshots omit them."""
     is_awaited: bool = False
     """Whether online voting is over, and the election is not."""
     closed_us: int = 0
@@ -101,6 +102,6 @@ class Paper:
                 saved.member, saved.weight, saved.at_us, saved.late, saved.key, saved.counted
             )
             paper.add(saved.number, mark)
-        # The totals outlive the marks, so they are not those that `add` has counted.
+        # After a deletion the marks are gone and the totals are not, so the stored totals count.
         paper.totals = PaperTotals(record.ballots, record.late_marks, record.marks)
         return paper

@@ -1,10 +1,12 @@
 """Quotas on creating elections, and the groups that may create them.
 
-Even a deleted election stays in the state, so no voter may use up the shared capacity. A creator's
-quota is `left * left / (8 * capacity)`, so it shrinks with the capacity that is left. One greedy
-voter gets a tenth of the total. Ten such voters leave 45 percent, and a hundred leave 7. A voter
-without an election may create one until nothing is left. An election that is withdrawn before its
-first ballot no longer counts.
+Even a deleted election stays in the state, so no voter may use up the shared capacity. There is one
+capacity for elections, and one for the bytes of their texts. For each, a creator's quota is
+`left * left / (8 * capacity)`, so it shrinks with the capacity that is left.
+
+One greedy voter gets a tenth of the total. Ten such voters leave 45 percent, and a hundred leave 7
+percent. A voter without an election may create one until nothing is left. An election that is
+withdrawn before its first ballot no longer counts.
 
 Usage follows from the elections, so snapshots omit it.
 """
@@ -26,10 +28,10 @@ class _Usage:
     text_bytes: int = 0
     maybe_open: set[str] = field(default_factory=set[str])
     """All of the creator's open elections, and possibly closed ones."""
-    same_until_us: int = NEVER_US
-    """No election of `maybe_open` ends before this time on the cluster clock.
+    rescan_at_us: int = NEVER_US
+    """From this time on the cluster clock, `count_open` must look through `maybe_open` again.
 
-    `NEVER_US` is earlier than any clock reading, so it makes the next `count_open` scan them.
+    It is their earliest end, or `NEVER_US`, the distant past, to force a scan at the next call.
     """
 
     def count_open(self, now_us: int, open_until: Callable[[str], int | None]) -> int:
@@ -38,14 +40,14 @@ class _Usage:
         They are scanned only if one may have closed, so that rejecting a creator at the limit again
         and again stays cheap.
         """
-        if now_us >= self.same_until_us:
+        if now_us >= self.rescan_at_us:
             open_ends = dict[str, int]()
             for name in self.maybe_open:
                 end_us = open_until(name)
                 if end_us is not None:
                     open_ends[name] = end_us
             self.maybe_open = set(open_ends)
-            self.same_until_us = min(open_ends.values(), default=NEVER_US)
+            self.rescan_at_us = min(open_ends.values(), default=NEVER_US)
         return len(self.maybe_open)
 
 
@@ -60,7 +62,7 @@ class Quotas:
         """Count an election."""
         usage = self._by_creator.setdefault(creator, _Usage())
         usage.maybe_open.add(name)
-        usage.same_until_us = NEVER_US
+        usage.rescan_at_us = NEVER_US  # the new election may end before all the others
         for counters in (self._all, usage):
             counters.elections += 1
             counters.text_bytes += text_bytes
@@ -127,7 +129,7 @@ def _quota(left: int, capacity: int) -> int:
 class Creators:
     """The groups that may create elections, and the latest requests that set them.
 
-    No groups means every voter, as the course requires, unless `officers_alone` is set.
+    No groups means every voter, as the course API requires. With `officers_alone`, no voter may.
     """
 
     groups: tuple[str, ...] = ()

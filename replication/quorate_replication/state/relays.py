@@ -1,7 +1,11 @@
 """Relays: the files that officers and trustees of sealed elections pass to each other.
 
+A relay is one election's mailbox. The officer puts in the draft, the definition and the trustees'
+acceptances of it (`accepts`). The trustees put in their files, such as their public keys.
+
 The files decide nothing in the state machine, and are in no election's record. The proposing node
-has parsed them. Each trustee reaches the relay through a link, which is the hash of their token.
+has parsed them. Each trustee has a secret token for the relay. The state holds only the token's
+hash, which is called their link.
 
 Rule 1. A trustee's file is stored only under a link that the relay has now.
 Rule 2. A file replaces its sender's file of the same name. Public keys are never replaced, since
@@ -46,7 +50,7 @@ class Relay:
     def of(
         cls, head: pb.PutRelay | snapshot_pb2.RelayState, files: Mapping[tuple[int, str], bytes]
     ) -> Self:
-        """Return the relay with an officer's part and these files."""
+        """Return a relay with the fields that the officer sets, from `head`, and these files."""
         return cls(
             election_id=head.election_id,
             links=tuple(head.links),
@@ -167,6 +171,7 @@ def _files_that_stay(before: Relay, command: pb.PutRelay) -> dict[tuple[int, str
     """Return the trustees' files that a relay keeps when an officer changes it (rules 2 and 3)."""
     if command.closed:
         return {}
+    # A trustee with a new link loses their files, but only while there is no definition yet.
     trustees = set[int]()
     link_pairs = zip(before.links, command.links, strict=False)
     for trustee, (old_link, new_link) in enumerate(link_pairs, 1):

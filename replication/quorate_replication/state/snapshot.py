@@ -1,5 +1,8 @@
 """Snapshots: the whole state as a stream of bytes, and back. Equal states give equal bytes.
 
+A node saves a snapshot so that it can drop its older log. The entry points are `dump`, `load` and
+`digest`, under "whole streams" below. `snapshot.proto` describes each kind of record.
+
 A stream is a sequence of frames, each a 4-byte little-endian length and a `SnapshotRecord`. The
 footer holds the number of records and the SHA-256 of their frames, so a truncated or changed stream
 is rejected.
@@ -96,7 +99,12 @@ _RECORD_ORDER = {
     "store_part": 21,
     "restore": 22,
 }
-"""The section of each kind of record. A stream never returns to an earlier section."""
+"""The section of each kind of record. A stream never returns to an earlier section.
+
+Kinds of one section may alternate: each election, for example, is followed by its own parts.
+`roster` is the cluster configuration, `acts` are rows of the audit log, and `store` is the
+officers' store.
+"""
 _SINGLE_RECORDS = {
     "clock",
     "roster",
@@ -112,6 +120,7 @@ _ROLL_RECORDS = ("voter", "signed_roll", "roll_row")
 _PART_ORDER = ("participation", "late", "former", "replaced", "answers", "roll_call", "profile")
 """The kinds that follow an election's own record, in their order."""
 _PARTS = {kind: position for position, kind in enumerate(_PART_ORDER, 1)}
+"""The position of each of those kinds, from 1. Position 0 is the election's own record."""
 _OUTCOMES = frozenset(map(int, Outcome))
 
 
@@ -137,8 +146,8 @@ class SnapshotLoader:
         self._last_election = ""
         self._last_draft = ""
         self._part = 0  # within an election; see `_PARTS`
-        self._last_key = ""  # within that part
-        self._is_first_key = True
+        self._last_key = ""  # the last voter or answer within that part
+        self._is_first_key = True  # whether that part has had no key yet
 
     def take(self, records: Sequence[pb.SnapshotRecord]) -> None:
         """Load consecutive records of one kind. Raises SnapshotError."""
@@ -197,6 +206,8 @@ class SnapshotLoader:
         """Raise SnapshotError unless a record of this kind may come next."""
         section = _RECORD_ORDER[kind]
         is_in_electorate = self._section == _RECORD_ORDER["electorate"]
+        # An electorate is followed by the same kinds of record as the cluster's roll, whose
+        # sections are earlier. So their order is tracked apart, for each electorate anew.
         if is_in_electorate and kind in _ROLL_RECORDS:
             previous_section = self._roll_section
             self._roll_section = section
@@ -248,7 +259,8 @@ class SnapshotLoader:
                 self.state.audit_log.add(entry.row, entry.id, entry.chain)
 
     def _load_withdrawal(self, record: pb.WithdrawalState) -> None:
-        self.state.forgetting.residue += 1  # as when it was applied
+        # The log may hold rejected ballots for the election; see `StateStore.remove_election`.
+        self.state.forgetting.residue += 1
         self.state.withdrawals.add(
             Withdrawal(
                 request_id=record.request_id,
@@ -367,7 +379,8 @@ class SnapshotLoader:
         _check_ascending(self._last_key, names)
         self._last_key = names[-1]
 
-        if election.box.is_sealed:  # sharing the roll's strings saves memory where it is scarcest
+        if election.box.is_sealed:
+            # Sealed ballots take the most memory, so the names reuse the roll's string objects.
             names = self.state.roll_of(election.electorate_id).roll.names.shared(names)
         request_ids = [participant.request_id for participant in participants]
         election.participation.extend(names, request_ids)
@@ -398,8 +411,10 @@ class SnapshotLoader:
 
     def _begin_part(self, record: pb.SnapshotRecord) -> Election:
         """Check the order of an election's parts. Return the election that a record belongs to."""
-        # The profiles come last, and each counts as a part of its own.
-        part = _PARTS[str(record.WhichOneof("kind"))] + record.profile.question
+        # The profiles come last, and each counts as a part of its own. Despite its name,
+        # `profile.question` is the profile's index. It reads as 0 in the other kinds of record.
+        kind = str(record.WhichOneof("kind"))
+        part = _PARTS[kind] + record.profile.question
         if self._election is None or part < self._part:
             raise SnapshotError("snapshot: participation that follows no election")
         if part > self._part:
@@ -509,13 +524,13 @@ def load(chunks: Iterable[bytes]) -> Elections:
     while True:
         try:
             next(steps)
-        except StopIteration as end:
+        except StopIteration as end:  # it carries the generator's return value
             state: Elections = end.value
             return state
 
 
 def load_steps(chunks: Iterable[bytes]) -> Generator[None, None, Elections]:
-    """Do what `load` does in short steps, as a background job."""
+    """Do what `load` does, but yield after each short step, so that it can be a background job."""
     loader = SnapshotLoader()
     sha = sha256()
     record_count = 0
@@ -698,7 +713,10 @@ def _voter_frames(voters: SortedView[bytes], log: FrozenRollLog) -> Iterator[byt
 
 
 def _version_for(config: ClusterConfig | None) -> int:
-    """Return the snapshot version that every node can read. It is not the data format's number."""
+    """Return the snapshot version that every node of the cluster can read.
+
+    Snapshot versions are numbered apart from data formats. Formats 6 and 7 share version 7.
+    """
     if config is None:
         return 3
     if config.format < DataFormat.V4:

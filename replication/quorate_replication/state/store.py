@@ -1,5 +1,8 @@
 """The data of the state machine, and the queries on it. `machine.py` applies commands to it.
 
+`StateStore` owns every part of the state. A change that touches several parts, such as adding or
+annulling an election, is a method here, so that the indexes and counters stay in step.
+
 The state is copy-on-write. `freeze` returns an immutable view almost at once, so that one thread
 can write a snapshot while another applies batches. Every change of an election must therefore start
 with `mutable`.
@@ -52,6 +55,7 @@ class FrozenElections:
     roll_log: FrozenRollLog
     signers: tuple[Signer, ...]
     freezes: tuple[tuple[bytes, Freeze], ...]
+    """The sealed elections' freezes of the roll, by election id. See `roll/freezes.py`."""
     elections: SortedView[Election]
     office: FrozenOfficeStore
     relays: tuple[Relay, ...] = ()
@@ -63,11 +67,13 @@ class FrozenElections:
     """The part of that counter that does not follow from the elections."""
     electorates: tuple[FrozenElectorate, ...] = ()
     retired_electorates: tuple[bytes, ...] = ()
+    """The ids of electorates that are gone, and may not be used again."""
     restores: tuple[Restore, ...] = ()
 
     def dismantle(self) -> Iterator[None]:
         """Free the view in short steps. It is unusable afterwards; shared data is not affected."""
-        # These views keep the large maps alive, so that freeing an election frees none at once.
+        # Freeing an election would free its large maps in one long call. So a second reference to
+        # each map is taken first, and the maps are freed afterwards, a chunk at a time.
         elections = [election for _, election in self.elections.in_order()]
         participations = [election.participation.freeze() for election in elections]
         late_requests = [election.late.freeze() for election in elections if election.late]
@@ -97,12 +103,15 @@ class StateStore:
         # Who may vote.
         self.roll = Roll()
         self.freezes = Freezes()
+        """The sealed elections for which `roll` may hardly change. Unrelated to `freeze` below."""
         self.signed = ClusterRoll(self.roll, FreezeRules(self.freezes, self._find_sealed_ballot))
         """The signed part of `roll`, with its log and the officers' certificates."""
         self.electorates = Electorates(self.signed.signers)
+        """The lists of voters that belong to one election or meeting each."""
 
         # What officers have set and done.
         self.creators = Creators()
+        """The groups whose voters may create elections."""
         self.retention_s = 0
         """How long a finished election's ballots are kept; 0 means for ever."""
         self.restores: tuple[Restore, ...] = ()
@@ -110,12 +119,14 @@ class StateStore:
         self.withdrawals = Withdrawals()
         self.audit_log = AuditLog()
         self.office = OfficeStore()
+        """The encrypted records that the officers' desks share."""
 
         # Elections and meetings.
         self.drafts = SortedMap[bytes]()
         """Definitions of elections that are not announced yet, by name."""
         self.elections = SortedMap[Election]()
         self.relays = Relays(self._is_final)
+        """The mailboxes through which officers and trustees exchange files."""
         self.meetings = Meetings()
 
         # A cache compares one of these objects by identity, to learn whether it is out of date.
@@ -134,7 +145,9 @@ class StateStore:
         self.cast: list[AcceptedBallot] = []
         """Sealed ballots that the last batch accepted. Nodes sign receipts for them."""
         self.audits: dict[bytes, tuple[ActionAuditor, int]] = {}
-        """By election hash, each sealed election's audit and how many rows it has read."""
+        """A cache by election hash: each sealed election's auditor, and how far it has read in the
+        audit log. See `commands/sealed_audit.py`.
+        """
         self._names_by_hash: dict[bytes, str] = {}  # of sealed elections
         self._names_by_id: dict[bytes, str] = {}  # of sealed elections
         self.eligible = EligibleTracker(
@@ -177,7 +190,7 @@ class StateStore:
         self._unshared.discard(election.name)
         self.uncounted.pop(election.name, None)
         self.eligible.forget(election.name)
-        self.forgetting.residue += 1  # the log may hold ballots that it rejected
+        self.forgetting.residue += 1  # the log may hold rejected ballots for it, which must go
         self.meetings.reset_vote(election.name)
         if self._delete_unused_attendance(election.name) or self._drop_own_electorate(election):
             self.forgetting.record()
@@ -192,7 +205,10 @@ class StateStore:
         return election
 
     def end_moved(self, election: Election) -> None:
-        """Index an election's new end, or its deadline once it awaits paper."""
+        """Schedule the work that is due when an election ends.
+
+        Call it when the election is new, has a new end, or begins to await paper.
+        """
         self._ends.add(election.due_us, election.name)
         self.eligible.watch(election)
         self.forgetting.watch(election)
@@ -202,8 +218,10 @@ class StateStore:
     def due_to_close(self) -> list[Election]:
         """Return the elections that have ended since the last call, in the order of their ends.
 
-        The heap also holds ends that have since been moved. A node that has loaded a snapshot lacks
-        those, so they must not affect the result.
+        An election that awaits paper is returned again at its deadline.
+
+        `_closings` also holds ends that have since been moved. A node that has loaded a snapshot
+        lacks those, so the heap only supplies candidates, and each is checked and sorted here.
         """
         names = set(self._closings.passed(self.clock.now_us))
         candidates = [self.elections[name] for name in names if name in self.elections]
@@ -219,7 +237,7 @@ class StateStore:
         return election.box.logs_close and not election.box.closed and self.is_closed(election)
 
     def await_paper(self, election: Election) -> bool:
-        """End only online voting, if paper ballots may still come.
+        """End online voting, but keep the election waiting for paper ballots, if any may come.
 
         Return false, and change nothing, if none may come. The caller must then close the election.
         """
@@ -258,7 +276,10 @@ class StateStore:
         self.uncounted.pop(election.name, None)
 
     def delete_ballots(self, election: Election, deletion: Deletion) -> None:
-        """Drop a finished election's ballots and participation, and what else served only them."""
+        """Drop a finished election's ballots and participation.
+
+        Its relay, its entitled set and its own electorate go too, since nothing else needs them.
+        """
         self.forgetting.record(election)
         self.mutable(election).delete_ballots(deletion)
         if holds(election, SealedBox):
@@ -268,7 +289,7 @@ class StateStore:
         self._drop_own_electorate(election)
 
     def drop_electorate(self, electorate_id: bytes) -> None:
-        """Drop an electorate, if there is one, and purge its names from the disks."""
+        """Drop an electorate, if there is one, and have the nodes remove it from their disks."""
         if self.electorates.drop(electorate_id):
             self.forgetting.record()
 
@@ -335,10 +356,13 @@ class StateStore:
         return self.roll_of(bearer.electorate).roll.bearer(bearer.voter_name, bearer.key_version)
 
     def entry_for(self, electorate_id: bytes, bearer: pb.Bearer) -> Voter | None:
-        """Return the entry for which a login acts in an electorate, or on the roll for no id.
+        """Return the entry for which a login acts in an electorate, or None if there is none.
 
-        The token of an electorate is good only there. A token of the roll acts for an entry only
-        while both have the same login key, so an old invitation does not vote in a new election.
+        An empty `electorate_id` means the cluster's roll. `bearer` names the token's voter.
+
+        A token that was made for an electorate is good only there. A token of the roll acts for the
+        electorate's entry of the same name, but only while both have the same login key. So an old
+        invitation does not vote in a new election.
         """
         voter = self.login(bearer)
         if voter is None or bearer.electorate == electorate_id:
@@ -367,7 +391,11 @@ class StateStore:
         return election.box, election.participation.get(voter, b"")
 
     def by_id(self, election_id: bytes) -> Election[SealedBox] | None:
-        """Return the sealed election that was announced under an id."""
+        """Return the sealed election that was announced under an id.
+
+        Unlike the election hash, the id exists before the definition does. So freezes, relays and
+        electorates use it.
+        """
         return self._sealed_by_name(self._names_by_id.get(election_id, ""))
 
     def _is_final(self, election_id: bytes) -> bool:

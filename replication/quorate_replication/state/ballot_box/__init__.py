@@ -8,7 +8,9 @@
 Code that applies to every election uses the `BallotBox` interface. A command for one kind, such as
 publishing a result or attesting a board, asks for that kind's class.
 
-`read_vote` turns canonical JSON into packed answers. One invalid answer rejects the vote.
+A vote is canonical JSON with one answer for each question, such as `[[0],[2,1]]`. `read_vote`
+checks it and packs each answer into the few bytes that a box counts (`quorate_counting.answers`).
+One invalid answer rejects the whole vote.
 """
 
 import json
@@ -26,6 +28,7 @@ class BoxSummary(NamedTuple):
     """The part of a box that queries show. It is made in constant time; any thread may read it."""
 
     groups: Callable[[], Sequence[str]]
+    """Returns the groups that may vote. It is a function, since it may have to parse."""
     terms: Callable[[], Definition]
     """Parses the definition, or builds its equivalent."""
     definition: bytes = b""
@@ -37,7 +40,7 @@ class BoxSummary(NamedTuple):
     counted: bool = False
     published: bool = False
     casting_votes: Mapping[str, bool] = {}
-    """By question id, in an unsealed election. A sealed one has them in its history."""
+    """The chair's yes or no on tied motions, by question id. Empty for a sealed election."""
 
 
 class BallotBox(Protocol):
@@ -47,7 +50,7 @@ class BallotBox(Protocol):
     logs_close: ClassVar[bool]
     """Whether the election's end leaves a row in the audit log."""
     participants_per_record: ClassVar[int]
-    """Part of the snapshot format."""
+    """How many voters one snapshot record lists. It is part of the snapshot format."""
 
     @property
     def groups(self) -> tuple[str, ...]:
@@ -61,7 +64,7 @@ class BallotBox(Protocol):
 
     @property
     def closed(self) -> bool:
-        """Whether the audit log records the election's end."""
+        """Whether the box has been closed. A `simple` box never is: only its end time counts."""
         ...
 
     @property
@@ -94,7 +97,10 @@ class BallotBox(Protocol):
         ...
 
     def add(self, voter: str, packed: Sequence[bytes], weight: int, replaces: bytes | None) -> None:
-        """Count valid answers. `replaces` is the request of the voter's previous ballot."""
+        """Count a ballot's valid answers.
+
+        `replaces` is the request id of the voter's previous ballot, or None if this is their first.
+        """
         ...
 
     def annul(self) -> None:
@@ -110,7 +116,7 @@ class BallotBox(Protocol):
         ...
 
     def dismantle(self) -> Iterator[None]:
-        """Free a copy in short steps."""
+        """Free the memory of a copy that is no longer needed, yielding after each short step."""
         ...
 
     def save(self, record: pb.ElectionState) -> None:

@@ -1,5 +1,11 @@
 """The ballot box of an election that an officer announced with a definition.
 
+The box adds the ballots up into a profile for each question: how many votes each distinct
+answer has. After three ballots, a motion's profile might say "yes: 2, no: 1". The nodes count the
+result from the profiles, outside the state machine.
+
+A roll call is a meeting's vote that records how each member voted.
+
 Rule 1: a profile counts how often each answer to a question was given. Its order reveals nothing
 about who gave which.
 Rule 2: who answered what is kept only if voters may vote again, and only until online voting
@@ -51,8 +57,10 @@ def parse_definition(definition: bytes) -> Definition:
 def profile_layout(terms: Definition) -> tuple[tuple[int, bool], ...]:
     """Return for each profile the index of its question, and whether it adds up weights.
 
-    Each question has one profile. A question that also needs a majority by heads has a second one,
-    which comes after all the first ones.
+    Each question has one profile. A weighted motion may also need a majority "by heads", with one
+    vote for each voter. It then has a second, unweighted profile, which comes after all the first
+    ones. For two weighted questions, of which the first needs both majorities, the layout is
+    `((0, True), (1, True), (0, False))`.
     """
     layout = list[tuple[int, bool]]()
     for index, question in enumerate(terms.questions):
@@ -81,15 +89,17 @@ class CountFacts(NamedTuple):
 
     voted: Headcount
     electorate: Headcount
+    """The eligible voters."""
     withdrawn: Mapping[str, Sequence[int]]
     """The candidates who withdrew, by question id."""
     presence: Presence | None = None
+    """In a meeting's vote, the totals of who was present or represented."""
     paper: PaperTotals | None = None
 
     def count_question(
         self, terms: Definition, question: Question, profiles: Sequence[packing.Profile], lot: bytes
     ) -> Result:
-        """Count one question, given its one or two profiles."""
+        """Count one question, given its one or two profiles. `lot` seeds the draw for a tie."""
         context = Context(
             entitled=self.electorate,
             voted=self.voted,
@@ -102,7 +112,10 @@ class CountFacts(NamedTuple):
 
 
 Profile = SortedMap[int]
-"""Maps a packed answer, decoded as Latin-1, to its votes: the voters' weight, or their number."""
+"""Maps a packed answer to its votes: the voters' weight, or their number.
+
+A `SortedMap` needs strings as keys, so the answer is decoded as Latin-1, one character a byte.
+"""
 
 
 @dataclass(slots=True)
@@ -186,7 +199,10 @@ class ContestBox:
         return request_id in self.replaced.get(voter, ())
 
     def pack_choice(self, choice: str) -> Sequence[bytes]:
-        """Pack a ballot of the course's clients. That needs a definition that one choice fills."""
+        """Pack a ballot that names one choice, as the course API's clients send it.
+
+        That works only if the definition has a single question, which one choice answers.
+        """
         questions = self.terms.questions
         question = questions[0]
         takes_one_choice = len(questions) == 1 and question.kind == "choosing" and question.min == 1
@@ -210,7 +226,7 @@ class ContestBox:
             self.answers[voter] = answers.SerializeToString(deterministic=True)
 
     def tally(self, packed: Sequence[bytes], weight: int, ballots: int) -> None:
-        """Add equal ballots to the profiles, or take some out if their number is negative."""
+        """Add `ballots` equal ballots to the profiles, or take them out if it is negative."""
         self.weight += ballots * weight
         layout = _weighting(self.definition).layout
         for profile, (question_index, by_weight) in zip(self.profiles, layout, strict=True):
@@ -223,7 +239,7 @@ class ContestBox:
                 del profile[answer]
 
     def call_roll(self, member: int, packed: Sequence[bytes]) -> None:
-        """Keep a member's answers, if this is a roll call."""
+        """Record how the member with this number voted, if this is a roll call."""
         if self.terms.roll_call:
             answers = pb.AnswerState(packed=packed).SerializeToString(deterministic=True)
             self.roll_call[roll_call_key(member)] = answers

@@ -1,8 +1,17 @@
 """The ballot box of a sealed election: its trustees' documents, attestations and decryption steps.
 
 The ballots themselves are in `Election.participation`, each as its signature followed by the
-ciphertext. The board is the public list of those ballots. Trustees decrypt it one layer at a time,
-and each layer is a step. A head is the number of rows of a log, with their Merkle root.
+ciphertext. This box records how far the election has come:
+
+1. An officer announces it. A majority of the nodes attests, that is signs, the announcement.
+2. Voting closes, and the nodes attest the board, which is the public list of the ballots.
+3. Each trustee in turn removes their layer of encryption from all ballots. That is a step.
+4. The nodes count the decrypted ballots, and attest the outcome.
+5. An officer confirms or annuls the election, and the nodes attest that it is final.
+
+A head is the number of rows of a log, with their Merkle root, so it pins the log up to one point.
+The record is the file with which anybody can audit the election. Ballots of equal weight form a
+weight class, and each class is decrypted by itself.
 """
 
 from collections.abc import Iterable, Iterator, Sequence
@@ -41,7 +50,11 @@ def parse_sealed_definition(definition: bytes) -> Definition:
 
 
 class StepFile(NamedTuple):
-    """A trustee's upload for one weight class: SHA-256 and size of the list and of the account."""
+    """A trustee's upload for one weight class: the SHA-256 and the size of its two files.
+
+    The `list` has the ballots without the trustee's layer. The `account` says what became of every
+    ballot that went in.
+    """
 
     weight: int
     list: bytes
@@ -59,7 +72,11 @@ class Step(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class Attested:
-    """A subject that a majority of the nodes has signed. See `Attest` in `command.proto`."""
+    """A statement that a majority of the nodes has signed. See `Attest` in `command.proto`.
+
+    The `subject` is the part on which nodes could differ: a board's head, or an outcome's hash. It
+    is empty for the other kinds.
+    """
 
     subject: bytes
     signatures: tuple[tuple[int, bytes], ...]
@@ -69,15 +86,16 @@ class Attested:
 class Restored(NamedTuple):
     """The state of an election that was not final in the backup from which a cluster was restored.
 
-    `commands/restored.py` has the rules.
+    `commands/restored.py` has the rules. The first three fields say which rows of the audit log go
+    into the election's record; `SealedBox.record_log` puts them together.
     """
 
     shared: int
-    """The log in the election's record begins with this many rows of its chain."""
+    """The record's log begins with this many rows of the election's chain."""
     adopted: tuple[bytes, ...]
-    """That log continues with these rows."""
+    """It continues with these rows, which come from the old cluster."""
     since: int
-    """That log ends with the election's own rows, from this position of the audit log on."""
+    """It ends with the rows about this election, from this position of the audit log on."""
     is_held: bool
     """Whether no officer has stated yet that the old cluster is gone."""
     registrar: bytes
@@ -90,7 +108,11 @@ class Restored(NamedTuple):
 
 @dataclass(slots=True)
 class SealedBox:
-    """A `BallotBox` for encrypted ballots. Its heads mark points in the roll and audit logs."""
+    """A `BallotBox` for encrypted ballots.
+
+    Each head is None until the election reaches that point. `actions` is the audit log's name in
+    the stored data.
+    """
 
     is_sealed: ClassVar[bool] = True
     logs_close: ClassVar[bool] = True
@@ -114,12 +136,12 @@ class SealedBox:
     last_actions: Head | None = None
     """The audit log's head after the action that confirms or annuls the election."""
     attested: dict[int, Attested] = field(default_factory=dict[int, Attested])
-    """By kind, the first subject that a majority signed."""
+    """By `Attest.Kind`, the first subject that a majority signed."""
     steps: tuple[Step, ...] = ()
     pending: dict[tuple[int, bytes], dict[int, bytes]] = field(
         default_factory=dict[tuple[int, bytes], dict[int, bytes]]
     )
-    """By kind and subject, the signatures that are not a majority yet."""
+    """By kind and subject, the signatures that are not a majority yet, by node number."""
     weight: int = 0
     """The total weight of all ballots, for a quorum. Kept only if the definition has version 3."""
     restored: Restored | None = None
@@ -156,7 +178,7 @@ class SealedBox:
 
     @property
     def ballots(self) -> Head | None:
-        """The head of the board that a majority has signed."""
+        """The head of the board, or None until a majority of the nodes has signed it."""
         board = self.attested.get(Attest.KIND_BOARD)
         return None if board is None else board_head(board.subject)
 
@@ -168,7 +190,7 @@ class SealedBox:
 
     @property
     def chain(self) -> bytes:
-        """The chain of the audit log that takes its rows."""
+        """The chain of the audit log that takes its rows: its own, if it has an electorate."""
         return self.e if self.terms.codes else SHARED
 
     def record_log(self, log: FrozenAuditLog) -> FrozenAuditLog:
@@ -181,6 +203,7 @@ class SealedBox:
             rows = [*self._meeting_rows(log, first_entry.position), *record_log.rows()]
             record_log = record_log.branch(0, rows)
 
+        # After a restore, the record leaves the cluster's log and takes only the election's rows.
         restored = self.restored
         if restored is not None:
             rows = [*restored.adopted, *self._rows_since(log, restored)]
@@ -192,12 +215,17 @@ class SealedBox:
         for entry in log.chain(self.terms.electorate_id):
             if entry.position >= end:
                 return
+            # Rows are canonical JSON, whose last field is `what`, so most need not be parsed.
             is_opening = entry.row.endswith(b'"what":"meeting-open"}')
             if not is_opening or read_row(entry.row).payload["vote"] == self.terms.title:
                 yield entry.row
 
     def is_ahead_of_record(self, log: FrozenAuditLog) -> bool:
-        """Return whether an officer whom the definition does not know has acted since a restore."""
+        """Return whether the election has rows that its record cannot hold.
+
+        That happens if the former registrar's key was not restored, and an officer of the new
+        cluster has acted on the election. Its definition does not know that officer's CA.
+        """
         restored = self.restored
         if restored is None or restored.registrar:
             return False
@@ -244,7 +272,10 @@ class SealedBox:
         }
 
     def step_hashes(self) -> list[bytes]:
-        """Return the hash of the attested board, and then that of every complete step."""
+        """Return the hash of the attested board, which is step 0, and then that of every step.
+
+        The list is empty until the board is attested.
+        """
         board = self.attested.get(Attest.KIND_BOARD)
         message = None if board is None else self.message(Attest.KIND_BOARD, board.subject)
         if message is None:
@@ -310,7 +341,7 @@ class SealedBox:
         """Keep the signatures and hashes. Nodes find the files to remove by those hashes."""
 
     def total_weight(self, ballots: int) -> int:
-        return self.weight or ballots
+        return self.weight or ballots  # `weight` stays 0 for an older definition
 
     def may_revote(self, voter: str) -> bool:
         return False
@@ -434,7 +465,7 @@ class AcceptedBallot(NamedTuple):
     number: int
     key: bytes
     ballot: bytes
-    """The outermost ciphertext, c_0."""
+    """The ballot with all its layers of encryption, as the voter sent it."""
     signature: bytes
 
 

@@ -1,7 +1,8 @@
 """The ballot box of an election with one list of choices, as a voter creates it.
 
-The ballot paper is kept packed, as in a snapshot. Python strings cost up to four bytes a character
-plus fifty bytes each, whereas a packed paper costs what the quotas charge for it.
+The ballot paper, here, is the election's groups and choices; it has nothing to do with voting on
+paper. It is kept packed, as in a snapshot. Python strings cost up to four bytes a character plus
+fifty bytes each, whereas a packed paper costs what the quotas charge for it.
 """
 
 from collections.abc import Iterator, Sequence
@@ -20,7 +21,7 @@ from quorate_replication.state.outcome import Outcome
 _PACKED_CHOICES = tuple((bytes([index]),) for index in range(limits.MAX_CHOICES))
 """By the index of a choice, the packed answers of a ballot for it: one answer of one byte."""
 _CACHE_SIZE = 64
-"""Unpacked papers of the elections in use. Each takes at most about 100 kB."""
+"""How many ballot papers are kept unpacked. Each takes at most about 100 kB."""
 
 
 class BallotPaper(NamedTuple):

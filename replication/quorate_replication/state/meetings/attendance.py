@@ -1,6 +1,8 @@
 """A meeting's attendance: a journal of events, and who is present or represented after them.
 
-With a proxy, a member lets a holder vote for them. The holder casts that ballot with a voting card.
+With a proxy, a member lets somebody else, the holder, vote for them. The holder casts that ballot
+with a voting card: an extra entry on the roll, with its own number and the member's weight. A guest
+is somebody who may attend and hold proxies, but has no vote of their own.
 
 Rule 1: the journal only grows. Its length is the revision, so any earlier state can be replayed.
 Rule 2: a member has at most one proxy. Nobody both gives a proxy and holds one.
@@ -32,7 +34,8 @@ class Kind(IntEnum):
 class Event(NamedTuple):
     """One change of attendance.
 
-    `at_door` says that an officer recorded it. Only a proxy's events have a `holder` and a `card`.
+    `at_door` says that an officer recorded it, and not the member themselves. Only a proxy's events
+    have a `holder` and a `card`.
     """
 
     kind: Kind
@@ -135,7 +138,10 @@ class Attendance:
         self.append(Event(Kind.PROXY_ENDED, member, at_us, at_door, proxy.holder, proxy.card))
 
     def check_proxy(self, member: int, holder: int, limit: int) -> Outcome:
-        """Return ACCEPTED if a member may give a proxy to a holder, or the rejection."""
+        """Return ACCEPTED if a member may give a proxy to a holder, or the rejection.
+
+        `limit` is how many proxies one person may hold.
+        """
         if member in self.proxies:
             return Outcome.PROXY_EXISTS
         if member == holder or member in self.held or holder in self.proxies:  # rule 2
@@ -162,6 +168,7 @@ class Attendance:
             is_guest: returns whether a number is a guest's.
         """
         # The dicts in this function all map members' numbers to their weights.
+        # A member attends in person, or through a holder who is present.
         present = _weigh_members(self.present, weight_of)
         guests = {number for number in self.present - present.keys() if is_guest(number)}
         possible_holders = present.keys() | guests

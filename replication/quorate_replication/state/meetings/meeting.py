@@ -1,8 +1,13 @@
 """A meeting with its agenda, and the copy-on-write table of all meetings.
 
-A vote keeps its draft and, from its opening on, its entitled set: the members and voting cards that
-have a ballot. Everything else about a vote is in the election of the same name. Deleting that
-election's ballots leaves only the totals of the set. The attendance is deleted with the last set.
+The agenda is a list of items, each a `Vote`, even if it has no questions to vote on. A vote keeps
+its draft and, from its opening on, its entitled set: the members and voting cards that have a
+ballot in it. A voting card is the entry with which a proxy's holder votes; see `attendance.py`.
+
+Everything else about a vote is in the election of the same name. Deleting that election's ballots
+leaves only the totals of the set. The attendance is deleted once all opened votes have lost theirs.
+
+This file holds the data. `commands/meetings.py` has the rules for changing it.
 """
 
 from collections.abc import Iterator
@@ -21,7 +26,7 @@ from quorate_replication.state.limits import PARTICIPANTS_PER_RECORD, batched
 from quorate_replication.state.meetings.attendance import Attendance, Event, Kind
 
 EVENT_BYTES = 300
-"""The memory that an event takes with its indexes and its request, for the quota."""
+"""The memory that one change of attendance takes with its indexes, as the quota counts it."""
 
 
 class Stage(IntEnum):
@@ -51,7 +56,7 @@ class Vote(NamedTuple):
     """Its place in the order of opening, from 1; 0 if it has not been opened."""
     opened_us: int = 0
     hands_us: int = 0
-    """When its show of hands was entered. The show itself was held at `opened_us`."""
+    """When the totals of its show of hands were entered, or 0. The show was held at `opened_us`."""
 
     @property
     def is_deleted(self) -> bool:
@@ -62,7 +67,8 @@ class Vote(NamedTuple):
     def has_questions(self) -> bool:
         """Whether it can be voted on.
 
-        The draft need not be parsed. JSON escapes the quotes in a text, so only the field matches.
+        Searching the draft's bytes saves parsing it. JSON escapes the quotes inside a text, so only
+        the field `questions` itself can match.
         """
         return b'"questions":' in self.draft
 
@@ -115,7 +121,7 @@ class Meeting:
     """The agenda in its order, including the items without a vote."""
     attendance: Attendance = field(default_factory=Attendance)
     requests: dict[int, tuple[bytes, ...]] = field(default_factory=dict[int, tuple[bytes, ...]])
-    """By member, short hashes of the latest requests that checked them in or out."""
+    """By member, short hashes of their latest check-ins and check-outs, to recognise repeats."""
     access: Access = PUBLIC
     shown: str = ""
     """The name of the unopened vote that the chair is showing to the members, or empty."""
@@ -140,7 +146,7 @@ class Meeting:
 
     @property
     def current(self) -> Vote | None:
-        """The vote that was opened last."""
+        """The vote that was opened last, even if it has closed; None before the first."""
         opened = (vote for vote in self.votes if vote.turn)
         return max(opened, key=lambda vote: vote.turn, default=None)
 

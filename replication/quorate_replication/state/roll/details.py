@@ -1,5 +1,8 @@
 """Voters' details: the display name, and the lookup key by which a code finds its voter.
 
+A voter logs in with the code from their invitation, from which their keys are derived. The lookup
+key is a hash of that code. With it, a node finds the voter's login id without knowing the code.
+
 Details are not signed and decide nothing, so they can change while the roll is frozen. A wrong
 lookup key leads to a login id for which the code derives the wrong keys, and the login fails.
 

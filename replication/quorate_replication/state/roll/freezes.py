@@ -4,6 +4,9 @@ A sealed election without an electorate freezes the roll, from an officer's acti
 (the public list of its ballots) is attested. This keeps changes of the roll from singling out a
 voter or voiding a ballot.
 
+A freeze still allows a few changes. A letter, below, is an invitation with a voter's code, and
+reissuing it gives the voter new keys.
+
 Rule 1. Late voters may be added. Lost letters may be reissued, as many as the definition allows, to
 voters who have not voted and never made their own keys.
 Rule 2. All other changes wait until the board is attested, the election is annulled, or the freeze
@@ -30,7 +33,7 @@ class Freeze:
     """One election's freeze."""
 
     roll: Head
-    """The head of the roll's log when it was frozen."""
+    """The number of rows in the roll's log, and their Merkle root, when it was frozen."""
     added: dict[int, None] = field(default_factory=dict[int, None])
     """The numbers of the voters who were added since: an ordered set."""
     reissued: int = 0
@@ -80,7 +83,7 @@ class Freezes:
             self._by_id[election_id] = replace(freeze, reissued=freeze.reissued + 1)
 
     def frozen(self) -> tuple[tuple[bytes, Freeze], ...]:
-        """Return an immutable copy."""
+        """Return an immutable copy of all freezes, for a snapshot."""
         return tuple(
             (election_id, replace(freeze, added=freeze.added.copy()))
             for election_id, freeze in self
@@ -108,9 +111,10 @@ class FreezeRules:
         if not isinstance(change, Reissue) or voter is None:
             return Outcome.ROLL_FROZEN
 
+        # It is a reissue, which every election that has frozen the roll must allow.
         for election_id, freeze in self._freezes:
             box, ballot = self._find_ballot(election_id, voter.name)
-            if box is None:  # its announcement will check the number of reissues
+            if box is None:  # not announced yet; the announcement will check the number of reissues
                 continue
             if freeze.reissued + reissued >= box.terms.reissues:
                 return Outcome.ROLL_FROZEN

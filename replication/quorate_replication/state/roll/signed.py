@@ -1,5 +1,13 @@
 """The signed roll: registrars' batches and voters' key replacements, in a hash-chained log.
 
+The signed roll is the part of the roll whose voters have a voter number. Only they can vote in
+sealed elections. A registrar changes it with a batch: a numbered, signed list of changes, each an
+`Add`, a `Change` of group or weight, a `Reissue` of keys, or a `Remove`. Stored data calls a change
+an "act". These batches are not the batches of the Raft log.
+
+`SignedRoll.check` validates a batch, with a `BatchValidator`. `SignedRoll.apply` then changes the
+`SignedVoters`, and adds a row to the `RollLog`. An electorate is a `SignedRoll` too.
+
 Every row is signed by a registrar, or by the voter whose keys it replaces, so a node cannot invent
 a voter unnoticed. `quorate_proto.signing.roll` defines the bytes. Each row is applied whole or
 rejected whole.
@@ -120,7 +128,7 @@ class VoterNumbers:
         self._shards[number % _SHARDS][number] = name
 
     def retire(self, number: int) -> None:
-        """Mark a number as used. An owner who is already known keeps it."""
+        """Mark a number as used, so that it is never given again. A known owner keeps it."""
         self._shards[number % _SHARDS].setdefault(number, "")
 
 
@@ -134,7 +142,9 @@ class SignedVoters:
     def __init__(self, roll: Roll, *, is_electorate: bool = False) -> None:
         self.roll = roll
         self._is_electorate = is_electorate
-        self._removed_names: dict[int, str] = {}  # login ids by number; may be out of date
+        # In an electorate, the login ids of removed entries by number. The login id may since have
+        # been added again under another number, so `removed_voter` checks.
+        self._removed_names: dict[int, str] = {}
         self.numbers = VoterNumbers()
         self.keys = CompactKeySet()
         """Every login key and ballot key that the roll has ever had (rule 3)."""
@@ -168,7 +178,7 @@ class SignedVoters:
             self._removed_names.pop(number, None)
 
     def apply(self, change: Act, name: str) -> None:
-        """Apply a change. `name` is that of an added voter."""
+        """Apply a change. `name` is the login id for an `Add`, which has only the name's hash."""
         if isinstance(change, Add):
             self._add(change, name)
             return
@@ -203,7 +213,8 @@ class SignedVoters:
         if before is None:
             key_version = self.roll.erased_version + 1
             since = 0
-        elif before.registered:  # moves to the signed roll with the same key, so the tokens stay
+        elif before.registered:
+            # The voter moves to the signed roll with the same login key, so tokens stay valid.
             key_version = before.key_version
             since = before.since
         else:  # the name returns, and may belong to another person now
@@ -241,7 +252,11 @@ class ChangeRules(Protocol):
     """The further rules that running elections impose on the changes of a signed roll."""
 
     def check(self, change: Act, voter: Voter | None, reissued: int, /) -> Outcome:
-        """Check a change. `reissued` counts the earlier reissues in its batch."""
+        """Return ACCEPTED or the rejection for a change.
+
+        `voter` is the one whom it changes, or None for an addition. `reissued` counts the earlier
+        reissues in its batch.
+        """
         ...
 
 
@@ -255,7 +270,7 @@ class BatchValidator:
     def __init__(self, voters: SignedVoters, rules: ChangeRules) -> None:
         self._voters = voters
         self._rules = rules
-        # What the batch has had so far.
+        # What the earlier changes of this batch have used.
         self._reissued = 0
         self._numbers = set[int]()
         self._names = set[str]()
@@ -338,14 +353,15 @@ class BatchValidator:
 
 
 class FrozenRollLog(NamedTuple):
-    """An immutable view of the roll's log."""
+    """An immutable view of the roll's log. The first three fields are as in `RollLog`."""
 
     cluster: bytes
     seq: int
     before: bytes
     length: int
+    """The number of rows when the view was made."""
     live: Sequence[bytes]
-    """The live list of rows, which only grows."""
+    """The log's own list of rows. It only grows, so it need not be copied."""
 
     @property
     def rows(self) -> Iterator[bytes]:
@@ -385,7 +401,7 @@ class RollLog:
         return self._bytes
 
     def begin(self, cluster: bytes, seq: int, before: bytes) -> None:
-        """Set the head that the next batch must follow."""
+        """Record the cluster id, and the number and hash of the last batch."""
         self.cluster = cluster
         self.seq = seq
         self.before = before
@@ -428,7 +444,7 @@ class Verdict(NamedTuple):
     message: bytes = b""
     """The bytes that the registrar signed, if the batch is accepted and new."""
     acts: tuple[Act, ...] = ()
-    """The changes to apply, if the batch is accepted and new."""
+    """The changes to apply. It is empty if the batch is rejected, or repeats an applied one."""
     reason: str = ""
     """An explanation, for a rejection that has several possible causes."""
 
@@ -495,7 +511,11 @@ class SignedRoll:
         return Verdict(Outcome.ACCEPTED, message=message, acts=tuple(changes))
 
     def load_row(self, row: bytes) -> None:
-        """Load a row from a snapshot, after its voters. Raises ValueError if it is malformed."""
+        """Load a row from a snapshot, after its voters. Raises ValueError if it is malformed.
+
+        The voters show only the present. The rows supply every number and key that was ever used,
+        which rules 2 and 3 need.
+        """
         try:
             fields: dict[str, Any] = json.loads(row)
             changes = fields.get("acts", (fields,))  # a voter's own row is itself one change
@@ -561,7 +581,7 @@ class ClusterRoll(SignedRoll):
 
 
 def _has_keys(voter: Voter, request: pb.ReplaceKeys) -> bool:
-    """Return whether the request was already applied."""
+    """Return whether the voter already has the request's keys, so that it is a repeat."""
     return (
         voter.pairs == request.version
         and voter.public_key == request.login_key

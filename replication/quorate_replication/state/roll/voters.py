@@ -1,11 +1,16 @@
 """The voter roll: who may vote, in which group, with which key.
 
+A voter gets onto the roll in one of two ways. `Roll.register` adds one with only a login key. A
+registrar's signed batch (`signed.py`) adds one with a voter number, a weight and a ballot key too.
+The voters with a number make up the "signed roll". Each electorate has a `Roll` of its own.
+
 Each voter is stored as the bytes of their snapshot record. Compared with a dozen objects, that
 takes a third of the memory, gives the garbage collector nothing to walk, and needs no encoding for
 a snapshot. The group counts, the checksum, the Bloom filter and the index of codes follow from the
 roll, so snapshots omit them.
 
-A meeting's voting cards are entries too, but no group counts them and no page lists them.
+A voting card is the entry with which a proxy's holder casts an absent member's ballots in a
+meeting. Cards are stored like voters, but no group counts them and no page lists them.
 """
 
 from collections import Counter, defaultdict
@@ -50,7 +55,9 @@ class Voter(NamedTuple):
     key_version: int
     """Rises with every new login key. A token is valid only for the version that it names."""
     registered: bool
+    """False once the voter has been removed from the roll."""
     answers: tuple[RememberedAnswer, ...] = ()
+    """The outcomes of the latest requests to register or unregister this name, oldest first."""
     weight: int = 1
     """The weight of their ballots: 1 to `limits.MAX_WEIGHT`."""
     number: int = 0
@@ -68,7 +75,10 @@ class Voter(NamedTuple):
     display_name: str = ""
     """The name that people see, if it differs from `name`, which is the login id."""
     code_lookup: bytes = b""
-    """The lookup key of the code that derives the current keys, if the registrar has sent it."""
+    """A hash of the code in the voter's invitation, by which a login finds the voter.
+
+    It is empty unless the registrar has sent it for the current keys. See `details.py`.
+    """
     erased: bool = False
     """Whether `name` is the opaque id of a person who was erased. Nobody can register under it."""
     salt: bytes = b""
@@ -77,7 +87,10 @@ class Voter(NamedTuple):
     def answer_to(
         self, request_id: bytes, *, unregistered: bool, content: bytes = b""
     ) -> Outcome | None:
-        """Return a request's remembered outcome, or REQUEST_ID_REUSED if its content differs."""
+        """Return a request's remembered outcome, or None if the request is new.
+
+        If the id is known but the content differs, return REQUEST_ID_REUSED.
+        """
         for answer in self.answers:
             if answer.request_id == request_id and answer.unregistered == unregistered:
                 can_compare = bool(answer.content) and bool(content)
@@ -131,7 +144,7 @@ def unpack(packed: bytes) -> Voter:
 
 
 def key_of(packed: bytes) -> tuple[bytes, int] | None:
-    """Return the key and key version of a voter who is registered."""
+    """Return the login key and key version of a packed voter; None if they are not registered."""
     record = pb.SnapshotRecord.FromString(packed).voter
     return (record.public_key, record.key_version) if record.registered else None
 
@@ -343,7 +356,8 @@ class Roll:
     def __init__(self, *, filters_keys: bool = True) -> None:
         self._voters = SortedMap[bytes]()
         self._keys = KeyBloomFilter() if filters_keys else None
-        # Names by lookup key. Sharded by its first byte: resizing one large table blocks threads.
+        # Names by `Voter.code_lookup`, in one dict for each first byte of it. Resizing a single
+        # large dict would block the other threads.
         self._by_code = defaultdict[bytes, dict[bytes, str]](dict)
         self.groups = GroupCounts()
         self.signed_groups = GroupCounts()
@@ -351,7 +365,7 @@ class Roll:
         self.checksum = 0
         """The checksum of the listed voters; see `quorate_proto.signing.roll_checksum`."""
         self.on_change: Callable[[Voter, Voter], None] | None = None
-        """Called with the old and the new entry when a name's entitlement changes."""
+        """Called with the old and the new entry when `registered`, group or weight change."""
         self.erased: list[str] = []
         """The opaque ids of erased people, in no order."""
         self.erased_version = 0
@@ -392,7 +406,10 @@ class Roll:
             self.on_change(former, voter)
 
     def erase(self, voter: Voter, alias: str) -> None:
-        """Replace a voter's entry by one under an opaque id, with only what old boards need."""
+        """Replace a voter's entry by one under the opaque id `alias`.
+
+        It keeps only the key version, and what the ballot lists of past sealed elections need.
+        """
         self.put(voter._replace(registered=False, code_lookup=b""))  # this updates the indexes
         del self._voters[voter.name]
 
@@ -494,7 +511,7 @@ class Roll:
 
         return paginate(records(), size, belongs)
 
-    def register(  # noqa: PLR0913 - two are rules of former versions
+    def register(  # noqa: PLR0913 - the two flags keep the rules of older data formats
         self,
         request_id: bytes,
         name: str,
@@ -530,6 +547,7 @@ class Roll:
         if voter is None:
             if len(self) >= limits.MAX_ROLL_NAMES:
                 return Outcome.ROLL_FULL
+            # A new name starts as an unregistered entry, and is then treated like a known one.
             voter = Voter(name, group, public_key, self.erased_version, registered=False)
 
         outcome = Outcome.REPLACED if voter.registered else Outcome.ACCEPTED
