@@ -1,4 +1,12 @@
-"""Officers' operations: signed actions, the roll, drafts and the audit log."""
+"""Officers' operations: signed actions, the roll, drafts and the audit log.
+
+An action, such as announcing or annulling an election, arrives as the message `Act`. Its `what`
+names the kind of action, and its `object` has the arguments as JSON. `parse_action` turns the two
+into one of the classes of `quorate_record.action_types`. A larger document, such as a definition,
+travels as the `attachment`, and the signed arguments have only its hash.
+
+`services/admin.py` verifies the officer's signature before it calls `AdminApplication.act`.
+"""
 
 import functools
 from collections.abc import Callable, Coroutine, Mapping, Sequence
@@ -123,6 +131,7 @@ class AdminApplication:
         action = parse_action(act.what, act.object)
         await self._check_meeting_document(action, act.attachment, timeout_s)
         if isinstance(action, CountPapers):
+            # Parsed only in order to refuse a malformed stack of paper ballots.
             _read_attachment(act.attachment, "stack", action.stack, PaperStack.read)
         if act.what == "casting-vote" and isinstance(action, SealedAction):
             rejection = await self.results.check_sealed_tie(action.fields, timeout_s)
@@ -143,7 +152,10 @@ class AdminApplication:
     async def _check_meeting_document(
         self, action: object, attachment: bytes, timeout_s: float
     ) -> None:
-        """Refuse a meeting's terms or a vote's draft that is invalid, or could be misread."""
+        """Refuse a meeting's terms or a vote's draft that is invalid, or could be misread.
+
+        The checker takes definitions, so the document's texts are put into a stand-in for one.
+        """
         if isinstance(action, PutMeeting) and action.terms:
             terms = _read_attachment(attachment, "terms", action.terms, MeetingTerms.read)
             planned = Definition(terms.title, questions=(), groups=terms.groups, ends_us=0)
@@ -185,7 +197,8 @@ class AdminApplication:
     async def find_former_signer(self, act: pb.Act) -> OfficerKey | None:
         """Return the registrar from before a restore, if their key signed this action.
 
-        Returns None unless the action is about a sealed election that was restored.
+        A restored election's definition names the old cluster's CA, so its actions are still signed
+        with the old key. Returns None unless the action is about such a sealed election.
         """
         try:
             action = parse_action(act.what, act.object)
@@ -212,7 +225,7 @@ class AdminApplication:
 
     async def explain_refusal(self, act: pb.Act) -> str:
         """Return the rule of sealed elections or electorates that an action violates."""
-        return await self._replica.read(lambda state: explain_refusal(state, act, 0))
+        return await self._replica.read(lambda state: explain_refusal(state, act, reading_us=0))
 
     async def explain_invalid_vote(self, act: pb.Act) -> str:
         """Return why a stack of papers, or a show of hands, does not fit its vote."""
@@ -245,7 +258,7 @@ class AdminApplication:
         meeting = await self._replica.read(lambda state: state.meetings.get(meeting_name))
         if meeting is None or not draft.questions:
             return []
-        definition = draft.definition(meeting.terms, 0)
+        definition = draft.definition(meeting.terms, ends_us=0)  # the end does not matter here
         warnings = await self.draft_warnings(definition, is_secret=draft.secret)
         warnings += await secrecy.vote_warnings(self._replica, meeting_name, draft)
         return warnings
@@ -253,7 +266,10 @@ class AdminApplication:
     async def draft_warnings(
         self, definition: Definition, *, is_secret: bool = False
     ) -> list[Message]:
-        """Return warnings about a draft, including its rules, which can still be changed."""
+        """Return `definition_warnings`, and warnings about the draft's counting rules.
+
+        With `is_secret` the weights are left to `secrecy.vote_warnings`.
+        """
         voters_by_weight = await self._replica.read(
             lambda state: state.roll.groups.weights(definition.groups)
         )
@@ -282,7 +298,7 @@ class AdminApplication:
     ) -> list[Message]:
         """Return warnings about an election before it is created."""
         await self._replica.barrier(timeout_s)  # see the latest roll
-        planned = Definition.of_one_choice("", choices, sorted(set(groups)), 0)
+        planned = Definition.of_one_choice("", choices, sorted(set(groups)), ends_us=0)
         warnings = await self.definition_warnings(planned, weights=False)
         # Clients ask their user to confirm any of these warnings. Scripts must remain able to
         # create an election with one choice without --yes.
@@ -405,7 +421,10 @@ class AdminApplication:
         return page._replace(certificates=known_certificates)
 
     async def list_held_elections(self, timeout_s: float) -> list[str]:
-        """Return the names of the elections that wait for an officer since a restore."""
+        """Return the names of the sealed elections that are on hold since a restore.
+
+        Each waits until an officer states that the old cluster is gone.
+        """
 
         def query(state: Elections) -> list[str]:
             elections = state.all_sealed()
@@ -431,6 +450,7 @@ class AdminApplication:
         drafts = await self._replica.read_latest(
             lambda state: list(state.drafts.in_order()), timeout_s
         )
+        # `paginate` takes each record's key, the record, and its size.
         records = ((name, (name, draft), DRAFT_BYTES) for name, draft in drafts if name > after)
         return paginate(records, size)
 
@@ -460,7 +480,10 @@ class AdminApplication:
         return await self._replica.propose(command, timeout_s)
 
     async def _enter_signer(self, signer: OfficerKey | None, timeout_s: float) -> bytes:
-        """Return the id of an officer's certificate, adding it to the state if it is new."""
+        """Return the id of an officer's certificate, adding it to the state if it is new.
+
+        Returns b"" in lab mode, where there is no certificate.
+        """
         if signer is None:
             return b""
         return await enter_signer(self._replica, signer, timeout_s)

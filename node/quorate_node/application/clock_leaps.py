@@ -40,9 +40,8 @@ class ClockChecks:
         def is_in_doubt(state: Elections) -> bool:
             for election in find_elections(state):
                 leap_ends_it = not state.is_over(election) and election.due_us <= machine_us
-                leap_opens_it = not election.has_opened(trusted_us) and election.has_opened(
-                    machine_us
-                )
+                is_open_by_trusted_time = election.has_opened(trusted_us)
+                leap_opens_it = not is_open_by_trusted_time and election.has_opened(machine_us)
                 if leap_ends_it or leap_opens_it:
                     return True
             return False

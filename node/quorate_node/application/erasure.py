@@ -1,5 +1,8 @@
 """The node's part in erasing a person's name from the replicated state.
 
+An erasure replaces the name on the roll by an opaque id. Texts that people wrote, such as a list of
+candidates, stay as they are. A place where such a text has the name is a "mention".
+
 `plan_erasure` shows an officer beforehand what the erasure would do, and where the name would
 remain. `find_erased` keeps an erased person's old tokens from writing the name to the log again.
 """
@@ -90,6 +93,7 @@ def _make_plan(
     state: Elections, request: pb.PlanErasureRequest, reading_us: int
 ) -> pb.PlanErasureResponse:
     """Return the plan without its mentions, which are searched for outside the Raft thread."""
+    # The erasure was done already if the roll has the opaque id that this action gives the person.
     plan = pb.PlanErasureResponse(done=opaque_id(request.act_id) in state.roll.names)
     voter = find_person(state, request.name)
     if voter is None:
@@ -100,14 +104,16 @@ def _make_plan(
     plan.display_name = voter.display_name
     plan.public_key = voter.public_key
 
+    # List what prevents the erasure for now. `name` is that of the election or meeting in the way.
     for reason, name in islice(obstacles(state, voter, reading_us), MAX_LISTED):
         is_secret = reason is Reason.HAS_VOTED and hides_voters(state.elections[name])
         shown_reason = Reason.CAN_VOTE if is_secret else reason
         plan.obstacles.add(reason=pb.Obstacle.Reason.ValueType(shown_reason), name=name)
 
-    # Count the audit log's rows that registered or removed the person. They hash the name.
-    for answer in voter.answers:
-        registration = Command(register_voter=RegisterVoter(request_id=answer.request_id))
+    # Count the audit log's rows that registered or removed the person. They hash the name. The
+    # entry remembers those requests in `answers`, and a row's id derives from the request's.
+    for remembered in voter.answers:
+        registration = Command(register_voter=RegisterVoter(request_id=remembered.request_id))
         if state.audit_log.has_id(row_id(registration)):
             plan.hashed_rows += 1
 
@@ -217,7 +223,8 @@ def _find_roll_mentions(
                 seen_names.add(name)
                 yield pb.Mention(place=Place.PLACE_VOTER, name=name)
 
-            # The person's own group remains only in the signed roll's log, so only with a number.
+            # The erasure removes the person's group from their entry. If they have a number,
+            # the signed roll's log keeps that group all the same.
             group_remains = name != login or bool(voter.number)
             is_new_group = not is_card_group(voter.group) and voter.group not in seen_groups
             if group_remains and is_new_group and search.is_in(voter.group):

@@ -1,5 +1,8 @@
 """The feed of changes, by which a client knows that its cached elections are still current.
 
+`ElectionService.WatchElections` streams these reports, for example to a web server. A report says
+only whether something may have changed, and the client then reads again.
+
 Rule 1: every report follows a read barrier, so it covers all that was acknowledged before.
 Rule 2: an election changes only by a command, or when the cluster clock passes its opening or end.
 Rule 3: ballots are not changes, so a watcher cannot time them.

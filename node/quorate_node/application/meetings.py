@@ -1,5 +1,16 @@
 """Check-ins, and the queries about general meetings.
 
+Members check in to a meeting, and its chair opens the votes on the agenda one by one. A vote that
+is held becomes an election of the same name. `services/meetings.py` is the caller.
+
+- The "terms" are the meeting's own document, with its title and the groups that may attend.
+- A member is known by their number on the signed roll, or in the meeting's electorate.
+- With a proxy, a member lets a "holder" vote for them. The holder casts that ballot with a "voting
+  card", which is a separate entry with a number of its own.
+- A vote's "entitled set" has the members and cards that have a ballot. It is fixed at the opening.
+- The attendance is a journal of events. Its length is the "revision".
+- A "roll call" is a vote that records how each member voted.
+
 Rule 1: no query reveals a tally before the close. The public ones reveal no name.
 Rule 2: reading a meeting costs the same however many attend, unless the attendance has changed
 since the last read.
@@ -66,7 +77,7 @@ class _LiveAttendance(NamedTuple):
     numbers: pb.GetMeetingResponse
     """A partial response with the numbers of those present, and the proxies."""
     weights: dict[int, int]
-    """By member. Without them, each check-in would unpack the entries of all who are present."""
+    """Each member's weight, by number. It spares unpacking all who are present at each check-in."""
 
 
 class MeetingApplication:
@@ -158,6 +169,7 @@ class MeetingApplication:
                 revision=meeting.attendance.revision,
                 presence=attendance.presence,
                 votes=[vote_message(state, vote) for vote in meeting.votes if vote.has_questions],
+                # The agenda's other items, by their position in the whole agenda.
                 without_vote={
                     position: vote_message(state, agenda_item)
                     for position, agenda_item in enumerate(meeting.votes, 1)
@@ -201,6 +213,7 @@ class MeetingApplication:
             summaries = (
                 _meeting_summary(meeting) for meeting in meetings if is_shown(state, meeting)
             )
+            # `paginate` takes each record's key, the record, and its size.
             records = (
                 (summary.name, summary, summary.ByteSize() + FRAMING_BYTES) for summary in summaries
             )
@@ -324,6 +337,7 @@ class MeetingApplication:
 
         entitled = entitled_set(state, meeting, weights=weights)
         proxies = [pb.Proxy(**proxy._asdict()) for proxy in sorted(attendance.proxies.values())]
+        # Guests are listed as present too, although they have no ballot of their own.
         not_entitled = attendance.present.difference(entitled.present)
         guests = [number for number in not_entitled if is_guest(state, meeting, number)]
         present = sorted([*entitled.present, *guests])
@@ -367,11 +381,13 @@ def _requested_revision(request: pb.GetEntitledRequest, meeting: Meeting) -> int
 
 
 class _RollCall(NamedTuple):
-    """A frozen roll call. `on_paper` has the members whose ballots are marked."""
+    """A copy of a roll call that may be read outside the Raft thread."""
 
     questions: Sequence[Question]
     answers: SortedView[bytes]
+    """Each member's serialized `AnswerState`, under the `roll_call_key` of their number."""
     on_paper: frozenset[int]
+    """The numbers of the members who voted on paper."""
 
     def vote_of(self, member: int) -> pb.RollCallVote:
         """Return how the member with this number has voted."""
@@ -414,12 +430,12 @@ def vote_message(state: Elections, vote: Vote) -> pb.MeetingVote:
     message = pb.MeetingVote(
         name=vote.name, draft=vote.draft, presence=_presence_json(vote.presence)
     )
-    if vote.turn:  # the chair has opened it
+    if vote.turn:  # its place in the order of opening; 0 until the chair opens it
         message.state = pb.VOTE_STATE_OPENING
         message.open_time.FromMicroseconds(vote.opened_us)
     else:
         message.state = pb.VOTE_STATE_PREPARED
-    if vote.hands_us:
+    if vote.hands_us:  # it was decided by a show of hands
         message.hands_time.FromMicroseconds(vote.hands_us)
 
     # Once a vote is held, it is an election of the same name.
@@ -455,7 +471,10 @@ def _vote_state(state: Elections, election: Election) -> pb.VoteState.ValueType:
 def part_of(
     state: Elections, meeting: Meeting, bearer: Bearer
 ) -> tuple[pb.MyMeeting, Stage] | None:
-    """Return a voter's part in a meeting and the meeting's stage; None for an invalid login."""
+    """Return a voter's part in a meeting and the meeting's stage; None for an invalid login.
+
+    The part is their attendance, their proxies, and their ballots in the current vote.
+    """
     login = state.login(bearer.message)
     if login is None:
         return None
@@ -501,6 +520,8 @@ def _list_my_ballots(
 
     If `voter` is itself a voting card, its own ballot is that of the member whom it stands for.
     """
+    # `entitled.voters` maps each number that has a ballot to the member whose ballot it is. For a
+    # card the two numbers differ.
     numbers = [voter.number] if voter.number in entitled.voters else []
     numbers += [proxy.card for proxy in entitled.cards_of(voter.number)]
 

@@ -1,6 +1,11 @@
 """The officers' store, which holds their encrypted records in the replicated state.
 
+The records are opaque to the nodes. A desk (the officers' pages) keeps its data here, so that
+another desk can take over. A commit changes several records atomically, and a large one is uploaded
+in parts first. A lease is a named lock that expires. One record is public.
+
 This module checks requests to the store, and reads and writes it through the replica.
+`quorate/v1/store.proto` describes the fields.
 """
 
 from collections.abc import Callable

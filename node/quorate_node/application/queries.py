@@ -1,9 +1,22 @@
 """Read queries: elections, ballots, results and exported answers.
 
-Queries run in the Raft thread, and writes wait meanwhile. So a query copies a view in constant
-time, and the view is decoded outside that thread.
+`voting.Application` runs these for the gRPC services. Queries run in the Raft thread, and writes
+wait meanwhile. So a query copies a view in constant time, and the view is decoded outside that
+thread.
 
-Anyone can count an election again from its exported answers. These rules protect the voters:
+There are three kinds of election, and each has its own kind of ballot box:
+
+- A course election is created by a voter. It has one list of choices, and a running tally.
+- A plain election has an officer's definition. Its box keeps a "profile" for each question: the
+  distinct answers, packed as bytes, each with its votes. The nodes count it after the close.
+- A sealed election has encrypted ballots, which trustees open after the close. Its progress and its
+  outcome come from the `RecordStore`.
+
+An election is "closed" when online voting has ended, and "over" when it takes no paper ballots
+either. A "mark" says that a voter votes on paper. An election may have its own list of voters, an
+"electorate", in place of the cluster's roll. `auth/audience.py` explains hidden elections.
+
+Anyone can count a plain election again from its exported answers. These rules protect the voters:
 
 Rule 1: equal answers are one entry, questions are separate, and entries are sorted by their bytes.
 Nothing reveals who gave an answer, or when.
@@ -62,6 +75,8 @@ from quorate_replication.state.election import Election, Restore, holds
 from quorate_replication.state.paper import PaperTotals
 from quorate_replication.state.roll.voters import Voter, is_listed
 
+_BY_HASH = ""  # in place of a name, where `RecordStore.progress` is given an election's hash
+
 
 class SealedResult(NamedTuple):
     """The result of a closed sealed election, or the reason why it has none yet."""
@@ -71,24 +86,29 @@ class SealedResult(NamedTuple):
     waits_for: str = ""
     """A sentence about the step that is pending."""
     is_counted: bool = False
+    """Whether there is an outcome, even if it is not published yet."""
     casting_votes: Mapping[str, bool] = {}
+    """The chair's casting votes, by question id."""
 
 
 async def sealed_result(
     record_store: RecordStore, view: "ElectionView", now_us: int, timeout_s: float
 ) -> SealedResult:
     """Return the result of a closed sealed election. Raises NotCommitted."""
-    progress = await record_store.progress(view.box.e, "", timeout_s, INSIDER)
+    election_hash = view.box.e
+    progress = await record_store.progress(election_hash, _BY_HASH, timeout_s, INSIDER)
     if progress is None:
         return SealedResult()
     stage = progress.stage(now_us)
     if stage in (pb.SEALED_STAGE_PROVISIONAL, pb.SEALED_STAGE_FINAL):
         outcome = Outcome.read(await record_store.outcome(progress))
         result = _encode_outcome(progress, view, outcome)
-        return SealedResult(result, is_counted=True, casting_votes=progress.life.casting_votes)
+        history = progress.life
+        return SealedResult(result, is_counted=True, casting_votes=history.casting_votes)
     if stage == pb.SEALED_STAGE_COUNTED:
         return SealedResult(is_counted=True)
 
+    # The ballots are still being opened. Say which trustee is next, and when they may act.
     trustee = progress.waits_for
     if not trustee:
         return SealedResult(waits_for="the nodes are still working: ask again in a moment")
@@ -101,6 +121,7 @@ async def sealed_result(
 
 def _encode_outcome(progress: ElectionProgress, view: "ElectionView", outcome: Outcome) -> bytes:
     """Return a sealed election's outcome in the format of all results."""
+    # An outcome need not state the turnout. The ballots on the public board are counted then.
     board = progress.source.sealed.ballots
     ballots_on_board = 0 if board is None else board.count
     voted = outcome.voted or Headcount(ballots_on_board)
@@ -133,8 +154,9 @@ class ElectionView:
     cluster_us: int
     """The cluster clock, or the time that the election reached before that was set back."""
     voted: Headcount
+    """How many have voted, and their total weight."""
     eligible: Headcount | None = None
-    """The electorate. None in lists, where it would be too expensive to compute."""
+    """How many may vote. None in lists, where it would be too expensive to compute."""
     opens_us: int = 0
     """When it opens; 0 if it was open at once."""
     withdrawn: Mapping[str, Sequence[int]] = field(default_factory=dict[str, Sequence[int]])
@@ -144,8 +166,12 @@ class ElectionView:
     meeting: str = ""
     """The name of the meeting whose vote it is. `presence` is then set too."""
     presence: Presence | None = None
+    """How many were present and represented when the meeting's vote opened."""
     finish_us: int | None = None
-    """Set while it is finished, and has its ballots. The retention period counts from then."""
+    """When it was finished, which begins the retention period.
+
+    None until nothing is left to count, confirm or decide, and again once its ballots are deleted.
+    """
     expire_us: int | None = None
     """When the retention period ends, and its ballots are deleted."""
     deleted_us: int | None = None
@@ -165,6 +191,7 @@ class ElectionView:
     deadline_us: int = 0
     """The latest time for entering paper ballots."""
     has_uncounted_paper: bool = False
+    """Whether the deadline for paper passed while some marked voters had no ballot entered."""
     missing_weight: int | None = None
     """The weight of the voters who were marked for a paper ballot that was not entered.
 
@@ -258,7 +285,8 @@ def view_of(state: Elections, election: Election) -> ElectionView:
     secret_vote = None
     if meeting is not None and election.box.is_sealed:
         secret_vote = meeting.vote(election.name)
-    # An election may be deleted exactly while it is finished and still has its ballots.
+    # `check_deletion` changes nothing. It returns ACCEPTED exactly while an election is finished
+    # and still has its ballots.
     is_finished = check_deletion(state, election) is ActOutcome.ACCEPTED
     return ElectionView(
         name=election.name,
@@ -326,13 +354,18 @@ def list_elections(state: Elections, after: str, size: int, reader: Reader) -> P
 
 
 def list_mine(state: Elections, bearer: Bearer, after: str, size: int) -> Page[VotersElection]:
-    """Return a page of the elections that have a login's group or its entry. Raises Refusal."""
-    voter = state.login(bearer.message)
+    """Return a page of the elections that are meant for a logged-in voter. Raises Refusal.
+
+    An election is listed if it names the voter's group, or if its electorate has the voter's name.
+    The page is cut before that test, so it may be short or empty although more pages follow.
+    """
+    login = bearer.message
+    voter = state.login(login)
     if voter is None:
         raise invalid_token()
 
     def is_shown(election: Election) -> bool:
-        if bearer.electorate:
+        if bearer.electorate:  # such a token is good for one election or meeting only
             return election.electorate_id == bearer.electorate
         return not is_hidden_from(state, election.name, bearer)
 
@@ -342,7 +375,8 @@ def list_mine(state: Elections, bearer: Bearer, after: str, size: int) -> Page[V
         has_entry = _has_entry(state, election, voter.name)
         if not has_entry and voter.group not in election.box.groups:
             continue
-        entry = state.entry_for(election.electorate_id, bearer.message) if has_entry else None
+        # The login acts for an entry of its name only if both have the same key.
+        entry = state.entry_for(election.electorate_id, login) if has_entry else None
         needs_other_code = has_entry and entry is None
         on_paper = entry is not None and entry.number in election.marks
         has_taken_part = voter.name in election.participation
@@ -409,7 +443,10 @@ def list_voters(state: Elections, selection: VoterSelection) -> Page[Voter]:
 
 
 def _find_named(state: Elections, selection: VoterSelection) -> list[Voter]:
-    """Return the entries with one of the selection's numbers or names, including voting cards."""
+    """Return the entries with one of the selection's numbers or names.
+
+    These may include voting cards: the entries with which proxies' holders cast members' ballots.
+    """
     signed_roll = state.roll_of(selection.electorate)
     entries = [signed_roll.voters.voter(number) for number in selection.numbers]
     entries += [signed_roll.roll.get(name) for name in selection.names]
@@ -482,7 +519,7 @@ def is_excluded(state: Elections, election: Election, voter: Voter) -> bool:
 
     A meeting's votes are left out, because the meeting says who may vote in them.
     """
-    is_meetings_vote = bool(election.entitled)
+    is_meetings_vote = bool(election.entitled)  # only those have a set of entitled members
     if is_meetings_vote or state.is_closed(election) or voter.group not in election.box.groups:
         return False
     if election.electorate_id:
@@ -504,6 +541,8 @@ def find_ballot(
     election = state.elections.get(name)
     if election is None:
         return None
+    # In an unsealed election, `participation` has the id of each voter's latest ballot. An erased
+    # voter's ballot is kept there under an opaque name.
     is_current_ballot = election.participation.get(voter) == ballot_id
     counted = is_current_ballot or has_erased_ballot(state, election, ballot_id)
     replaced = not counted and election.has_counted(voter, ballot_id)
@@ -558,6 +597,7 @@ class ResultQueries:
         self._replica = replica
         self._clock_us = clock_us
         self.counter = ResultCache(replica)
+        """Counts plain elections, and caches their results."""
         self.record_store: RecordStore | None = None
         """Holds the outcomes of sealed elections; set at startup."""
 
@@ -590,7 +630,8 @@ class ResultQueries:
     async def to_keep(self, name: str, timeout_s: float) -> KeptResult | ActOutcome:
         """Return the result to keep when an election's ballots are deleted, or RESULT_TOO_LARGE.
 
-        It is empty unless the election is finished. Raises NotCommitted and OSError.
+        The result is empty where there is nothing to keep, as for an election that is not finished.
+        Raises NotCommitted and OSError.
         """
         started = monotonic()
         view = await self._await_close(name, timeout_s, INSIDER)
@@ -602,7 +643,7 @@ class ResultQueries:
         store = self.record_store
         if view.box.e and store is not None:
             # Of a sealed election, keep how many ballots were lost or withheld in the count.
-            progress = await store.progress(view.box.e, "", timeout_s, INSIDER)
+            progress = await store.progress(view.box.e, _BY_HASH, timeout_s, INSIDER)
             if progress is None:
                 return KeptResult()
             losses = await store.losses(progress)
@@ -622,6 +663,7 @@ class ResultQueries:
     ) -> ActOutcome | None:
         """Return the rejection of a casting vote in a sealed election, or None if it may go ahead.
 
+        `fields` are those of the officer's action, which names an `election` and a `question`.
         The state machine has only the outcome's hash, so it cannot see whether a motion is tied.
         A published outcome never changes, so the answer is still true when the action is applied.
         Raises NotCommitted and StoreError.
@@ -630,12 +672,13 @@ class ResultQueries:
         election_hash = _read_election_hash(fields)
         if store is None or not election_hash:
             return ActOutcome.ELECTION_NOT_FOUND
-        progress = await store.progress(election_hash, "", timeout_s, INSIDER)
+        progress = await store.progress(election_hash, _BY_HASH, timeout_s, INSIDER)
         if progress is None:
             return ActOutcome.ELECTION_NOT_FOUND
         if progress.source.annulled_because:
             return ActOutcome.ELECTION_ANNULLED
-        if not progress.life.outcome:
+        history = progress.life
+        if not history.outcome:
             return ActOutcome.ELECTION_OPEN
 
         # A tie counts only if every ballot was counted: a missing one might have decided it.
@@ -729,7 +772,7 @@ class ResultQueries:
             return self._clock_us() >= view.deadline_us
         if view.box.counted or view.annulled_because:
             return False
-        return bool(view.box.definition)
+        return bool(view.box.definition)  # only a plain election waits for the nodes' count
 
 
 def _course_result(view: ElectionView) -> bytes:
@@ -846,7 +889,8 @@ def find_answers(election: Election | None, question_id: str) -> _QuestionAnswer
             f"there are fewer than {MIN_BALLOTS} ballots, so voters could be identified"
         )
 
-    # Each question's own profile comes first. The profiles for majorities by heads are left over.
+    # The box has one profile for each question, in order. More may follow, for questions that also
+    # need a majority of the voters regardless of weight. Those are not exported.
     for question, profile in zip(contest.terms.questions, contest.profiles, strict=False):
         if question.id != question_id:
             continue

@@ -1,7 +1,10 @@
 """Relays, through which an officer and the trustees exchange files while they set up an election.
 
-Each trustee has a link with a secret token. Only the token's hash is written to the Raft log. Files
-are parsed here, before they are proposed.
+A relay is a mailbox in the replicated state, for one sealed election or one meeting. The officer
+puts in the draft, later the definition, and last the trustees' collected acceptances (`accepts`).
+
+Each trustee is sent a URL with a secret token. Only the token's hash, which the code calls a
+"link", is written to the Raft log. Files are parsed here, before they are proposed.
 """
 
 from collections.abc import Callable
@@ -40,7 +43,7 @@ class RelayApplication:
             )
 
     async def get(self, token: str, timeout_s: float) -> tuple[Relay, int]:
-        """Return a token's relay, and the number of its trustee."""
+        """Return a token's relay, and the number of its trustee, from 1."""
         link = link_hash(token)
         relay_and_trustee = await self._replica.read_latest(
             lambda state: state.relays.find(link), timeout_s

@@ -32,7 +32,9 @@ class _FrozenBallots(NamedTuple):
     marks: Mapping[int, Mark]
     """The voters who are marked for a paper ballot, by number."""
     participation: SortedView[bytes]
+    """Has the name of each voter who has voted."""
     roll: SortedView[bytes]
+    """The packed entries of the election's voters, by name."""
 
 
 async def vote_warnings(replica: Replica, name: str, draft: VoteDraft) -> list[Message]:
@@ -45,12 +47,13 @@ async def vote_warnings(replica: Replica, name: str, draft: VoteDraft) -> list[M
         meeting = state.meetings.get(name)
         if meeting is None:
             return None
-        definition = draft.definition(meeting.terms, 0)
+        definition = draft.definition(meeting.terms, ends_us=0)  # the end does not matter here
         questions = [
             replace(question, weighted=definition.is_weighted(question))
             for question in definition.questions
         ]
-        if not needs_weights(questions):  # a quorum of those present needs no ballot's weight
+        # The meeting's attendance decides a quorum, so only weighted questions need weights.
+        if not needs_weights(questions):
             return None
 
         entitled = entitled_set(state, meeting, draft.excluded)
@@ -62,6 +65,7 @@ async def vote_warnings(replica: Replica, name: str, draft: VoteDraft) -> list[M
             members_by_weight = Counter(state.roll.groups.weights(meeting.terms.groups))
             people_by_weight = members_by_weight - excluded_by_weight
 
+        # The fewest people that each weight must have for the vote to be opened.
         min_class = 1 if draft.count_every_ballot else MIN_BALLOTS
         weight_unit = meeting.terms.weight_unit
         return anonymity.secret_weights_warning(people_by_weight, weight_unit, min_class)
@@ -88,7 +92,8 @@ async def closing_warnings(
         participation = election.participation
         online_ballots = len(participation) - len(election.marks)
         has_enough_online = online_ballots >= anonymity.enough_online(terms)
-        if len(terms.classes) == 1 and has_enough_online and not terms.meeting:
+        has_one_weight = len(terms.classes) == 1
+        if has_one_weight and has_enough_online and not terms.meeting:
             return None  # there is nothing to warn of, so the ballots need not be read
         roll = state.roll_of(election.electorate_id).roll
         return _FrozenBallots(terms, dict(election.marks), participation.freeze(), roll.freeze())
@@ -129,7 +134,8 @@ def _withholding_warnings(
     """Return a warning if some weights have too few ballots to be counted."""
     ballots_by_weight = {weight: group.ballots for weight, group in sets_by_weight.items()}
     withheld_weights = terms.withheld(ballots_by_weight)
-    if not withheld_weights or len(terms.classes) == 1:
+    has_one_weight = len(terms.classes) == 1
+    if not withheld_weights or has_one_weight:
         return []
     count = sum(ballots_by_weight[weight] for weight in withheld_weights)
     least = terms.min_cast

@@ -1,4 +1,12 @@
-"""The signed roll: proposes the changes that registrars and voters sign, and serves its log."""
+"""The signed roll: proposes the changes that registrars and voters sign, and serves its log.
+
+The signed roll is the part of the voter roll in which every change is signed, so that a node cannot
+invent a voter. A registrar sends changes in batches, and each batch names the one before it. An
+electorate is such a roll for one election or meeting.
+
+While a sealed election uses the cluster's roll, that roll is "frozen": most changes are rejected.
+`quorate_replication/state/roll/` has the rules.
+"""
 
 from collections.abc import Callable
 from typing import NamedTuple
@@ -31,7 +39,9 @@ class RollHead(NamedTuple):
 
     cluster: bytes
     seq: int
+    """The sequence number of the last batch; 0 if there is none."""
     before: bytes
+    """The hash of what was signed for the last batch. The next batch must name it."""
     rows: int
     root: bytes
     checksum: int
@@ -47,7 +57,9 @@ class BatchResult(NamedTuple):
 
 
 class SignedRollApplication:
-    """Carries out requests about the signed roll, or about the electorate with the id `electorate`.
+    """Carries out requests about the signed roll.
+
+    A method that is given the id of an `electorate` works on that electorate instead.
 
     `check_clock` raises NotCommitted if this machine's clock, `clock_us`, cannot be trusted.
     """
@@ -65,7 +77,7 @@ class SignedRollApplication:
         self._check_clock = check_clock
         self._cluster = bytes.fromhex(tokens.cluster_id)
         self._first_cluster = b""
-        """The cluster id in the roll's log. It is cached, since it never changes once it is set."""
+        """Caches the cluster id in the roll's log. The first batch sets it, for good."""
 
     async def signing_cluster_id(self) -> bytes:
         """Return the cluster id that officers sign for.

@@ -257,6 +257,9 @@ def _similarity_key(text: str) -> str:
     return "".join(letters).casefold() or text
 
 
+# The functions below replace an invalid field by a short one, before a command is proposed.
+
+
 def name(text: str) -> str:
     """Return a valid name unchanged, and the equally invalid "" for any other."""
     return text if limits.is_name(text) else ""

@@ -2,6 +2,10 @@
 
 The native API and the course API both translate to and from `Application`. It checks tokens and
 clocks, turns requests into commands for the replicated state machine, and runs queries.
+
+A voter's `token` proves a login, and its "bearer" is the voter whom it names (`auth/tokens.py`).
+A client that missed the answer to a write repeats the request, and must get the first answer again.
+Several checks here let a possible repeat through for that reason.
 """
 
 from collections.abc import AsyncIterator, Iterator, Mapping, Sequence
@@ -60,7 +64,9 @@ class Ballot(NamedTuple):
     request_id: bytes
     election: str
     choice: str
+    """The name of the chosen candidate or option."""
     vote: bytes = b""
+    """The answers to all questions, as a JSON list."""
     card: int = 0
     """The number of a proxy's voting card; 0 for the voter's own ballot."""
 
@@ -118,8 +124,9 @@ NO_ELECTION = BallotForm((), is_sealed=False)
 class BallotFormCache:
     """Caches ballot forms, which every ballot needs.
 
-    A form changes only if an election is withdrawn and its name reused. The state's listing version
-    then changes, which clears the cache.
+    A form changes only if an election is withdrawn and its name reused. The state then replaces its
+    `listing_version`, an object that is compared by identity, and that clears the cache. The
+    replica publishes the same object as `status.cache_token`, which can be read without a query.
     """
 
     def __init__(self, replica: Replica) -> None:
@@ -188,12 +195,12 @@ def _disguise_rejections(
     state: Elections,
 ) -> list[Outcome]:
     """Return the outcomes of ballots, changed so that none reveals a hidden election."""
+    unknown = Outcome.ELECTION_NOT_FOUND
     shown = list[Outcome]()
     for ballot, bearer, outcome in zip(ballots, bearers, outcomes, strict=True):
         if outcome is Outcome.ACCEPTED or bearer is None:
             shown.append(outcome)
         else:
-            unknown = Outcome.ELECTION_NOT_FOUND
             shown.append(audience.disguise(state, ballot.election, bearer, outcome, unknown))
     return shown
 
@@ -322,8 +329,12 @@ class Application(AdminApplication):
         self._check_clock()
         now_us = self._clock_us()
         bearers = [self._tokens.bearer(ballot.token, now_us) for ballot in ballots]
+
+        # Refuse the whole batch if a leap of this node's clock would decide any of its ballots.
         find_elections = partial(_elections_of_new_ballots, ballots, bearers)
         await self.clock_checks.check_ballots(find_elections, timeout_s)
+
+        # The name of an erased voter must not be written to the log again.
         known_bearers = list(filter(None, bearers))
         erased = await find_erased(self._replica, known_bearers, timeout_s)
 
@@ -352,6 +363,8 @@ class Application(AdminApplication):
 
         if all(outcome is Outcome.ACCEPTED for outcome in outcomes):
             return outcomes
+
+        # A rejection must not tell an outsider that an election for members only exists.
         try:
             disguise = partial(_disguise_rejections, ballots, bearers, outcomes)
             return await self._replica.read(disguise)
@@ -380,6 +393,7 @@ class Application(AdminApplication):
 
         # Casting needs no login, so a ballot that cannot succeed must stay out of the log. The
         # local state only gives a hint: this node may lag, so a linearizable read decides.
+        # `precheck_ballot` returns the outcome, or None if the ballot has to be proposed.
         looks_new = self._replica.peek(lambda state: precheck_ballot(state, command) is None)
         if not looks_new:
             outcome = await self._replica.read_latest(
