@@ -1,6 +1,8 @@
 """`quorate.v1.BatchService`: unary calls that share a stream.
 
 Most of a unary call's cost is gRPC's own. A stream pays it once for all calls in a message.
+The client sends messages that each hold several calls: an id, a method's path and a request. The
+node answers each call under its id, in any order. `AdmissionInterceptor` sets this service up.
 
 Rule 1. A batched call runs the handler of its unary method, with a context that stands in for
         gRPC's. So it has the same limits, slots, errors and metrics.
@@ -152,6 +154,7 @@ class _Stream:
         context = _CallContext(self._context, self._peer.name, call.request, timeout_s)
         try:
             async with asyncio.timeout(timeout_s):
+                # A wrapped handler ignores its first argument, and reads from the context.
                 response = await self._handler_for(call.method)(None, cast(Context, context))
             encoded = cast(Message, response).SerializeToString()
             answer = pb.BatchedAnswer(id=call.id, response=encoded)

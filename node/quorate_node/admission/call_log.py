@@ -7,8 +7,9 @@ Rule 1. A log line has the officer, the method, the outcome and the request id. 
 Rule 2. A request counts as a change if it has an id. A few changes of the roll or of the cluster's
         members have none, and are listed by name. A request with a token is always a voter's.
 Rule 3. A voter's call is logged only if the cluster failed it, at debug level and without a name.
-Rule 4. A desk may commit to its store hundreds of times a second. That is logged at debug level,
-        unless it asks for a purge.
+Rule 4. An officers' desk may commit to the replicated store hundreds of times a second. That is
+        logged at debug level, unless the commit has `purge`, which makes the nodes remove all
+        earlier values from their disks.
 """
 
 import logging

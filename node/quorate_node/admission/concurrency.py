@@ -1,5 +1,7 @@
 """Concurrency limits of one listener: fair queues, timeouts for slow clients, and stream limits.
 
+`AdmissionControl` is what the interceptor uses. A "slot" is the permission to run one call.
+
 Expensive calls share a fixed number of slots (`FairQueue`). Calls that wait for their client are
 timed out and evicted (`WaitList`). Long-lived streams have limits of their own (`StreamLimiter`).
 """
@@ -186,9 +188,11 @@ class FairQueue:
         peer = max(connections, key=lambda connection: len(connections[connection]))
         queue = connections[peer]
 
+        # A queued call gives way only if its client has more than a fair share: several calls on
+        # one connection, or more calls than the arriving one's address would have.
         queued_with_arrival = self._queued_from(arriving.address) + 1
         if len(queue) == 1 and self._queued_from(busiest_address) <= queued_with_arrival:
-            raise _busy()  # no client has more than its fair share
+            raise _busy()
         slot = queue[-1]
         self._drop(peer, slot)
         if not slot.done():
@@ -317,7 +321,7 @@ class CallSlot:
         self.release()
 
     def release(self) -> None:
-        """Release the slot. Later calls do nothing."""
+        """Release the slot. Releasing it again does nothing."""
         queue = self._queue
         self._queue = None
         if queue is not None:
@@ -380,7 +384,9 @@ class AdmissionControl:
         try:
             message = await context.read()
         except asyncio.CancelledError:
-            # `uncancel` takes back our own cancellation, and returns how many others remain.
+            # This task is cancelled by `_on_late_read`, or by gRPC when the client cancels. Only
+            # the first becomes a refusal. `uncancel` takes back that cancellation, and returns
+            # how many others remain.
             if not pending.is_late or pending.task.uncancel():
                 raise  # the client cancelled
             raise Refusal(
@@ -401,7 +407,8 @@ class AdmissionControl:
     def track_response(self, slot: CallSlot, *, is_long: bool) -> None:
         """Time the delivery of the current task's response.
 
-        A large response keeps its slot until it is delivered, so that few are in memory at once.
+        gRPC sends the response after the handler returns, and the task ends when that is done.
+        A large response (`is_long`) keeps its slot until then, so that few are in memory at once.
         """
         holder = slot.transfer() if is_long else slot
         self._pending_responses.enter(holder)
@@ -443,7 +450,11 @@ class AdmissionControl:
         slot.release()
 
     def _on_late_read(self, pending: _PendingRead) -> None:
-        """End a call whose message is late. Disconnect a client that has many such calls."""
+        """Deal with a read that has timed out, or was evicted from its wait list.
+
+        It may go on waiting if the client is itself waiting for our response. Otherwise the call is
+        ended, or the whole connection if the client has many such calls.
+        """
         if pending.awaits_response():
             self._excused_reads.enter(pending)
         elif pending.peer.pending_reads > limits.MAX_PENDING_READS_PER_CONNECTION:

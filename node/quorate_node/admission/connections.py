@@ -10,6 +10,8 @@ Rule 3: then come the longest idle, and last those with a call in progress. A cl
 idle connection reconnects on its next call.
 
 gRPC does not expose its connections, so they are found and closed through their file descriptors.
+`ConnectionMonitor` runs the polls. It asks `SocketScanner` for the sockets, and `select_evictions`
+for those to close.
 """
 
 import errno

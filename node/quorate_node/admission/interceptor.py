@@ -1,9 +1,12 @@
 """The gRPC interceptor that applies admission control to every call.
 
-Every method is registered as client-streaming, which looks the same on the wire. The node therefore
-sees a call as soon as its headers arrive, and can time out a client that sends no message or reads
-no response. It then checks the message's size, parses it and waits for a concurrency slot.
-On the way it batches streamed requests, truncates oversized fields and checks logins cheaply.
+gRPC normally calls a unary handler only once the request has arrived. So every method is registered
+here as client-streaming, which looks the same on the wire. The node then sees a call as soon as its
+headers arrive, and can time out a client that sends no message or reads no response.
+
+For each call, `MethodWrapper` reads the raw message, checks its size, parses it, waits for a
+concurrency slot and runs the service's method. On the way it merges streamed ballots into batches,
+truncates oversized fields and refuses logins of an impossible length.
 
 Every response names the leader and the members. A client uses them to fail over and to follow
 membership changes.
@@ -68,9 +71,12 @@ class MessageBatcher:
         self._read = read
         self._max_bytes = max_bytes
         self._waiting = list[bytes]()
+        """The messages of the next batch."""
         self._size = 0
         self._arrived = asyncio.Event()
+        """Wakes `take` when a message has arrived, or reading has ended."""
         self._taken = asyncio.Event()
+        """Wakes `_read_all` when there is room again."""
         self._reading = asyncio.create_task(self._read_all())
 
     async def take(self) -> bytes | None:
@@ -138,7 +144,10 @@ def truncate_fields(request: Request) -> Request:
 
 
 def _truncate_list(texts: Iterable[str | bytes]) -> list[str]:
-    """Shorten a list. One that was too long stays too long, and one with duplicates keeps one."""
+    """Shorten a list so that it is judged as the whole list would be.
+
+    If it had too many distinct texts, it still has. If it had duplicates, it still has one.
+    """
     short_texts = [_truncate_text(text) for text in texts]
     distinct_texts = list(dict.fromkeys(short_texts))
     truncated = distinct_texts[: MAX_LIST_ITEMS + 1]
@@ -167,7 +176,8 @@ def check_login_lengths(request: object) -> None:
         signature = request.response.value
     else:
         return
-    name_bytes = name if isinstance(name, bytes) else name.encode()  # see `_truncate_text`
+    # The course's messages are proto2, whose parser returns invalid UTF-8 as bytes.
+    name_bytes = name if isinstance(name, bytes) else name.encode()
     if len(name_bytes) > MAX_NAME_BYTES or len(signature) not in SIGNATURE_BYTES:
         raise login_failed()
 
@@ -199,7 +209,11 @@ class NodeView(Protocol):
 
 
 class MethodWrapper:
-    """Wraps one service method, with the full name `path`, in admission control."""
+    """Wraps one service method, with the full name `path`, in admission control.
+
+    `decode` parses the method's request. The handlers that this class returns ignore gRPC's request
+    iterator, and read the raw messages from the context.
+    """
 
     def __init__(
         self, node: NodeView, admission: AdmissionControl, path: str, decode: object
@@ -285,6 +299,8 @@ class MethodWrapper:
                 self._limits.message_bytes,
             )
 
+            # `method` asks for the next request only after its response has been written. So the
+            # slot, and `awaits_response`, last from the `yield` until that write is done.
             async def requests() -> AsyncGenerator[object]:
                 nonlocal awaits_response
                 while (message := await batcher.take()) is not None:

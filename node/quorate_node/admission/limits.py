@@ -1,6 +1,9 @@
 """The limits of a gRPC listener, each with its reason.
 
 Together they keep a node well below 512 MB. A call costs about 20 kB, a TLS connection 30 kB.
+
+`limits_for` gives each method its cost class and the size limit of its request. A method that the
+tables below do not name counts as an ordinary write.
 """
 
 from dataclasses import dataclass
@@ -40,8 +43,8 @@ MAX_MESSAGE_BYTES = 2048  # eight names of maximum length
 MAX_LARGE_MESSAGE_BYTES = 256 * 1024
 # A valid vote is never longer than its election's definition.
 MAX_VOTE_BYTES = MAX_DEFINITION_BYTES + MAX_MESSAGE_BYTES
-# A sealed ballot with a layer of encryption for each trustee, a key, a signature and the election
-# hash.
+# A sealed ballot: the padded vote, 48 bytes for each trustee's layer of encryption, and 256 bytes
+# for a key, a signature and the election hash.
 MAX_SEALED_BYTES = MAX_PADDED + 48 * MAX_TRUSTEES + 256
 MAX_UPLOAD_BYTES = 64 * 1024 + MAX_MESSAGE_BYTES  # one chunk of a trustee's upload
 MAX_BATCH_BYTES = 64 * 1024  # up to 850 ballots; 400 delay other calls by about 10 ms
@@ -71,6 +74,7 @@ class CostClass(Enum):
     """Writes hundreds of strings."""
 
 
+# How many calls of each class run at once. LIGHT calls need no slot.
 CONCURRENCY_LIMITS = {
     CostClass.LOGIN: 16,
     CostClass.READING: 200,

@@ -1,6 +1,8 @@
 """Access control for elections and meetings that are for members only.
 
-Such an election is hidden: to anybody without access, it looks as if it did not exist.
+Such an election is hidden: to anybody without access, it looks as if it did not exist. Its "read
+token" is a secret that gives access to queries. Members, trustees, auditors and officers can ask
+for it (`read_token_for`). In lab mode, clients connect without TLS and so without certificates.
 
 Rule 1: a query needs an officer's certificate or the read token. Without either, it gets the same
 answer as a query for an unknown name. In lab mode it always needs the token, because a voters' web
@@ -121,7 +123,7 @@ def is_hidden_from_key(state: Elections, election: Election[SealedBox], key: byt
     """Like `is_hidden_from`, for the voter with this ballot key. An empty key is nobody's."""
     if not state.access(election.name).members_only:
         return False
-    if election.paper is not None and key in election.paper.keys:
+    if election.paper is not None and key in election.paper.keys:  # it signs a paper's ballot
         return False
     if not key:
         return True
@@ -129,7 +131,10 @@ def is_hidden_from_key(state: Elections, election: Election[SealedBox], key: byt
 
 
 def names_unknown_election(state: Elections, note: bytes, reader: Reader) -> bool:
-    """Return whether the election that a note names is unknown, or hidden from its sender."""
+    """Return whether the election that a note names is unknown, or hidden from its sender.
+
+    A note is a trustee's or an auditor's signed message in JSON; see `RecordService.PutNote`.
+    """
     try:
         election_hash = FieldReader(from_json(note), "note").data("election", HASH_BYTES)
     except ValueError:  # it names no election at all

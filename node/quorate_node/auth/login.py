@@ -1,5 +1,9 @@
 """Voter login: a signed challenge is exchanged for a token.
 
+The services call `Authenticator`, and `tokens.py` has the cryptography. A voter may log in with
+just the code from their invitation. The client derives a "lookup key" from it, by which the node
+finds their name. A "read barrier" waits until this node has every acknowledged write.
+
 Rule 1: every name gets a challenge, and an unknown name goes through the same steps as a known one.
 Neither responses nor their timing reveal who is registered.
 Rule 2: a malformed login is refused at once. A wrong signature costs one verification and a share

@@ -1,5 +1,7 @@
 """The cluster secret's file, which holds several secrets during a rotation, and its live reload.
 
+All nodes share this secret, and derive the keys for voters' challenges and tokens from it.
+
 Rule 1: each line is a secret of 64 hexadecimal digits. Each line after the first adds when it
 starts to be used, and when the lines above it expire:
 `HEX 2030-01-31T20:00:00+00:00 2030-01-31T21:00:10+00:00`.
@@ -65,7 +67,9 @@ def _parse_lines(lines: list[str]) -> tuple[ClusterSecret, ...]:
     """Parse the file's lines. Raises ValueError or OverflowError."""
     secrets: list[ClusterSecret] = []
     until_us = FOREVER_US
-    for line in reversed(lines):  # a later line says when the earlier ones end
+    # A line says when the lines above it expire, so read from the last line up. `until_us` is the
+    # earliest expiry that a later line has set.
+    for line in reversed(lines):
         digits, *times = line.split(" ")
         value = bytes.fromhex(digits)
         if len(value) != SECRET_BYTES or len(times) not in (0, 2):

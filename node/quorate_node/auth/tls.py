@@ -339,10 +339,11 @@ class CertificateReloader:
         """Poll the files every second and apply changes, until cancelled.
 
         `on_reload` receives the previous credentials.
+        `on_reload` receives the previous credentials.
         """
-        # None, because the files may have changed since startup.
+        # The files as they were last loaded. None at first: they may have changed since startup.
         loaded_contents: FileContents | None = None
-        problem = ""
+        problem = ""  # why the last attempt to load them failed, or ""
         logged_problem = ""
         while True:
             self._warn()

@@ -1,5 +1,10 @@
 """Stateless challenges and tokens, derived from the cluster secret and valid on every node.
 
+To log in, a voter asks for a challenge, signs it with their key, and gets a token. They send that
+token with later requests. `login.py` runs this exchange, and this module does its cryptography.
+A "native" client uses `quorate.v1`, and a "course" client uses `voting.eVoting`. A voter's "key
+version" rises with each new login key, which makes their earlier tokens invalid.
+
 Rule 1: a challenge is the MAC of a name and a time window. Nothing is stored, and it does not
 depend on the roll, so a lagging node issues the same one.
 Rule 2: a native client signs the challenge together with its purpose, the cluster and the voter's
@@ -9,8 +14,8 @@ challenge bare. Like course clients, they are admitted only with `course_login`.
 Rule 3: a token is a name, a key version and an expiry with their MAC. The key version is checked
 against the roll when a command is applied. A token for one election or meeting also has the id of
 its electorate, and is checked against that.
-Rule 4: during a secret rotation both secrets are known (`secrets`). A challenge expires with
-its time window, and a token with its secret at the latest.
+Rule 4: during a rotation both the old and the new secret are known (see `secrets.py`). A challenge
+expires with its time window, and a token with its secret at the latest.
 """
 
 from collections.abc import Iterator, Sequence
@@ -41,7 +46,9 @@ class MacKeys:
     """The keys that are derived from one secret, and the secret's period of use."""
 
     login: HMAC
+    """Makes the challenges for native clients."""
     course: HMAC
+    """Makes the challenges for course clients."""
     token: HMAC
     fingerprint: bytes
     """Identifies the secret without revealing it."""
@@ -114,6 +121,8 @@ MAX_TOKEN_BYTES = 1024
 _TOKEN_HEADER = Struct(">BQQ")  # version, expiry (microseconds since 1970), key version
 _MAC_BYTES = 32
 
+# The versions in a token's header: a login to the roll or to an electorate, each either as it was
+# issued or extended for a meeting.
 _ROLL_TOKEN = 1
 _ROLL_MEETING_TOKEN = 2
 _ELECTORATE_TOKEN = 3
@@ -154,7 +163,8 @@ class TokenIssuer:
     Args:
         secrets: the cluster's secrets, oldest first.
         cluster_id: separates the tokens of different clusters.
-        authorities: the hashes of the CA keys, one of which voters sign; None in lab mode.
+        authorities: the hashes of the trusted CAs' keys. A voter's login names one of them, which
+            binds it to this cluster. None stands for lab mode, where clients know no CA.
     """
 
     def __init__(
@@ -308,7 +318,7 @@ class TokenIssuer:
 
 
 def _window_challenge(key: HMAC, name: str, window: int) -> bytes:
-    """Return the challenge for a name in the time window with this number (rule 1)."""
+    """Return the challenge for a name in the time window with this number."""
     return mac(key, window.to_bytes(8) + name.encode())
 
 

@@ -70,6 +70,7 @@ class OfficeService(office_pb2_grpc.OfficeServiceServicer):
         if signer is None:
             act.signature = b""  # lab mode has no certificate to verify it with
         else:
+            # An action on a restored sealed election may be signed with the old registrar's key.
             former_signer = await self._application.find_former_signer(act)
             if former_signer is not None:
                 signer = former_signer
@@ -83,6 +84,7 @@ class OfficeService(office_pb2_grpc.OfficeServiceServicer):
         outcome = await self._application.act(act, signer, call_timeout(context))
         if outcome in (Outcome.MALFORMED, Outcome.ROLL_DIFFERS):
             await self._application.check_old_client(act)
+        # `ActOutcome` has values for some outcomes that other responses report as gRPC errors.
         if outcome not in _ACT_OUTCOMES:
             check_well_formed(outcome)
         return await self._reply_to(act, outcome)

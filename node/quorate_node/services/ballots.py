@@ -1,5 +1,6 @@
 """`quorate.v1.BallotService` and `SealedBallotService`: casting ballots and checking their status.
 
+The native API takes ballots one by one, in a batch, or as a stream of batches.
 Casting a sealed ballot needs no login:
 
 Rule 1: a caller without a validly signed ballot learns nothing about anybody's ballot.
@@ -75,8 +76,10 @@ class BallotService(ballot_pb2_grpc.BallotServiceServicer):
     ) -> Answers:
         """Cast ballots in one log entry. An invalid ballot is refused in its own response."""
         check_count(requests)
+        # Every request gets an answer in `response`, in order. `answers` has the still empty ones
+        # of the valid `ballots`, which are filled in once the outcomes are known.
         ballots = list[Ballot]()
-        answers = list[pb.CastBallotResponse]()  # those in `response` that belong to `ballots`
+        answers = list[pb.CastBallotResponse]()
         add_answer = response.answers.add
         for request in requests:
             try:
@@ -234,6 +237,7 @@ class SealedBallotService(sealed_pb2_grpc.SealedBallotServiceServicer):
     async def _cast(
         self, request: sealed_pb2.CastSealedBallotRequest, timeout_s: float
     ) -> sealed_pb2.CastSealedBallotResponse:
+        # Despite the name of its class, this ballot is not accepted yet.
         ballot = AcceptedBallot(
             request.election, request.number, request.key, request.ballot, request.signature
         )
@@ -272,7 +276,7 @@ class SealedBallotService(sealed_pb2_grpc.SealedBallotServiceServicer):
         annulled_because = await self._application.get_sealed_annulment_reason(
             ballot.election, proven_key, timeout_s
         )
-        if annulled_because is None:
+        if annulled_because is None:  # the election is unknown, or hidden from this caller
             outcome = Outcome.ELECTION_NOT_FOUND
         elif annulled_because:
             outcome = Outcome.ELECTION_ANNULLED

@@ -58,7 +58,11 @@ def call_timeout(context: Context) -> float:
 def unary_rpc(
     method: Callable[P, Coroutine[Any, Any, Reply]],
 ) -> Callable[P, Coroutine[Any, Any, Reply]]:
-    """Map a service method's exceptions to gRPC statuses with a definite or indefinite outcome."""
+    """Map a service method's exceptions to gRPC statuses with a definite or indefinite outcome.
+
+    After a definite failure the request certainly had no effect. After an indefinite one it may
+    have had, and the client can repeat it with the same request id.
+    """
 
     @functools.wraps(method)
     async def wrapper(*args: P.args, **kwargs: P.kwargs) -> Reply:
@@ -113,6 +117,7 @@ def outcome_table(enum: Any, **renamed: str) -> dict[Outcome, Any]:  # noqa: ANN
     An outcome maps to the value of the same name, without the enum's prefix. `renamed` gives the
     exceptions, as in `ACCEPTED="DONE"`. Outcomes without a value are left out.
     """
+    # The values share a prefix, which value 0 shows: ACT_OUTCOME_UNSPECIFIED gives "ACT_OUTCOME_".
     prefix = enum.Name(0).removesuffix("UNSPECIFIED")
     values_by_name = {name.removeprefix(prefix): value for name, value in enum.items()}
     table: dict[Outcome, Any] = {}
@@ -163,7 +168,11 @@ def page_token(next_offset: int) -> str:
 
 
 def check_well_formed(outcome: Outcome) -> Outcome:
-    """Return the outcome, or raise Refusal if it is one that no response enum has a value for."""
+    """Return the outcome, or raise Refusal for the three that are reported as gRPC errors.
+
+    These are a malformed request, an unsigned request about a sealed election, and a full audit
+    log. Handlers call this before they look an outcome up in their `outcome_table`.
+    """
     if outcome is Outcome.MALFORMED:
         raise invalid("the request is malformed")
     if outcome is Outcome.ACT_REFUSED:

@@ -67,6 +67,7 @@ def election_message(view: ElectionView, *, officer: bool = False) -> pb.Electio
         corrections=_corrections_message(view.corrections),
         restore=None if view.restore is None else _restore_message(view.restore),
     )
+    # Only an officer's election has a title. A plain one has `definition`, a sealed one its hash.
     if view.box.definition or view.box.e:
         election.title = view.title
         election.sealed = view.box.e
@@ -174,6 +175,7 @@ async def watch_election(
         if _is_settled(view):
             return
 
+        # Pause, and then wait for a change of the state, at most until the heartbeat is due.
         await asyncio.sleep(MIN_WATCH_INTERVAL_S)
         with suppress(TimeoutError):
             async with asyncio.timeout(max(0.0, heartbeat_at - monotonic())):
@@ -192,7 +194,8 @@ def _election_state(view: ElectionView) -> pb.ElectionState.ValueType:
 
 def _is_settled(view: ElectionView) -> bool:
     """Return whether only an annulment can still change the election's status."""
-    has_result = view.box.published or bool(view.box.counts)
+    is_course_election = bool(view.box.counts)  # its running tally needs no publishing
+    has_result = view.box.published or is_course_election
     return bool(view.annulled_because) or (view.closed and has_result)
 
 
@@ -394,6 +397,7 @@ class ElectionService(election_pb2_grpc.ElectionServiceServicer):
         if lookup.view is not None and lookup.stage is Stage.AVAILABLE:
             reply.result = lookup.result
             reply.casting_votes.update(lookup.casting_votes)
+            # `counts` is empty unless the election has a single choosing question.
             for choice, count in zip(lookup.view.choices, lookup.counts, strict=False):
                 reply.counts.add(choice=choice, count=count)
         return reply

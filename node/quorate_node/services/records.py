@@ -1,5 +1,9 @@
 """`quorate.v1.RecordService`: downloads of records and trustees' uploads, without a login.
 
+A sealed election's "record" is the file with everything that is needed to audit it. Its ballots
+have one layer of encryption for each trustee. After the close each trustee in turn removes their
+layer, and uploads the result: an "opening". Each stored opening is a "step", known by its hash.
+
 Rule 1: a record is downloaded whole, so no request reveals whose ballot is of interest.
 Rule 2: downloads are limited, and a client that stops reading is cut off. It can resume at any
 node.
@@ -90,6 +94,7 @@ class RecordService(record_pb2_grpc.RecordServiceServicer):
             copies=losses.copies,
             withheld_ballots=losses.withheld_ballots,
             withheld_weight=losses.withheld_weight,
+            # The ballots that a node has signed for, and that the board lacks.
             contested=len(progress.life.differs) if sealed.outcome else 0,
             withdrawn={
                 question_id: pb.GetSealedElectionResponse.Withdrawn(choices=choices)

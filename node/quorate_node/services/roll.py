@@ -66,7 +66,8 @@ class RollService(roll_pb2_grpc.RollServiceServicer):
         voter = await self._application.get_voter(request.name, timeout_s)
         if voter is None:
             return False
-        # `voter.answers` are the remembered outcomes of requests to register or unregister.
+        # `voter.answers` are not votes. They are the remembered outcomes of the requests that
+        # registered or unregistered this name.
         is_repeat = any(answer.request_id == request.request_id for answer in voter.answers)
         return not is_repeat
 
@@ -159,6 +160,8 @@ class RollService(roll_pb2_grpc.RollServiceServicer):
             signature=request.signature,
             electorate=_check_electorate(request.electorate),
         )
+        # An electorate's batch carries its entries' details, with the salt of each name's hash. The
+        # roll's details come by `PutVoterDetails` instead, and have no salt.
         if batch.electorate:
             batch.details.extend(
                 _convert_details(details, details.salt) for details in request.details

@@ -1,4 +1,8 @@
-"""A node's gRPC servers: one for each listener, with the same services and separate limits."""
+"""A node's gRPC servers: one for each listener, with the same services and separate limits.
+
+A listener is one port: the voters', or the officers', which demands a client certificate. It gets a
+new server whenever the TLS files change, and keeps its admission control.
+"""
 
 import asyncio
 import socket
