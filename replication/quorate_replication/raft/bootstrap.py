@@ -1,15 +1,16 @@
-"""Opens a member's storage at startup. Each step relies on the one before.
+"""Reads a member's data folder: `open_storage` to start it, and `salvage_node` to rescue its data.
 
-A new cluster may start from an initial state, taken from a backup or a recovery. It is in the file
-`beginning-INDEX-TERM-SHA256`, which the marker `newborn.json` names.
+A new cluster may start from an initial state, taken from a backup or a recovery. `open_storage`
+imports it as the first snapshot. It is in the file `beginning-INDEX-TERM-SHA256`. The marker
+`newborn.json`, which identifies the folder of a new member, names that file.
 
 Rule 1: all members start with the same state at the same entry. A replaced disk lacks that entry,
 and is sent a snapshot as usual.
 Rule 2: the file is removed last, so the next start repeats the import after a crash.
 Rule 3: the old cluster's members are dropped from the state (`StateMachine.leave_cluster`).
 
-Disaster recovery rebuilds the state from the data folder of a stopped member. A cluster that has
-lost most of its disks restarts from what one of them holds.
+For disaster recovery, `salvage_node` rebuilds the state from the data folder of a stopped member. A
+cluster that has lost most of its disks restarts from what one of them holds.
 
 Rule 4: every log entry is applied, committed or not. No quorum is left to tell the difference, and
 a client that got no acknowledgement must accept either outcome.
@@ -125,7 +126,7 @@ def open_storage(
     rng: random.Random,
     segment_bytes: int,
 ) -> OpenedStorage:
-    """Read this member's identity, snapshot and log.
+    """Read this member's identity, snapshot and log. Each step relies on the one before.
 
     Raises:
         EngineStartError: the folder belongs to another member, is damaged, or can't be used.
@@ -238,7 +239,7 @@ def salvage_node(disk: Disk, machine: StateMachine[Any]) -> SalvagedNode:
         raise EngineStartError(f"cannot read {disk.path}: {error.strerror or error}") from error
 
     is_old_copy = member.standing is Standing.OUTDATED
-    counts = is_old_copy or member.standing.counts
+    counts = is_old_copy or member.standing.counts  # an old copy's flaw is reported as damage
     damage = salvaged.damage
     if not damage and is_old_copy:
         damage = f"{disk.path} is an older copy of the disk"

@@ -1,5 +1,9 @@
 """Log compaction: writing snapshots, sending them to followers, and installing them.
 
+A snapshot is the whole state as of one entry, and replaces the log up to that entry. `Snapshotter`
+writes this member's snapshots and installs a leader's. `SnapshotSender` sends the leader's to a
+follower that needs entries which are no longer in the log.
+
 Rule 1: the log is compacted only up to a durable snapshot. Entries that a connected follower is
 about to need are kept, unless they are too large.
 Rule 2: the Raft thread only freezes the state. Encoding, checking, writing and reading run in the
@@ -204,15 +208,15 @@ class Snapshotter:
         self._snapshot_entries = entries
         self._on_installed = installed
         self._busy = False  # a snapshot is being written or loaded in the background
-        self._forced = False
-        self._requested_index = 0
+        self._forced = False  # see `force`
+        self._requested_index = 0  # see `request`
         self._began_at = 0.0
         self.took_s = 0.0
         """How long the last snapshot took to write."""
-        self._not_before = 0.0
+        self._not_before = 0.0  # when a snapshot that failed may be tried again
         self._incoming: _Incoming | None = None
         header = store.header()
-        self._snapshot_index = 0 if header is None else header.index
+        self._snapshot_index = 0 if header is None else header.index  # the snapshot's last entry
 
     # ------------------------------------------------------------------ writing our own
 
@@ -269,8 +273,9 @@ class Snapshotter:
         return self._snapshot_index >= index and not self._busy and self._incoming is None
 
     def drop_covered(self) -> None:
-        """Remove temporary snapshots and the segments that the snapshot covers, once settled.
+        """Remove temporary snapshots, and the log's segments that the snapshot covers.
 
+        A purge calls this once `has_settled_at` is true.
         Entries that a connected follower is about to need stay, but only in memory.
         """
         self._store.clean()
@@ -301,20 +306,20 @@ class Snapshotter:
         raft = self._raft
         log_bytes = raft.wal.content_bytes
         if log_bytes > MAX_RETAINED_BYTES:
-            return index
+            return index  # the log is too large to keep anything for followers
 
-        needed = [index]
+        needed_indexes = [index]
         if oldest_sent := self._sender.oldest_index:
-            needed.append(oldest_sent)
+            needed_indexes.append(oldest_sent)
         if raft.is_leader:
             # A follower that is catching up must not need another snapshot.
             for peer in raft.peers:
                 next_index = raft.next_index(peer)
                 if raft.is_connected(peer) and next_index > raft.log[0].index:
-                    needed.append(next_index - 1)  # AppendEntries names the previous entry
+                    needed_indexes.append(next_index - 1)  # AppendEntries names the previous entry
         if trailing and log_bytes <= MAX_LOG_BYTES // 2:
-            needed.append(index - min(TRAILING_ENTRIES, self._snapshot_entries // 2))
-        return min(needed)
+            needed_indexes.append(index - min(TRAILING_ENTRIES, self._snapshot_entries // 2))
+        return min(needed_indexes)
 
     # ------------------------------------------------------------------ installing the leader's
 
@@ -426,6 +431,7 @@ class Snapshotter:
             raft.wal.reset(message.index, message.last_term)
         raft.wal.sync()
 
+        # `restore` swaps the state at once. Only freeing the old one is left to the background.
         self._background.run(self._machine.restore(state), lambda _: None)
         self._snapshot_index = message.index
         raft.applied_index = message.index

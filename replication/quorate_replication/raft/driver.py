@@ -1,4 +1,8 @@
-"""Runs a Raft node in an event loop. Every call is guarded and followed by a step.
+"""Runs a `RaftNode` in an event loop, and decides when it steps.
+
+`thread.RaftEngine` passes requests to the `Driver`, and the transport passes it handshakes and
+messages. The driver forwards them to the node. Such a call is *guarded*: an exception in it stops
+the node. Afterwards a step is scheduled, in which the node syncs and acts on what has arrived.
 
 Rule 1: any exception in the node stops it. Logging it and continuing could apply entries twice or
 acknowledge what is not durable.
@@ -92,7 +96,7 @@ class Driver(Generic[S]):
         self._timer: asyncio.Handle | None = None
         self._timer_due_at = 0.0
         self._step_is_due = False
-        self._replacing_peers: set[str] = set()
+        self._replacing_peers: set[str] = set()  # those whose last handshake declared a new disk
         self._logged_quorum_loss = False
         self._stopped = True
         self.status = EngineStatus()
@@ -146,7 +150,7 @@ class Driver(Generic[S]):
 
     def _close(self) -> None:
         """Close the log, and record where it ends unless the node has failed."""
-        has_failed = self._stopped
+        has_failed = self._stopped  # only `_fail` sets it before this point
         self._stopped = True
         if self._timer is not None:
             self._timer.cancel()
@@ -256,16 +260,16 @@ class Driver(Generic[S]):
         if self._identity.standing is not Standing.REPLACING or self._logged_quorum_loss:
             return
 
-        members = len(self._node.raft.voters) + 1
-        new_disks = len(self._replacing_peers) + 1
-        has_majority = 2 * (members - new_disks) > members
+        voter_count = len(self._node.raft.voters) + 1  # the other voters and this member
+        new_disks = len(self._replacing_peers) + 1  # this member's is new too
+        has_majority = 2 * (voter_count - new_disks) > voter_count
         if not has_majority:
             self._logged_quorum_loss = True
             log.error(
                 "%d of %d members have new disks: no majority is left to catch up from; waiting "
                 "does not help, unless a lost disk is found again",
                 new_disks,
-                members,
+                voter_count,
             )
 
     # ------------------------------------------------------------------ network events
@@ -322,7 +326,10 @@ class Driver(Generic[S]):
             self._loop.call_soon(self._broadcast)
 
     def _broadcast(self) -> None:
-        """Send entries one loop iteration before the sync, so that the loop flushes them."""
+        """Send new entries now, and step in the next loop iteration.
+
+        The loop writes them to the sockets in between, before the step's sync blocks it.
+        """
         self._call_guarded(self._node.broadcast)
         self._loop.call_soon(self._step)
 

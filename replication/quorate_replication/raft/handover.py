@@ -1,5 +1,8 @@
 """Leadership transfer from a running leader to a member that can serve better.
 
+`RaftNode.step` calls `postpones_sync` before its sync, and `tick` after it. The node calls
+`request` through `Replica.hand_over`, for example when this member's clock is wrong.
+
 Rule 1: on request, the leader hands over to an up-to-date follower. Followers are chosen in turn.
 Rule 2: a leader with a slow disk hands over to a follower with a quick one. It cannot time the
 followers while its own sync blocks it. So now and then it probes: it sends entries, postpones its
@@ -43,10 +46,10 @@ class Handover:
         self._timeouts = timeouts
         self._pause_proposals = pause_proposals
         self._probe_s = probe_s
-        self._requested_until = 0.0
-        self._handovers = 0
+        self._requested_until = 0.0  # when the pending request lapses; 0 without a request
+        self._handovers = 0  # how many followers were asked so far, to choose them in turn
         self._next_probe_at = 0.0
-        self._probe_ends_at = 0.0
+        self._probe_ends_at = 0.0  # until then the sync is postponed
         self._probed_index = 0  # the entry that is being timed; 0 once a follower has it
 
     def request(self) -> None:
@@ -73,21 +76,26 @@ class Handover:
             return False
 
         now = raft.now()
-        has_successor = bool(raft.voters_with(raft.log[-1].index))
-        # Only an entry that was just sent says how long the followers take.
-        # Such an entry is not synced here yet, and no voting follower has acknowledged it.
-        is_just_sent = raft.wal.dirty and not has_successor
-        if now >= self._next_probe_at and is_just_sent and raft.voters:
+        # A probe begins only at an entry that was just sent, because an older one does not show how
+        # long the followers take. Such an entry is neither synced here nor acknowledged by a voter.
+        is_synced_here = not raft.wal.dirty
+        is_acknowledged = bool(raft.voters_with(raft.log[-1].index))
+        is_just_sent = not is_synced_here and not is_acknowledged
+        has_other_voters = bool(raft.voters)
+        if now >= self._next_probe_at and is_just_sent and has_other_voters:
             self._next_probe_at = now + PROBE_INTERVAL_S
             self._probe_ends_at = now + self._probe_s
             self._probed_index = raft.log[-1].index
 
-        if now >= self._probe_ends_at:
+        is_probing = now < self._probe_ends_at
+        if not is_probing:
             return False
+        # A follower that acknowledges the entry during the probe has synced it quickly.
         if self._probed_index and raft.voters_with(self._probed_index):
             log.warning("another member's disk is quicker: handing the leadership over")
             self._probed_index = 0
             self._next_probe_at = now + AFTER_HANDOVER_S
             self.request()
+        # The step ends when this returns True, so it would not reach its own call of `tick`.
         self.tick()
         return True

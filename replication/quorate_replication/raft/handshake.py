@@ -1,5 +1,9 @@
 """The Raft node's side of the peer handshake, and peer address discovery.
 
+A member that dials a peer sends `Hello`, and gets `Welcome` or `Rejected`. `storage.identity`
+decides whether the caller's disk is the expected one. This module adds the checks that need the
+Raft log, and collects the addresses at which peers can be dialed.
+
 Rule 1: a connecting peer must have every committed entry that it has acknowledged. Otherwise it
 runs on an older copy of its folder, and could elect a leader that also lacks them.
 Rule 2: a former leader remembers those acknowledgements for as long as it runs.
@@ -90,7 +94,9 @@ class Handshake:
     def hello(self, peer: str, *, up_to_date: bool) -> Hello:
         """Return the `Hello` for a peer that this member dials."""
         hello = self._identity.hello(peer, up_to_date=up_to_date)
-        if not hello.format or self._max_format == DataFormat.V2:  # an older protocol version
+        # Format 0 selects the `Hello` of an older protocol version, which lacks the fields below.
+        # It is sent if the peer is that old, or if this member is limited to format 2.
+        if not hello.format or self._max_format == DataFormat.V2:
             return replace(hello, format=0)
         return replace(
             hello,
@@ -103,9 +109,9 @@ class Handshake:
     def on_hello(self, hello: Hello) -> Welcome | Rejected:
         """Answer a caller. Raises DiskFailure."""
         if hello.standing is Standing.REPLACING:
-            self._acknowledged.pop(hello.name, None)  # the lost disk acknowledged them
+            self._acknowledged.pop(hello.name, None)  # it has a new disk, which promised nothing
         elif self._has_lost_entries(hello):
-            return Rejected(RejectReason.OTHER_START)
+            return Rejected(RejectReason.OTHER_START)  # the reason for any older copy of a disk
         answer = self._identity.on_hello(hello, self._configs.current, self._configs.applied)
         if isinstance(answer, Welcome):
             is_new = self._addresses.record(hello.name, hello.config_number, hello.address)

@@ -1,19 +1,24 @@
 """Leader election: pre-vote, leader stickiness and leadership transfer.
 
+PySyncObj holds the election itself. `LeaderElection` stands before it, and decides when this member
+may campaign and which vote requests the library sees. The *lease* is the time after a leader's
+message during which a follower helps no other candidate.
+
 Rule 1 (pre-vote, dissertation 9.6): a member campaigns only after a majority said that it would
 vote for it. Asking changes no term, so a partitioned member disrupts nobody when it returns.
 Rule 2 (stickiness, 4.2.3): a member that hears from its leader grants no vote and adopts no
 candidate's term, unless the leader requested the transfer.
-Rule 3: `votes` has the rules for counting votes.
-Rule 4: a member that does not count (`storage.identity`) neither campaigns nor votes. A learner
-does not campaign but does vote, because the candidate may already know of its promotion.
+Rule 3: a vote counts once, and a late vote only after its voter has confirmed it (`votes`).
+Rule 4: a member whose disk does not count yet (`storage.identity`) neither campaigns nor votes. A
+learner does not campaign but does vote, because the candidate may already know of its promotion.
 Rule 5: only voters in this member's configuration are asked and counted.
-Rule 6: waiting for a leader, for votes and for a majority's replies is extended (`timeouts`).
-Pre-votes are not: they disturb nobody, and they end an outage.
+Rule 6: the waits for a leader, for votes and for a majority's replies grow when disks or peers are
+slow (`timeouts`). The wait between pre-votes does not: they disturb nobody, and they end an outage.
 Rule 7: a leader sends nothing while it waits for a majority beyond the configured time. Otherwise
 its heartbeats would keep those that still hear it from joining a healthy majority.
 
-Check-quorum, the other half of rule 2, is SyncObj's `leaderFallbackTimeout`.
+Check-quorum is the other half of rule 2: a leader steps down if no majority answers it in time.
+That time is SyncObj's `leaderFallbackTimeout`.
 """
 
 from collections.abc import Callable
@@ -56,7 +61,7 @@ class LeaderElection:
         self._leader_heard_term = 0
 
         # As leader: how long a majority has been silent (rule 7).
-        self._led_term = 0
+        self._led_term = 0  # the last term that it led; 0 once a late reply for it was noted
         self._quorum_heard_at = 0.0
         self._unanswered_s = 0.0
         self._unanswered_counted_at = 0.0
@@ -83,7 +88,8 @@ class LeaderElection:
         raft = self._raft
         if not raft.awaits_leader:
             return raft.election_deadline
-        # The extension is scaled by the random timeout, because longer waits must differ by more.
+        # Members must not time out together, or they split the vote. So the extension is scaled by
+        # this member's random timeout, and longer waits differ by more.
         spread = raft.last_timeout_s / self._shortest_s
         return raft.election_deadline + spread * self._timeouts.extra_s
 
@@ -101,6 +107,7 @@ class LeaderElection:
             self._led_term = raft.term
             self._count_unanswered()
 
+        # Count the terms that begin before a leader has lasted for a whole quorum timeout.
         if raft.term != self._last_seen_term:
             self._last_seen_term = raft.term
             self._leaderless_at = raft.now()
@@ -116,7 +123,7 @@ class LeaderElection:
         """Add up for how long this leader has sent heartbeats that no majority has answered."""
         now = self._raft.now()
         heard_at = self._raft.quorum_heard_at()
-        if heard_at == self._quorum_heard_at:
+        if heard_at == self._quorum_heard_at:  # no majority has answered since the last step
             # It sends no heartbeats while a sync blocks it, so a gap counts for one period at most.
             heartbeat_s = self._raft.conf.appendEntriesPeriod
             self._unanswered_s += min(now - self._unanswered_counted_at, heartbeat_s)
@@ -130,6 +137,7 @@ class LeaderElection:
         """Whether this leader must send nothing for now (rule 7)."""
         if self._unanswered_s <= self._quorum_timeout_s:
             return False
+        # A majority may have answered since the last step counted the silence.
         return self._raft.quorum_heard_at() == self._quorum_heard_at
 
     def on_append_reply(self, message: AppendReply) -> None:
@@ -164,7 +172,7 @@ class LeaderElection:
         raft = self._raft
         raft.may_campaign = True
         self._campaigned_at = raft.now()
-        prompt_until = self._campaigned_at + self._longest_s
+        prompt_until = self._campaigned_at + self._longest_s  # later votes need confirming
         self._candidacy = Candidacy(raft, raft.term + 1, prompt_until)
 
     def _start_pre_vote(self) -> None:
@@ -188,10 +196,10 @@ class LeaderElection:
         if raft.is_majority(pre_votes):
             self._pre_vote_term = 0
             self._won_pre_vote = True
-            self._set_deadline(0.0)
+            self._set_deadline(0.0)  # a deadline that has passed already
 
     def on_vote(self, peer: str, message: Vote) -> None:
-        """Take a vote. While votes arrive, this member does not stand again."""
+        """Take a vote. Each new one postpones this member's next campaign."""
         raft = self._raft
         if not self._candidacy.on_vote(peer, message):
             return
@@ -215,7 +223,7 @@ class LeaderElection:
         """Renew the lease after a message from the leader of a term, the current or a newer one."""
         self._cancel_pre_vote()
         now = self._raft.now()
-        if term == self._leader_heard_term:
+        if term == self._leader_heard_term:  # a long gap between its messages extends the timeouts
             self._timeouts.answered(now - self._leader_heard_at, self._shortest_s)
         self._leader_heard_at = now
         self._leader_heard_term = term

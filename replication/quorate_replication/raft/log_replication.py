@@ -1,5 +1,9 @@
 """Log replication: the leader's AppendEntries, and syncing before acknowledging.
 
+`Replicator` sends each follower its entries and heartbeats, and `CommitWaiters` tells it which
+followers must hear of a commit at once. Every Raft message that a member sends goes through
+`SyncGate`, which holds back those that promise something that is not on disk yet.
+
 Rule 1 (flow control): the bytes in flight to a follower are limited by a window and by its
 connection's send queue.
 Rule 2: a follower that needs compacted entries is sent the snapshot (`compaction.SnapshotSender`).
@@ -35,8 +39,8 @@ log = logging.getLogger(__name__)
 class CommitWaiters:
     """The indexes whose commit each follower waits for, after a proposal or a read.
 
-    These followers are notified at once. The others learn of a commit with the next entries,
-    because separate messages and replies would be half of all the work per entry.
+    These followers are notified at once. The others learn of a commit with the next entries. A
+    message and a reply for each commit would be half of all the work per entry.
     """
 
     def __init__(self) -> None:
@@ -70,6 +74,7 @@ MAX_INFLIGHT_BYTES = 4 << 20
 ENTRY_OVERHEAD_BYTES = 64
 """What an entry counts for in these limits, besides its command."""
 COMMIT_LAG_S = 0.01
+"""The longest that the news of a commit waits for entries to travel with (rule 3)."""
 HEARTBEAT_DUE_SHARE = 0.9
 """A heartbeat may be sent once this share of its period has passed."""
 
@@ -96,6 +101,7 @@ class _Inflights:
         self.size += size
 
     def acknowledged(self, next_index: int) -> None:
+        """Drop the messages whose entries all lie before `next_index`."""
         while self.sent:
             last_index, size = self.sent[0]
             if last_index >= next_index:
@@ -169,6 +175,7 @@ class Replicator:
     def _send_to(self, peer: str) -> None:
         raft = self._raft
         inflights = self._inflights[peer]
+        # AppendEntries names the entry before its first one, so that must be in the log too.
         if raft.next_index(peer) <= raft.log[0].index:  # rule 2
             self._snapshot_sender.send(peer)
             self._send_heartbeat(peer, raft.log[0])
@@ -233,7 +240,7 @@ class SyncGate:
     """Holds back outgoing messages until the data that they promise is synced.
 
     Rule 1: acknowledgements wait for the step's single sync (group commit). Only the newest per
-    peer is sent, and only if it is of the current term and not a recent duplicate.
+    peer is sent, and only if it is of the current term and does not repeat a recent one.
     Rule 2: votes and vote requests are rare, and sync at once.
     Rule 3: the leader's own copy also counts only when synced: a step syncs before it commits.
 
@@ -243,8 +250,8 @@ class SyncGate:
         counts: whether this member's copy counts towards a commit.
         timeouts: is notified of the duration of each sync.
         now: this member's clock.
-        resend_s: the delay before a duplicate is sent. It must keep the leader's check-quorum
-            alive.
+        resend_s: the delay before the same acknowledgement is sent again. It must be short enough
+            that an idle leader does not step down for lack of replies.
     """
 
     def __init__(  # noqa: PLR0913 - injected dependencies

@@ -1,5 +1,9 @@
 """Membership changes: the configuration in the log, the leader's rules, and catching up.
 
+A *configuration* lists the members, who votes, and the data format (`cluster_config`). A log entry
+changes it. `ConfigTracker` follows these entries on every member, and `ConfigChanges` appends them
+on the leader. `CatchUp` runs on a member with a new disk.
+
 Rule 1: one change at a time. The next is appended only after the previous one is applied and an
 entry of the leader's own term is committed (Ongaro's correction to chapter 4).
 Rule 2: a new member is a learner until its copy counts and has caught up. Then it is promoted.
@@ -39,7 +43,13 @@ class _PendingConfig(NamedTuple):
 
 
 class ConfigTracker:
-    """Follows the log from the `applied` configuration on, and calls `changed` on a change."""
+    """Tracks the configurations in the log.
+
+    Args:
+        applied: the last configuration that was applied.
+        log: the entries that are not applied yet.
+        changed: called whenever `current` may have changed.
+    """
 
     def __init__(
         self,
@@ -155,9 +165,10 @@ class ConfigChanges:
         common_format = self._common_format(current)
         if common_format > current.format:
             return current.with_format(common_format)
-        if current.format == DataFormat.V2:
+        if current.format == DataFormat.V2:  # that format has no configurations in the log
             return None
-        if not current.number:  # the initial configuration is not in the log yet
+        if not current.number:
+            # The initial configuration is not in the log yet. Append it unchanged, as number 1.
             return current.with_format(current.format)
         for member in current.members:
             if not member.votes and self._has_caught_up(member.name):
@@ -166,12 +177,13 @@ class ConfigChanges:
         return None
 
     def _has_live_quorum(self, config: ClusterConfig) -> bool:
-        """Return whether a majority of its voters is connected and counts."""
+        """Return whether a majority of a configuration's voters is connected and counts."""
         raft = self._raft
+        # A match index above 0 shows that the peer has answered, and that its disk counts.
         live_peers = [
             peer for peer in config.voters if raft.is_connected(peer) and raft.match_index(peer) > 0
         ]
-        return 2 * (len(live_peers) + 1) > len(config.voters)
+        return 2 * (len(live_peers) + 1) > len(config.voters)  # the 1 is this leader
 
     def _common_format(self, current: ClusterConfig) -> int:
         """Return the newest format that all members are known to support now (rule 3)."""
@@ -201,8 +213,8 @@ class CatchUp:
     Rule 1: until then it receives the log, but neither votes nor counts towards a commit.
     Rule 2: it counts once it has applied everything that was committed when it asked. A
     linearizable read, whose quorum excludes this member, establishes that.
-    Rule 3: it first waits three maximum election timeouts, so that no candidate counts its lost
-    disk's vote any more without asking again (`votes`).
+    Rule 3: it first waits three maximum election timeouts. The lost disk may have voted, and by
+    then a candidate counts such a vote only if this member confirms it (`votes`).
     """
 
     def __init__(

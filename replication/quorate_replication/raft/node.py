@@ -1,5 +1,9 @@
 """One Raft member, without a thread, socket or clock of its own.
 
+`RaftNode` connects the Raft core to the helpers in the neighbouring modules. `driver.Driver` passes
+it network events and requests, and then calls `step`. `Dispatcher` routes incoming messages, and
+`Applier` feeds committed entries to the state machine. The package's docstring defines the terms.
+
 Rule 1: when the leader or term changes, pending proposals and reads are aborted, and nothing is
 considered in flight.
 Rule 2: a message's term is checked before anything else.
@@ -99,7 +103,8 @@ class Dispatcher:
                 self._reads.on_request(peer, message)
             case m.ReadIndex() | m.NoReadIndex():
                 self._reads.on_response(message)
-            # In `VOTE_ROUND` these two messages confirm a vote. Other rounds are for reads.
+            # A candidate reuses these two messages to ask whether a late vote still stands. It
+            # marks them with `VOTE_ROUND`. In any other round a leader is checked for a read.
             case m.ConfirmLeader() if message.round == VOTE_ROUND:
                 confirm_vote(self._raft, peer, message)
             case m.LeaderConfirmed() if message.round == VOTE_ROUND:
@@ -114,6 +119,7 @@ class Dispatcher:
     def _check_request_term(self, peer: str, term: int) -> bool:
         """Return whether a leader's message is current. Send a stale leader our term."""
         if term < self._raft.term:
+            # A reply without `success` or `reset` carries nothing but the term.
             self._raft.send(peer, m.AppendReply(self._raft.term, 0, success=False, reset=False))
             return False
         if self._raft.is_leader and term == self._raft.term:
@@ -122,12 +128,16 @@ class Dispatcher:
         return True
 
     def _check_reply_term(self, peer: str, term: int) -> bool:
-        """Return whether a reply is for this member as leader of the current term."""
+        """Return whether a reply is for this member as leader of the current term.
+
+        A reply with a newer term makes this member a follower in that term.
+        """
         if term > self._raft.term:
             self._raft.step_down(term)
         return self._raft.is_leader and term == self._raft.term and peer in self._raft.peers
 
     def _on_append_reply(self, peer: str, message: m.AppendReply) -> None:
+        """Record a follower's progress, or go back to the index from which it asks for entries."""
         if message.success:
             self._replicator.acknowledged(peer, message.next_index)
             self._handshake.acknowledged(peer, message.next_index)
@@ -173,7 +183,7 @@ class Applier:
         deadline = raft.now() + MAX_APPLY_S
         while True:
             entry = raft.log[raft.applied_index + 1 - raft.log[0].index]
-            kind = entry.command[:1]
+            kind = entry.command[:1]  # the type byte
             command = entry.command[1:]
 
             outcomes: Sequence[Any] = []
@@ -234,7 +244,7 @@ class RaftNode:
         self._sync_gate = SyncGate(
             wal,
             network,
-            self._counts,
+            self._disk_counts,
             timeouts=self.timeouts,
             now=self._now,
             resend_s=1.5 * options.heartbeat_s,  # with every other heartbeat
@@ -259,18 +269,19 @@ class RaftNode:
         header = store.header()
         if header is not None:
             self.raft.applied_index = header.index
+        # Entries and acknowledgements pass through `fixes`, which corrects PySyncObj's defects.
         self.fixes = LogFixes(self.raft, resend_after_s=2 * options.heartbeat_s)
 
         # Leadership, membership, proposals and reads.
         self.election = LeaderElection(
-            self.raft, self._counts, self.timeouts, (shortest_s, longest_s)
+            self.raft, self._disk_counts, self.timeouts, (shortest_s, longest_s)
         )
         self._changes = ConfigChanges(
             self.raft,
             self._configs,
             identity.format_of,
             options.max_format,
-            lambda: self.transfer_leadership(TRANSFER_PAUSE_S),
+            transfer_leadership=lambda: self.transfer_leadership(TRANSFER_PAUSE_S),
         )
         self.proposals = Proposals(
             self.raft, rng.getrandbits(_ID_BITS), self._changes.accepts, self._commit_waiters
@@ -278,18 +289,18 @@ class RaftNode:
         self.handover = Handover(
             self.raft, self.timeouts, self.proposals.pause, probe_s=options.heartbeat_s
         )
-        listed = {member.name: member.peer for member in options.members.members}
+        listed_addresses = {member.name: member.peer for member in options.members.members}
         self.handshake = Handshake(
             self.raft,
             self._configs,
             identity,
-            addresses=AddressBook(options.name, listed),
-            own_address=listed.get(options.name, ""),
+            addresses=AddressBook(options.name, listed_addresses),
+            own_address=listed_addresses.get(options.name, ""),
             max_format=options.max_format,
         )
         self.reads = ReadIndexTracker(
             self.raft,
-            self._counts,
+            self._disk_counts,
             rng.getrandbits(_ID_BITS),
             options.heartbeat_s,
             self._commit_waiters,
@@ -310,7 +321,9 @@ class RaftNode:
             self._snapshot_sender,
             self._commit_waiters,
             options.heartbeat_s,
-            lambda peer: 0 if self.election.is_quiet else network.room(peer),
+            # `room` is how many bytes a peer may be sent now. A leader that has not heard from a
+            # majority for too long is quiet: it sends nothing, so that the others elect a new one.
+            room=lambda peer: 0 if self.election.is_quiet else network.room(peer),
         )
         self._snapshots = Snapshotter(
             self.raft,
@@ -352,14 +365,19 @@ class RaftNode:
         self.handshake.config_changed()
         return config
 
+    # The next three methods are callbacks for the helpers that `__init__` builds.
+
     def _force_snapshot(self) -> None:
         self._snapshots.force()
 
     def _now(self) -> float:
         return self.raft.now()
 
-    def _counts(self) -> bool:
-        """Return whether this member may vote, and its copies count towards a commit."""
+    def _disk_counts(self) -> bool:
+        """Return whether this member may vote, and its copy of the log counts towards a commit.
+
+        That is false while its disk is empty or replaced, and has not caught up.
+        """
         return self._identity.counts
 
     # ------------------------------------------------------------------ events
@@ -406,10 +424,12 @@ class RaftNode:
         """Do everything that is due. Return whether another step may be due at once."""
         raft = self.raft
         if self.handover.postpones_sync():
-            return False  # nothing may be committed before the sync
+            # This leader is timing its followers (`handover`). The rest of the step waits too,
+            # because the leader's own copy must be synced before it counts towards a commit.
+            return False
         self._sync_gate.sync_and_send(raft.term)
 
-        # PySyncObj's tick holds elections, commits and applies.
+        # PySyncObj's tick starts an election that is due, advances the commit index, and applies.
         leadership = self._leadership()
         self.election.adapt_timeouts()
         self.election.before_tick()
@@ -418,6 +438,7 @@ class RaftNode:
         if self._leadership() != leadership:
             self._leader_changed("leadership has changed")
 
+        # Each helper does what is due. `_changes` may append a configuration to the log.
         self._catch_up.tick()
         self.reads.tick()
         self._purger.tick()
@@ -474,6 +495,7 @@ class RaftNode:
 
     def _after_apply(self, index: int) -> None:
         """Run an entry's side effects, and note the followers that must hear of its commit."""
+        # The lag is how far this entry is behind the newest commit that this member knows of.
         newest_commit = self.raft.commit_index
         if not self.raft.is_leader:
             newest_commit = max(newest_commit, self.fixes.leader_commit or 0)
@@ -487,6 +509,7 @@ class RaftNode:
         self._on_applied()
 
     def _on_snapshot_installed(self, index: int) -> None:
+        """Bring the other parts in line with the leader's snapshot, which replaced the state."""
         self._purger.installed()
         self._configs.install(self._machine.configuration, self.raft.log[1:])
         self._identity.save_config(self._configs.applied)
@@ -522,7 +545,7 @@ class RaftNode:
             commit_index=raft.commit_index,
             applied_index=raft.applied_index,
             caught_up=self.has_caught_up,
-            votes=self._counts() and raft.is_voter,
+            votes=self._disk_counts() and raft.is_voter,
             standing=self._standing,
             configuration=self._configs.current,
             cache_token=self._machine.cache_token,
@@ -534,7 +557,11 @@ class RaftNode:
 
     @property
     def _standing(self) -> str:
-        if self._counts() and not self.raft.is_voter:
+        """The word for `EngineStatus.standing`: the disk's standing, or "learner".
+
+        A learner's disk counts, but the configuration does not list it as a voter yet.
+        """
+        if self._disk_counts() and not self.raft.is_voter:
             return "learner"
         return self._identity.standing.name.lower()
 
@@ -543,7 +570,8 @@ class RaftNode:
     def transfer_leadership(self, pause_s: float = FOREVER) -> None:
         """Pause proposals, and as leader ask an up-to-date follower to take over.
 
-        Call it repeatedly until another member leads. The followers are asked in turn.
+        Call it repeatedly until another member leads. The followers are asked in turn. By default
+        the pause never ends, which suits a member that is about to stop.
         """
         self.proposals.pause(pause_s)
         raft = self.raft

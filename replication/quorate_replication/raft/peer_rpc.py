@@ -1,5 +1,8 @@
 """RPC between nodes over their Raft connections.
 
+A node uses `RpcChannel` to ask a peer for its status or a file, and to send receipt signatures.
+`quorate_node.cluster.peer_rpc` defines the content.
+
 These calls need no client address, pass no proxy and never queue behind voters. Their content is
 opaque. A response may never arrive, and consensus does not depend on one. A notification is a
 response with id 0, which older versions drop.

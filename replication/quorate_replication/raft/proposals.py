@@ -1,5 +1,9 @@
 """Proposals: appending or forwarding them, and reporting their results.
 
+A proposal asks for an entry to be added to the log. The leader appends it, and a follower forwards
+it to the leader. It ends as `Committed`, as `Dropped` (it can never be committed), or as
+`Indeterminate` (it may be committed, now or later).
+
 Rule 1: an entry is identified by index and term. Its proposer gets the results when it is applied
 locally, or a definite failure if another entry took its place.
 Rule 2: only a leader appends, and a forwarded proposal only in the term in which it was sent. So a

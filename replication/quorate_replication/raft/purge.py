@@ -1,7 +1,10 @@
 """Purging: removing from disk every entry and snapshot that holds what the state has forgotten.
 
-When the state machine's `purge_mark` changes, the member starts a new log segment, waits for a
-snapshot that covers all older segments, and removes them.
+The state *forgets* data that must not be kept, such as an erased voter (`state.forgetting`).
+The log and older snapshots still hold that data, and ordinary compaction may keep them for long.
+
+The state machine reports this by changing its `purge_mark`, a pair of counters. The member then
+starts a new log segment, waits for a snapshot that covers all older segments, and removes them.
 
 Rule 1: each member purges by itself. It waits for no peer, but entries must be committed before a
 snapshot can cover them.
@@ -58,8 +61,8 @@ class Purger:
         self._installs = 0
         self._purged_for: _Triggers | None = None  # the triggers of the last finished purge
         self._purge: _Purge | None = None
-        self._begin_at: float | None = None
-        self._not_before = 0.0
+        self._begin_at: float | None = None  # None unless a purge is scheduled
+        self._not_before = 0.0  # the end of the pause after the last purge (rule 4)
 
     @property
     def purged(self) -> int:
@@ -70,7 +73,7 @@ class Purger:
     def is_pending(self) -> bool:
         """Whether the disk may hold something that the state has forgotten."""
         triggers = self._current_triggers()
-        has_ever_forgotten = any(triggers.mark)
+        has_ever_forgotten = any(triggers.mark)  # both counters are 0 until then
         return has_ever_forgotten and triggers != self._purged_for
 
     def installed(self) -> None:
@@ -92,6 +95,7 @@ class Purger:
         return _Triggers(self._machine.purge_mark, self._raft.wal.rewinds, self._installs)
 
     def _is_due(self) -> bool:
+        """Schedule a pending purge, and return whether its time has come."""
         if not self.is_pending:
             return False
         now = self._raft.now()

@@ -1,5 +1,10 @@
 """ReadIndex: linearizable reads without a write (Raft dissertation, section 6.4).
 
+A read must see every write that was acknowledged before it began. The *read index* is the commit
+index that the local state must reach for that. A leader may have been replaced without knowing, so
+it first asks its followers whether they still follow it. One such exchange is a *round*, and serves
+all reads that arrived since the previous one.
+
 Rule 1: a read may proceed once the state has applied the leader's commit index as of the request.
 Rule 2: the leader knows that index only after an entry of its own term is committed, and after a
 majority confirmed its leadership later than the request. No disk is touched.
@@ -122,7 +127,11 @@ MAX_WAITING = 20_000
 
 
 class ReadIndexTracker:
-    """This member's pending reads. An unconfirmed round is resent after `resend_s`."""
+    """This member's pending reads. An unconfirmed round is resent after `resend_s`.
+
+    On the leader a read moves from `_queued` to `_rounds`. On a follower it waits in `_forwarded`.
+    Once its index is known, either kind waits in `_to_apply` until that index is applied.
+    """
 
     def __init__(
         self,
@@ -188,6 +197,7 @@ class ReadIndexTracker:
             self._on_index(index, ready)
 
     def _on_index(self, index: int | None, ready: Ready) -> None:
+        """Fail a read that got no index. Otherwise let it proceed once its index is applied."""
         if index is None:
             ready(False)
         elif self._raft.applied_index >= index:
@@ -241,6 +251,7 @@ class ReadIndexTracker:
 
     def _release(self) -> None:
         """Answer the reads of every round that a majority has confirmed."""
+        # A peer that confirms a round also confirms all earlier ones.
         peers = self._raft.voters
         needed_peers = (len(peers) + 1) // 2  # with this member they are a majority
         if needed_peers:

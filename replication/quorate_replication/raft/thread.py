@@ -1,5 +1,8 @@
 """The Raft thread: a member with a real disk and network, in its own event loop.
 
+`RaftEngine` is the `Engine` that a node gives to its `Replica`. It builds a `Driver`, and hands
+each request over to it in the Raft thread.
+
 Calls and callbacks cross threads with `call_soon_threadsafe`, so a slow disk and a slow client do
 not block each other.
 """
@@ -93,7 +96,10 @@ class RaftEngine(Generic[S]):
 
     @property
     def status(self) -> EngineStatus:
-        """The latest status. While the thread hangs, for example on its disk, it has no leader."""
+        """The latest status. While the thread hangs, for example on its disk, it has no leader.
+
+        A thread that hangs cannot update its status. So the reader's thread corrects it here.
+        """
         status = self._driver.status
         timeout_s = HANG_TIMEOUT_S + self._driver.disk_allowance_s
         hang_s = time.monotonic() - self._driver.last_step_at

@@ -1,12 +1,14 @@
 """Adaptive timeouts: how much longer than configured a member waits for its peers.
 
 A sync blocks the Raft thread. On slow disks no round would end within the configured timeouts.
+`extra_s` is therefore added to them. It is the larger of an allowance for this member's own slow
+disk, and a backoff that grows when peers answer late.
 
 Rule 1: a member waits longer while its own syncs are slow, since its peers' may be too. This ends
 with its first quick sync.
 Rule 2 (backoff): a timeout doubles when it has proved too short, and a late vote sets it at once.
 Silence alone proves nothing, so a long time without a majority delays no later election.
-Rule 3: the backoff stays for its own length. Then it halves every `HALF_LIFE_S`, unless slow
+Rule 3: a backoff of N seconds stays for N seconds. Then it halves every `HALF_LIFE_S`, unless slow
 answers keep it up.
 """
 
@@ -93,7 +95,7 @@ class AdaptiveTimeouts:
             self._raise_backoff(SYNCS_PER_ROUND * voters_share_s)
 
     def round_failed(self) -> None:
-        """Double the election timeout."""
+        """Double the election timeout, which is `shortest_s` plus the backoff."""
         self._raise_backoff(self._shortest_s + 2 * self._backoff_s)
 
     def _raise_backoff(self, backoff_s: float) -> None:

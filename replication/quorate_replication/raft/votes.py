@@ -1,7 +1,8 @@
 """A candidate's votes, and when they count.
 
-A voter may lose its disk, and vote again in the same term with a new one. The new disk first waits
-(`membership.CatchUp`), which is safe only against candidates that give up in time.
+A voter may lose its disk, and vote again in the same term with a new one. So the new disk waits
+before it votes (`membership.CatchUp`). But a slow candidate could count the first vote after that
+wait has ended. A candidate therefore asks its voters to confirm votes that arrive late.
 
 Rule 1: a vote counts once.
 Rule 2: a vote counts at once within the longest configured election timeout.

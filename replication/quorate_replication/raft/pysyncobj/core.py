@@ -3,6 +3,8 @@
 PySyncObj provides leader election, the commit rule and the AppendEntries handler. The log, the
 transport, applying, sending and compaction are ours. Peers are identified by member name, and times
 are monotonic seconds.
+
+`peers` and `voters` never include this member. `subclass.EmbeddedSyncObj` sets them.
 """
 
 from collections.abc import Sequence
@@ -15,7 +17,10 @@ from quorate_replication.transport.messages import Entry, Message
 
 REGULAR = b"\x00"
 NO_OP = b"\x01"
-"""PySyncObj's command types; besides them only `CONFIG_ENTRY` may be in our log."""
+"""The type bytes that begin an entry's command: one for the state machine, or an empty one.
+
+They are PySyncObj's. The only other type in our log is `membership.CONFIG_ENTRY`.
+"""
 _ROLES = (Role.FOLLOWER, Role.CANDIDATE, Role.LEADER)  # by PySyncObj's number for each
 
 
@@ -51,7 +56,7 @@ class RaftCore(EmbeddedSyncObj):
 
     @property
     def log(self) -> list[Entry]:
-        """The log; never empty."""
+        """The entries in memory; never empty. Entry `index` is at `log[index - log[0].index]`."""
         return self.wal.log
 
     @property
@@ -85,7 +90,7 @@ class RaftCore(EmbeddedSyncObj):
         self._SyncObj__transferInProgress = False
 
     def next_index(self, peer: str) -> int:
-        """Return the next index to send to a peer."""
+        """Return the next index to send to a peer, or 0 if none is recorded for it."""
         return cast(int, self._SyncObj__raftNextIndex.get(self._nodes[peer], 0))
 
     def set_next_index(self, peer: str, index: int) -> None:
@@ -93,7 +98,7 @@ class RaftCore(EmbeddedSyncObj):
         self._SyncObj__raftNextIndex[self._nodes[peer]] = index
 
     def match_index(self, peer: str) -> int:
-        """Return the last index known to match and be durable on a peer."""
+        """Return the last index known to match and be durable on a peer, or 0 if none is known."""
         return cast(int, self._SyncObj__raftMatchIndex.get(self._nodes[peer], 0))
 
     def is_connected(self, peer: str) -> bool:
@@ -110,7 +115,7 @@ class RaftCore(EmbeddedSyncObj):
         return 2 * count > len(self.voters) + 1
 
     def quorum_heard_at(self) -> float:
-        """Return the latest time since which a majority has replied to this member as leader."""
+        """Return when this leader last heard from a majority: the oldest reply that it needs."""
         needed_peers = (len(self.voters) + 1) // 2  # with this member they are a majority
         if not needed_peers:
             return self.now()
@@ -139,7 +144,7 @@ class RaftCore(EmbeddedSyncObj):
         return cast(TransportAdapter, self._SyncObj__transport)
 
     def handle(self, peer: str, message: Message) -> None:
-        """Let PySyncObj act on a message that was checked."""
+        """Let PySyncObj act on a message. The caller has checked that it may be acted on."""
         self.adapter.on_message(self._nodes[peer], subclass.to_syncobj(message))
 
     def follow(self, peer: str, term: int) -> None:
@@ -156,7 +161,8 @@ class RaftCore(EmbeddedSyncObj):
             "last_log_index": 0,
             "last_log_term": -1,
         }
-        self.adapter.on_message(self._nodes[""], losing_request)  # it is never answered
+        # The sender is a made-up member without a name. A refused vote request gets no answer.
+        self.adapter.on_message(self._nodes[""], losing_request)
 
     def connected(self, peer: str) -> None:
         """Report a new connection to that peer."""
@@ -167,7 +173,10 @@ class RaftCore(EmbeddedSyncObj):
         self.adapter.on_disconnected(self._nodes[peer])
 
     def tick(self, *, is_disk_busy: bool = False) -> None:
-        """Do what is due: elections, commits, applying, heartbeats."""
+        """Do what is due: elections, commits, applying, heartbeats.
+
+        With `is_disk_busy`, skip the periodic `WriteAheadLog.mark`, which needs a sync.
+        """
         self._log_adapter.postpones_mark = is_disk_busy
         self.doTick(0.0)
 

@@ -1,7 +1,15 @@
 """Fixes for PySyncObj 0.3.17's log handling, applied between the transport and its handler.
 
+PySyncObj deletes, acknowledges and commits more than an AppendEntries justifies. `LogFixes` leaves
+the library unchanged, and rewrites the messages that go into it and come out of it.
+
 A message *proves* the part of the follower's log that it shows to match the leader's: everything
-up to its previous entry, and its own entries.
+up to its previous entry, and its own entries. For example, a follower holds entries 1 to 9, and a
+delayed message brings 5 and 6 again. It proves 1 to 6. So 7 to 9 are kept, but this message neither
+acknowledges nor commits them.
+
+A *gap* means that the follower lacks a message's previous entry. It replies with `reset`, and with
+the index from which the leader is to send again.
 
 Rule 1: nothing that a message does not contradict is deleted (Raft figure 2, AppendEntries 3).
 Rule 2: an acknowledgement claims only what its message proved, counts only in its own term, and
@@ -31,7 +39,10 @@ class LogFixes:
         self._proven_index: int | None = None  # set while SyncObj handles an AppendEntries
         self._resent: dict[str, tuple[int, float]] = {}  # each follower's last gap, and its time
         self.leader_commit: int | None = None
-        """The leader's last commit index. SyncObj gets only the proven part."""
+        """The commit index in the last AppendEntries, or None before the first one.
+
+        SyncObj gets only the proven part of it.
+        """
 
     # ------------------------------------------------------------------ a follower's side
 
@@ -43,8 +54,8 @@ class LogFixes:
             self._reject(peer, message)
             return
 
-        # SyncObj deletes everything after the previous entry. So it is given a previous entry
-        # after which nothing is worth keeping (rule 1).
+        # SyncObj deletes everything after the previous entry (against rule 1). So the entries that
+        # the log holds already are cut from the message, and its previous entry moves past them.
         known_count = self._count_known(message)
         proven_index = message.previous_index + known_count
         new_entries = message.entries[known_count:]
@@ -53,7 +64,7 @@ class LogFixes:
             previous = log[proven_index - log[0].index]
             proven_index = new_entries[-1].index
         else:
-            previous = log[-1]
+            previous = log[-1]  # nothing is new, and nothing follows the last entry to be deleted
 
         commit_index = self.commit_only_proven(message, proven_index)
         trimmed = AppendEntries(
@@ -63,7 +74,8 @@ class LogFixes:
 
     def reply(self, message: AppendReply) -> AppendReply:
         """Limit SyncObj's reply to the entries that are proven to match."""
-        if message.reset:  # everything that is committed here matches any leader
+        if message.reset:
+            # Ask for everything after our commit index. What is committed matches any leader.
             return replace(message, next_index=self._raft.commit_index + 1)
         if message.success and self._proven_index is not None:
             return replace(message, next_index=min(message.next_index, self._proven_index + 1))
@@ -103,7 +115,7 @@ class LogFixes:
             raise FailStop(f"the leader contradicts entry {proven_index + 1}, which is committed")
 
     def commit_only_proven(self, message: AppendEntries, proven_index: int) -> int:
-        """Return the commit index to pass to SyncObj."""
+        """Return the commit index to pass to SyncObj (rule 3)."""
         return min(message.commit_index, proven_index)
 
     # ------------------------------------------------------------------ a leader's side
@@ -112,11 +124,15 @@ class LogFixes:
         """Let SyncObj count an acknowledgement of the current term."""
         message = replace(message, next_index=self._within_log(message.next_index))
         if message.reset and self._just_resent(peer, message.next_index):
-            message = replace(message, reset=False, success=False)  # only a sign of life
+            # Other messages that were in flight reveal the same gap (rule 5). Without its flags,
+            # this reply only shows that the follower is alive.
+            message = replace(message, reset=False, success=False)
         previous_next_index = self._raft.next_index(peer)
         if message.counts:
             self._raft.handle(peer, message)
-        elif message.success or message.reset:  # it is sent entries, but its match index stays 0
+        elif message.success or message.reset:
+            # The follower's disk does not count towards a commit yet, so SyncObj must not see the
+            # reply. The follower is sent entries as usual, but its match index stays 0.
             self._raft.set_next_index(peer, message.next_index)
         if not message.reset and self._raft.next_index(peer) < previous_next_index:
             self._raft.set_next_index(peer, previous_next_index)  # an acknowledgement never rewinds
@@ -126,6 +142,7 @@ class LogFixes:
         self._resent.pop(peer, None)
 
     def _within_log(self, index: int) -> int:
+        """Limit a follower's next index to the one after this leader's last entry (rule 2)."""
         return min(index, self._raft.log[-1].index + 1)
 
     def _just_resent(self, peer: str, index: int) -> bool:

@@ -3,7 +3,9 @@
 This subclass overrides private methods, so version 0.3.17 is pinned exactly and checked at start.
 Other modules use it through `core.RaftCore`.
 
-Adapters present our messages, write-ahead log and transport to it.
+`EmbeddedSyncObj`, at the end, is that subclass. The code before it presents our parts in the form
+that the library expects: messages as dictionaries, the write-ahead log as its `Journal`
+(`JournalAdapter`), and the network as its transport (`TransportAdapter`).
 """
 
 import random
@@ -100,7 +102,7 @@ class JournalAdapter:
         self._wal = wal
         self._observer = observer
         self.postpones_mark = False
-        """Set while the disk is slow, because a mark costs a sync that would hold up entries."""
+        """Whether `onOneSecondTimer` skips its mark, whose sync would hold up a slow disk."""
 
     def __len__(self) -> int:
         return len(self._wal.log)
@@ -138,10 +140,13 @@ class JournalAdapter:
         self._wal.note_commit(index)
 
     def getRaftCommitIndex(self) -> int:  # noqa: N802 - PySyncObj's name
-        return max(1, self._wal.commit_index)
+        return max(1, self._wal.commit_index)  # entry 1 is a no-op with which every log begins
 
     def onOneSecondTimer(self) -> None:  # noqa: N802 - PySyncObj's name
-        """Mark the last sync, so that damage to it cannot pass for a torn tail."""
+        """Record in the log that the last sync has finished; see `WriteAheadLog.mark`.
+
+        After a crash, damage to the synced records is then not mistaken for an unfinished write.
+        """
         if not self.postpones_mark:
             self._wal.mark()
 
@@ -172,7 +177,7 @@ class MessageSource(Protocol):
 class TransportAdapter:
     """`SyncObj`'s transport. It passes every outgoing message to the Raft node."""
 
-    ready = True
+    ready = True  # SyncObj's tick holds no election and commits nothing until this is set
 
     def __init__(self, core: MessageSource, _own: NodeLike, _others: Iterable[NodeLike]) -> None:
         self._core = core
@@ -279,11 +284,14 @@ class EmbeddedSyncObj(SyncObj):
         self.election_deadline = 0.0
         """The time at which this member stops waiting for a leader."""
         self.awaits_leader = False
-        """Whether a leader's message, a vote or a candidacy has set that deadline."""
+        """Whether a leader's message, a vote or a candidacy has set that deadline.
+
+        `LeaderElection.deadline` extends only such a deadline when disks or peers are slow.
+        """
         self.last_timeout_s = shortest_s
         """The random election timeout that was drawn last."""
         self.may_campaign = False
-        """Whether this member may campaign in this tick."""
+        """Whether this member may campaign in this tick. `LeaderElection.before_tick` decides."""
         self._log_adapter = JournalAdapter(wal, observer)
         self._nodes = _Nodes()
 
@@ -293,7 +301,7 @@ class EmbeddedSyncObj(SyncObj):
             raftMaxTimeout=longest_s,
             appendEntriesPeriod=heartbeat_s,
             appendEntriesUseBatch=True,  # otherwise it opens a pipe to wake its own thread
-            connectionTimeout=max(2.0, longest_s),  # unused, but asserted
+            connectionTimeout=max(2.0, longest_s),  # unused, but upstream asserts its range
             commandsWaitLeader=False,
             dynamicMembershipChange=False,  # its commands are pickles
             fullDumpFile=None,  # snapshots are ours
@@ -309,7 +317,7 @@ class EmbeddedSyncObj(SyncObj):
                 nodeClass=_Peer,
                 transportClass=TransportAdapter,
             )
-        except AssertionError:
+        except AssertionError:  # upstream validates the timing in `conf` with `assert`
             raise EngineStartError(
                 f"the election timeout must be longer than three heartbeats and end later than it "
                 f"begins: {shortest_s} to {longest_s} s, heartbeat {heartbeat_s} s"
@@ -325,6 +333,7 @@ class EmbeddedSyncObj(SyncObj):
         self.voters = tuple(name for name in config.voters if name != self.name)
         """The other members that vote."""
         self.is_voter = self.name in config.voters
+        """Whether this member is a voter, and not a learner."""
 
     def set_config(self, config: ClusterConfig) -> None:
         """Use this configuration from now on.
@@ -355,7 +364,7 @@ class EmbeddedSyncObj(SyncObj):
         """The deadline that upstream sees: never or now, as `LeaderElection` decided.
 
         Upstream reads the clock itself. A real deadline could pass between our reading and its own,
-        and let it campaign without a pre-vote or while this member does not count.
+        and let it campaign without a pre-vote, or with a disk that may not vote yet.
         """
         return float("-inf") if self.may_campaign else float("inf")
 
@@ -381,7 +390,7 @@ class EmbeddedSyncObj(SyncObj):
     def _SyncObj__applyLogEntries(self) -> bool:  # noqa: N802 - PySyncObj's name
         """Apply what is committed. Upstream retries what raises, and applies it twice."""
         self._apply()
-        return False
+        return False  # True would make upstream send AppendEntries at once
 
     def _SyncObj__sendAppendEntries(self) -> None:  # noqa: N802 - PySyncObj's name
         """Send what followers lack. Upstream knows no back-pressure and floods laggards."""
