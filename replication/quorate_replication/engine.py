@@ -28,13 +28,17 @@ class Role(enum.Enum):
 class PurgeMark(NamedTuple):
     """Changes when the entries and snapshots so far hold data that must leave the disk.
 
-    Both counters are 0 if there never was such data.
+    Both counters are 0 if there never was such data. `state.forgetting` raises them, and
+    `raft.purge` removes the data.
     """
 
     forgotten: int = 0
-    """A counter that is equal on all members at the same index."""
+    """Rises when the state drops data. It is equal on all members at the same index."""
     residue: int = 0
-    """A counter that means nothing to another member, or after a restart."""
+    """Rises for data that only the log holds, such as a late ballot that was refused.
+
+    It means nothing to another member, or after a restart.
+    """
 
 
 @dataclass(frozen=True, slots=True)
@@ -170,7 +174,10 @@ class StateMachine(Protocol[S]):
 
     @property
     def cache_token(self) -> object:
-        """An opaque value that Raft publishes as `EngineStatus.cache_token`."""
+        """A value that changes when the node's caches must be dropped.
+
+        Raft does not look at it, and only publishes it as `EngineStatus.cache_token`.
+        """
         ...
 
     @property

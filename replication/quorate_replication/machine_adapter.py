@@ -16,8 +16,9 @@ from quorate_replication.state.outcome import Outcome
 from quorate_replication.storage.snapshots import SnapshotDamaged
 
 OnCast = Callable[[CastBatch, int], Sequence[str]]
-"""Called in the Raft thread with an entry's sealed ballots and the apply lag. Returns the members
-that sign their receipts. It may take as long as one Raft step."""
+"""Called in the Raft thread with an entry's sealed ballots, and the number of later entries known
+to be committed. Returns the members that sign the ballots' receipts. The leader notifies them of
+the commit at once. It may take as long as one Raft step."""
 
 
 class ElectionMachine:
@@ -98,7 +99,7 @@ class ElectionMachine:
         return (step for step in old_state.dismantle())
 
     def leave_cluster(self) -> None:
-        """Drop the members, their clock readings and the leases.
+        """Drop the members, their clock readings and the leases in the officers' store.
 
         The cluster clock keeps its time, so that no closed election opens again.
         """

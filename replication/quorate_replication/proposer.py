@@ -1,5 +1,8 @@
 """Group commit: requests are batched while earlier batches are in flight.
 
+A request is a list of commands from one caller of `Replica.propose_all`. `Proposer` joins waiting
+requests into a batch, which becomes one log entry, and gives each caller its own outcomes.
+
 A batch costs about the same however many requests it holds. So the next one is sent when it is
 full, or when its `BatchWindow` closes.
 
@@ -33,8 +36,9 @@ MAX_LINGER_S = 0.025
 
 
 class BatchWindow:
-    """An adaptive batch window. It expects as many requests as were concurrent recently.
+    """Decides how long waiting requests are held back, so that more can join their batch.
 
+    It expects as many requests as were concurrent recently, and closes once that many wait.
     A round is one batch's way from being submitted to being applied.
 
     Rule 1: a lone request does not wait, unless there were others a moment ago.
@@ -52,7 +56,7 @@ class BatchWindow:
         self._expected = 0  # the most that were active at once since the last batch
         self._timer: asyncio.Handle | None = None
         self._was_overlapping = False  # whether the timer was set while a round was in flight
-        self._is_due = False
+        self._is_due = False  # whether the timer has expired
         self.last_round_s = 0.0
         """The duration of the last round, set by the proposer."""
 
@@ -269,6 +273,8 @@ class Proposer:
     async def _submit(self, batch: list[_Request]) -> ProposalResult:
         """Propose a batch as one entry, and adapt the timeout to how long it took."""
         status = self._engine.status
+        # A batch is written in the cluster's data format. A new disk may assume too old a format
+        # until it has caught up, unless it has seen the latest one already.
         knows_format = status.votes or status.caught_up
         if status.configuration.format < LATEST_FORMAT and not knows_format:
             return Dropped("a new disk does not know the cluster's data format yet")
@@ -288,6 +294,7 @@ class Proposer:
         result = await await_result(submit, timeout_s)
         took_s = asyncio.get_running_loop().time() - began_at
 
+        # The next timeout is twice what this attempt took, within limits.
         if isinstance(result, Committed):
             self._window.last_round_s = took_s
             self._metrics.committed(took_s, len(entry.commands))

@@ -1,5 +1,9 @@
 """Reads of the state from the node's event loop: local ones, and linearizable ones.
 
+A local read runs a query on this member's state, which may be stale. A linearizable read first
+passes a *barrier*: it waits until that state has every write that was acknowledged before the read
+began (`raft.read_index`). Queries run in the engine's thread, between two entries.
+
 Waking the engine's thread costs more than most queries, and a barrier also costs a round of
 messages. So the requests of one loop iteration share both. None waits for another to arrive.
 
@@ -94,6 +98,7 @@ class Reader:
         reads = self._queued_latest
         self._queued_latest = []
 
+        # Earlier attempts stay in this set, because a late answer to any of them will do.
         unanswered: set[asyncio.Future[bool]] = set()
         while not all(future.done() for _, future in reads):
             confirmed: asyncio.Future[bool] = self._loop.create_future()

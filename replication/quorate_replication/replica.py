@@ -26,6 +26,7 @@ T = TypeVar("T")
 CONFIG_TIMEOUT_S = 2.0
 """The wait for one attempt to change the configuration. Its message may have been lost."""
 MakeEngine = Callable[[Callable[[], None]], Engine[Elections]]
+"""Builds the engine, given the callback that it calls after applying entries."""
 
 
 class Replica:
@@ -78,7 +79,10 @@ class Replica:
 
     @property
     def cluster_us(self) -> int:
-        """The cluster clock in the local state. One number can be read while a batch is applied."""
+        """The cluster clock in the local state, in microseconds since 1970 UTC.
+
+        It is read directly, without `read`: a single number is never seen half updated.
+        """
         return self._engine.state.clock.now_us
 
     async def propose(self, command: pb.Command, timeout_s: float) -> Outcome:
@@ -118,7 +122,7 @@ class Replica:
             async with asyncio.timeout(timeout_s):
                 while True:
                     current = await self.read_latest(lambda state: state.cluster_config, timeout_s)
-                    if current is not None:
+                    if current is not None:  # None until the leader has logged the first one
                         wanted = make_next(current)
                         if wanted == current:
                             return current
@@ -147,7 +151,7 @@ class Replica:
         await self._reader.read_latest(lambda _: None, timeout_s)
 
     async def send_clock(self, timeout_s: float) -> None:
-        """Commit this member's clock reading. Raises ClusterError."""
+        """Commit this member's clock reading, in a batch without commands. Raises ClusterError."""
         await self._proposer.propose((), timeout_s)
 
     def hand_over(self) -> None:

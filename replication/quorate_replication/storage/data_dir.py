@@ -1,7 +1,8 @@
 """The member file (`member.json`), and the checks of a data folder at startup.
 
 The file records the member's identity, its starts and its known peers. It is strict JSON. Its last
-field is the CRC-32C of all earlier bytes, so a flipped bit is not blamed on a peer.
+field is the CRC-32C of all earlier bytes, so a flipped bit is not blamed on a peer. `identity` uses
+the file, and explains incarnations, runs and standings.
 
 Its version is the newest data format that the log may hold. A program that cannot read the log
 therefore refuses the folder. Until a format is enabled, the previous version can still use it.
@@ -124,6 +125,7 @@ def _parse(data: bytes) -> MemberFile | int:
         if version > LATEST_FORMAT:
             return version
 
+    # "roster" is the stored name of the cluster configuration, and "seats" that of its members.
     if "roster" in content:
         config = _parse_config(content["roster"])
     else:

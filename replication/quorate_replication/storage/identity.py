@@ -4,19 +4,23 @@ Each data folder is an *incarnation*, identified by 16 random bytes. A member wh
 has forgotten its votes. Under its old name it could vote twice in a term, or let a commit rest on
 entries that it has lost.
 
+So members remember each other's incarnations, and `NodeIdentity` checks them in every handshake. A
+*run* is one start of a node on its disk, and has a number and a random id. A member's *standing*
+says whether its disk counts in elections and commits (`transport.messages.Standing`).
+
 Rule 1: an unknown incarnation of a known member is rejected unless it declares itself new, and then
 replaces the known one. It declares this until every peer has met it, so that a peer that was down
 does not reject it later.
 Rule 2: only the latest known start of an incarnation, or a successor, is accepted. Each start lists
 the run ids of earlier ones. This detects a restored older copy and a second running copy, however
 often they were started. A rejected folder records this and never starts again.
-Rule 3: an empty folder bootstraps a cluster with the members that its marker names. Without a
-marker it does so only if there are other members and none of them knew another incarnation. A new
-member counts once it has everything committed, including the configuration.
+Rule 3: an empty folder bootstraps a cluster with the members that its marker (`newborn.json`)
+names. Without a marker it does so only if there are other members and none of them knew another
+incarnation. A new member counts once it has everything committed, including the configuration.
 Rule 4: what a member learns, and its own start, is on disk before anything depends on it. A crash
 in between only skips a start number.
-Rule 5: the log defines the members, and this folder does until then. Settings only help to find
-them, because two lists could form two majorities.
+Rule 5: the log defines the members. Until it holds a configuration, the member file does. Settings
+only help to find them, because two lists could form two majorities.
 Rule 6: a disk that counts keeps its membership entry. If the log adds its name again, that is for
 another disk: this one was declared lost, and stops even without a new handshake.
 """
@@ -66,7 +70,10 @@ def build_hello(member: MemberFile, run: bytes, peer: str, version: int) -> Hell
 
 
 def _previous_runs(member: MemberFile, peer: str) -> tuple[bytes, ...]:
-    """Return the runs by which a peer may know this disk; an answer may have been lost."""
+    """Return the run ids by which a peer may know this disk, or () if it never welcomed us.
+
+    The peer may know a later run than the last one that it answered, if its `Welcome` was lost.
+    """
     known = member.known.get(peer)
     if known is None or not known.answered:
         return ()
@@ -101,10 +108,12 @@ def check_caller(
         return None  # it may be a member that we do not know yet, even the leader
 
     # A member that is being removed is accepted until its removal is applied.
-    entry = current.get(hello.name) or applied.get(hello.name)
+    membership = current.get(hello.name) or applied.get(hello.name)
     has_new_disk = hello.standing is Standing.REPLACING
-    if entry is not None:
-        if has_new_disk or hello.config_number >= entry.since:
+    if membership is not None:
+        # A disk that has seen the configuration which added this name belongs to this member, and
+        # not to an earlier one of the same name.
+        if has_new_disk or hello.config_number >= membership.since:
             return None
         if hello.standing is Standing.ASKING:
             return RejectReason.OTHER_INCARNATION  # an emptied disk, not a removed member's
@@ -128,7 +137,7 @@ class NodeIdentity:
         """Use `open`."""
         self._disk = disk
         self._member = member
-        self._welcomed_by: set[str] = set()
+        self._welcomed_by: set[str] = set()  # the peers that have accepted this run
         self._run = bytes(INCARNATION_BYTES)  # this start's random id; see `record_start`
         self._peer_formats: dict[str, int] = {}  # from each peer's last handshake
 
@@ -247,7 +256,8 @@ class NodeIdentity:
 
     def caught_up(self) -> None:
         """Let a new disk count, now that it has all committed entries. Raises DiskFailure."""
-        if self.standing is not Standing.REPLACING or not self.config.number:  # rule 3
+        # Configuration number 0 means that none from the log is saved here yet (rule 3).
+        if self.standing is not Standing.REPLACING or not self.config.number:
             return
         is_known_to_all = self._is_welcomed_by_all(self.config)
         standing = Standing.VOTER if is_known_to_all else Standing.REPLACED
@@ -316,6 +326,7 @@ class NodeIdentity:
         if known.answered != self._run:
             self._save(self._member.with_peer(peer, replace(known, answered=self._run)))
 
+        # In these two standings a member becomes an ordinary voter once every peer has accepted it.
         awaits_peers = self.standing in (Standing.ASKING, Standing.REPLACED)
         if awaits_peers and self._is_welcomed_by_all(current):
             self._save(self._member.with_standing(Standing.VOTER))

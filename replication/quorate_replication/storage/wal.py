@@ -1,6 +1,11 @@
 """The write-ahead log: Raft's log, term and vote, append-only and checksummed.
 
-Its files and user-facing messages call it the journal.
+Its files and user-facing messages call it the journal. Every change is a *record*, appended to the
+newest of a series of files, the *segments* (`wal_format`). The entries are also kept in memory.
+
+A crash during a write may leave a *torn tail*: a last record that is incomplete. It was never
+acknowledged, so it is cut off at the next start. Damage to a synced record must be refused instead.
+To tell the two apart, each record states how far the log was synced when it was written.
 
 Rule 1: a write is durable only once `sync` has returned.
 Rule 2: a file is changed only by appending, and by truncating a torn tail when it is opened.
@@ -8,8 +13,8 @@ Rule 3: the files alone always determine the log, whichever unsynced bytes and w
 unsynced creation or removal reached the disk.
 Rule 4: after a disk error the files' content is unknown, and the log refuses any use.
 
-Damage to an entry synced since the last `mark` looks like an unfinished write. Calling `mark` once
-a second and at close keeps that window short.
+No record vouches for the last sync until another one follows, so damage there looks like a torn
+tail. `mark` writes a record for that purpose. It is called once a second and at close.
 """
 
 from collections.abc import Generator
@@ -212,7 +217,11 @@ class WriteAheadLog:
 
     @property
     def log(self) -> list[Entry]:
-        """The entries. Do not change them. The first may be a sentinel, which must not be sent."""
+        """The entries. Do not change them.
+
+        The first may be a sentinel, which must not be sent. It stands for an entry that a snapshot
+        has replaced, and has only that entry's index and term.
+        """
         return self._state.log
 
     @property
@@ -336,7 +345,7 @@ class WriteAheadLog:
         """
         self._writer.check_usable()
         if self._written_commit_index != self.commit_index:
-            self._write_commit()
+            self._write_commit()  # any record will do as a mark
         elif self._writer.needs_mark:
             self._write(Mark())
 
@@ -366,7 +375,7 @@ class WriteAheadLog:
             if not self._writer.usable:
                 return None
             self.sync()
-            self.mark()
+            self.mark()  # it can vouch only for records that are synced already
             self.sync()
             return self._state.segments[-1].name, self._writer.size
         finally:

@@ -6,8 +6,8 @@ A record is: magic (4 bytes), CRC-32C of the rest, payload length (u32), sequenc
 Rule 1: sequence numbers start at 1 and increase by one across all segments.
 Rule 2: `durable` is the highest sequence number known to be synced when the record was written. So
 a valid record proves that damage up to that number is corruption, not an unfinished write.
-Rule 3: the CRC is seeded with the incarnation, which only members know. So a client cannot embed
-bytes in a command that would pass for a record.
+Rule 3: the CRC is seeded with the incarnation, the disk's random id, which only members know. So a
+client cannot embed bytes in a command that would pass for a record.
 
 A segment `journal-%020d` is named after its first sequence number. It holds: magic (8 bytes),
 format version (u32), first sequence number (u64), their CRC-32C, then records.
@@ -91,7 +91,7 @@ class Begin:
 
 @dataclass(frozen=True, slots=True)
 class Mark:
-    """A record that carries only its `durable` field."""
+    """A record without a payload. Its `durable` field proves that earlier records were synced."""
 
 
 Body = Entry | Truncate | SaveVote | Commit | Reset | Begin | Mark

@@ -1,5 +1,8 @@
 """Read-only recovery of the write-ahead log from its segments.
 
+`recover` replays the records of every segment into a `LogState`, and reports what a crash has left
+to clean up. `wal` does that cleaning, and explains segments and torn tails.
+
 Rule 1: only the newest segment may have a torn tail. Older ones were synced before it was created,
 so damage in them, or a gap between segments, is corruption.
 Rule 2: a newest segment without a header and first record was being created at the crash, and is
@@ -34,7 +37,7 @@ from quorate_replication.storage.wal_format import (
 from quorate_replication.transport.messages import Entry
 
 NO_OP = b"\x01"
-"""The command of a sentinel: only its type byte."""
+"""The command of a sentinel, the stand-in for an entry that a snapshot has replaced."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -54,7 +57,8 @@ class LogState:
 
     Rule 1: indexes are consecutive. The first entry may be a sentinel with only an index and term.
     Rule 2: appends go to the newest segment. So once a snapshot covers the entry that was the last
-    when a segment began, all older segments can be removed. `Begin` gives the sentinel.
+    when a segment began, all older segments can be removed. That segment's `Begin` record then
+    gives the sentinel's index and term.
     """
 
     log: list[Entry] = field(default_factory=list[Entry])

@@ -3,6 +3,9 @@
 A frame is a four-byte length, a type byte, fixed fields and an optional tail. A type's byte and
 fields never change; a change needs a new type or a new PROTOCOL_VERSION.
 
+One `Layout` describes each kind of message, for both `encode` and `decode`. The table of layouts is
+`_LAYOUTS`, near the end. The tail is the part of variable length: `Blob`, `Names` or `Entries`.
+
 Rule 1: numbers are big-endian, flags are 0 or 1, and enum values are known. All else is refused.
 Rule 2: a length never causes an allocation: the bytes that it counts must be in the frame.
 Rule 3: no bytes may follow the message.
@@ -152,6 +155,7 @@ class Names(NamedTuple):
             self._check_text(attribute, text)
             values[attribute] = _check_complete(text, length).decode()
 
+        # Whatever follows the texts is run ids. In a layout without them, nothing may follow.
         if self.runs:
             starts = range(offset, len(frame), INCARNATION_BYTES)
             runs = tuple(
@@ -309,7 +313,8 @@ def encode(message: Message | HandshakeMessage) -> bytes:
     layout = _BY_CLASS.get(type(message))
     if layout is None:
         raise WireError(f"{type(message).__name__} is no message")
-    if isinstance(message, Hello) and not message.format:  # it is for a peer of an older version
+    if isinstance(message, Hello) and not message.format:
+        # It is for a peer of an older protocol version. Version 1 has no start count either.
         layout = _HELLO_V2 if message.starts else _HELLO_V1
     try:
         frame = layout.pack(message)

@@ -1,5 +1,8 @@
 """Inbound connections: authenticates peers, then only receives from them.
 
+A caller completes TLS, sends `Hello`, and is answered with `Welcome` or `Rejected`. It counts as
+unauthenticated until it is welcomed. A *run* is one start of a node. `Hello` holds its random id.
+
 Rule 1: at most MAX_UNAUTHENTICATED connections are unauthenticated. One more evicts a random one.
 If it evicted the oldest, a flood could evict every member.
 Rule 2: the certificate must name another node, and `Hello` must agree. The handshake handler
@@ -43,7 +46,7 @@ MAX_UNAUTHENTICATED = 64
 DEADLINE_STEPS = 10
 """The handshake's timeout is slept in this many parts; see `Listener._expire`."""
 SETTLING_SHARE = 1 / 5
-"""In this first share of a duplicate check, the previous run's messages are still ignored."""
+"""In this first share of a duplicate check (rule 4), the previous run's messages are ignored."""
 
 
 class Listener:
@@ -216,7 +219,7 @@ class InboundConnection(Connection):
 
     def on_message(self, message: Message | HandshakeMessage) -> None:
         self.last_message_at = self._loop.time()
-        if isinstance(message, Hello) and not self.run:
+        if isinstance(message, Hello) and not self.run:  # its first `Hello`
             self.incarnation = message.incarnation
             self.run = message.run
             self._check_duplicate(message)
@@ -244,7 +247,8 @@ class InboundConnection(Connection):
         if previous is None:
             self._ask_handshake_handler(hello)
         elif previous.incarnation != self.incarnation and not hello.standing.is_new_disk:
-            self._ask_handshake_handler(hello)  # another disk is not a copy of the previous one
+            # This is another disk, and no copy of the previous one. The handler judges it.
+            self._ask_handshake_handler(hello)
         else:
             wait_s = self._local.timeouts.duplicate_check_s
             silent_since = self.last_message_at + wait_s * SETTLING_SHARE

@@ -265,7 +265,10 @@ class NoReadIndex:
 
 @dataclass(frozen=True, slots=True)
 class ConfirmLeader:
-    """The leader's check that the receiver still follows it in `term`. `round` counts up."""
+    """The leader's check that the receiver still follows it in `term`. `round` counts up.
+
+    Round 0 is a candidate's check that the receiver still has its vote (`raft.votes`).
+    """
 
     term: int
     round: int
