@@ -7,5 +7,8 @@
 - `sections.py` and `certificate.py` collect the words, charts and tables for the templates.
 - `export.py` writes JSON, CSV and HTML.
 
+A parameter `words` is a `sentences.CountWording`: one question with its result, and the means to
+format its names and figures. A parameter `gettext` translates an English text.
+
 Nothing depends on a clock, an address or the locale, so equal results give equal bytes.
 """

@@ -20,8 +20,9 @@ class Certificate:
     Attributes:
         facts: labels with their values. An empty value is a line to fill in by hand.
         corrections: sentences on what officers have changed since the announcement.
-        hashes: labels with the values by which anybody can check the result. They are small print
-            below the signatures, as are the first two sentences of `about_sealed`.
+        small_print: the heading of the small print below the signatures.
+        hashes: labels with the values by which anybody can check the result. They are small print.
+        about_sealed: see `Publication`. Its first two sentences are small print too.
         signers: the roles of those who sign.
         blanks: the labels of the lines that each signer fills in.
     """

@@ -38,10 +38,11 @@ class Row:
     """One choice in a chart.
 
     Attributes:
-        figure: its votes, place or grade.
-        aside: its percentage, or its change since the previous round.
+        figure: its votes, its head-to-head wins or its middle grade.
+        aside: its percentage, its place, or its change since the previous round.
         marks: words such as "elected".
         note: further figures.
+        segments: the parts of its bar, end to end.
         threshold: where the line for the votes needed is; "" for none.
     """
 
@@ -77,6 +78,7 @@ def totals_chart(words: CountWording) -> Chart:
     else:
         chart = _build_counts_chart(words)
 
+    # The chart has its rows in ballot order. Sort them, and mark what became of each choice.
     rows = list[Row]()
     for choice in best_first(words):
         if choice in result.withdrawn:
@@ -94,7 +96,8 @@ def best_first(words: CountWording) -> list[int]:
     if words.question.counting_method.is_motion:
         return list(choices)
 
-    # Each step adds choices to the end. A choice's first occurrence decides.
+    # Several orders are joined, the most telling first: the method's own, that of the rounds, and
+    # that of the totals. A choice takes the place of its first occurrence.
     order = [choice for level in result.order for choice in level]
     if result.rounds:
         order += result.elected
@@ -105,7 +108,10 @@ def best_first(words: CountWording) -> list[int]:
 
 
 def _staying_power(result: Result, choice: int) -> list[int]:
-    """Return a sort key that puts first the choices that stayed longest in the count."""
+    """Return a sort key that puts first the choices that stayed longest in the count.
+
+    It compares the votes of the last round, then those of the round before, and so on.
+    """
     return [-count_round.votes[choice] for count_round in reversed(result.rounds)]
 
 
@@ -194,7 +200,7 @@ def _build_counts_chart(words: CountWording) -> Chart:
     majority = question.required_majority
     base_name = (majority or Majority()).of
 
-    # `base` is what the percentages are of. Points have none.
+    # `base` is what the percentages are of. It is 0 for points, which get no percentages.
     if question.kind == "scoring":
         base = 0
         full_bar = result.valid * question.best
@@ -206,6 +212,7 @@ def _build_counts_chart(words: CountWording) -> Chart:
 
     rows = list[Row]()
     for choice, votes in enumerate(result.counts):
+        # A majority of yes and no votes ignores abstentions, so they get no percentage.
         is_outside_base = is_motion and choice == ABSTAIN and base_name.startswith("yes")
         share = ""
         if not is_outside_base:
@@ -231,7 +238,7 @@ def _build_counts_chart(words: CountWording) -> Chart:
 
 
 def _list_deciding_thresholds(question: Question) -> list[Threshold]:
-    """Return the share, if any, that a percentage must not seem to reach or to miss."""
+    """Return the threshold that decides the question, if any, for `percentage` to round safely."""
     if question.required_majority:
         return [question.required_majority.threshold]
     if question.threshold:
@@ -240,7 +247,10 @@ def _list_deciding_thresholds(question: Question) -> list[Threshold]:
 
 
 def _find_first_threshold(words: CountWording) -> tuple[int, str]:
-    """Return the line in the totals, and its label: a majority, a threshold or the first quota."""
+    """Return where the totals chart has its line, and the line's label; (0, "") for no line.
+
+    The line is at the majority, the lists' threshold or the first round's quota, in `Result.unit`.
+    """
     result = words.result
     if result.decision in {"no-quorum", "undecided"}:
         return 0, ""
@@ -272,7 +282,8 @@ def _build_yes_votes_chart(words: CountWording) -> Chart:
     rows = list[Row]()
     for choice, (no, abstain, yes) in enumerate(result.grades):
         needed = result.needed_by_choice[choice]
-        base = result.base or (yes + no + invalid)  # which may differ by candidate
+        # `result.base` is 0 if the base differs by candidate.
+        base = result.base or (yes + no + invalid)
         rows.append(
             Row(
                 name=words.names[choice],
@@ -354,7 +365,7 @@ def _votes_needed_in(words: CountWording, count_round: Round) -> int:
     """Return the votes that win in a round; 0 if no number does."""
     if words.question.counting_method.transfers_surplus:
         return count_round.quota or words.result.quota
-    if words.question.kind == "ranking":
+    if words.question.kind == "ranking":  # an instant runoff
         return sum(count_round.votes) // 2 + 1
     return 0
 
@@ -362,7 +373,7 @@ def _votes_needed_in(words: CountWording, count_round: Round) -> int:
 def _build_round_rows(
     words: CountWording, order: Sequence[int], count_round: Round, previous_round: Round, scale: int
 ) -> Iterator[Row]:
-    """Yield a row for each choice that is still in a round, and for the votes that nobody has."""
+    """Yield a row for each choice that is still in a round, then the exhausted and cut votes."""
     gettext = words.gettext
     unit = words.result.unit
     needed = _votes_needed_in(words, count_round)

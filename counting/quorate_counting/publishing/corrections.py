@@ -1,4 +1,9 @@
-"""The wording of what officers have changed since an announcement."""
+"""The wording of an election's corrections: what officers have changed since its announcement.
+
+They may have added members, replaced codes, moved the end or put a notice on the ballot. A restore
+from a backup, and ballots that members dispute, are reported too. `publication.Corrections` has the
+facts, and `doubts.py` explains disputes and paper marks.
+"""
 
 from collections.abc import Callable, Iterator
 from itertools import pairwise
@@ -28,9 +33,8 @@ def describe_corrections(
 ) -> list[str]:
     """Return a sentence for each kind of correction, and for each notice; often none.
 
-    The sentences have times only with `format_time`. `name` formats a notice's text, as in
-    `sections`.
-    `describe_dispute` compares the disputed ballots with the margin.
+    The sentences have times only with `format_time`. `name` formats a notice's text for use in a
+    sentence. Whether disputed ballots matter to a question is for `describe_dispute` to say.
     """
     corrections = publication.corrections
     sentences = [*_describe_restore(corrections, gettext, format_time)]
@@ -145,7 +149,8 @@ def describe_dispute(
 def describe_effect(words: CountWording, effect: Effect, *, of_marks: bool) -> str:
     """Return what disputes mean for a question.
 
-    `of_marks` says that some of them are about paper marks, which need not have a ballot.
+    `of_marks` says that some disputes may be about paper marks. A mark need not have a ballot, so
+    the sentence then does not claim that the disputed ballots are in the count.
     """
     gettext = words.gettext
     sentences = {
@@ -172,7 +177,7 @@ def describe_effect(words: CountWording, effect: Effect, *, of_marks: bool) -> s
 
 
 def swayed_by_disputes(publication: Publication) -> list[Question]:
-    """Return the questions whose outcome disputed ballots may have changed."""
+    """Return the questions for which it is not certain that the disputes changed nothing."""
     if not publication.corrections.disputed.voters:
         return []
     return [

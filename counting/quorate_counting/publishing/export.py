@@ -1,7 +1,7 @@
 """Writers for a result as JSON, CSV and standalone HTML.
 
-The page needs no scripts or network, and its template escapes everything. The CSV has one row for
-each choice in each round:
+The page needs no scripts or network, and its template escapes everything. The CSV has one figure or
+fact in each row, such as a choice's votes in one round. Its column `what` says which. Its rules:
 
 1. Every row has all columns, so that it can be filtered and sorted.
 2. A cell that begins like a formula gets an apostrophe, against CSV injection. Control and
@@ -114,7 +114,10 @@ def write_json(publication: Publication) -> bytes:
 
 
 def _reword_for_programs(fingerprint_note: str) -> str:
-    """Return the note with the words by which programs find the fingerprint in JSON and CSV."""
+    """Return the note on the fingerprint as JSON and CSV have it.
+
+    People read "Secret ballot", but programs look for "Sealed election" to find the fingerprint.
+    """
     return fingerprint_note.replace("Secret ballot", "Sealed election")
 
 
@@ -131,7 +134,8 @@ def _result_json(publication: Publication) -> dict[str, object]:
     if not any(result.casting_vote for result in publication.results):
         return {"result": committed}
 
-    # `content` is parsed again, since `publication.results` also show the doubts.
+    # Apply the casting votes to the committed results. `publication.results` have them already, but
+    # have also been changed for withheld and uncounted ballots, which `result` must not show.
     decided = list[object]()
     written_results = committed["questions"]
     for (question, shown), written in zip(publication.counted, written_results, strict=True):
@@ -198,7 +202,10 @@ def _paper_rows(paper: PaperCount) -> Iterator[_CsvRow]:
 
 
 def _list_notes(publication: Publication) -> list[str]:
-    """Return the corrections and the notes on a sealed election, its fingerprint in both forms."""
+    """Return the corrections, and the notes on a sealed election.
+
+    The note on its fingerprint comes for programs first, and then for people if that differs.
+    """
     notes = describe_corrections(publication, name=str)
     if publication.about_sealed:
         fingerprint_note = _reword_for_programs(publication.about_sealed[0])
@@ -310,11 +317,12 @@ def _decision_rows(words: CountWording) -> Iterator[_CsvRow]:
         for name, seats in zip(names, result.seats_by_choice, strict=True):
             yield _CsvRow("seats won", name, str(seats))
     for choice in (*result.runoff, *result.dropped, *result.withdrawn):
+        # The last of a choice's marks says that it goes to the run-off, was dropped or withdrew.
         yield _CsvRow(marks(words, choice)[-1], names[choice])
 
 
 def _heads_rows(words: CountWording) -> Iterator[_CsvRow]:
-    """Yield a motion's second count, if it has one."""
+    """Yield a motion's count by heads, if it needs two majorities."""
     heads = words.result.heads
     if heads is None:
         return

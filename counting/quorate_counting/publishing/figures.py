@@ -14,7 +14,10 @@ def describe_figures(words: CountWording) -> str:
 def describe_each_measure(
     words: CountWording, describe: Callable[[CountWording], str]
 ) -> Iterator[str]:
-    """Yield a sentence on each of a question's counts. Weighted ones begin with their measure."""
+    """Yield what `describe` says of the count, and of the count by heads if a motion has both.
+
+    For a weighted question, each sentence begins with its measure, such as "By weight:".
+    """
     gettext = words.gettext
     sentence = describe(words)
     if words.weighted:

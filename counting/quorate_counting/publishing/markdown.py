@@ -1,7 +1,8 @@
 """Descriptions and statements: text as it was typed, with a few marks of Markdown.
 
-A motion's wording is what members decide on, so CommonMark is the wrong grammar: it renumbers
-clauses, joins lines, and takes `2*40` or `> 50` for markup.
+The marks are `*emphasis*`, `**bold**` (both also with underscores), code in backticks, links and
+headings. A motion's wording is what members decide on, so CommonMark is the wrong grammar: it
+renumbers clauses, joins lines, and takes `2*40` or `> 50` for markup.
 
 Rule 1. Every line stays a line, with its indentation and its own number or sign.
 Rule 2. Only these marks are consumed: a pair around whole words in one line, the brackets of a
@@ -26,20 +27,27 @@ from quorate_counting.display import visible
 _CONTROLS = re.compile("[\x00-\x1f\x7f-\x9f\u202a-\u202e\u2066-\u2069]")
 _LINE_BREAK = re.compile("\r\n|[\n-\r\x85\u2028\u2029]")
 _HEADING = re.compile(r"#{1,6} +(.+)")
-_ITEM = re.compile(r" *([-+*\u2022]|[0-9]+[.)]|[a-z]\)| ) ")  # or an indented line
+_ITEM = re.compile(r" *([-+*\u2022]|[0-9]+[.)]|[a-z]\)| ) ")
+"""The start of a list's item: a bullet, "1.", "1)", "a)", or an indentation."""
 _QUOTATION = re.compile(r"> [^0-9]|>$")
+"""The start of a quoted line. "> 50" is a comparison, and no quotation."""
 _QUOTES = r"\"'\xab\xbb\u2018-\u201e"
 _NOT_URL = r" \xa0<>()"
 _URL = (
+    # A host without a user's name, or "mailto:".
     rf"(?:https?://[^{_NOT_URL}/\\?#@]+(?=[/?#)>])|mailto:)"
+    # The rest, in which round brackets come only in pairs.
     rf"(?:[^{_NOT_URL}]|\([^{_NOT_URL}]*\))*"
 )
 _SPAN = re.compile(
     rf"\[(?P<label>[^\[\]<]+)\]\((?P<target>{_URL})\)"
     rf"|<(?P<url>{_URL})>"
     r"|<(?P<mail>[\w.+-]+@[\w.-]+)>"
+    # An opening mark at the start of a word. One `*` before a digit, "(" or "-" is arithmetic.
     rf"|(?P<before>^|[ \xa0(\[{_QUOTES}])(?P<mark>\*{{2,3}}|\*(?![0-9(-])|_{{1,3}}|`)"
+    # The words, which neither begin nor end with a space, up to the next mark of that kind.
     r"(?![ \xa0*_.,:)\]])(?P<words>(?:(?!(?P=mark)).)*?[^ \xa0*_`(\[])(?P=mark)"
+    # The closing mark must be at the end of a word.
     rf"(?=$|[ \xa0.,;:!?)\]{_QUOTES}-])",
     re.ASCII | re.IGNORECASE,
 )

@@ -12,7 +12,9 @@ from quorate_counting.display import isolated, visible
 from quorate_counting.publishing.markdown import to_html
 
 _ISOLATED = re.compile("\u2068([^\u2068\u2069]*)\u2069")
+"""A name between the two marks that `display.isolated` puts around it."""
 _DECIMALS = re.compile(r"(?<=[0-9])[.,][0-9]{5,}$")
+"""The decimals of a transfer: five under the Scottish rules, and nine under Meek's."""
 
 
 def names(sentence: str) -> Markup:

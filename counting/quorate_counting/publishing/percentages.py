@@ -21,21 +21,24 @@ def percentage(
     """Return `part` as a percentage of `whole`; "" if that is 0."""
     if not whole:
         return ""
-    shares = [
+    # The thresholds that are fractions. A fixed number is no percentage.
+    fractions = [
         (threshold, threshold.denominator) for threshold in thresholds if threshold.denominator
     ]
 
     # Add decimals until the percentage differs from each limit that the exact share differs from.
     limits = [(0, 1), (1, 1)]  # 0% and 100%
-    limits += [(threshold.numerator, denominator) for threshold, denominator in shares]
+    limits += [(threshold.numerator, denominator) for threshold, denominator in fractions]
     decimals = 1
     while any(_looks_equal(part, whole, limit, decimals) for limit in limits):
         decimals += 1
     rounded = _round(part, whole, decimals)
 
-    # Exactly on a threshold that has no decimal form: 66.7% would look like more than 2/3.
+    # A share may be exactly on a threshold that has no decimal form. Rounding must not move it to
+    # the wrong side: 66.7% would look like more than 2/3. Thirds are then written as fractions, and
+    # any other share is rounded the other way.
     rounding_error = rounded * whole - part * 100 * 10**decimals
-    for threshold, denominator in shares:
+    for threshold, denominator in fractions:
         is_on_threshold = part * denominator == threshold.numerator * whole
         misleads = rounding_error > 0 if threshold.more_than else rounding_error < 0
         if is_on_threshold and misleads:

@@ -1,4 +1,8 @@
-"""The data of a published result: the election's definition and its counts."""
+"""The data of a published result: the election's definition and its counts.
+
+A `Publication` is the input of every page, certificate and export. `Publication.read` makes one
+from the result that a node returns, and `doubting` adds the ballots that its count lacks.
+"""
 
 import json
 from base64 import urlsafe_b64decode
@@ -49,7 +53,11 @@ class Corrections:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class PaperCount:
-    """The paper ballots in a result. A mark without a paper is no ballot."""
+    """The paper ballots in a result.
+
+    A *mark* records that a member votes on paper. It counts as a ballot only once the tellers
+    have entered a paper for it.
+    """
 
     ballots: int = 0
     marks: int = 0
@@ -70,17 +78,19 @@ class Publication:
 
     Attributes:
         voted: the number of ballots.
-        content: the result's canonical JSON. Empty if JSON cannot hold the election's end.
+        content: the result's canonical JSON. Empty if the election ends too late for a JSON
+            number, and for a publication `from_counts`.
         committed: the result's hash is in the replicated log, and a node that counts another result
             stops. This holds for every election that officers announce.
-        about_sealed: for a sealed election, its fingerprint, who held its keys, and then sentences
-            on any irregularities and on whether it is final.
+        about_sealed: sentences on a sealed (secret) election: its fingerprint, who held its keys,
+            and then any irregularities and whether it is final. Empty for any other election.
         electorate: everybody who was entitled at any time while voting was open, if known.
         voted_weight: the sum of the weights of those who voted, if known.
         opened_us: when voting opened, in microseconds since 1970 UTC; 0 if unknown.
         closed_us: when it closed, which officers may have changed; 0 if unknown.
         corrections: what officers have changed since the announcement.
-        heading: the title of a meeting's vote. A secret vote's definition has only its name.
+        heading: the title of a meeting's vote; "" for any other election. It is needed because the
+            definition of a secret vote in a meeting has only the vote's name.
         paper: the paper ballots, if the election allowed any. `voted` includes them.
         tellers: the people who counted the paper ballots, if known. Only the certificate names
             them.
@@ -155,9 +165,10 @@ class Publication:
         return cls(name, definition, (result,), sum(counts))
 
     def doubting(self, doubts: Doubts) -> "Publication":
-        """Return the publication with the ballots that its count lacks.
+        """Return the publication as it is shown beside the ballots that its count lacks.
 
-        They change `results`, but not `content`.
+        Those are withheld ballots and absent papers; see `doubts.py`. They change `results`, but
+        not `content`.
         """
         results = (
             assess(question, result, doubts, weighted=self.definition.is_weighted(question)).result
@@ -180,12 +191,15 @@ class Publication:
 
     @property
     def has_heads(self) -> bool:
-        """Whether `voted` is known. A show of hands may have only weights."""
+        """Whether `voted` is known. Of a show of hands, only the weights may have been recorded."""
         return bool(self.voted) or not self.definition.by_hands
 
     @property
     def has_weights(self) -> bool:
-        """Whether a rule uses weights, and they are known. A show of hands may have only heads."""
+        """Whether a rule uses weights, and they are known.
+
+        Of a show of hands, only the number of hands may have been recorded.
+        """
         definition = self.definition
         if not definition.by_hands:
             return definition.uses_weights

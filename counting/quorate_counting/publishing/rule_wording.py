@@ -1,7 +1,8 @@
 """The wording of a question's rules before the vote, for ballots, drafts and the certificate.
 
 Bodies mean different things by "simple" and "absolute majority", so a majority is always worded as
-a share of a named base.
+a share of a named base: "at least two thirds of yes and no votes". `verdict.py` words the same
+rules after the vote, with their figures.
 """
 
 from collections.abc import Iterator, Sequence
@@ -113,7 +114,7 @@ def describe_rules(  # noqa: PLR0913 - all but the question are optional
         entitled: the electorate, if it is known. The quorum is then also given as a number.
         gettext: translates a text.
         names: the choices as displayed, if that differs from `question.choices`.
-        weight_unit: the definition's. Weights are then worded as shares.
+        weight_unit: the definition's `weight_unit`. With one, weights are worded as shares.
     """
     display_names = dict(zip(question.choices, names or question.choices, strict=True))
     sentences = [
@@ -139,6 +140,7 @@ def describe_reading(
 ) -> list[str]:
     """Return what the officer's own words count as, where their position decides that.
 
+    For example: "Aye counts as Yes." For other grades, the sentence names the worst and the best.
     `name` formats a word for use in a sentence.
     """
     if question.grades and not question.counting_method.yes_or_no:

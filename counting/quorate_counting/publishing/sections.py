@@ -40,6 +40,9 @@ class Section:
         turnout: the election's turnout.
         method: the counting method and the seats.
         ballots: the valid, blank and void votes.
+        chart: the totals.
+        rounds: a chart for each round, if there are several.
+        tables: the grades or the pairwise comparisons, if the method has them.
         final_ties: the ties that decided a seat, or stand.
         other_ties: the ties on the way.
         rules: the rules as the ballot stated them.
@@ -48,13 +51,14 @@ class Section:
         dispute: whether disputed ballots could have changed the outcome, if there are any.
         corrections: the election's corrections.
         figures: the totals in one line.
-        heads: the second chart of a motion that needs two majorities.
+        heads: the chart by heads (one vote for each voter), if a motion needs two majorities.
         quorum: those of the verdict's reasons that are about the quorum.
         set_aside: the blank, void and withheld votes, as far as there are any.
         caveats: the paragraphs that the result's page shows beside the outcome. With only one
             question, everything is there.
         details: the other paragraphs on its verdict and its ties.
-        common: the caveats and details that all of several questions have. The page has them once.
+        common: the caveats and details that every question has, if there are several questions.
+            The page shows them only once.
     """
 
     text: str
@@ -97,6 +101,7 @@ def sections(
         _build_section(publication, question, result, gettext, name)
         for question, result in publication.counted
     ]
+    # Find the paragraphs that all sections share, such as that on a quorum of the whole election.
     paragraph_counts = Counter[str]()
     for section in all_sections:
         paragraph_counts.update([*section.caveats, *section.details])

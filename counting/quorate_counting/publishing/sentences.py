@@ -1,5 +1,8 @@
 """The wording of a count: the winners, the rounds and the ties.
 
+`CountWording` does most of this for one question and its result. The other modules of this package
+build on it, and call it `words`.
+
 The texts are English format strings. For another language, pass a `gettext` function.
 """
 
@@ -42,7 +45,9 @@ _NOTHING_DECIDED = {
 _MAX_TIED_IN_HEADLINE = 3
 """An outcome names the choices in a tie only up to this number."""
 _REMARK = re.compile(r"[,(:]| [-\u2013] ")
+"""The start of a remark after a name, as in "Ann Lee (treasurer)"."""
 _ASKS_WHO = Words(r"(?:^|[.:?] )¿?<questions.who>\b")
+"""A sentence that begins with a word such as "Who", from `questions.who` in `vocabulary/`."""
 _BUILT_IN_NAMES = (_("Yes"), _("No"), _("Abstain"), _("None of the above"))
 """The names that a definition has by default, listed here for the translation catalogues."""
 
@@ -68,8 +73,9 @@ def display_names(question: Question, gettext: Translate) -> list[str]:
 def offers_things(question: Question) -> bool:
     """Return whether half of the choices are plainly not people, such as "The lake" or "14 March".
 
-    No field of a question says so. But a name rarely begins with a digit, or ends with a word
-    in lower case. A remark after a comma, a bracket or a dash does not count.
+    Things are "chosen", and people "elected". No field of a question says which it offers. But a
+    person's name rarely begins with a digit, or begins with a capital and ends with a word in lower
+    case. A remark after a comma, a bracket or a dash does not count.
     """
     if question.counting_method.lists:
         return False
@@ -98,7 +104,7 @@ def capitalized(text: str) -> str:
 
 
 def decimal(amount: int, decimals: int, gettext: Translate = untranslated) -> str:
-    """Format a non-negative amount whose last digits are decimals."""
+    """Format a non-negative amount whose last digits are decimals: 123450 and 2 give 1,234.50."""
     units = amount // 10**decimals
     rest = amount % 10**decimals
     # The translation of this text is the language's mark between thousands.
@@ -112,7 +118,10 @@ def decimal(amount: int, decimals: int, gettext: Translate = untranslated) -> st
 def format_weight(
     weight: int, weight_unit: str, gettext: Translate = untranslated, decimals: int = 0
 ) -> str:
-    """Format a weight as its share, if there is a unit. Its last `decimals` digits are decimals."""
+    """Format a weight. With a unit it is a share: 85 is 0.85 in "0.01", or 85/1000 in "1/1000".
+
+    The weight's own last `decimals` digits are decimals.
+    """
     denominator = WeightUnit(weight_unit).value.denominator
     if "/" in weight_unit:
         return f"{decimal(weight, decimals, gettext)}/{decimal(denominator, 0, gettext)}"
@@ -153,20 +162,21 @@ def join_names(names: Sequence[str], gettext: Translate = untranslated) -> str:
 class CountWording:
     """The sentences and figures of one count.
 
-    Some methods have a parameter `each`, which is a `Round`.
+    A count's *measure* is what its figures are: heads (one vote for each voter), weights, or shares
+    (weights that are shown with a unit). The parameter `each` of some methods is a `Round`.
 
     Args:
         question: the question.
         result: its result.
         names: the choices as displayed.
-        decimals: the number of decimals in the weights.
+        decimals: the number of decimals in the weights. Only an imported ballot file has any.
         gettext: translates a text.
-        name: formats a grade as `names` are formatted.
+        name: formats a grade for display, in the way that the caller has formatted `names`.
         neutral: for pages and mail. The outcome says "chosen", which suits people and things
-            alike, unless the question asks who. Programs may read the other forms, so those keep
-            "is elected" for people.
+            alike, unless the question asks who. Without `neutral` it says "is elected", unless the
+            choices look like things, because programs may rely on those words.
         weighted: the question is counted by weight.
-        weight_unit: the definition's. With one, a weighted question's figures are shares.
+        weight_unit: the definition's `weight_unit`. With one, weighted figures are shares.
         paper: some ballots were on paper, so void answers may be spoilt ones.
     """
 
@@ -217,7 +227,10 @@ class CountWording:
         return sentence + self._describe_last_tie_break()
 
     def _describe_measures(self) -> str:
-        """Return the clause after a motion's figures, if they are shares or one of two counts."""
+        """Return the clause that follows a motion's figures and names their measure, or "".
+
+        For example: " by weight; 12 yes, 9 no by heads". `measured("")` gives the first part.
+        """
         heads = self.result.heads
         gettext = self.gettext
         if not self.question.counting_method.is_motion or self.result.decision in _NOTHING_DECIDED:
@@ -236,7 +249,7 @@ class CountWording:
         return template.format(label)
 
     def by_heads(self) -> "CountWording | None":
-        """Return the wording of a motion's second count, if it has one."""
+        """Return the wording of a motion's count by heads; None unless it needs two majorities."""
         heads = self.result.heads
         if heads is None:
             return None
@@ -336,7 +349,7 @@ class CountWording:
         return (singular if empty == 1 else plural).format(empty=empty, seats=seats)
 
     def _describe_last_tie_break(self) -> str:
-        """Return the clause on ties that the lot or the ballot's order broke, and no voter."""
+        """Return the clause on ties that the lot or the ballot's order broke, or ""."""
         gettext = self.gettext
         ties = self._list_ties_in_outcome()
         if not ties:
@@ -393,6 +406,7 @@ class CountWording:
         if choice in each.elected:
             is_none = self.question.choices[choice] == self.question.none_of_the_above
             return self.gettext("seat stays vacant") if is_none else self.winners_mark()
+        # A round is `of` the choice that it excludes, or of the winner whose surplus it transfers.
         is_excluded = each.of == choice and each.step != "surplus"
         if is_excluded and not self._excludes_later_copies(each):
             return self.gettext("excluded")
@@ -454,7 +468,10 @@ class CountWording:
         return description.format(name or self.names[each.of])
 
     def _excludes_later_copies(self, count_round: Round) -> bool:
-        """Return whether a round excludes none of the above after it has won a seat."""
+        """Return whether a round excludes none of the above after it has won a seat.
+
+        It stands once for each seat (see `slate.py`), so only its remaining copies are excluded.
+        """
         excluded = count_round.of
         if excluded < 0 or count_round.step == "surplus":
             return False
@@ -514,13 +531,13 @@ class CountWording:
         return f"-{digits}" if amount < 0 else f"{sign}{digits}"
 
     def heads(self, amount: int) -> str:
-        """Format a number of voters, whatever the question counts."""
+        """Format a number of voters, even if the question counts by weight."""
         return decimal(amount, self._decimals, self.gettext)
 
     def weight(self, amount: int) -> str:
-        """Format a weight, whatever the question counts."""
+        """Format a weight, even if the question counts by heads."""
         return format_weight(amount, self.weight_unit, self.gettext, self._decimals)
 
     def factor(self, keep: int) -> str:
-        """Format a keep factor."""
+        """Format a keep factor of Meek's rules; see `methods/meek.py`."""
         return decimal(keep, len(str(self.result.unit)) - 1, self.gettext)

@@ -54,7 +54,8 @@ def describe_counting(
 ) -> list[str]:
     """Return the sentences on a show of hands, a roll call and paper ballots; often none.
 
-    Turn `with_missing` off beside a verdict that already states the marks without a paper.
+    A voter is "marked" when it is recorded that they vote on paper. Turn `with_missing` off beside
+    a verdict that already states the marks without a paper.
     """
     if publication.definition.by_hands:
         return [gettext("The vote was taken by show of hands.")]

@@ -4,6 +4,11 @@
 
 Every form of a result begins with these sentences. They are derived from the result's fields, never
 from a method's name.
+
+The functions take `words`, a `CountWording`, which holds the question and its result and formats
+names and figures. Most of them yield the sentences on one topic, or none if it does not apply.
+"By heads" means with one vote for each voter. "Shares" are weights that are shown with a unit; see
+`shares.py`. `doubts.py` explains withheld ballots, and uncounted and missing papers.
 """
 
 from collections.abc import Callable, Iterator
@@ -86,7 +91,7 @@ def brief_verdict(words: CountWording) -> str:
 
 
 def announcement(words: CountWording) -> str:
-    """Return the headline, with any standing tie and the votes that were not counted."""
+    """Return the verdict for an email: the headline, and what a reader must know beside it."""
     standing_ties = [words.tie(tie) for tie in words.result.ties if not tie.chosen]
     sentences = [
         verdict(words).headline,
@@ -101,7 +106,10 @@ def announcement(words: CountWording) -> str:
 
 
 def caveats(words: CountWording) -> list[list[str]]:
-    """Return the reasons that a reader of the headline must not miss, grouped by topic."""
+    """Return the reasons that a reader of the headline must not miss, grouped by topic.
+
+    A topic that does not apply is an empty list.
+    """
     decision = words.result.decision
     topics = [
         quorum_reasons(words) if decision == "no-quorum" else (),
@@ -120,6 +128,7 @@ def caveats(words: CountWording) -> list[list[str]]:
         _describe_withdrawals(words),
     ]
 
+    # Keep only what the verdict says too. It leaves most topics out if nothing is decided.
     reasons = verdict(words).reasons
     return [[sentence for sentence in topic if sentence in reasons] for topic in topics]
 
@@ -138,7 +147,10 @@ def outcome_json(
 
 
 def _describe_misplaced_answers(words: CountWording) -> Iterator[str]:
-    """Yield what answers in the wrong order count as. Releases up to 0.5 accepted most."""
+    """Yield what each answer counts as whose word stands in the wrong position, such as "No" first.
+
+    Releases up to 0.5 accepted most such questions, so their results still need this warning.
+    """
     question = words.question
     gettext = words.gettext
     is_motion = question.counting_method.is_motion
@@ -227,7 +239,7 @@ def _phrase_attendance_quorum(
 def _describe_weighting(words: CountWording) -> Iterator[str]:
     """Yield the note that a motion's headline has weights, unless the headline says so itself.
 
-    The forms that programs read lack the note.
+    The forms that programs read, whose wording is not `neutral`, lack the note.
     """
     headline_names_measure = words.weight_unit or words.result.heads
     is_weighted_motion = words.weighted and words.question.counting_method.is_motion
@@ -239,7 +251,9 @@ def _describe_both_majorities(words: CountWording) -> Iterator[str]:
     """Yield which majority a motion has missed, and what each of the two needed."""
     yield from _describe_missed_majorities(words)
     yield from describe_each_measure(
-        words, lambda count_words: next(_describe_majority(count_words))
+        # Both counts have a majority, so `_describe_majority` yields exactly one sentence for each.
+        words,
+        lambda count_words: next(_describe_majority(count_words)),
     )
 
 
@@ -434,7 +448,10 @@ def _describe_doubts(words: CountWording) -> Iterator[str]:
 
 
 def _describe_papers(words: CountWording, sentence: str) -> Iterator[str]:
-    """Yield the sentence with the number of absent papers, and their weight if that says more."""
+    """Yield the sentence with the number of absent papers, then their weight if that differs.
+
+    A weight in shares is always given.
+    """
     papers = words.result.papers
     gettext = words.gettext
     if papers is None:
@@ -475,7 +492,10 @@ def _explain_method(words: CountWording) -> Iterator[str]:
 
 
 def _explain_quota(words: CountWording) -> Iterator[str]:
-    """Yield the quota of a single transferable vote, and the winners who stayed below it."""
+    """Yield the quota of a single transferable vote, and the winners who stayed below it.
+
+    The Scottish rules have one quota, `Result.quota`. Under Meek's rules each round has its own.
+    """
     result = words.result
     gettext = words.gettext
     quotas = [count_round.quota or result.quota for count_round in result.rounds]
@@ -509,7 +529,7 @@ def _explain_final_rounds(words: CountWording) -> Iterator[str]:
             votes = count_round.votes[choice]
             name = words.names[choice]
             if choice not in result.elected or votes * 2 <= total:
-                continue  # the sentence of a tie explains it
+                continue  # not a winner, or a winner by a tie-break, which has its own sentence
             if words.question.kind == "ranking":
                 yield gettext(
                     "More than half of the {total} votes still in the count were needed, that is "
