@@ -1,9 +1,12 @@
 """The words for yes, no and abstain, and whether a question has them in the right positions.
 
 A motion's choices, and the grades of `yes-no-abstain`, count by their position: a motion's first
-choice is yes, whatever it is called. Nodes refuse a misplaced word only if it is one of the few
-that `questions.meaning_of` knows. The program that signs a definition checks the words of all
-languages, with this module.
+choice is yes, whatever it is called. So the choices ["Nein", "Ja"] would turn the result around.
+Nodes refuse a misplaced word only if it is one of the few that `questions.meaning_of` knows. The
+program that signs a definition checks the words of all languages, with this module.
+
+A *sure* word, such as "Aye", has only one meaning. A *likely* word, such as "Approve", may mean
+something else in some questions. The lists of both are in `vocabulary/`.
 """
 
 import re
@@ -14,7 +17,8 @@ from typing import NamedTuple
 from quorate_counting.questions import MOTION_CHOICES, YES_NO_GRADES, Question, QuestionError
 from quorate_counting.vocabulary import FIRST_LANGUAGES, Words, languages
 
-# Templates for `Words`. `{answer}` stands for "yes", "no" or "abstain".
+# Templates for `Words`, in which `<answers.yes>` stands for any word in that list of the
+# vocabulary. `_load_words` replaces `{answer}` with "yes", "no" or "abstain".
 _SURE_WORDS = "<answers.{answer}>"
 _LIKELY_WORDS = "<answers.likely_{answer}>"
 _INITIALS = "<answers.{answer}_initials>"
@@ -43,9 +47,10 @@ def likely_meaning(name: str) -> str:
 
 
 def meaning_of_initial(letter: str, names: Sequence[str]) -> str:
-    """Return the answer that a teller means by one letter, or "".
+    """Return the answer that a teller means by typing one letter for a paper ballot, or "".
 
     T is yes in Polish and no in Dutch, so the language of the ballot's `names` is tried first.
+    English and German come next, and then all languages.
     """
     if len(letter) != 1:
         return ""
@@ -72,7 +77,8 @@ def readings(question: Question) -> list[Reading]:
 def misplaced(question: Question) -> list[Reading]:
     """Return the answers that count as something other than they say.
 
-    One loose word is not enough: "Reject" may be the yes to "Shall we reject the appeal?".
+    A sure word in the wrong position is enough, and so are two likely ones. One likely word is not:
+    "Reject" may be the yes to "Shall we reject the appeal?".
     """
     doubtful_readings = doubtful(question)
     if len(doubtful_readings) > 1:

@@ -1,6 +1,7 @@
 """A voter's answer to one question: its validation and its packed encoding.
 
-An answer is made of tuples or lists:
+Choices are numbers in ballot order, and `Question.kind` says which form an answer has. It is made
+of tuples or lists:
 
 - blank: `()`;
 - choosing: the chosen choices, ascending, `(0, 3)`;
@@ -9,7 +10,8 @@ An answer is made of tuples or lists:
 
 Equal answers pack to equal bytes, and a blank packs to none. Choosing and ranking take one byte for
 each choice, in order, with 255 between two of equal rank (two bytes and 65535 if there are more
-than 255 choices). Scoring takes one byte for each choice: the score + 1.
+than 255 choices). So the ranking above packs to the bytes 2, 0, 255, 1. Scoring takes one byte for
+each choice: the score + 1.
 """
 
 from collections.abc import Mapping, Sequence
@@ -27,7 +29,7 @@ EQUAL_RANK = 255
 EQUAL_RANK_WIDE = 0xFFFF
 """The marker between two choices of equal rank, where a choice takes two bytes."""
 SPOILT: Final = 0
-"""The value that a vote has in place of an answer, if a paper ballot has spoilt that question."""
+"""A vote has this in place of an answer where its paper ballot was spoilt for that question."""
 SPOILT_PACKED = b"\xff\xff"
 """The encoding of `SPOILT`. No answer begins with these bytes. A count takes it as void."""
 
@@ -95,7 +97,7 @@ def unpack_numbers(question: Question, packed: bytes) -> Sequence[int]:
 
 
 def is_wide(question: Question) -> bool:
-    """Return whether choices take two bytes each."""
+    """Return whether choices take two bytes each. Only imported ballot files have so many."""
     return len(question.choices) > EQUAL_RANK
 
 

@@ -1,5 +1,9 @@
 """The entry point of counting: a question and its profile in, a result out.
 
+A profile maps each packed answer to the votes for it; see `answers.py`. `count` takes out the
+withdrawn candidates (`slate.py`), runs the method's counter (`methods/`), and applies the quorum
+and the majority (`decision.py`).
+
 1. Counting uses integers only: no floats, clock or randomness, and no order that differs between
    runs.
 2. Blank answers are counted separately. They matter only to a quorum and to some majorities.
@@ -44,11 +48,12 @@ def count(
     spoilt = answers.pop(SPOILT_PACKED, 0)
 
     tie_lot = Lot(question, profile, lot)
+    # The counter sees the slate: the choices without the withdrawn ones, numbered anew.
     slate = Slate(question, context.withdrawn)
-    slate_answers, only_withdrawn = slate.translate(answers)
+    slate_answers, votes_for_only_withdrawn = slate.translate(answers)
     slate_result = _count_votes(slate.question, slate_answers, tie_lot.renumbered(slate.originals))
 
-    void = only_withdrawn + slate_result.void + spoilt
+    void = votes_for_only_withdrawn + slate_result.void + spoilt
     result = slate.restore(replace(slate_result, blank=blank, void=void))
     return decide(question, result, tie_lot, context)
 

@@ -1,5 +1,13 @@
 """Applies a question's decision rules to its count.
 
+A counter in `methods/` adds up the votes and names the winners. A body's statutes may ask for more:
+a quorum, a majority, or a lead over the choice "none of the above". `counter.count` passes every
+result to `decide`, which applies these rules and sets `Result.decision`. This module also builds
+the question for a run-off, which is a second vote among the best candidates.
+
+The *base* of a majority or a quorum is the number that it is a share of. The comments below cite
+these rules by number:
+
 1. Without a quorum nothing is decided and nobody is elected. The votes are still shown.
 2. A motion is adopted if its yes votes reach the majority. It is tied only if the chair has a
    casting vote, yes equals no, and one more yes would adopt it. No lot ever decides a motion.
@@ -7,9 +15,10 @@
    stay open go to a run-off, or are vacant.
 4. The run-off has the best of the other candidates. All who tie for its last place are in it.
 5. A question that has none of these rules keeps the result of its counter, without a `decision`.
-6. In a meeting a quorum of attendance is a share of all members, and excluded ones count towards
-   it if they attend. They are not in the base of a quorum of ballots, nor of any majority.
-7. A tie that stands can go to a run-off too. That changes no result.
+6. A meeting may exclude members from one vote. A quorum of attendance is a share of all members,
+   and the excluded ones count towards it if they attend. They are not in the base of a quorum of
+   ballots, nor of any majority.
+7. A tie that stands, because nothing may break it, can go to a run-off too. That changes no result.
 8. A motion with `heads_majority` must reach both majorities. It is tied if the casting vote would
    reach every majority that it lacks.
 """
@@ -41,15 +50,16 @@ class Context:
     """The facts of an election that a count needs besides the answers.
 
     Attributes:
-        entitled: the electorate, if it is known.
+        entitled: everybody who may vote, if that is known.
         voted: the voters who returned a ballot, even a blank or invalid one. By default, every
             unit of weight that was counted is one voter.
-        weighted: the profile holds the voters' weights, not their number.
-        invalid: the ballots that are not in the profile, in its measure.
+        weighted: the amounts in the profile are sums of weights, and not numbers of voters.
+        invalid: the ballots that were returned but are not in the profile: their weight if
+            `weighted`, and otherwise their number.
         withdrawn: the candidates who withdrew.
         presence: the attendance, if the election is a meeting's vote.
-        heads: the profile with one vote for each voter, if the question has `heads_majority`.
-        invalid_heads: the number of ballots that are not in that profile.
+        heads: the same answers with one vote for each voter, if the question has `heads_majority`.
+        invalid_heads: the number of ballots that were returned but are not in `heads`.
     """
 
     entitled: Headcount | None = None
@@ -72,7 +82,8 @@ def has_rules(question: Question) -> bool:
     )
     if has_stated_rule:
         return True
-    # Too few candidates leave a seat vacant, which is a decision too. A list can take many seats.
+    # Too few candidates leave a seat vacant, which is a decision too. That does not apply to party
+    # lists, since one list can take many seats.
     return question.seats > len(question.choices) and not question.counting_method.lists
 
 
@@ -93,7 +104,10 @@ def needs_meeting(question: Question) -> bool:
 def check_quorum(
     quorum: Quorum, voted: Headcount, entitled: Headcount, presence: Presence | None = None
 ) -> QuorumCheck:
-    """Compare a turnout with a quorum. This also serves while voting is open."""
+    """Compare a turnout with a quorum. This also serves while voting is open.
+
+    In a meeting, `presence` replaces `entitled`, and for a quorum of attendance `voted` too.
+    """
     if presence is not None:  # rule 6
         if quorum.counts == "ballots":
             entitled = presence.entitled
@@ -139,7 +153,8 @@ def decide(question: Question, result: Result, lot: Lot, context: Context) -> Re
 
 def without_winners(result: Result) -> Result:
     """Return a result that shows its votes, and elects nobody."""
-    # Ties on the way still explain the rounds. Ties for a seat no longer matter.
+    # Ties within the rounds, such as for an exclusion, still explain those rounds. Ties for a seat
+    # no longer matter.
     ties = tuple(tie for tie in result.ties if tie.round and tie.step != "elect")
     rounds = tuple(replace(count_round, elected=()) for count_round in result.rounds)
     return replace(result, elected=(), runoff=(), ties=ties, rounds=rounds)
@@ -168,7 +183,8 @@ def runoff_candidates(question: Question, result: Result) -> tuple[int, ...]:
         return ()
     if tie.step == "elect":
         return tuple(choice for choice in question.candidates if choice in tie.among)
-    # The tie stopped the count on its way, so everybody who was still in it goes on.
+    # The tie stopped the count before its end, so everybody who was still in it goes on. A round's
+    # `of` has left the count: it was excluded, or it was elected and passed on its surplus.
     out_of_count = {*result.elected, *result.withdrawn}
     out_of_count.update(count_round.of for count_round in result.rounds)
     return tuple(choice for choice in question.candidates if choice not in out_of_count)
@@ -177,8 +193,8 @@ def runoff_candidates(question: Question, result: Result) -> tuple[int, ...]:
 def runoff_question(question: Question, result: Result) -> Question:
     """Return the run-off for the open seats. Raises ValueError if there is none.
 
-    The run-off is by plurality. It keeps the question's method only if a tie stopped the count on
-    its way, or if there is a default option.
+    The run-off is by plurality. It keeps the question's method only if a tie stopped the count
+    before its end, or if there is a default option.
     """
     candidates = runoff_candidates(question, result)
     tie = _find_standing_tie(result)
@@ -205,7 +221,7 @@ def runoff_question(question: Question, result: Result) -> Question:
 
 
 def with_candidates(question: Question, candidates: Sequence[int]) -> Question:
-    """Return a question with only these candidates, followed by its other choices."""
+    """Return a question with only these candidates, and the choices that are no candidates."""
     others = [
         choice for choice in range(len(question.choices)) if choice not in question.candidates
     ]
@@ -231,7 +247,10 @@ def with_candidates(question: Question, candidates: Sequence[int]) -> Question:
 
 
 def _compute_base(majority: Majority, for_or_against: int, result: Result, context: Context) -> int:
-    """Return the number of votes that a majority is a share of."""
+    """Return the number of votes that a majority is a share of.
+
+    `for_or_against` is the yes and no votes, or the valid ballots if voters choose candidates.
+    """
     entitled = present = context.entitled or Headcount()
     if context.presence is not None:
         entitled = context.presence.entitled
@@ -304,7 +323,7 @@ def _decide_seats(question: Question, result: Result, lot: Lot, context: Context
     """Return an election's result with the winners that meet the rules, and its decision."""
     if question.counting_method.yes_or_no:
         result = _elect_by_yes_votes(question, result, lot, context)
-    elif question.counting_method.counter == "plurality":
+    elif question.counting_method.counter == "plurality":  # approval and score voting too
         result = _elect_by_totals(question, result, lot, context)
     elif question.none_of_the_above:
         result = _elect_ahead_of_none(question, result, lot)
@@ -353,6 +372,7 @@ def _elect_by_totals(question: Question, result: Result, lot: Lot, context: Cont
         result = replace(result, base=base, needed=question.majority.threshold.needed(base))
 
     candidates = question.candidates
+    # The only choice that is no candidate is none of the above. Without it, this sum is 0.
     votes_for_none = sum(
         votes for choice, votes in enumerate(result.counts) if choice not in candidates
     )
@@ -370,8 +390,8 @@ def _elect_by_totals(question: Question, result: Result, lot: Lot, context: Cont
     if not question.majority or len(qualified) >= question.seats:
         return result
     if votes_for_none >= result.needed:
-        return result
-    # Without a majority for none of the above, the candidates behind it stay in the race too.
+        return result  # a majority wants the open seats to stay vacant
+    # The open seats go to a run-off, which is also open to the candidates behind none of the above.
     vacancies = question.seats - len(elected)
     return _add_runoff(result, group_by_value(unqualified), vacancies, question)
 
@@ -379,7 +399,10 @@ def _elect_by_totals(question: Question, result: Result, lot: Lot, context: Cont
 def _add_runoff(
     result: Result, order: Sequence[tuple[int, ...]], vacancies: int, question: Question
 ) -> Result:
-    """Return the result with a run-off among the first candidates of `order` (rule 4)."""
+    """Return the result with a run-off among the first candidates of `order` (rule 4).
+
+    `order` has the best candidates first. Each of its levels is a group with equal votes.
+    """
     places = vacancies * question.runoff
     runoff: tuple[int, ...] = ()
     ties: tuple[Tie, ...] = ()
@@ -389,7 +412,8 @@ def _add_runoff(
         runoff += level
         if len(runoff) > places:
             ties = (Tie("runoff", among=level, chosen=level, by="all"),)
-    if len(runoff) <= vacancies:  # a run-off without a contest would only waive the majority
+    # If every candidate in the run-off would get a seat, it would only waive the majority.
+    if len(runoff) <= vacancies:
         return result
     return replace(result, runoff=tuple(sorted(runoff)), ties=ties)
 
@@ -397,7 +421,7 @@ def _add_runoff(
 def _elect_ahead_of_none(question: Question, result: Result, lot: Lot) -> Result:
     """Elect only the candidates who are ahead of none of the above."""
     none_choice = question.choices.index(question.none_of_the_above)
-    if result.order:
+    if result.order:  # Schulze and majority judgment put all choices in an order
         levels_ahead = takewhile(lambda level: none_choice not in level, result.order)
         elected, ties = fill_seats(levels_ahead, question.seats, lot)
         return replace(result, elected=elected, ties=ties)
@@ -407,7 +431,8 @@ def _elect_ahead_of_none(question: Question, result: Result, lot: Lot) -> Result
         elected = tuple(choice for choice in result.elected if choice != none_choice)
         return replace(result, elected=elected)
 
-    # Seat by seat: once none of the above wins one, the later rounds decide nothing.
+    # Instant runoff and STAR elect seat by seat. Once none of the above wins a seat, the later
+    # rounds decide nothing.
     last_round = _find_electing_round(result, none_choice)
     if last_round and question.seats > 1:
         ties = tuple(tie for tie in result.ties if tie.round <= last_round)

@@ -18,10 +18,12 @@ from quorate_counting.questions import (
 from quorate_counting.rules import Quorum
 from quorate_counting.shares import WeightUnit
 
+# The versions of definitions. A definition has the lowest one that can express it.
 VERSION = 1
 RULES_VERSION = 2
+"""Adds descriptions, decision rules such as quorums and majorities, and further methods."""
 LATEST_VERSION = 3
-"""A definition has the lowest version that can express it. Version 3 needs data format 6."""
+"""Adds electorates, weight units, votes in meetings and double majorities. Needs data format 6."""
 # The values of `Definition.codes`.
 ELECTION_CODES = "election"
 LASTING_CODES = "lasting"
@@ -94,22 +96,24 @@ class Definition:
     """An election as it is announced. Times are microseconds since 1970 UTC.
 
     Attributes:
+        groups: the groups of the roll (the cluster's member list) whose members may vote, sorted.
         opens_us: 0 opens the election as soon as it is announced.
         turnout: who sees the turnout during voting, "everyone" or "officers".
         close_by_hand: officers may end the election early.
-        export: rankings and scores may be exported. A rare ballot lets its voter prove a sold vote.
+        export: rankings and scores may be exported. That is off by default, because a voter could
+            sell their vote, and prove it by a ranking that nobody else has.
         publish_by_hand: the result is hidden until an officer publishes it.
         revote: a voter's last ballot counts, not the first.
         weighted: a ballot counts as many times as its voter's weight, unless a question says
             otherwise.
         description: a text in Markdown, shown above the questions.
-        codes: "election" for codes that vote in this election alone, or "lasting" for the members'
-            own. With either, the election has its own list of voters, the electorate. If `codes`
-            is empty, the roll says who may vote.
+        codes: which codes the voters vote with: "election" for codes of this election alone, or
+            "lasting" for the members' own. With either, the election has its own list of voters,
+            the electorate. If `codes` is empty, the roll says who may vote.
         audience: who may read the election, "public" or "members".
         latecomers: how many members may be added to the electorate; None for `default_latecomers`.
-        officers_see_voters: the ballot says that officers see who has voted. They then see it even
-            in a sealed election.
+        officers_see_voters: the ballot tells voters that officers see who has voted. Officers then
+            see it even in a sealed (secret) election.
         paper_s: paper ballots are allowed, until this many seconds after the end. Such an election
             has an electorate.
         weight_unit: how weights are shown; see `WeightUnit`.
@@ -167,7 +171,10 @@ class Definition:
 
     @property
     def states_weighting(self) -> bool:
-        """Whether the election uses weights, or every question says that it does not."""
+        """Whether it is clear that the voters' weights were not just overlooked.
+
+        That is so if the election uses weights, or every question says `weighted = false`.
+        """
         return self.uses_weights or all(question.weighted is False for question in self.questions)
 
     def is_weighted(self, question: Question) -> bool:
@@ -205,7 +212,7 @@ class Definition:
     def of_one_choice(
         cls, name: str, choices: Sequence[str], groups: Sequence[str], ends_us: int
     ) -> "Definition":
-        """Return the definition that stands for a single-choice election without one of its own."""
+        """Return a definition for an election that was created with only a list of choices."""
         question = Question("1", name, tuple(choices), "plurality", blank=False)
         return cls(name, (question,), tuple(sorted(groups)), ends_us)
 

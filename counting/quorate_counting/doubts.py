@@ -1,10 +1,15 @@
 """Whether withheld, uncounted, missing or disputed ballots could change a question's outcome.
 
-Every published form of a result, and the audit, calls `assess`.
+The nodes sign the count of the ballots that they could read. Some ballots may be outside that
+count, or wrongly in it. Every published form of a result, and the audit, calls `assess` to learn
+whether those matter. For example, a motion with 30 yes and 20 no stays adopted beside 5 uncounted
+paper ballots, and is undecided beside 15. `margins.py` does the arithmetic.
 
-1. A ballot is withheld if it stays sealed because too few have its weight. A paper mark records
-   that a member votes on paper. A mark that has no ballot is missing if the tellers have finished
-   the count, and otherwise uncounted.
+1. In a secret election, a ballot is *withheld* if it stays sealed because too few ballots have its
+   weight: opening it could show how its voter voted. A paper *mark* records that a member votes on
+   paper. If no ballot was entered for a mark, that paper is *missing* once the tellers have
+   finished the count, and otherwise *uncounted*. A ballot or a mark is *disputed* if its member
+   says that it is not theirs.
 2. A question is undecided if withheld and uncounted ballots could change its decision, who is
    elected, or who goes to a run-off. It then has no winner, no run-off and no casting vote.
 3. Withheld ballots already count towards a quorum. Uncounted ones could still reach it.
@@ -16,7 +21,8 @@ Every published form of a result, and the audit, calls `assess`.
 7. The signed result never changes. `assess` derives the one that people are shown.
 
 "Votes" are what ballots count for in a question: their weight, or their number. "Heads" are always
-their number. A result has `heads` only if a weighted motion also needs a majority by heads.
+their number. A weighted motion may need a second majority, with one vote for each voter. Only then
+does its result have that second count, in `Result.heads`.
 
 The booth has the same rules in `booth/counting/doubts.js`.
 """
@@ -40,11 +46,13 @@ class Doubts:
     """The ballots of an election that its count lacks, or may have wrongly.
 
     Attributes:
-        withheld: the ballots that stay sealed. With `withheld_at_most`, an upper bound.
-        papers: the marks without a ballot. With `papers_at_most`, their weight is an upper bound.
-        is_paper_done: the tellers have confirmed that those papers are missing.
-        disputed: the ballots and marks that their members disown.
-        disputed_marks: how many of them are marks.
+        withheld: the ballots that stay sealed.
+        withheld_at_most: `withheld` is an upper bound, as the exact figures are not known.
+        papers: the paper marks for which no ballot was entered.
+        papers_at_most: the weight of `papers` is an upper bound.
+        is_paper_done: the tellers have finished, so `papers` are missing and not just uncounted.
+        disputed: the ballots and paper marks that their members disown.
+        disputed_marks: how many of `disputed` are paper marks.
     """
 
     withheld: Headcount = _NOBODY
@@ -76,12 +84,17 @@ class Assessment(NamedTuple):
 
 
 def assess(question: Question, result: Result, doubts: Doubts, *, weighted: bool) -> Assessment:
-    """Return what an election's doubts mean for one question, which may count by weight.
+    """Return what an election's doubts mean for one question.
 
-    Disputes may be assessed later, on the result that this has returned for the other doubts.
+    `weighted` says whether the question counts by weight. A caller may assess in two steps: first
+    the withheld ballots and the papers, and later the disputes, on the result of the first step.
     """
     withheld_votes = _votes_of(doubts.withheld, weighted=weighted)
-    withheld_heads = min(result.heads.void, doubts.withheld.voters) if result.heads else 0
+    withheld_heads = 0
+    if result.heads:
+        # The count by heads has the withheld ballots among its void ones. So there cannot be more
+        # of them than that, even where `doubts` has only an upper bound.
+        withheld_heads = min(result.heads.void, doubts.withheld.voters)
     shown_result = _separate_withheld(
         result, withheld_votes, withheld_heads, at_most=doubts.withheld_at_most
     )
@@ -89,18 +102,23 @@ def assess(question: Question, result: Result, doubts: Doubts, *, weighted: bool
 
     if doubts.papers.voters:
         absent_votes = _votes_of(doubts.papers, weighted=weighted)
-        # `could_change` is None if the totals do not tell.
+        # Could the papers change the outcome? True and False are certain, and None is unknown.
         if is_undecided:
-            could_change = None
+            could_change = None  # the withheld ballots have left no outcome to change
         elif result.decision == "no-quorum":
             could_change = _meets_quorum(question, result, doubts.papers)
         else:
+            # The withheld ballots could go the same way as the papers, so both are added.
             further_votes = Further(void=withheld_votes, absent=absent_votes)
             further_heads = Further(void=withheld_heads, absent=doubts.papers.voters)
             could_change = margins.could_add_up(question, result, further_votes, further_heads)
-        if not (is_undecided or doubts.is_paper_done):
-            # Uncounted papers leave the question undecided unless they certainly change nothing.
-            could_change = could_change is not False
+
+        # Missing papers never take a decision away (rule 5). Uncounted ones do, unless they
+        # certainly change nothing.
+        are_uncounted = not doubts.is_paper_done
+        if are_uncounted and not is_undecided:
+            if could_change is None:
+                could_change = True
             is_undecided = could_change
         papers = AbsentPapers(
             marks=doubts.papers,
@@ -127,7 +145,9 @@ def _separate_withheld(result: Result, votes: int, heads: int, *, at_most: bool)
     if not votes:
         return result
     void = result.void
-    if result.decision:  # only then has the count added them to `void`
+    # `decision.decide` adds the unread ballots to `void`, but only for a question that has decision
+    # rules. The result of any other question has no `decision`, and nothing to subtract.
+    if result.decision:
         void = max(0, void - votes)
     by_heads = None
     if result.heads:
@@ -142,11 +162,14 @@ def _could_withheld_change(question: Question, result: Result, votes: int, heads
     if not (question.counting_method.is_motion or question.counting_method is PLURALITY):
         return True
     could_change = margins.could_add_up(question, result, Further(void=votes), Further(void=heads))
-    return could_change is not False
+    return could_change is not False  # None means unknown, which is no decision either
 
 
 def _meets_quorum(question: Question, result: Result, added_ballots: Headcount) -> bool:
-    """Return whether the quorum would be met with these ballots. Attendance stays as it was."""
+    """Return whether the quorum would be met with these ballots added, or removed if negative.
+
+    A quorum of the members at a meeting does not depend on ballots, and stays as it was.
+    """
     if not result.quorum:
         return True
     if question.quorum and question.quorum.counts == "ballots":
@@ -161,7 +184,8 @@ def _assess_disputes(
     disputed = doubts.disputed
     papers = result.papers
     if result.decision == "no-quorum":
-        # A false mark that has no ballot may have kept its member from voting.
+        # A member who is falsely marked for paper cannot vote online. So each disputed mark that
+        # has no ballot may have cost the quorum one voter.
         absent = papers.marks if papers and doubts.disputed_marks else _NOBODY
         kept_from_voting = Headcount(
             voters=min(absent.voters, doubts.disputed_marks),
@@ -187,6 +211,8 @@ def _assess_disputes(
         by_weight = (result, doubtful_votes)
         by_heads = (result.heads, doubtful_heads + result.heads.withheld)
         return Effect(could_change=margins.could_turn(question, by_weight, by_heads))
+
+    # Use the exact margin if the method has one. A lower bound can only rule a change out.
     margin = margins.margin(question, result)
     if margin:
         return Effect(could_change=doubtful_votes >= margin, margin=margin)

@@ -1,13 +1,21 @@
 """Margins: how far a result is from another outcome, judged by its published totals alone.
 
-`doubts.py` is the only caller. The functions err on one side only: if they say that some votes
-could not change an outcome, that is true.
+`doubts.py` is the only caller, and asks two things:
+
+- Could *further* votes, which the count lacks, change the outcome? `could_add_up` answers that.
+- Could *doubtful* votes change it, which may be in the count but should have been different?
+  `margin`, `lower_bound` and `could_turn` answer that.
+
+The functions err on one side only: if they say that some votes could not change an outcome, that is
+true. An outcome *holds* if it stays the same whatever the further votes say. The *base* of a
+majority is the number of votes that it is a share of. Further votes are judged by three rules:
 
 1. Where totals decide, the question is counted again for each choice, with all further votes given
    to that choice. That is exact, except that a run-off is assumed to be at stake where votes for
    several choices could alter it.
 2. With yes and no votes or with grades, each winner must hold against the worst case.
-3. The totals of the other methods do not tell. Their winners need a lead that is certainly enough.
+3. The totals of the other methods (rankings and STAR) do not tell what further votes would do.
+   Their winners need a lead that is certainly enough.
 
 The booth has the same rules in `booth/counting/margins.js`.
 """
@@ -28,15 +36,16 @@ from quorate_counting.rules import Headcount, Majority
 _BASES_WITH_VOID = ("yes+no+invalid", "ballots")
 """The bases of a majority that include invalid ballots."""
 _NO_CHOICE = -1
-"""Stands for a choice in a recount whose further ballots are all blank or spoilt."""
+"""The recipient of the further votes in a recount where they are all blank or spoilt."""
 
 
 class Further(NamedTuple):
-    """The votes that a count lacks.
+    """The votes that a count lacks. The two kinds differ in what they add to a majority's base.
 
     Attributes:
-        void: the votes of ballots that the count has as void, such as withheld ones.
-        absent: the votes of ballots that the count never got.
+        void: the votes of ballots that the count got but could not read, and so has as void.
+            These are the withheld ballots.
+        absent: the votes of ballots that the count never got. These are paper ballots.
     """
 
     void: int = 0
@@ -55,19 +64,21 @@ class Further(NamedTuple):
             return counted + self.total
         if majority.of in _BASES_WITH_VOID:
             return counted + self.absent  # the void ones are in it already
-        return counted
+        return counted  # those present or entitled are the same, however many of them vote
 
 
 def could_add_up(question: Question, result: Result, votes: Further, heads: Further) -> bool | None:
     """Return whether further votes could change an outcome, or None if the totals do not tell.
 
-    `heads` are the same ballots, for a majority by heads. The quorum is not considered.
+    `votes` are the further ballots as the question counts them. `heads` are the same ballots with
+    one vote each, for a motion that also needs a majority by heads. The quorum is not considered.
     """
     method = question.counting_method
     if method.counter in _LEAD_CHECKS:
         if not result.valid:
             return True
         outcome_holds = _LEAD_CHECKS[method.counter](question, result, votes.total)
+        # These checks can only prove that an outcome holds. Where one fails, nothing is known.
         return False if outcome_holds else None
     if method.yes_or_no and not method.is_motion:
         return not _yes_votes_hold(question, result, votes)
@@ -86,7 +97,8 @@ def _recount_could_change(
         choices.append(_NO_CHOICE)  # blank and spoilt papers raise the number needed
 
     outcome = _outcome_of(question, result)
-    # Only some of the absent ballots may exist, and make a tie that all of them would not.
+    # The recount adds all absent ballots, but perhaps only some of them were cast. Those could tie
+    # a rejected motion, which the chair would then decide.
     may_tie = question.casting_vote and votes.absent > 0 and outcome == "rejected"
     for choice in choices:
         recounted = _recount(question, result, choice, votes, heads)
@@ -117,10 +129,13 @@ def _spread_could_change(question: Question, result: Result, votes: Further) -> 
 
     They could break a tie for its last place, or give enough candidates their first vote.
     """
-    if any(tie.by == "all" for tie in result.ties):
+    if any(tie.by == "all" for tie in result.ties):  # all tied candidates went to the run-off
         return True
     if result.decision != "vacant" or not question.majority or not question.runoff:
         return False
+
+    # A seat stays vacant although the question allows a run-off. A run-off could still arise if
+    # there are enough candidates for a contest, and none of the above could lack the majority.
     candidate_votes = sum(result.counts[choice] for choice in question.candidates)
     votes_for_none = sum(result.counts) - candidate_votes
     standing_count = len(question.candidates) - len(result.withdrawn)
@@ -135,8 +150,11 @@ def _recount(
     majority = question.required_majority
     heads_majority = question.heads_majority
     is_score = question.kind == "scoring"
-    # A majority of those "entitled" takes its base from the context, which fixes the base.
-    # Other ballots would draw another lot, so a tie must stand.
+    # The ballots are not known, so the trial has one ballot for each choice, weighing its total.
+    # - Points are therefore counted as approvals.
+    # - These ballots do not show a majority's base. So the majority becomes one of those
+    #   "entitled", whose number the context below sets to the base that is wanted.
+    # - Other ballots would draw another lot, so a tie that the lot would break stands.
     trial_question = replace(
         question,
         method="approval" if is_score else question.method,
@@ -147,7 +165,7 @@ def _recount(
     )
 
     def build_profile(counts: tuple[int, ...], added_votes: int) -> Profile:
-        """Return one single-choice answer for each total."""
+        """Return one single-choice answer for each total, with `added_votes` for `choice`."""
         profile: dict[bytes, int] = {}
         for number, total in enumerate(counts):
             weight = total + added_votes if number == choice else total
@@ -167,20 +185,27 @@ def _recount(
 
 
 def _outcome_of(question: Question, result: Result) -> object:
-    """Return a value that is equal for two results exactly if they have the same outcome."""
+    """Return a value that is equal for two results exactly if they have the same outcome.
+
+    A motion that the chair has decided counts as tied, because a recount has no casting vote.
+    """
     if question.counting_method.is_motion:
         return "tied" if result.casting_vote else result.decision
     return sorted(result.elected), result.runoff
 
 
 def _yes_votes_hold(question: Question, result: Result, votes: Further) -> bool:
-    """Return whether the winners of `yes-no-abstain` stay the same in the worst case."""
+    """Return whether the winners of `yes-no-abstain` stay the same in the worst case.
+
+    In that case, every further vote is a no for each winner and a yes for each loser.
+    """
     majority = question.majority or Majority()
 
     def reaches_majority(choice: int, added_yes: int) -> bool:
         no, _, yes = result.grades[choice]
-        own_bases = {"yes+no": yes + no, "yes+no+invalid": yes + no + result.void}
-        base = votes.base(majority, own_bases.get(majority.of, result.base))
+        # These bases differ by candidate. Any other is the same for all, and is `result.base`.
+        candidate_bases = {"yes+no": yes + no, "yes+no+invalid": yes + no + result.void}
+        base = votes.base(majority, candidate_bases.get(majority.of, result.base))
         return yes + added_yes >= majority.threshold.needed(base)
 
     if not all(reaches_majority(winner, 0) for winner in result.elected):
@@ -196,7 +221,10 @@ def _yes_votes_hold(question: Question, result: Result, votes: Further) -> bool:
 
 
 def _order_holds(question: Question, result: Result, beats: Callable[[int, int], bool]) -> bool:
-    """Return whether the winners beat all others, and none of the above keeps open seats open."""
+    """Return whether the winners beat all others, and none of the above keeps open seats open.
+
+    `beats(choice, rival)` says whether a choice stays ahead of a rival, whatever votes are added.
+    """
     losers = _list_losers(question, result)
     rivals = [loser for loser in losers if loser in question.candidates]
     if len(result.elected) < question.seats and rivals:
@@ -218,7 +246,7 @@ def _grades_hold(question: Question, result: Result, added_votes: int) -> bool:
         rival_grades = list(result.grades[rival])
         rival_grades[-1] += added_votes
         order = order_by_grades([grades, rival_grades], result.valid + added_votes)
-        return order == ((0,), (1,))
+        return order == ((0,), (1,))  # the choice comes first, and is not tied with the rival
 
     return _order_holds(question, result, beats)
 
@@ -228,6 +256,7 @@ def _pairs_hold(question: Question, result: Result, added_votes: int) -> bool:
     pairs = result.pairs
 
     def passes_default(option: int, *, added_pro: int = 0, added_con: int = 0) -> bool:
+        """Return whether an option would stay in the count against the default option, if any."""
         if not question.default_option or option not in question.candidates:
             return True
         default = question.choices.index(question.default_option)
@@ -238,6 +267,7 @@ def _pairs_hold(question: Question, result: Result, added_votes: int) -> bool:
     def beats(choice: int, rival: int) -> bool:
         if pairs[choice][rival] > pairs[rival][choice] + added_votes:
             return True
+        # Without a safe lead, the choice is still ahead of a rival that is certain to be dropped.
         return not passes_default(rival, added_pro=added_votes)
 
     if not all(passes_default(winner, added_con=added_votes) for winner in result.elected):
@@ -272,13 +302,17 @@ def _transfers_hold(question: Question, result: Result, added_votes: int) -> boo
 
 
 def _exclusions_hold(question: Question, result: Result, added_votes: int) -> bool:
-    """Return whether somebody has a safe majority in a round that any count would reach."""
+    """Return whether somebody has a safe majority in a round that any count would reach.
+
+    "Any count" is one with the added votes, whatever they say. It may exclude the candidates in
+    another order. But if those excluded between two rounds, with all their votes and the added
+    ones, stay behind every other candidate, they all go first, and the later round is reached.
+    """
     added_units = added_votes * result.unit
     continuing = _list_standing(question, result)
     certain_votes = result.rounds[0].votes  # of the latest round that any count would reach
     for count_round in result.rounds:
         continuing = [choice for choice in continuing if choice != count_round.of]
-        # The exclusions so far are certain if those candidates together stay behind all others.
         excluded_votes = sum(certain_votes) - sum(certain_votes[choice] for choice in continuing)
         if excluded_votes + added_units < min(certain_votes[choice] for choice in continuing):
             certain_votes = count_round.votes
@@ -291,7 +325,9 @@ def _runoffs_hold(question: Question, result: Result, added_votes: int) -> bool:
     """Return whether each winner of STAR is a finalist, and beats whoever else could be one."""
     points = result.counts
     added_points = question.best * added_votes
-    # With points from 0 to 5, this lead in points implies one of more than `added_votes` voters.
+    # A voter who prefers a choice adds at most 5 points to its lead, and one who prefers the rival
+    # takes at least 1 away. So a lead above the first term means that the choice is preferred by a
+    # margin of more than `added_votes` voters. Above the second, it also stays ahead in points.
     safe_lead = max(2 * result.valid + 3 * added_votes, added_points)
 
     def beats(choice: int, rival: int) -> bool:
@@ -300,6 +336,8 @@ def _runoffs_hold(question: Question, result: Result, added_votes: int) -> bool:
     if question.ties != "none" and _order_holds(question, result, beats):
         return True
 
+    # Otherwise, check each seat's runoff: the added votes must change neither its two finalists
+    # nor its winner.
     unelected = _list_standing(question, result)
     for count_round in result.rounds:
         if count_round.step != "runoff" or not count_round.elected:
@@ -313,10 +351,11 @@ def _runoffs_hold(question: Question, result: Result, added_votes: int) -> bool:
         ]
         if len(rivals) > 1:  # the run-off could have other finalists
             return False
-        runoff_lead = 2 * count_round.votes[winner] - sum(count_round.votes)
+        opponent_votes = sum(count_round.votes) - count_round.votes[winner]
+        runoff_lead = count_round.votes[winner] - opponent_votes
         if rivals and runoff_lead <= added_votes:
             return False
-    return all(tie.chosen for tie in result.ties)
+    return all(tie.chosen for tie in result.ties)  # a further vote could break a tie that stands
 
 
 _LEAD_CHECKS: Mapping[str, Callable[[Question, Result, int], bool]] = {
@@ -331,11 +370,16 @@ _LEAD_CHECKS: Mapping[str, Callable[[Question, Result, int], bool]] = {
 
 
 def could_turn(question: Question, *counts: tuple[Result | HeadsCount, int]) -> bool:
-    """Return whether a motion's majorities, each with its doubtful votes, could end otherwise."""
+    """Return whether doubtful votes could turn a motion from adopted to rejected, or the reverse.
+
+    `counts` has a pair for each majority that the motion needs: the count, and its doubtful votes.
+    """
+    # A lead is the yes votes beyond those needed. It is negative if the majority was missed.
     leads = [(tally.counts[YES] - tally.needed, doubtful) for tally, doubtful in counts]
     is_adopted = all(lead >= 0 for lead, _ in leads)
     if is_adopted:  # it would fall with any one majority
         return any(doubtful > lead for lead, doubtful in leads)
+    # A motion that is not adopted would have to reach every majority.
     chair_votes = 1 if question.casting_vote else 0
     return all(lead + doubtful + chair_votes >= 0 for lead, doubtful in leads)
 
@@ -352,6 +396,7 @@ def margin(question: Question, result: Result) -> int:
         chair_votes = 1 if question.casting_vote else 0
         return max(1, result.needed - yes - chair_votes)
 
+    # Only plurality and approval have an exact margin, and only if every seat is filled.
     is_by_totals = method.counter == "plurality" and question.kind == "choosing"
     if not is_by_totals or len(result.elected) != question.seats:
         return 0
@@ -365,7 +410,10 @@ def margin(question: Question, result: Result) -> int:
 
 
 def lower_bound(question: Question, result: Result) -> int:
-    """Return a number that the margin is known to reach, for a method that has no exact one."""
+    """Return a number that the margin is known to reach, for a method that has no exact one.
+
+    The number is 0 if nothing is known.
+    """
     if question.seats != 1 or len(result.elected) != 1 or question.default_option:
         return 0
     [winner] = result.elected
@@ -384,5 +432,5 @@ def lower_bound(question: Question, result: Result) -> int:
 
 
 def _votes_to_close(lead: int) -> int:
-    """Return the votes that close a lead by changing sides."""
+    """Return the votes that close a lead by changing sides. Each of them narrows it by two."""
     return max(0, (lead + 1) // 2)

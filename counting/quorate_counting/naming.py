@@ -85,7 +85,8 @@ def _find_name_or_meaning(
     if index is not None or not usual_words:
         return index
     meaning = meaning_of(text)
-    # An older election may have its words in the wrong order. "Yes" means the one that says so.
+    # An older election may have its words in the wrong order. So look first for a name with the
+    # same meaning, and only then take the position that this meaning should have.
     for index, name in enumerate(names):
         if meaning and meaning_of(name) == meaning:
             return index

@@ -1,8 +1,13 @@
 """A question as one voter sees it: the order of its choices, and the candidates who have withdrawn.
 
+"Paper" here is any ballot paper: on a web page, in a terminal or in print. A front end shows the
+choices in `display_order`, checks the voter's answer against the `offered` question, and casts what
+`complete` makes of it.
+
 1. The order is only for display. An answer always uses the definition's numbers.
-2. Withdrawals never make a question unanswerable. The voter's minimum drops, and `complete` fills
-   the answer up with withdrawn candidates, whom the count strikes out.
+2. Withdrawals never make a question unanswerable. The definition cannot change, so nodes still
+   demand its `min`. The voter's minimum drops, and `complete` fills the answer up with withdrawn
+   candidates, whom the count strikes out.
 
 The booth has the same rules in `booth/form/offer.js`.
 """

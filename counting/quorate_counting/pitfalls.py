@@ -2,6 +2,9 @@
 
 Nodes report them for a draft. For a sealed election's file, the officer's own program does. Each
 warning says what would happen and what to do. None of them stops an election.
+
+In the patterns below, `<table.key>` stands for any entry of that list in `vocabulary/`. A parameter
+`number` is the question's position on the ballot, from 1.
 """
 
 from collections.abc import Iterator, Mapping, Sequence
@@ -45,6 +48,7 @@ def find_pitfalls(definition: Definition, weights: Mapping[int, int]) -> Iterato
         else:
             yield from _check_disguised_motion(number, question)
             yield from _check_disguised_vacancy(number, question)
+            # The title of an election with one question may state its seats: "Elect 3 auditors".
             title = definition.title if len(questions) == 1 else ""
             yield from _check_seats_in_text(number, question, f"{question.text}. {title}")
         votes = entitled.weight if definition.is_weighted(question) else entitled.voters
@@ -132,6 +136,7 @@ def _check_seats_in_text(number: int, question: Question, text: str) -> Iterator
     picks_in_text = [
         picks for picks in _find_numbers(_PICKS, text) if picks <= len(question.choices)
     ]
+    # Phrases about seats ("3 seats") take precedence over those about choosing ("pick 3").
     if question.seats in (seats_in_text or picks_in_text):
         return
     # "Choose three" says nothing about the seats if three is what a voter may choose.
@@ -149,11 +154,12 @@ def _check_seats_in_text(number: int, question: Question, text: str) -> Iterator
 
 
 def _find_numbers(list_name: str, text: str) -> list[int]:
-    """Return the numbers in a text's phrases of one kind."""
+    """Return the numbers in those phrases of a text that are in this list of the vocabulary."""
     numbers = list[int]()
     for language in languages():
         phrases = _load_phrases(list_name, language)
         for match in phrases.pattern.finditer(phrases.comparable(text)):
+            # Each phrase has its own group for the number, and only one of them has matched.
             word = "".join(match.groups(""))
             if word.isdecimal():
                 numbers.append(int(word))
@@ -164,7 +170,10 @@ def _find_numbers(list_name: str, text: str) -> list[int]:
 
 @cache
 def _load_phrases(list_name: str, language: str) -> Words:
-    """Return a language's phrases with its own numbers only: "due" and "once" are English too."""
+    """Return a language's phrases, with the number words of that language only.
+
+    Otherwise "due" (Italian for 2) and "once" (Spanish for 11) would be numbers in English texts.
+    """
     phrases = "|".join(entries(list_name, language)) or "(?!)"  # which matches nothing
     return Words(phrases.replace("{number}", _NUMBER), [language])
 
@@ -176,6 +185,7 @@ def _check_weak_majority(number: int, question: Question) -> Iterator[Pitfall]:
     if question.heads_majority not in {None, question.majority}:
         return  # statutes often pair a majority of heads with a smaller share of the weights
     threshold = question.majority.threshold
+    # The sign says whether the fraction is above, at or below one half.
     above_half = threshold.numerator * 2 - (threshold.denominator or 0)
     advice = 'the usual rule is majority = { more_than = "1/2" }'
     if above_half < 0:
@@ -188,6 +198,7 @@ def _check_weak_majority(number: int, question: Question) -> Iterator[Pitfall]:
 
 def _check_majority_reachable(number: int, question: Question, votes: int) -> Iterator[Pitfall]:
     """Warn of a majority that needs more votes than all voters together have."""
+    # `option_quorum`, the votes that an option needs under Schulze, is 0 for other questions.
     needed = question.option_quorum
     if question.majority and question.majority.of == "entitled":
         needed = question.majority.threshold.needed(votes)

@@ -1,10 +1,17 @@
 """A question of a ballot: its text, its choices and its counting method.
 
+`Question.from_json` validates a question as an officer wrote it, and fills in the defaults:
+
+    {"id": "chair", "text": "Who shall chair?", "choices": ["Ann", "Ben"], "method": "irv"}
+
+`as_json` writes the canonical form, which is part of the election's signed definition.
+
 1. Choices are numbered from 0 in ballot order. Their names never affect a count.
 2. A method has a version, as in `irv/1`; the default is `/1`. A version's results never change.
 3. There is one canonical form. It always has `min` and `max`, and omits other fields that have
    their default, so adding an option does not change existing questions.
-4. A question that release 0.2 could not read has `version` 2, and so has its definition.
+4. A question's `version` is not its method's. It says which releases can read the question, and a
+   definition's version is at least that of its questions.
 """
 
 from collections.abc import Iterable
@@ -40,6 +47,7 @@ MOTION_CHOICES = ("Yes", "No", "Abstain")
 YES_NO_GRADES = ("No", "Abstain", "Yes")
 """The grades of `yes-no-abstain/1`. Like all grades, they begin with the worst."""
 NONE_OF_THE_ABOVE = "None of the above"
+# The fields that release 0.2 can read.
 _VERSION_1_FIELDS = frozenset(
     {"blank", "choices", "grades", "id", "max", "method", "min", "seats", "text", "ties", "top"}
 )
@@ -48,9 +56,10 @@ _MEANINGS = {
     "No": {"no", "nay", "against", "nein", "dagegen"},
     "Abstain": {"abstain", "abstention", "enthaltung"},
 }
-"""Frozen: nodes and audits of every version must agree on which questions are valid.
+"""The words for each answer that make a question invalid if they stand in another's position.
 
-New words belong in `vocabulary/`.
+Never change them: nodes and audits of every version must agree on which questions are valid. New
+words belong in `vocabulary/`.
 """
 
 
@@ -82,7 +91,8 @@ class Question:
         description: a text in Markdown, shown below `text`.
         details: one entry for each choice, or none at all.
         shuffle: each voter sees the choices in another order.
-        heads_majority: for a weighted motion, a majority by heads that it needs as well.
+        heads_majority: for a weighted motion, a second majority that it needs, with one vote for
+            each voter.
     """
 
     id: str
@@ -172,7 +182,7 @@ class Question:
         """The choices that stand for election: all but none of the above and the default option."""
         if self.counting_method.is_motion:
             return ()
-        # Either of these is "" if the question lacks it.
+        # Each of the two is "" if the question lacks it, and "" names no choice.
         special_names = {self.none_of_the_above, self.default_option} - {""}
         return tuple(
             choice for choice, name in enumerate(self.choices) if name not in special_names
@@ -180,7 +190,7 @@ class Question:
 
     @property
     def attachments(self) -> tuple[str, ...]:
-        """The hashes of the photos and long statements, each once."""
+        """The hashes of the photos and long statements, each once. See `details.py`."""
         digests: list[str] = []
         for details in self.details:
             digests += [details.photo, details.statement_file]
@@ -253,6 +263,7 @@ class Question:
         _refuse_foreign_options(fields, method)
         fields = _expand_double_majority(fields, method)
 
+        # Read the fields first on which the limits and defaults of others depend.
         none_of_the_above = _read_none_of_the_above(fields)
         default_option = read_text(fields, "default_option", MAX_NAME_BYTES, "")
         choices = _read_choices(fields, method, (none_of_the_above, default_option))
@@ -262,6 +273,7 @@ class Question:
 
         highest_max = 1 if method.one_choice else choice_count
         default_max = min(seats, highest_max) if method.max_is_seats else highest_max
+        # Of the two methods with yes and no votes, only `yes-no-abstain` has a scale.
         default_grades = YES_NO_GRADES if method.yes_or_no and method.scale else ()
         question = cls(
             id=read_text(fields, "id", _MAX_KEYWORD_BYTES),
@@ -322,7 +334,10 @@ def _refuse_foreign_options(fields: Fields, method: CountingMethod) -> None:
 def _read_choices(
     fields: Fields, method: CountingMethod, implied: tuple[str, ...]
 ) -> tuple[str, ...]:
-    """Return the choices, followed by those `implied` names that the list lacks."""
+    """Return the choices, followed by those `implied` names that the list lacks.
+
+    `implied` has the names of none of the above and of the default option, or "" for either.
+    """
     if method.is_motion and "choices" not in fields:
         return MOTION_CHOICES
     choices = read_names(fields, "choices")
@@ -365,7 +380,7 @@ def _read_heads_majority(fields: Fields) -> Majority | None:
 
 
 def _expand_double_majority(fields: dict[str, object], method: CountingMethod) -> dict[str, object]:
-    """Replace a majority `by = "both"` with the same rule twice."""
+    """Return the fields, with a majority `by = "both"` as `majority` and `heads_majority`."""
     majority = fields.get("majority")
     rule = dict(cast("Fields", majority)) if isinstance(majority, dict) else {}
     if "by" not in rule:
@@ -461,7 +476,10 @@ def _check_consistent(question: Question) -> None:
 
 
 def meaning_of(name: str) -> str:
-    """Return "Yes", "No" or "Abstain" for one of the frozen words, else "". See `answer_words`."""
+    """Return "Yes", "No" or "Abstain" for a word in `_MEANINGS`, else "".
+
+    `answer_words.meaning_of` knows more words, but no node's decision may depend on those.
+    """
     word = name.strip(" .!").lower()
     for meaning, words in _MEANINGS.items():
         if word in words:
@@ -486,6 +504,7 @@ def _check_yes_or_no(question: Question) -> None:
         fewest_names = 3
 
     has_right_length = fewest_names <= len(names) <= len(order)
+    # An unknown word, whose meaning is "", may stand anywhere.
     is_in_order = all(
         meaning_of(name) in {"", expected} for name, expected in zip(names, order, strict=False)
     )
@@ -512,6 +531,7 @@ def check_weighting(question: Question, *, weighted: bool) -> None:
 
 def _check_rules(question: Question) -> None:
     """Raise QuestionError for a rule that cannot apply."""
+    # None follows the election's setting, which is not known here. `definition.py` checks that.
     check_weighting(question, weighted=question.weighted is not False)
     if question.casting_vote:
         _check_casting_vote(question)

@@ -2,8 +2,8 @@
 
 An entry declares everything that other code needs to know about a method: its kind of ballot, its
 options, its counter, and the words for its result. Other code reads the entry and never tests a
-method's name. The one exception is the booth, a static page with a table of its own in
-`booth/formats/questions.js`; a test compares the two.
+method's name. The one exception is the booth, the static page for secret ballots, which has a table
+of its own in `booth/formats/questions.js`; a test compares the two.
 
 A released method never changes its results. A corrected rule is a new version, such as `irv/2`.
 """
@@ -16,9 +16,9 @@ Kind = Literal["choosing", "ranking", "scoring"]
 """How a ballot is filled in."""
 
 FRACTIONAL_UNIT = 100_000
-"""The units in one vote under the Scottish rules, which have five decimals."""
+"""The amount that stands for one vote under the Scottish rules, which have five decimals."""
 MEEK_UNIT = 1_000_000_000
-"""The units in one vote under Meek's rules, which have nine decimals."""
+"""The amount that stands for one vote under Meek's rules, which have nine decimals."""
 
 # The values of `CountingMethod.options` that several methods share.
 _FOR_PEOPLE = frozenset({"none_of_the_above", "shuffle"})
@@ -55,7 +55,7 @@ class CountingMethod:
     counter: str
     """The module in `methods/` whose function `count` applies the rule."""
     since_version: int = 1
-    """The first version of definitions that has the method."""
+    """The first `Definition.version` that has the method."""
 
     options: frozenset[str] = _FOR_PEOPLE
     """The fields of a question that this method has and some others lack."""
@@ -72,9 +72,9 @@ class CountingMethod:
     scale: int | Literal["top", "grades"] | None = None
     """For scoring: the highest score, or the option of the question that sets it."""
     unit: int = 1
-    """The units in one vote, in rounds and in the quota. A power of ten."""
+    """The amount that stands for one vote, in rounds and in the quota. A power of ten."""
     most_votes_win: bool = False
-    """The largest `Result.counts` win and a ballot adds at most one, so margins are in votes."""
+    """The largest `Result.counts` win, and each vote adds at most one to a choice's count."""
 
     title: str
     """The name on result pages."""

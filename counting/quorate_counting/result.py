@@ -20,6 +20,9 @@ from quorate_counting.rules import Headcount
 _JSON_INTEGER_LIMIT = 2**53
 """From this value on, JSON numbers are not interoperable."""
 
+NO_CHOICE = -1
+"""The value of `Round.of` in a round that is about no single choice."""
+
 Decision = Literal[
     "", "adopted", "rejected", "no-quorum", "tied", "elected", "run-off", "vacant", "undecided"
 ]
@@ -35,7 +38,8 @@ No count is "undecided": `doubts.py` derives that for any question, when its res
 class Attendance(NamedTuple):
     """The ballots returned and needed for a quorum, by heads or by weight.
 
-    `entitled` is 0 if the quorum is a number and the electorate is not known.
+    `entitled` is the number that the quorum is a share of. It is 0 if the quorum is a fixed number
+    and the electorate is not known.
     """
 
     voted: int
@@ -44,13 +48,15 @@ class Attendance(NamedTuple):
 
 
 class AbsentPapers(NamedTuple):
-    """The marks for paper that have no ballot, and what that means for one question.
+    """The paper ballots that were expected but never entered, and their effect on one question.
 
     Attributes:
-        votes: their weight, or their number if the question counts heads.
+        marks: the members who were marked as voting on paper, and for whom there is no ballot.
+        votes: their weight, or their number if the question is not weighted.
         at_most: their weight is an upper bound.
         is_confirmed: the tellers have finished without them. Otherwise the deadline has passed.
-        could_change: None if the totals do not tell, or withheld ballots leave nothing to change.
+        could_change: whether they could change the outcome. None if the totals do not tell, or if
+            withheld ballots leave the question undecided anyway.
     """
 
     marks: Headcount
@@ -73,7 +79,7 @@ class QuorumCheck:
         return self.is_met_with(Headcount())
 
     def is_met_with(self, more: Headcount) -> bool:
-        """Return whether it would be met with these further ballots, which may be negative."""
+        """Return whether it would be met with these further ballots. Negative ones are removed."""
         if self.heads and self.heads.voted + more.voters < self.heads.needed:
             return False
         return not self.weight or self.weight.voted + more.weight >= self.weight.needed
@@ -103,7 +109,7 @@ class HeadsCount:
     withheld: int = 0
 
     def as_json(self) -> dict[str, object]:
-        """Return the canonical form, which always has all five fields."""
+        """Return the canonical form. It has every field but `withheld`, even those that are 0."""
         return {
             "base": _json_integer(self.base),
             "blank": _json_integer(self.blank),
@@ -120,10 +126,11 @@ class Tie:
     Attributes:
         step: what was to be decided: "elect", "exclude", "surplus" or "runoff".
         among: the tied choices.
-        chosen: the choices that the tie-break selected.
-        by: the tie-break: "lot", "ballot-order", "none" (the tie stands), "round" (the votes
-            differed in round `earlier`), or one of the method's own.
-        round: counted from 1; 0 if the method has no rounds.
+        chosen: the choices that the tie-break selected. Empty if the tie stands.
+        by: the tie-break: a value of `Question.ties`, "round" (the votes differed in round
+            `earlier`), "all" (all tied choices go to a run-off), or one of the method's own.
+        round: the round of the tie, counted from 1; 0 if the method has no rounds.
+        earlier: the round that broke the tie, if `by` is "round"; otherwise 0.
     """
 
     step: str
@@ -147,17 +154,17 @@ class Tie:
 
 @dataclass(frozen=True, slots=True)
 class Round:
-    """The totals after one round or stage, in the result's units.
+    """The totals after one round or stage. An amount of `Result.unit` is one vote.
 
     Attributes:
         step: what the round did, such as "first", "surplus" or "exclude".
-        of: the choice whose votes were transferred, or -1.
+        of: the choice that was excluded, or whose surplus was transferred; else -1 (`NO_CHOICE`).
         votes: each choice's total. The sum of `votes`, `lost` and `cut` is constant.
         lost: the non-transferable (exhausted) votes so far.
         cut: the votes lost to truncating decimals so far.
         elected: the choices elected in this round, in order.
         quota: the round's quota, where it changes from round to round.
-        keep: each choice's keep factor, under Meek's rules.
+        keep: under Meek's rules, the share that each choice keeps of the votes that reach it.
     """
 
     step: str
@@ -184,7 +191,7 @@ class Result:
     Attributes:
         blank: the blank answers.
         valid: the answers that count.
-        elected: the winners, in the method's order. A list appears once for each of its seats.
+        elected: the winners, in the method's order. A party list appears once for each seat.
             A motion has no winner, and none of the above is never one.
         counts: each choice's votes, approvals, points or first preferences.
         void: the answers that have no unique first preference, where the method needs one, or
@@ -192,7 +199,9 @@ class Result:
         order: all choices, the best first and tied ones together, if the method ranks them.
         pairs: `pairs[a][b]` voters ranked a above b.
         grades: `grades[a][g]` voters gave a the grade g.
-        unit: the units in one vote, for `quota` and `rounds`. A power of ten.
+        unit: the amount that stands for one vote in `quota` and `rounds`. It is a power of ten,
+            such as 100,000 for a method that counts with five decimals.
+        quota: the votes that win a seat under the Scottish rules. Meek's quota is in each round.
         base: what the required majority, or the threshold for lists, is a share of.
         needed: the votes that it takes; 0 if there is no such rule, or it differs by candidate.
         needed_by_choice: the yes votes that each candidate needs, under `yes-no-abstain/1`.
@@ -203,8 +212,9 @@ class Result:
         casting_vote: "yes" or "no", once the chair has decided a tied motion.
         withheld: the votes of ballots that stay sealed, or with `withheld_at_most` an upper bound.
             Only `doubts.py` sets these two and `papers`, and the canonical form lacks them.
-        heads: the count by heads, exactly if the question has `heads_majority`.
-        papers: the marks for paper that have no ballot, if there are any.
+        heads: a second count, with one vote for each voter. None unless the question has
+            `heads_majority`.
+        papers: the paper ballots that were expected but never entered, if there are any.
     """
 
     blank: int
@@ -355,7 +365,7 @@ class Result:
 
 
 def unit_of(question: Question) -> int:
-    """Return the units in one vote."""
+    """Return the amount that stands for one vote in the question's rounds: see `Result.unit`."""
     method = METHODS.get(question.rule)
     return method.unit if method else 1
 
@@ -371,7 +381,8 @@ def _read_amount(written: object) -> int:
         return written
     if not isinstance(written, str):
         raise TypeError
-    return int(written.replace(".", "", 1))  # the method fixes the number of decimals
+    # "12.50000" becomes 1250000. That is right because `figure` writes all decimals of the unit.
+    return int(written.replace(".", "", 1))
 
 
 def _read_amounts(written: Iterable[object]) -> tuple[int, ...]:
@@ -431,7 +442,7 @@ def _read_tie(fields: dict[str, Any]) -> Tie:
 def _read_round(fields: dict[str, Any]) -> Round:
     return Round(
         step=_read_string(fields["step"]),
-        of=_read_amount(fields.get("of", -1)),
+        of=_read_amount(fields.get("of", NO_CHOICE)),
         votes=_read_amounts(fields["votes"]),
         lost=_read_amount(fields.get("lost", 0)),
         cut=_read_amount(fields.get("cut", 0)),

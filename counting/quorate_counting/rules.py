@@ -1,6 +1,11 @@
 """The decision rules of statutes: quorums, majorities and thresholds.
 
-1. A rule has a count, a base, an exact fraction, and "at least" or "more than".
+A quorum is the turnout that any decision needs. A majority is the votes that a motion or a
+candidate needs. For example, `majority = { at_least = "2/3", of = "ballots" }` needs 67 of 100
+ballots. This module reads such rules and computes the number needed; `decision.py` applies them.
+
+1. A rule compares a count with an exact fraction of a *base*, such as all ballots. The count must
+   be "at least" or "more than" that. A quorum may be a fixed number instead.
 2. A rule is applied by computing the whole number that is needed. Nothing is rounded to a
    percentage.
 3. At least one vote is always needed, so nothing is decided by nobody.
@@ -19,9 +24,13 @@ _RATIO = re.compile(r"([1-9][0-9]{0,2}):([1-9][0-9]{0,2})")
 _COMPARISONS = ("at_least", "more_than")
 
 Base = Literal["yes+no", "yes+no+invalid", "ballots", "present", "entitled"]
-"""What a majority is a share of. When electing people, "yes+no" means the valid ballots.
+"""What a majority is a share of.
 
-"present" exists only in a meeting: the members who may vote there, in person or by proxy.
+- "yes+no": the yes and no votes. When voters choose among candidates, the valid ballots.
+- "yes+no+invalid": those and the invalid ballots.
+- "ballots": all ballots returned, even abstentions and blank ones.
+- "present": only in a meeting, the members who may vote there, in person or by proxy.
+- "entitled": everybody who may vote.
 """
 _BASES: dict[str, Base] = {
     "yes+no": "yes+no",
@@ -36,7 +45,7 @@ _ELECTION_BASES: dict[str, Base] = {"valid": "yes+no", "valid+invalid": "yes+no+
 
 
 class Headcount(NamedTuple):
-    """Voters, and the sum of their weights."""
+    """A number of voters ("heads"), and the sum of their weights."""
 
     voters: int = 0
     weight: int = 0
@@ -48,7 +57,7 @@ class Presence(NamedTuple):
     Attributes:
         members: everybody who could attend.
         present: the members who are there in person.
-        represented: the absent members whose proxy's holder is there.
+        represented: the absent members who gave a proxy to somebody who is there.
         excluded: the members who are excluded from this vote, whether they attend or not.
         voting: the members who are present or represented, and whose ballot may be cast.
     """
@@ -161,10 +170,14 @@ class Majority:
 
 @dataclass(frozen=True, slots=True)
 class Quorum:
-    """The turnout that a decision needs, `by` heads, by weight or by both.
+    """The turnout that a decision needs.
 
-    It `counts` the ballots returned, blank and invalid ones included. In a meeting it may count the
-    members "present" in person instead, or those present or "represented".
+    Attributes:
+        threshold: a fraction of everybody entitled, or a fixed number.
+        by: whether it applies to the number of voters ("heads"), to their weight, or to both.
+        counts: who counts towards it. "ballots" are all that were returned, even blank and invalid
+            ones. In a meeting, "present" are the members who are there in person, and
+            "represented" adds those who are there by proxy.
     """
 
     threshold: Threshold

@@ -5,7 +5,9 @@
 2. Under the single transferable vote, none of the above stands once for each seat. When it is
    elected, its surplus passes to its next copy.
 
-The counters see only the slate. The result has the ballot's numbers again.
+The counters see only the slate, whose choices are numbered anew. If Ben withdraws from Ann (0),
+Ben (1) and Cyn (2), the slate is Ann (0) and Cyn (1). `counter.count` calls `translate` for the
+answers, and `restore` for the result, which then has the ballot's numbers again.
 """
 
 from collections import Counter
@@ -15,7 +17,7 @@ from typing import TypeVar, cast
 
 from quorate_counting.answers import Profile, pack, unpack
 from quorate_counting.questions import Question
-from quorate_counting.result import Result, Round
+from quorate_counting.result import NO_CHOICE, Result, Round
 
 _T = TypeVar("_T")
 
@@ -45,11 +47,13 @@ class Slate:
         self.originals: list[int] = []
         self._slate_numbers: list[range] = []
         """For each choice of the ballot, its numbers on the slate: none, one or several."""
-        copies_none = question.counting_method.transfers_surplus and question.none_of_the_above
+        has_copies_of_none = (
+            question.counting_method.transfers_surplus and question.none_of_the_above
+        )
         for choice, name in enumerate(question.choices):
             if choice in self._withdrawn:
                 copies = 0
-            elif copies_none and name == question.none_of_the_above:
+            elif has_copies_of_none and name == question.none_of_the_above:
                 copies = question.seats
             else:
                 copies = 1
@@ -79,6 +83,7 @@ class Slate:
         """Return the slate's result in the ballot's numbers."""
         if self._is_same_as_ballot:
             return result
+        # The table of pairs is restored in two steps: its columns here, and its rows below.
         pairs = [self._restore_amounts(row) for row in result.pairs]
         ties = (
             replace(
@@ -89,7 +94,8 @@ class Slate:
             for tie in result.ties
         )
         zeros = (0,) * len(self._ballot_question.choices)
-        has_counts = bool(result.counts) or not result.valid  # without a valid answer they are 0
+        # Some methods have no `counts`. But a result without a valid answer always has zeros there.
+        has_counts = bool(result.counts) or not result.valid
         return replace(
             result,
             elected=self._restore_choices(result.elected),
@@ -121,7 +127,10 @@ class Slate:
         return pack(self.question, scores)
 
     def _translate_ranks(self, ballot_ranks: Sequence[Sequence[int]]) -> list[list[int]]:
-        """Return ranks without the withdrawn. Further copies get ranks of their own, in order."""
+        """Return ranks without the withdrawn candidates.
+
+        The further copies of none of the above follow its first, each in a rank of its own.
+        """
         ranks: list[list[int]] = []
         for ballot_rank in ballot_ranks:
             standing = [
@@ -136,7 +145,7 @@ class Slate:
     def _restore_round(self, count_round: Round) -> Round:
         return replace(
             count_round,
-            of=self.originals[count_round.of] if count_round.of >= 0 else -1,
+            of=NO_CHOICE if count_round.of == NO_CHOICE else self.originals[count_round.of],
             votes=self._restore_amounts(count_round.votes),
             elected=self._restore_choices(count_round.elected),
             keep=self._restore_values(count_round.keep, 0),

@@ -5,14 +5,14 @@ orders the choices of a question by
 
     SHA-256("quorate/lot/1" 00 | seed | SHA-256(profile) | question's id | choice)
 
-with the smallest first. The seed and the id have a 4-byte length prefix, and the choice has 4
-bytes. The profile is its packed answers in ascending order, each with a 4-byte length prefix and
-followed by its 16-byte weight. All numbers are big-endian. The earlier choice wins: it is elected,
-stays in the count, or has its surplus transferred first.
+with the smallest first. The caller of `count` gives the seed. The seed and the id have a 4-byte
+length prefix, and the choice has 4 bytes. The profile is its packed answers in ascending order,
+each with a 4-byte length prefix and followed by its 16-byte weight. All numbers are big-endian. The
+earlier choice wins: it is elected, stays in the count, or has its surplus transferred first.
 
-With "ballot-order" the choice that is first on the ballot wins instead, and with
-"reverse-ballot-order" the last. With "none" a tie stands: no tied choice wins, and a count that
-needs a decision ends there.
+A question's `ties` can replace the lot. With "ballot-order" the choice that is first on the ballot
+wins, and with "reverse-ballot-order" the last. With "none" a tie stands: no tied choice wins, and a
+count that needs a decision ends there.
 """
 
 from collections.abc import Iterable, Sequence
@@ -34,7 +34,9 @@ class Lot:
         self._profile = profile
         self._seed = seed
         self._places: tuple[int, ...] = ()
+        """Each choice's place in the lot. Empty until the lot is drawn."""
         self._originals: Sequence[int] = range(len(question.choices))
+        """For each choice as the counter numbers it, its number on the ballot."""
 
     def renumbered(self, originals: Sequence[int]) -> "Lot":
         """Return the same lot for a count whose choice `n` is the question's `originals[n]`."""

@@ -14,7 +14,10 @@ def with_withheld(
     at_most: bool = False,
     ballots: int | None = None,
 ) -> Result:
-    """Return the result to show. `ballots` is their number, and by default `votes`."""
+    """Return the result to show beside withheld ballots; see `doubts.py`.
+
+    `votes` is what the withheld ballots count for. `ballots` is their number, by default `votes`.
+    """
     withheld = Headcount(votes if ballots is None else ballots, votes)
     doubts = Doubts(withheld=withheld, withheld_at_most=at_most)
     return assess(question, result, doubts, weighted=True).result

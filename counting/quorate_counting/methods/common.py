@@ -73,6 +73,7 @@ def fill_seats(
 
     `order` consists of levels: groups of tied choices. If a level exceeds the vacancies,
     `tie_breakers` are tried in turn, and then the lot. Seats stay empty where a tie stands.
+    `step` is the `Tie.step` of the ties that are recorded.
     """
     seated: tuple[int, ...] = ()
     for level in order:
@@ -99,10 +100,11 @@ def _break_tie(
     name, measure = tie_breakers[0]
     later_breakers = tie_breakers[1:]
     order = group_by_value(measure(among))
-    if len(order) == 1:
+    if len(order) == 1:  # this tie-break does not tell them apart
         return _break_tie(among, vacancies, lot, later_breakers, step)
 
-    # This tie-break keeps the best levels. The last of them may need a further one.
+    # Record the best levels, which are enough for the vacancies, as this tie-break's selection.
+    # If the last of them is still too large, `fill_seats` tries the later tie-breaks on it.
     still_in: tuple[int, ...] = ()
     for level in order:
         if len(still_in) < vacancies:

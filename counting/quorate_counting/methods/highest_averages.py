@@ -41,7 +41,7 @@ def count(question: Question, profile: Profile, lot: Lot) -> Result:
         elected += winners
         for choice in winners:
             divisors[choice] += step
-            if divisors[choice] > sizes[choice] * step:  # rule 4
+            if divisors[choice] > sizes[choice] * step:  # the list has no candidate left (rule 4)
                 del divisors[choice]
     return Result(
         blank=0,

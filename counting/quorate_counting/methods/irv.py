@@ -12,7 +12,7 @@ from dataclasses import replace
 from quorate_counting.answers import Profile
 from quorate_counting.methods.transfers import TransferCount
 from quorate_counting.questions import Question
-from quorate_counting.result import Result, Round
+from quorate_counting.result import NO_CHOICE, Result, Round
 from quorate_counting.tie_break import Lot, UnbrokenTie
 
 _FINALISTS = 2
@@ -22,7 +22,7 @@ def count(question: Question, profile: Profile, lot: Lot) -> Result:
     """Count round by round."""
     state = TransferCount(question, profile, lot, unit=1)
     first_preferences = tuple(state.votes)
-    state.end_round("first", source=-1, elected=[])
+    state.end_round("first", source=NO_CHOICE, elected=[])
     try:
         while len(state.continuing) > _FINALISTS:
             loser = state.pick("exclude", state.continuing, most=False)
@@ -31,7 +31,7 @@ def count(question: Question, profile: Profile, lot: Lot) -> Result:
             state.end_round("exclude", source=loser, elected=[])
         state.elected.append(state.pick("elect", state.continuing, most=True))
     except UnbrokenTie:
-        # A tie further down does not stop a choice that has a majority already.
+        # A tie among weaker choices does not stop a choice that has a majority already.
         last_round = state.rounds[-1]
         state.elected += [
             choice for choice in state.continuing if _has_majority(last_round, choice)

@@ -55,6 +55,7 @@ def order_by_grades(table: Sequence[Sequence[int]], valid: int) -> tuple[tuple[i
     for ends in grade_ends:
         changes.update(lower_median - (end - 1) for end in ends)
         changes.update(end - upper_median for end in ends)
+    # The positions to compare, in the order in which rule 3 would remove their grades.
     positions: list[int] = []
     for distance in sorted(changes):
         if 0 <= distance <= lower_median:

@@ -1,7 +1,12 @@
 """`meek/1`: the single transferable vote, by Meek's method.
 
 This is the reference rule of the Proportional Representation Foundation, with its step numbers.
-Amounts have nine decimals. Every hopeful candidate has a keep factor of 1, an excluded one of 0.
+Amounts have nine decimals, so `MEEK_UNIT` stands for 1.
+
+A candidate is *hopeful* until elected or excluded. A candidate's *keep factor* is the share that
+they keep of each vote that reaches them; the rest goes on to the ballot's next preference. It is 1
+for a hopeful candidate and 0 for an excluded one. For an elected candidate it is lowered step by
+step, until they keep just the quota. Their votes above the quota are their *surplus*.
 
 B.1. The count ends when all seats are filled, or the hopeful candidates just fill them.
 B.2. A round iterates:
@@ -27,7 +32,7 @@ from quorate_counting.methods.transfers import (
 )
 from quorate_counting.questions import Question
 from quorate_counting.registry import MEEK_UNIT
-from quorate_counting.result import Result, Round, Tie, sort_by_votes
+from quorate_counting.result import NO_CHOICE, Result, Round, Tie, sort_by_votes
 from quorate_counting.tie_break import Lot
 
 _SURPLUS_LIMIT = MEEK_UNIT // 1_000_000
@@ -41,14 +46,16 @@ _PileEntry = tuple[int, Sequence[int], int]
 class _Path:
     """The ballots that pass through the same elected candidates in the same order.
 
-    They all have the same remaining value, so an iteration handles them at once.
+    They all have the same remaining value, so an iteration handles them at once. If A and B are
+    elected, the ballots A > B > C and A > B > D share the path A, B, and end at C and at D.
     """
 
     parent: int
     """The index of the path that this one continues."""
     elected: int
-    """The elected candidate that it adds; -1 for the root, where every ballot begins."""
+    """The elected candidate that it adds; `NO_CHOICE` for the root, where every ballot begins."""
     ballots: int = 0
+    """The ballots that reach that candidate by this path."""
     children: dict[int, int] = field(default_factory=dict[int, int])
     """For each elected candidate that ballots reach next, the index of the longer path."""
     ends: dict[int, int] = field(default_factory=dict[int, int])
@@ -62,8 +69,9 @@ class _Ballots:
         self.hopeful = list(range(len(question.choices)))
         self.keep = [MEEK_UNIT for _ in self.hopeful]
         self._elected: set[int] = set()
-        self._paths = [_Path(parent=0, elected=-1)]
+        self._paths = [_Path(parent=0, elected=NO_CHOICE)]
         self._piles: dict[int, list[_PileEntry]] = {candidate: [] for candidate in self.hopeful}
+        """The ballots that rest with each hopeful candidate. No other candidate has a pile."""
         self.valid = 0
         for ranking, weight in truncated_rankings(question, profile):
             if ranking:
@@ -74,7 +82,7 @@ class _Ballots:
         """Return each candidate's votes (B.2.a)."""
         votes = [0] * len(self.keep)
         keep = self.keep
-        remaining_values: list[int] = []
+        remaining_values: list[int] = []  # by path: what a ballot is still worth at its end
         for path in self._paths:
             value = MEEK_UNIT
             if remaining_values:  # every path but the root
@@ -102,7 +110,10 @@ class _Ballots:
                 self._route(path_index, ranking, weight)
 
     def _route(self, path_index: int, ranking: Sequence[int], weight: int) -> None:
-        """Follow a ranking from a path to its next hopeful candidate."""
+        """Follow a ranking from a path to its next hopeful candidate.
+
+        Each elected candidate on the way makes the path longer. Excluded ones are skipped.
+        """
         for place, candidate in enumerate(ranking):
             path = self._paths[path_index]
             if candidate in self._piles:
@@ -126,7 +137,7 @@ def count(question: Question, profile: Profile, lot: Lot) -> Result:
     ties: list[Tie] = []
     # A round is recorded with the step that led to it.
     step = "first"
-    loser = -1
+    loser = NO_CHOICE
     while len(elected) < question.seats and ballots.hopeful:
         vacancies = question.seats - len(elected)
         last_winners = find_unopposed(question, ballots.hopeful, vacancies)
@@ -140,10 +151,10 @@ def count(question: Question, profile: Profile, lot: Lot) -> Result:
             elected += totals.elected
             ballots.remove(totals.elected, elected=True)
             step = "surplus"
-            loser = -1
+            loser = NO_CHOICE
             continue
 
-        # B.3
+        # Nobody has reached the quota, so the weakest candidate is excluded (B.3).
         step = "exclude"
         excludable = find_excludable(question, ballots.hopeful)
         fewest_votes = min(totals.votes[choice] for choice in excludable)
@@ -195,11 +206,14 @@ def _iterate(question: Question, ballots: _Ballots, elected: Sequence[int]) -> t
 
 
 def _compute_totals(question: Question, ballots: _Ballots) -> Round:
-    """Return the votes and the quota under the current keep factors (B.2.a and B.2.b)."""
+    """Return the votes and the quota under the current keep factors (B.2.a and B.2.b).
+
+    They come as a first round. For a later round, `count` replaces its `step` and `of`.
+    """
     votes = tuple(ballots.distribute())
     lost = ballots.valid * MEEK_UNIT - sum(votes)
     quota = sum(votes) // (question.seats + 1) + 1
-    return Round("first", -1, votes, lost, quota=quota, keep=tuple(ballots.keep))
+    return Round("first", NO_CHOICE, votes, lost, quota=quota, keep=tuple(ballots.keep))
 
 
 def _fill_last_seats(
@@ -207,11 +221,11 @@ def _fill_last_seats(
 ) -> list[int]:
     """Record that the remaining candidates are elected (B.1), and return them in order.
 
-    `loser` is the candidate who has just been excluded, or -1.
+    `loser` is the candidate who has just been excluded, or `NO_CHOICE`.
     """
     if not rounds:
         rounds.append(_compute_totals(question, ballots))
-    elif loser >= 0:  # the rule transfers nothing after the last exclusion
+    elif loser != NO_CHOICE:  # the reference rule transfers nothing after the last exclusion
         last_round = rounds[-1]
         votes = list(last_round.votes)
         votes[loser] = 0

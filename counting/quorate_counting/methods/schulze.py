@@ -93,7 +93,7 @@ def pairwise_matrix(question: Question, profile: Profile) -> Matrix:
             columns_behind = sum(one_vote[choice] for rank in ranks for choice in rank)
         for rank in ranks:
             for choice in rank:
-                columns_behind ^= one_vote[choice]
+                columns_behind ^= one_vote[choice]  # clears this choice's column
             votes = columns_behind * weight
             for choice in rank:
                 rows[choice] += votes
@@ -105,8 +105,8 @@ def pairwise_matrix(question: Question, profile: Profile) -> Matrix:
 def _find_strongest_paths(preferred: Matrix, valid: int) -> Matrix:
     """Return the strength of the strongest path between each two choices (Floyd-Warshall).
 
-    A win by w votes to l has strength w * (valid + 1) + valid - l, which orders wins by rule 2.
-    Strength 0 means that there is no path.
+    A win by `pro` votes to `con` has the strength pro * (valid + 1) + valid - con. This one number
+    orders wins as rule 2 does: by more `pro`, then by fewer `con`. Strength 0 means no path.
     """
     choices = range(len(preferred))
     paths = [[0 for _ in choices] for _ in choices]

@@ -25,7 +25,7 @@ from quorate_counting.methods.transfers import (
 )
 from quorate_counting.questions import Question
 from quorate_counting.registry import FRACTIONAL_UNIT
-from quorate_counting.result import Result, sort_by_votes
+from quorate_counting.result import NO_CHOICE, Result, sort_by_votes
 from quorate_counting.tie_break import Lot, UnbrokenTie
 
 
@@ -34,7 +34,7 @@ def count(question: Question, profile: Profile, lot: Lot) -> Result:
     state = TransferCount(question, profile, lot, FRACTIONAL_UNIT)
     first_preferences = tuple(votes // FRACTIONAL_UNIT for votes in state.votes)
     quota = (state.valid // (question.seats + 1) + 1) * FRACTIONAL_UNIT
-    _end_stage(state, "first", -1, quota, question)
+    _end_stage(state, "first", NO_CHOICE, quota, question)
     try:
         while state.continuing and len(state.elected) < question.seats:
             _run_stage(state, quota, question)

@@ -25,7 +25,7 @@ from quorate_counting.methods.common import (
     sum_points,
 )
 from quorate_counting.questions import Question
-from quorate_counting.result import Result, Round, Tie, sort_by_votes
+from quorate_counting.result import NO_CHOICE, Result, Round, Tie, sort_by_votes
 from quorate_counting.tie_break import Lot
 
 _FINALISTS = 2
@@ -57,23 +57,24 @@ def count(question: Question, profile: Profile, lot: Lot) -> Result:
         if is_version_2 and len(unelected) <= vacancies and not question.none_of_the_above:
             last_winners = sort_by_votes(scores, unelected)  # rule 5
             elected += last_winners
-            rounds.append(Round("score", -1, scores, elected=tuple(last_winners)))
+            rounds.append(Round("score", NO_CHOICE, scores, elected=tuple(last_winners)))
             break
 
-        # Rule 1
+        # The two choices with the most points enter the runoff (rule 1).
         finalists, new_ties = fill_seats(
             group_by_value(unelected), _FINALISTS, lot, (by_preference, by_fives), "runoff"
         )
-        rounds.append(Round("score", -1, scores))
+        rounds.append(Round("score", NO_CHOICE, scores))
         ties += [replace(tie, round=len(rounds)) for tie in new_ties]
         if len(finalists) < min(_FINALISTS, len(unelected)):
             break  # the tie stands
 
-        # Rule 2
+        # The finalist that more voters prefer wins the seat (rule 2).
         preferences = head_to_head(profile, finalists)
         winners, new_ties = fill_seats(group_by_value(preferences), 1, lot, (by_points, by_fives))
         votes = tuple(preferences.get(choice, 0) for choice in points)
-        rounds.append(Round("runoff", -1, votes, lost=valid - sum(votes), elected=winners))
+        no_preference = valid - sum(votes)
+        rounds.append(Round("runoff", NO_CHOICE, votes, lost=no_preference, elected=winners))
         ties += [replace(tie, round=len(rounds)) for tie in new_ties]
         if not winners:
             break  # the tie stands

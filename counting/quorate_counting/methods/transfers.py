@@ -1,4 +1,8 @@
-"""Vote transfers between choices, shared by `irv` and `scottish_stv`.
+"""Vote transfers between choices, for `irv` and `scottish_stv`. `meek` shares the functions.
+
+Ranked ballots lie in piles, one pile for each choice. A choice is *continuing* until it is elected
+or excluded. Then its ballots move on to their next preferences: at their current value after an
+exclusion, and at a reduced value if they carry a winner's surplus.
 
 1. A ballot counts for its highest-ranked continuing choice, at its current value.
 2. A ballot is truncated at the first rank that several choices share, even if only one of them is
@@ -7,6 +11,7 @@
    left the count, so ballots merge as the count proceeds.
 4. None of the above stands once for each seat, its copies ranked one after the other. A copy cannot
    be excluded before the one ahead of it is elected, and is excluded together with that one.
+   `slate.py` makes the copies.
 """
 
 from collections.abc import Container, Iterator, Sequence
@@ -19,7 +24,11 @@ from quorate_counting.tie_break import Lot, UnbrokenTie
 
 
 class _WideRanking(tuple[int, ...]):
-    """A ranking of more than 255 choices, with the part of `bytes` that the count uses."""
+    """A ranking of more than 255 choices, with the part of `bytes` that the count uses.
+
+    Any other ranking is `bytes`, with one byte for each choice, the best first. A transfer can then
+    delete all departed choices with one call of `bytes.translate`.
+    """
 
     __slots__ = ()
 
@@ -48,7 +57,7 @@ class TransferCount:
         self.cut = 0
         self._lot = lot
         self._history_class = [0 for _ in choices]
-        """Equal for choices that had equal votes in every round so far."""
+        """A number for each choice. Two are equal if the choices had equal votes in every round."""
         self._wide = is_wide(question)
 
         piles: list[Pile] = [{} for _ in choices]
@@ -62,14 +71,14 @@ class TransferCount:
         self.void = void
         self.votes = [sum(pile.values()) * unit for pile in piles]
         self.valid = sum(self.votes) // unit
-        # Ballots of equal value share a pile.
+        # For each choice, its piles by the value of one ballot. At first each is worth one vote.
         self._piles_by_value: list[dict[int, Pile]] = [{unit: pile} for pile in piles]
 
     def transfer(self, source: int, amount: int) -> None:
         """Transfer a choice's ballots at a total value of `amount`. It keeps its other votes.
 
-        A ballot's new value is amount * value / votes, rounded down. Any continuing choice can
-        receive ballots, so `source` must no longer be continuing.
+        A ballot's new value is `amount` * its old value / the choice's votes, rounded down. Any
+        continuing choice can receive ballots, so `source` must no longer be continuing.
         """
         source_votes = self.votes[source]
         piles_by_value = self._piles_by_value
@@ -113,13 +122,14 @@ class TransferCount:
         votes = tuple(self.votes)
         self.rounds.append(Round(step, source, votes, self.lost, self.cut, tuple(elected)))
 
-        # Two choices stay in one class if they were in one, and have equal votes again.
+        # Two choices stay in one history class if they were in one, and have equal votes again.
+        # The classes tell `pick` whether any earlier round can break a tie.
         histories = list(zip(votes, self._history_class, strict=True))
         classes = {history: number for number, history in enumerate(sorted(frozenset(histories)))}
         self._history_class = [classes[history] for history in histories]
 
     def pick(self, step: str, among: list[int], *, most: bool) -> int:
-        """Return the choice with the most votes, or the fewest.
+        """Return the choice with the most votes, or the fewest. `step` is a tie's `Tie.step`.
 
         A tie is broken by the latest earlier round in which the tied choices differed, repeatedly,
         and then by the lot. Raises UnbrokenTie if the question allows no lot.
@@ -159,13 +169,13 @@ class TransferCount:
 
 
 def find_excludable(question: Question, continuing: Sequence[int]) -> list[int]:
-    """Return the continuing choices that can be excluded (rule 4)."""
+    """Return the continuing choices but the waiting copies of none of the above (rule 4)."""
     waiting_copies = _find_copies_of_none(question, continuing)[1:]
     return [choice for choice in continuing if choice not in waiting_copies]
 
 
 def find_survivors(question: Question, continuing: Sequence[int], loser: int) -> list[int]:
-    """Return the continuing choices after an exclusion (rule 4)."""
+    """Return the continuing choices without the loser, and without its copies (rule 4)."""
     copies = _find_copies_of_none(question, continuing)
     excluded = copies if loser in copies else [loser]
     return [choice for choice in continuing if choice not in excluded]
@@ -173,6 +183,7 @@ def find_survivors(question: Question, continuing: Sequence[int], loser: int) ->
 
 def find_unopposed(question: Question, continuing: Sequence[int], vacancies: int) -> list[int]:
     """Return the choices that take the vacancies because nobody else is left; else none."""
+    # If only one choice can be excluded, any others are its copies: none of the above is alone.
     if len(continuing) <= vacancies or len(find_excludable(question, continuing)) == 1:
         return list(continuing[:vacancies])
     return []
@@ -188,7 +199,8 @@ def _find_copies_of_none(question: Question, among: Sequence[int]) -> list[int]:
 def truncated_rankings(question: Question, profile: Profile) -> Iterator[tuple[bytes, int]]:
     """Yield each ranking up to its first shared rank, with its weight.
 
-    The first choice of a shared rank stands before the marker, so it is cut off too.
+    A packed ranking has a marker between two choices of equal rank. The first of them stands before
+    the marker, so it is cut off too: A > B = C is packed as A, B, marker, C, and becomes A.
     """
     if is_wide(question):
         for packed, ballots in profile.items():

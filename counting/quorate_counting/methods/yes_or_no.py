@@ -14,7 +14,10 @@ from quorate_counting.result import Result
 from quorate_counting.tie_break import Lot
 
 _GRADE_OF_BYTE = (1, 0, 1, 2)
-"""The grade for each byte of a packed answer: 0 for a skipped candidate, else the grade + 1."""
+"""The grade (0 no, 1 abstain, 2 yes) for each byte of a packed answer.
+
+The byte is the grade + 1, or 0 for a skipped candidate, who gets an abstention.
+"""
 
 
 def count(question: Question, profile: Profile, _lot: Lot) -> Result:
