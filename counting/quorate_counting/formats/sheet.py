@@ -1,12 +1,24 @@
 """A reader for ballots in a table, with one ballot in each row.
 
-`sheet_layout` finds out what the columns are, and `sheet_answers` reads each ballot. This module
-handles the rows: titles, footers, totals, empty rows, weights and ballots that cannot be read.
+`load` calls `read_sheets` with the rows that `table` has read. `sheet_layout` finds out what the
+columns are, and `sheet_answers` reads each ballot. This module sorts out the rows:
+
+    Board election       a title
+    Alder,Birch          the header
+    1,2                  the ballots
+    2,1
+    Exported on 1 May    a footer
+
+Every row but the header and the ballots is a "remark": a title, a total, a statistic or a footer.
+Remarks are left out with a note, and the totals in them are compared with the ballots. A row's
+"label" is the text that names it, such as `Total`, and its "figures" are its numbers. A "table of
+results" has a row for each candidate, with the candidate's votes as the row's weight.
 
 A few unreadable ballots are void, since one spoilt paper must not stop a count. Many of them mean
 that the sheet is misread, so the file is refused.
 
-In a `Words` pattern, `<results.summary>` stands for any entry of that list in the vocabulary.
+In a `Words` pattern, `<results.summary>` stands for any word of that list in `vocabulary/en.toml`
+and in the files of the other languages.
 """
 
 import re
@@ -49,6 +61,8 @@ from quorate_counting.formats.sheet_answers import (
 from quorate_counting.formats.sheet_cells import (
     NO_MARK,
     SPOILT,
+    ZERO_IS_LOWEST,
+    ZERO_IS_UNRANKED,
     CellReader,
     Marks,
     has_points,
@@ -79,7 +93,7 @@ from quorate_counting.vocabulary import Headings, Words
 _MAX_COLUMNS = 2 * MAX_CANDIDATES
 _ONE_VOTE = Weight(1)
 _UNREADABLE_ONE_IN = 20
-"""More than one unreadable ballot, and more than one in so many, are not the voters' fault."""
+"""One ballot, or one in so many, may be unreadable. More suggest that we misread the sheet."""
 _THOUSANDS = re.compile(r"[1-9][0-9]{0,2}\.[0-9]{3}")
 """A number whose point could mark thousands or decimals."""
 _MIN_SENTENCE_WORDS = 3
@@ -87,13 +101,14 @@ _SAMPLE_ROWS = 1000
 _SUMMARY = Words("(?:%|<results.summary>) ?[.:]?")
 """The labels of rows that have figures about the ballots."""
 _ALSO_OPTIONS = Words("<results.statistic_or_option>")
-"""Words that label a figure directly below another label, and otherwise name an option."""
+"""Words such as `Seats`, which label a statistic but can also be an option that people vote for."""
 _STATISTIC = Words(
     "(?:<results.before> )?(?:<results.statistic>|<results.statistic_or_option>)"
     r"(?: <results.after>)?(?: ?\(.*\)| ?%| ?:)?"
 )
 """The labels of rows that stand among the votes in a table of results."""
 _SUM_OR_NAME = Words("<results.sum_or_name>")
+"""Words for a sum that people are also called, such as Soma."""
 _ABSTENTIONS = Words("<answers.abstain>")
 _RULER = re.compile("[-=_]{3,}")
 _FIGURE = re.compile(r"[-0-9.,%\s]+(?:E\+[0-9]+)?")
@@ -111,6 +126,7 @@ _SUBMITTED = Headings("<ballot_headings.submitted>")
 _STATUS = Headings("<ballot_headings.status>")
 _UNFINISHED = Words("<marks.unfinished>")
 _SEATS = Words(r"\b<results.seats>(?: ?[:=])? ([0-9]{1,3})\b|\b([0-9]{1,3}) <results.seats>\b")
+"""A number of seats in a title: `Seats: 3` or `3 seats`."""
 
 
 def read_sheets(
@@ -130,7 +146,8 @@ def read_sheets(
     if len(tables) == 1:
         return contents_by_sheet[tables[0].sheet]
 
-    # Only the longest sheet may be readable: a summary must not stand in for ballots with an error.
+    # Without --sheet we choose a sheet only if it is the longest and the only readable one.
+    # Otherwise a short summary could be counted in place of ballots that have an error.
     longest_sheet = max(tried_tables, key=lambda table: len(table.rows)).sheet
     if list(contents_by_sheet) != [longest_sheet]:
         names = listing(table.sheet for table in tables)
@@ -169,10 +186,10 @@ class _SheetReader:
         question = options.question()
         header_index = find_header(table.rows, CellReader(question, empty=read_options.empty))
         self._header = table.rows[header_index]
-        self._cells = CellReader(
+        self._cell_reader = CellReader(
             question, _meaning_of_zero(self._header, read_options), read_options.empty
         )
-        """Maps a cell's text to its marks, a tuple of numbers, or to None if it has no meaning."""
+        """Maps a cell's text to its marks: `(2,)` for "2", `()` for "-", None if unreadable."""
         self._titles = table.rows[:header_index]
         self._remarks = list(self._titles)
         """All rows that are no ballots: titles, totals, footers and repeated headers."""
@@ -185,14 +202,15 @@ class _SheetReader:
     def read(self, *, is_upright: bool = False) -> FileContent:
         """Return the ballots. Raises BallotFileError.
 
-        With `is_upright`, the rows are known to be the ballots, and the columns are not suspected.
+        `is_upright` says that each row is known to be a ballot, so the check for a table with a
+        ballot in each column is skipped.
         """
         if self._read_options.columns == "voters":
             return self._read_transposed()
         width = max(number for number, cell in enumerate(self._header.cells, 1) if cell)
         if width > _MAX_COLUMNS:
             raise refusal(self._header.line, f"there may be at most {_MAX_COLUMNS:,} columns")
-        # Every ballot has a cell in each column.
+        # Pad the short rows, so that every ballot has a cell in each column.
         ballots = [
             row.cells if len(row.cells) >= width else row.cells + [""] * (width - len(row.cells))
             for row in self._rows
@@ -200,8 +218,9 @@ class _SheetReader:
 
         layout = self._find_layout(ballots, width, is_upright=is_upright)
         if self._has_points(layout):
-            self._cells = CellReader(
-                self._cells.question, zero=(0,), empty=self._read_options.empty
+            # From here on, the highest number is the best rank.
+            self._cell_reader = CellReader(
+                self._cell_reader.question, zero=ZERO_IS_LOWEST, empty=self._read_options.empty
             )
 
         answers = self._prepare_answers(layout, ballots)
@@ -213,8 +232,8 @@ class _SheetReader:
     def _find_layout(self, ballots: Sequence[list[str]], width: int, *, is_upright: bool) -> Layout:
         """Return what the columns are. Raises BallotFileError, also for a transposed table."""
         header = Row(self._header.line, self._header.cells[:width])
-        finder = LayoutFinder(header, ballots, self._cells, self._read_options)
-        # A column of candidates, of weights or of times shows that each row is a ballot.
+        finder = LayoutFinder(header, ballots, self._cell_reader, self._read_options)
+        # With --columns candidates, --weight or a form's timestamps, each row is surely a ballot.
         is_settled = (
             self._read_options.columns == "candidates"
             or self._read_options.weight
@@ -223,7 +242,7 @@ class _SheetReader:
         orientation_warnings = list[str]()
         if not is_upright and not is_settled:
             orientation_warnings = check_upright(
-                header, ballots, self._cells, self._read_options.ignore
+                header, ballots, self._cell_reader, self._read_options.ignore
             )
         layout = finder.find()
         layout.warnings += orientation_warnings
@@ -273,7 +292,7 @@ class _SheetReader:
         if (
             self._read_options.best
             or layout.shape != "candidates"
-            or self._cells.question.kind != "ranking"
+            or self._cell_reader.question.kind != "ranking"
         ):
             return False
         texts = {cell for column in layout.columns for cell in column.cells}
@@ -296,16 +315,13 @@ class _SheetReader:
 
         headings = self._header.cells
         ballots = list[Row]()
-        follows_remark = False
+        previous_is_remark = False
         for row in body:
             is_statistic = row.line in statistic_lines
-            if (
-                is_statistic
-                and self._read_options.weight
-                and not follows_remark
-                and _may_be_option(row)
-            ):
-                is_statistic = False  # here its label names an option; see `_ALSO_OPTIONS`
+            if is_statistic and self._read_options.weight and not previous_is_remark:
+                # In a table of results, a row such as "Seats, 12" is an option with its votes,
+                # unless it stands directly below another remark.
+                is_statistic = not _may_be_option(row)
             is_total_row = row.cells[0] in total_labels
             repeats_header = row.cells == headings and any(headings[1:])
             is_ballot = not (is_total_row or repeats_header or is_statistic or _is_ruler(row))
@@ -313,7 +329,7 @@ class _SheetReader:
                 ballots.append(row)
             else:
                 self._remarks.append(row)
-            follows_remark = not is_ballot
+            previous_is_remark = not is_ballot
         return ballots
 
     def _find_footer(self, rows: Sequence[Row]) -> int:
@@ -332,7 +348,8 @@ class _SheetReader:
     ) -> set[str]:
         """Return the first cells that make a row of `body` a total or a summary.
 
-        A total can stand anywhere. A summary is one of `outer_rows`, and its label is unique.
+        A total can stand anywhere. A summary, such as `Average`, must be one of `outer_rows`, which
+        are near the table's ends, and its label must be unique. `rows` are `body` and the footer.
         """
         label_counts = Counter(row.cells[0] for row in body)
         total_labels = {
@@ -348,7 +365,7 @@ class _SheetReader:
         if row.cells[0] in _SUM_OR_NAME and not self._may_be_sum(row, rows):
             return False
         figures = row.filled[1:]
-        are_figures = all(_FIGURE.fullmatch(cell) or self._cells[cell] for cell in figures)
+        are_figures = all(_FIGURE.fullmatch(cell) or self._cell_reader[cell] for cell in figures)
         return len(figures) > 1 and are_figures and row.cells[0] in _SUMMARY
 
     def _is_statistic(self, row: Row, rows: Sequence[Row]) -> bool:
@@ -360,7 +377,7 @@ class _SheetReader:
         label = texts[0]
         if self._is_kept(label):
             return False
-        if _ABSTENTIONS.search(label) and self._cells.question.counting_method.is_motion:
+        if _ABSTENTIONS.search(label) and self._cell_reader.question.counting_method.is_motion:
             return False  # in a motion, abstentions are votes
         is_label_alone_and_first = texts == row.filled[:1]
         if not is_label_alone_and_first and not self._read_options.weight:
@@ -373,15 +390,20 @@ class _SheetReader:
         return len(rows_with_label) == 1
 
     def _may_be_sum(self, row: Row, rows: Sequence[Row]) -> bool:
-        """Return whether each whole number in a row adds up the first rows, or those above it."""
+        """Return whether each whole number in a row is a sum of other rows in its column.
+
+        The sum may be of the table's first rows, or of the rows directly above this one.
+        """
         others = [other for other in rows if other is not row]
-        for place, total in enumerate(map(_parse_whole_number, row.cells)):
+        for column_index, total in enumerate(map(_parse_whole_number, row.cells)):
             if total is None:
                 continue
-            cells = [other.text([place]) for other in others]
+            cells = [other.text([column_index]) for other in others]
             if any(map(_DECIMALS.search, cells)):
-                continue  # they can be read in two ways
-            figures = [_parse_whole_number(cell) or self._cells.first_mark(cell) for cell in cells]
+                continue  # 1.200 may be 1.2 or 1200, so this column shows nothing
+            figures = [
+                _parse_whole_number(cell) or self._cell_reader.first_mark(cell) for cell in cells
+            ]
             figures_above = figures[: rows.index(row)]
             sums_from_top = list(accumulate(figures))
             sums_upwards = list(accumulate(reversed(figures_above)))
@@ -394,17 +416,18 @@ class _SheetReader:
         return fold(name) in map(fold, self._read_options.keep)
 
     def _check_sum_rows(self, layout: Layout) -> Iterator[str]:
-        """Look for a sum with an unknown label, where each row has one candidate's votes.
+        """Look for a row that is a sum with an unknown label, in a table of results.
 
-        Raises BallotFileError for a sum below the last candidate. Elsewhere it only gets a
-        warning, since a winner can have exactly half.
+        Such a row would be counted as a candidate, and win. Yields a warning, since a real winner
+        can also have as many votes as the others together. Raises BallotFileError only if the row
+        is below the last candidate, and the sum is too large for chance.
         """
         column = layout.columns[0]
         # `column.cells` counts how often the column has each non-empty text.
         has_repeated_names = len(column.cells) < column.cells.total()
         if not layout.weight or layout.shape != "list" or has_repeated_names:
             return
-        if self._cells.question.kind == "ranking":
+        if self._cell_reader.question.kind == "ranking":
             return
 
         weights = list[Fraction]()
@@ -416,7 +439,7 @@ class _SheetReader:
         running_sums = list(accumulate(weights))
 
         for index, (row, weight) in enumerate(zip(self._rows, weights, strict=True)):
-            # A row that equals the sum of two or more others is half of the sum with them.
+            # If a row equals the sum of some others, then they and the row add up to twice the row.
             name = row.text([column.index])
             sums_rows_above = index > 1 and 2 * weight == running_sums[index]
             sums_rows_below = index == 0 and 2 * weight in running_sums[2:]
@@ -439,11 +462,11 @@ class _SheetReader:
         text = row.cells[0]
         if index == 0 or len(row.filled) > 1 or len(self._header.filled) == 1:
             return False
-        if len(text.split()) < _MIN_SENTENCE_WORDS or self._cells[text] is not None:
+        if len(text.split()) < _MIN_SENTENCE_WORDS or self._cell_reader[text] is not None:
             return False
         # Where ballots name candidates, a long name could be a vote, unless a gap sets it apart.
         follows_gap = row.line > rows[index - 1].line + 1
-        ballots_have_marks = any(self._cells[cell] for cell in rows[0].cells)
+        ballots_have_marks = any(self._cell_reader[cell] for cell in rows[0].cells)
         is_new = all(text not in other.cells for other in rows[:index])
         return (follows_gap or ballots_have_marks) and is_new
 
@@ -451,16 +474,17 @@ class _SheetReader:
         """Return whether the last row has the sums of the columns, and cannot be a ballot."""
         cells = last_row.cells
         label = cells[0]
-        is_text = not _FIGURE.fullmatch(label) and self._cells[label] is None
+        is_text = not _FIGURE.fullmatch(label) and self._cell_reader[label] is None
         if is_text and not any(re.match(r"\D\D", row.cells[0]) for row in rows):
             cells = ["", *cells[1:]]  # the only word in its column: a label that we do not know
         if len(rows) <= 1 or not all(re.fullmatch("[0-9]{0,9}", cell) for cell in cells):
             return False
 
-        is_ranked = self._cells.question.kind == "ranking"
+        is_ranked = self._cell_reader.question.kind == "ranking"
+        # No rank exceeds the number of columns. For other marks, any generous bound will do.
         highest_mark = len(cells) if is_ranked else MAX_CANDIDATES
         are_marks = all(
-            self._cells[cell] is not None and int(cell or 0) <= highest_mark for cell in cells
+            self._cell_reader[cell] is not None and int(cell or 0) <= highest_mark for cell in cells
         )
         lacks_identifier = not cells[0] and is_identifier(self._header.cells[0])
         if are_marks and not lacks_identifier:
@@ -475,7 +499,7 @@ class _SheetReader:
         """Return whether a column's marks add up to `total`."""
         remainder = total
         for row in rows:
-            remainder -= sum(self._cells[row.text([column_index])] or ())
+            remainder -= sum(self._cell_reader[row.text([column_index])] or ())
             if remainder < 0:
                 return False
         return remainder == 0
@@ -484,16 +508,17 @@ class _SheetReader:
         """Return the reader for this layout's ballots. Raises BallotFileError."""
         line = self._header.line
         read_options = self._read_options
-        has_numbers = layout.shape == "candidates" and self._cells.question.kind == "ranking"
+        has_numbers = layout.shape == "candidates" and self._cell_reader.question.kind == "ranking"
         if read_options.best and not has_numbers:
             raise refusal(
                 WHOLE_FILE, "--best is for ranks that are numbers in a column for each candidate"
             )
         if layout.shape != "candidates":
             kept_names = (*read_options.keep, *find_ranked_namesakes(layout, ballots))
-            return NamedAnswers(layout, self._cells, replace(read_options, keep=kept_names), line)
+            read_options = replace(read_options, keep=kept_names)
+            return NamedAnswers(layout, self._cell_reader, read_options, line)
 
-        answers = MarkedAnswers(layout, self._cells, read_options)
+        answers = MarkedAnswers(layout, self._cell_reader, read_options)
         step = len(ballots) // _SAMPLE_ROWS + 1  # which spreads the sample over the whole table
         sample = [[row[column.index] for column in layout.columns] for row in ballots[::step]]
         labels = [" ".join(row.filled) for row in self._remarks]
@@ -532,14 +557,18 @@ class _SheetReader:
     def _group_equal_ballots(
         self, layout: Layout, ballots: Sequence[list[str]]
     ) -> dict[tuple[str, ...], list[int]]:
-        """Return the lines of each different ballot, by its votes' cells and then its weight's."""
+        """Return the line numbers of each different ballot.
+
+        A key has the ballot's cells with votes, and then its cell with the weight.
+        """
         vote_indexes = [column.index for column in layout.columns]
         if layout.overvote_rank and layout.shape == "candidates":
             vote_indexes.append(layout.overvote_rank.index)
-        # Without weights, any cell fills that place. `itemgetter` needs two to return a tuple.
+        # Without weights the first vote is repeated as the last cell, which nobody reads. That way
+        # `itemgetter` always has two indexes or more, and so returns a tuple.
         weight_index = layout.weight.index if layout.weight else vote_indexes[0]
         select_cells = itemgetter(*vote_indexes, weight_index)
-        spoilt_votes = ("spoilt",) * len(vote_indexes)
+        spoilt_votes = ("spoilt",) * len(vote_indexes)  # a word that makes the ballot void
 
         lines_by_ballot = dict[tuple[str, ...], list[int]]()
         for row, cells in zip(self._rows, ballots, strict=True):
@@ -552,7 +581,8 @@ class _SheetReader:
     def _check_widths(self, layout: Layout, width: int, report: LineReport) -> list[LineError]:
         """Return errors for rows whose cells may have slipped into other columns.
 
-        Several short rows are how the file was written: CIVS has them before a write-in is added.
+        One short row is an error, but several only get a warning, since some programs write them.
+        The polling service CIVS does so for the ballots cast before a write-in was added.
         """
         min_cells = layout.columns[-1].index + 1 if layout.shape == "candidates" else 0
         uneven_rows = [row for row in self._rows if len(row.cells) != width]
@@ -580,7 +610,7 @@ class _SheetReader:
             return []
         if self._may_void(sum(map(len, unreadable.values()))):
             outcome = "the ballot is void (see --unreadable)"
-            if offer := offer_empty_option(layout.columns, ballots, self._cells):
+            if offer := offer_empty_option(layout.columns, ballots, self._cell_reader):
                 outcome += f"; {offer}"
             for index, (text, lines) in enumerate(unreadable.items()):
                 reason = text if index < MAX_ERRORS else "another cell cannot be read"
@@ -593,7 +623,7 @@ class _SheetReader:
             if len(lines) > 1:
                 text += f" ({len(lines):,} times)"
             if not errors:  # the advice is given once
-                text += f"; {advise(layout.columns, ballots, self._cells)}"
+                text += f"; {advise(layout.columns, ballots, self._cell_reader)}"
             errors.append(LineError(lines[0], text))
         return errors
 
@@ -606,7 +636,7 @@ class _SheetReader:
         return is_minority and unreadable_count <= max(1, ballot_count // _UNREADABLE_ONE_IN)
 
     def _add_empty_rows(self, layout: Layout, weighted: WeightedBallots) -> Iterator[str]:
-        """Count an empty row between ballots as blank, if nothing else could show a blank one."""
+        """Count the empty rows between ballots as blank ballots, and yield warnings about them."""
         # Beside a weight, or a number that every ballot has, a blank ballot's row is not empty.
         is_always_filled = [column.cells.total() == len(self._rows) for column in layout.left_out]
         if layout.weight or any(is_always_filled):
@@ -615,7 +645,7 @@ class _SheetReader:
         last_line = self._rows[-1].line
         lines_between = [line for line in empty_lines if self._header.line < line < last_line]
         if lines_between:
-            weighted.add(b"", len(lines_between))
+            weighted.add(b"", len(lines_between))  # a blank answer packs to no bytes
             yield f"{name_lines(lines_between)}: the row is empty, and is counted as a blank ballot"
         lines_after = [line for line in empty_lines if line > last_line]
         if lines_after:
@@ -642,7 +672,7 @@ class _SheetReader:
         self, layout: Layout, ballots: Sequence[list[str]], weighted: WeightedBallots
     ) -> Iterator[str]:
         """Compare what titles and footers say with the ballots."""
-        # A stated number may be that of the rows, or that of the votes.
+        # A stated number may count the rows, or the votes, which are the sum of the whole weights.
         actual_counts = {len(ballots), sum(weighted.whole.values())}
         for row in self._remarks:
             stated = stated_count(row)
@@ -652,13 +682,14 @@ class _SheetReader:
                     "ballots; check that the file is complete"
                 )
 
+        # A single row of totals should have the sum of each candidate's column.
         totals = [row for row in self._remarks if is_total(row) and stated_count(row) is None]
         if len(totals) != 1 or layout.weight or layout.shape != "candidates":
             return
         for column in layout.columns:
             cell = totals[0].text([column.index])
             column_sum = sum(
-                sum(self._cells[text] or ()) * times for text, times in column.cells.items()
+                sum(self._cell_reader[text] or ()) * times for text, times in column.cells.items()
             )
             if re.fullmatch("[0-9]{1,9}", cell) and int(cell) != column_sum:
                 yield (
@@ -699,16 +730,18 @@ class _SheetReader:
 
 
 def _meaning_of_zero(header: Row, read_options: ReadOptions) -> Marks | None:
-    """Return what 0 is among ranks. It is the lowest mark if, and only if, the highest is best.
+    """Return the marks of a 0 in a ranking, or None if a 0 is a mistake.
 
-    `(0,)` means the lowest mark, `()` means not ranked, and None means that a 0 is a mistake.
+    The option --best decides, or else the headings of a known program's export.
     """
     keys = set(map(heading_key, header.cells))
     if read_options.best:
-        return (0,) if read_options.best == "highest" else ()
+        return ZERO_IS_LOWEST if read_options.best == "highest" else ZERO_IS_UNRANKED
     if {"voterid", "votetime", "pollid"} <= keys:  # star.vote has only scores
-        return (0,)
-    return () if {"ballotid", "precinct"} <= keys else None  # BetterVoting fills gaps with 0
+        return ZERO_IS_LOWEST
+    if {"ballotid", "precinct"} <= keys:  # BetterVoting fills gaps with 0
+        return ZERO_IS_UNRANKED
+    return None
 
 
 def _is_total_label(label: str) -> bool:
@@ -721,7 +754,8 @@ def _has_group_headings(row: Row, layout: Layout) -> bool:
     words = [cell for cell in cells if cell and not re.search("[0-9]|:$", cell)]
     if len(words) <= 1:
         return False
-    # The words of a mere title stand together on the left.
+    # The words of a mere title stand together on the left. Headings fill every column, or have
+    # gaps between them, where one heading spans several candidates.
     cells_before_last_word = cells[: cells.index(words[-1])]
     return all(cells) or "" in cells_before_last_word
 
@@ -743,7 +777,7 @@ def _is_ruler(row: Row) -> bool:
 def _find_unsubmitted_signs(column: Column) -> set[str]:
     """Return the cells of a column beside the votes which say that a response was never sent."""
     if column.heading in _SUBMITTED and column.cells:
-        signs = {""}
+        signs = {""}  # other rows have something here, so an empty cell is a sign too
         for cell in column.cells:
             if cell in _UNFINISHED or fold(cell) in {"0", "n/a"} or is_ticked(cell) is False:
                 signs.add(cell)
@@ -776,7 +810,10 @@ def _parse_weight(cell: str, decimal_mark: str | None) -> Weight:
 
 
 def _find_ambiguous_weight(weights: Column) -> str:
-    """Return a weight such as 1.200 if every point could mark thousands, or else ""."""
+    """Return a weight such as 1.200 if every point could mark thousands, or else "".
+
+    Raises BallotFileError if other weights have commas, since the point is then hardly decimal.
+    """
     # A workbook's `NumberCell` is never ambiguous.
     cells_with_point = [cell for cell in weights.cells if "." in cell and type(cell) is str]
     if not cells_with_point or not all(map(_THOUSANDS.fullmatch, cells_with_point)):

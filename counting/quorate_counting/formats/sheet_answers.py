@@ -1,4 +1,13 @@
-"""Turns the cells of one ballot into a packed answer, for each layout of a sheet."""
+"""Turns the cells of one ballot into a packed answer, for each layout of a sheet.
+
+`MarkedAnswers` reads a column for each candidate, as in `2,1`. `NamedAnswers` reads cells that name
+candidates, as in `Birch,Alder`. `sheet` calls `parse` once for each different ballot, with the
+numbers of all lines that have it, and then `finish`. Both readers also warn of signs that the sheet
+is misread, such as ranks that are really points.
+
+A "packed" answer is the bytes that `quorate_counting.answers.pack` makes, and a "choice" is a
+candidate's number from 0. `sheet_cells` explains "marks".
+"""
 
 import re
 from collections import Counter
@@ -73,19 +82,26 @@ class UnreadableError(ValueError):
 
 
 class Answers:
-    """The base class of the readers of ballots, one for each layout. They fill `content`."""
+    """The base class of the two readers of ballots.
+
+    Attributes:
+        content: the candidates, notes and warnings. The caller adds the parsed ballots to it.
+        report: the warnings about single lines, which `finish` adds to `content`.
+    """
 
     _HOW_TO_OMIT = "leave it out with --ignore"
+    """The advice on how to leave out something that was wrongly counted as a candidate."""
     _CELLS_NAME_CANDIDATES = False
 
-    def __init__(self, content: FileContent, cells: CellReader, options: ReadOptions) -> None:
+    def __init__(self, content: FileContent, cell_reader: CellReader, options: ReadOptions) -> None:
         self.content = content
         self.report = LineReport()
-        self._cells = cells
+        self._cell_reader = cell_reader
         self._options = options
         self._kept_names = set(map(fold, options.keep))
         self._packing = sample_question(content.kind, len(content.candidates))
-        self._rules = RankRules(options, equal_ranks=cells.question.counting_method.equal_ranks)
+        method = cell_reader.question.counting_method
+        self._rules = RankRules(options, equal_ranks=method.equal_ranks)
 
     def parse(self, cells: Sequence[str], lines: Sequence[int]) -> bytes:
         """Return the answer in the cells of equal ballots, or VOID. Raises ValueError."""
@@ -120,7 +136,10 @@ class Answers:
             self.report.add(f"{text}; delete it if it is no ballot", lines)
 
     def _is_spoilt(self, cell: str, lines: Sequence[int]) -> bool:
-        """Return whether a cell calls its ballot spoilt. Raises ValueError for lost content."""
+        """Return whether a cell calls its ballot spoilt, and report the ballot if so.
+
+        Raises ValueError for a spreadsheet's error such as `#N/A`, which has replaced the vote.
+        """
         if SPREADSHEET_ERROR.fullmatch(cell):
             raise ValueError(f"{excerpt(cell)} is a spreadsheet's error or formula; correct it")
         if cell not in SPOILT or fold(cell) in self._kept_names:
@@ -138,11 +157,12 @@ class MarkedAnswers(Answers):
     A further cell after the candidates' is BetterVoting's column with the rank of an overvote.
     """
 
-    def __init__(self, layout: Layout, cells: CellReader, options: ReadOptions) -> None:
-        content = FileContent(tuple(map(Candidate, layout.names)), cells.question.kind)
-        super().__init__(content, cells, options)
+    def __init__(self, layout: Layout, cell_reader: CellReader, options: ReadOptions) -> None:
+        content = FileContent(tuple(map(Candidate, layout.names)), cell_reader.question.kind)
+        super().__init__(content, cell_reader, options)
         self._candidate_count = len(layout.names)
-        self._highest_first = cells.highest_is_best
+        self._highest_first = cell_reader.highest_is_best
+        # Voters may have ranked the candidates of ignored columns too.
         self._highest_rank = self._candidate_count + len(options.ignore)
         self._texts = {cell for column in layout.columns for cell in column.cells}
         content.notes.append(f"each column is a candidate: {listing(layout.names)}")
@@ -152,16 +172,17 @@ class MarkedAnswers(Answers):
         unmarked = sorted(
             cell
             for cell in self._texts
-            if cells[cell] == () and (len(cell) > 1 or cell in cells.empty)
+            if cell_reader[cell] == () and (len(cell) > 1 or cell in cell_reader.empty)
         )
         if content.kind == "ranking":
             content.no_opinion = any(cell in NO_OPINION for cell in unmarked)
             unmarked = [cell for cell in unmarked if cell not in NO_OPINION]
-        # CIVS writes "No opinion" for no rank, and leaves the last rank empty.
+        # The polling service CIVS writes "No opinion" for an unranked candidate, and leaves the
+        # cell empty for the last rank. So in such a file an empty cell is a rank.
         self._empty_is_last = (
             content.no_opinion
             and not options.no_opinion
-            and "no_opinion" in cells.question.counting_method.options
+            and "no_opinion" in cell_reader.question.counting_method.options
         )
         if unmarked and content.kind != "choosing":
             content.notes.append(f"read as an empty cell: {listing(unmarked)}")
@@ -173,16 +194,18 @@ class MarkedAnswers(Answers):
 
         `labels` are the titles and headings, which may explain the scale.
         """
+        # The sample has the readable ballots, with one number for each candidate and 0 for none.
         sample = list[list[int]]()
         for ballot in ballots[:_SAMPLE_BALLOTS]:
             cells = ballot[: self._candidate_count]
-            if all(self._cells[cell] is not None for cell in cells):
-                sample.append([self._cells.first_mark(cell) for cell in cells])
+            if all(self._cell_reader[cell] is not None for cell in cells):
+                sample.append([self._cell_reader.first_mark(cell) for cell in cells])
         if not sample:
             return
 
+        # The ends of the scale that texts such as "5 = best" call the best: "lowest" or "highest".
         stated_ends = set(map(stated_best, chain(labels, self._texts)))
-        if self.content.kind == "scoring" and not self._cells.question.grades:
+        if self.content.kind == "scoring" and not self._cell_reader.question.grades:
             self._check_scores(sample, is_stated_lowest="lowest" in stated_ends)
         if self.content.kind != "ranking":
             return
@@ -196,7 +219,7 @@ class MarkedAnswers(Answers):
     def parse(self, cells: Sequence[str], lines: Sequence[int]) -> bytes:
         """Return the answer in the cells of equal ballots, or VOID. Raises ValueError."""
         candidate_cells = cells[: self._candidate_count]
-        readings = list(map(self._cells.__getitem__, candidate_cells))
+        readings = list(map(self._cell_reader.__getitem__, candidate_cells))
         if None in readings:
             return self._handle_unreadable(candidate_cells, readings.index(None), lines)
         marks_by_choice = cast("list[Marks]", readings)
@@ -209,7 +232,8 @@ class MarkedAnswers(Answers):
             return pack(self._packing, chosen)
         if not any(marks_by_choice):
             return b""  # blank
-        return pack(self._packing, [marks[0] if marks else -1 for marks in marks_by_choice])
+        scores = [marks[0] if marks else -1 for marks in marks_by_choice]  # -1 is no score
+        return pack(self._packing, scores)
 
     def _parse_ranking(
         self, cells: Sequence[str], marks_by_choice: Sequence[Marks], lines: Sequence[int]
@@ -241,6 +265,7 @@ class MarkedAnswers(Answers):
                 if not cells[choice]
             ]
 
+        # If BetterVoting reports an overvote, it replaces whatever the cells have at that rank.
         has_overvote_column = len(cells) > self._candidate_count
         overvoted_rank = plain_number(cells[-1]) if has_overvote_column else None
         if overvoted_rank:
@@ -328,7 +353,7 @@ class MarkedAnswers(Answers):
         """Return whether a row has a different name in each column."""
         for cell in cells:
             begins_with_letter = re.match(r"[^\W\d]", cell)
-            if self._cells[cell] is not None or meaning_of(cell) or not begins_with_letter:
+            if self._cell_reader[cell] is not None or meaning_of(cell) or not begins_with_letter:
                 return False
         return len(cells) > 1 and len(set(cells)) == len(cells)
 
@@ -350,7 +375,7 @@ class MarkedAnswers(Answers):
                 "the first rank, add 1 to every number"
             )
         raise UnreadableError(
-            f"{excerpt(cell)} under {excerpt(name)} should be {self._cells.expected}{hint}"
+            f"{excerpt(cell)} under {excerpt(name)} should be {self._cell_reader.expected}{hint}"
         )
 
     def _is_worded(self) -> bool:
@@ -358,11 +383,12 @@ class MarkedAnswers(Answers):
         return any(map(self._is_worded_rank, self._texts))
 
     def _is_worded_rank(self, cell: str) -> bool:
-        return bool(self._cells[cell]) and plain_number(cell) is None
+        """Return whether a cell has a mark that is no plain number, such as `1st choice`."""
+        return bool(self._cell_reader[cell]) and plain_number(cell) is None
 
     def _describe_scale(self) -> str:
         """Return the note that tells the user how the marks are read."""
-        question = self._cells.question
+        question = self._cell_reader.question
         if question.kind == "choosing":
             return "a mark such as 1, x or yes chooses the candidate"
         if question.kind == "scoring" and question.grades:
@@ -402,7 +428,9 @@ def _is_upside_down(ballots: Sequence[Sequence[int]]) -> bool:
             continue
         lowest = numbers[0]
         highest = numbers[-1]
-        if len(numbers) < candidate_count:  # a partial ranking lacks its bottom
+        # A partial ranking has its top but lacks its bottom, so we see which end it has. In a
+        # complete ranking, we see at which end more candidates share a number.
+        if len(numbers) < candidate_count:
             if lowest == 1:
                 upright += 1
             elif highest == candidate_count:
@@ -419,7 +447,11 @@ def _is_upside_down(ballots: Sequence[Sequence[int]]) -> bool:
 
 
 def _find_stray_column(ballots: Sequence[Sequence[int]]) -> int | None:
-    """Return the one column without which all ballots, most of them with ties, are regular."""
+    """Return the index of a column that spoils the rankings, or None.
+
+    At least half of the ballots must have a tie or a gap, and this must be the only column without
+    which none of them has.
+    """
     irregular_ballots = [ballot for ballot in ballots if not is_regular(ballot)]
     if len(irregular_ballots) < _MIN_BALLOTS_FOR_STRAY or 2 * len(irregular_ballots) < len(ballots):
         return None
@@ -437,15 +469,17 @@ class NamedAnswers(Answers):
     _HOW_TO_OMIT = "write blank or spoilt in its cells, or name it with --empty"
     _CELLS_NAME_CANDIDATES = True
 
-    def __init__(self, layout: Layout, cells: CellReader, options: ReadOptions, line: int) -> None:
-        question = cells.question
+    def __init__(
+        self, layout: Layout, cell_reader: CellReader, options: ReadOptions, line: int
+    ) -> None:
+        question = cell_reader.question
         titles = listing(column.title for column in layout.columns)
         if question.kind == "scoring":
             reason = f"the cells under {titles} name candidates, but {question.method} needs scores"
             raise refusal(line, f"{reason} in a column for each; choose another --method")
 
         self._is_list = layout.shape == "list"
-        self._empty = cells.empty
+        self._empty = cell_reader.empty
         self._is_name_cache = dict[str, bool]()  # few texts occur on many ballots
         self._kept_names = set(map(fold, options.keep))
         self._is_motion = question.counting_method.is_motion
@@ -456,17 +490,18 @@ class NamedAnswers(Answers):
         self._entries_by_text, self._separators = split_cells(
             texts, expects_several=expects_several
         )
+        """The entries that each cell's text lists, and all the signs that separated entries."""
         spellings = self._count_spellings(texts)
         names = _merge_spellings(spellings)
         if not 0 < len(names) <= MAX_CANDIDATES:
             reason = f"the cells under {titles} should name 1 to {MAX_CANDIDATES} candidates"
             raise refusal(line, f"{reason}, not {len(names):,}")
-        self._numbers = {_name_key(name): number for number, name in enumerate(names)}
+        self._choices_by_key = {_name_key(name): choice for choice, name in enumerate(names)}
         self._check_is_heading(layout.columns[0].heading, line)
 
         is_ordered = not self._is_list or question.kind == "ranking" or self._are_rankings()
         content = FileContent(tuple(map(Candidate, names)), "ranking" if is_ordered else "choosing")
-        super().__init__(content, cells, options)
+        super().__init__(content, cell_reader, options)
 
         if not self._is_list:
             content.notes.append(f"each column is a rank, the best first: {titles}")
@@ -494,11 +529,11 @@ class NamedAnswers(Answers):
         for cell in cells:
             if not self._is_name(cell) and self._is_spoilt(cell, lines):
                 return VOID
-            levels = [self._parse_rank(names) for names in self._entries_by_text.get(cell, ())]
-            if self._is_list or len(levels) == 1:
-                ranks += levels
+            cell_ranks = [self._parse_rank(names) for names in self._entries_by_text.get(cell, ())]
+            if self._is_list or len(cell_ranks) == 1:
+                ranks += cell_ranks
             else:  # the cell is one rank, which its names share
-                ranks.append(tuple(chain.from_iterable(levels)))
+                ranks.append(tuple(chain.from_iterable(cell_ranks)))
 
         if self.content.kind == "ranking":
             return self._pack_ranks(ranks, lines)
@@ -519,11 +554,16 @@ class NamedAnswers(Answers):
     def _check_is_heading(self, heading: str, line: int) -> None:
         """Raise BallotFileError if the heading is a list of candidates, as the ballots are."""
         parts = re.split("[;|>]", heading)
-        if len(parts) > 1 and all(_name_key(part) in self._numbers for part in parts if part):
+        if len(parts) > 1 and all(
+            _name_key(part) in self._choices_by_key for part in parts if part
+        ):
             raise refusal(line, "this line looks like a ballot; add a line above it: Ranking")
 
     def _is_empty(self, text: str) -> bool:
-        """Return whether a text stands for no vote. Nobody is called Blanc in a motion."""
+        """Return whether a text stands for no vote.
+
+        A word such as Blanc may be a person's name, so it means blank only in a motion.
+        """
         is_blank = text in NO_MARK or (self._is_motion and text in BLANK_OR_NAME)
         return is_blank or fold(text) in self._empty
 
@@ -541,22 +581,30 @@ class NamedAnswers(Answers):
         return not (text in OVERVOTES or text in SPOILT or SPREADSHEET_ERROR.fullmatch(text))
 
     def _parse_rank(self, names: Sequence[str]) -> Rank:
+        """Return the choices of the names that share a rank, or OVERVOTE if one says so."""
         if any(not self._is_name(name) and name in OVERVOTES for name in names):
             return OVERVOTE
-        return tuple(self._numbers[_name_key(name)] for name in names if self._is_name(name))
+        return tuple(self._choices_by_key[_name_key(name)] for name in names if self._is_name(name))
 
     def _are_rankings(self) -> bool:
-        """Return whether every list has all candidates, as a form's ranking question gives."""
+        """Return whether the lists are rankings, and not just the candidates whom a voter chose.
+
+        They are if they use `>`, or if each has all candidates, as a form's ranking question gives.
+        """
         if ">" in self._separators:
             return True
         lists = [
             entries for text, entries in self._entries_by_text.items() if not self._is_empty(text)
         ]
-        candidate_count = len(self._numbers)
+        candidate_count = len(self._choices_by_key)
         return all(len(entries) > 1 and len(entries) == candidate_count for entries in lists)
 
     def _are_ticked_boxes(self) -> bool:
-        """Return whether no two lists have a pair of neighbours in opposite order."""
+        """Return whether the lists look like a form's ticked boxes, and not like rankings.
+
+        A form writes the ticked candidates in its own order. So no two lists have a pair of
+        neighbours in opposite order.
+        """
         lists = [entries for entries in self._entries_by_text.values() if len(entries) > 1]
         neighbours = {pair for entries in lists for pair in pairwise(entries)}
         is_consistent = not any((second, first) in neighbours for first, second in neighbours)
@@ -570,7 +618,11 @@ def _allows_several_names(question: Question) -> bool:
 
 
 def find_ranked_namesakes(layout: Layout, ballots: Sequence[list[str]]) -> list[str]:
-    """Return the words for spoilt, such as Nulla, that ballots rank among other candidates."""
+    """Return the words for spoilt that are candidates' names in this sheet.
+
+    Nulla is Italian for void, and also a name. It is taken for a name if many ballots rank it among
+    other candidates, and fewer have it alone.
+    """
     among_others = Counter[str]()
     alone = Counter[str]()
     for ballot in ballots[:_SAMPLE_BALLOTS]:

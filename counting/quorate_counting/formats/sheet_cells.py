@@ -1,4 +1,19 @@
-"""The meaning of single cells and headings in a ballot sheet: marks, ranks, scores and ticks."""
+"""The meaning of single cells and headings in a ballot sheet: marks, ranks, scores and ticks.
+
+A "mark" is the number that a cell gives the candidate of its column. The counting method decides
+how a cell is read:
+
+    kind of method    cell            marks
+    ranking           2nd choice      (2,)
+    ranking           1;3             (1, 3)     one candidate at two ranks
+    scoring           4 stars         (4,)       a grade gives its position, the worst 0
+    choosing          x               (1,)
+    any               empty, or -     ()         no mark
+    any               banana          None       unreadable
+
+In a `Words` pattern, `<marks.blank>` stands for any word of that list in `vocabulary/en.toml` and
+in the files of the other languages.
+"""
 
 import re
 from collections.abc import Collection, Iterable
@@ -40,7 +55,9 @@ Those of other languages, when they stand alone, are also classes and weekdays: 
 _LABEL = r"(?: ?\(.*\)| ?[-=:\u2013] ?[^\W\d].*)?"  # as in "1 (best)" and "5 - excellent"
 _POINTS = "(?:<ranks.points>|[\u2605\u2b50])"
 _NUMBER = Words(rf"([0-9]{{1,4}})( ?{_POINTS})?{_LABEL}")
+"""A number such as `3 points (best)`. The groups are the digits, and any word for points."""
 _RANK_CELL = Words(rf"(?:{_NAMED_RANK}|({_ORDINAL})|#([0-9]{{1,4}})){_LABEL}")
+"""A rank such as `2nd choice`, `Rank 2`, `2nd` or `#2`."""
 _SCALE_END = Words(
     rf"(?<![\w.])([0-9]{{1,3}})(?: {_POINTS})?"
     r"(?: ?[-=:(\u2013] ?| <ranks.means> )(?:<ranks.article> )?"
@@ -55,13 +72,19 @@ _NO_CANDIDATE = Words(
 Marks = tuple[int, ...]
 """The numbers in a cell: none, one, or several ranks of one candidate."""
 
+ZERO_IS_UNRANKED: Marks = ()
+"""The marks of a 0 in a ranking where 1 is the best, and 0 stands for no rank."""
+ZERO_IS_LOWEST: Marks = (0,)
+"""The marks of a 0 in a ranking by points, where the highest number is the best."""
+
 
 class RankHeading(NamedTuple):
     """The rank that a heading names, and the rest of the heading.
 
     Attributes:
         is_sure: the heading can only be a rank. `Choice 2` and `2` could also name candidates.
-        is_weak: the heading names a candidate if its column has marks, as `Opción 2` may.
+        is_weak: the heading, such as `Opción 2`, more likely names a candidate. It is taken for a
+            rank only if its column has more names than marks.
     """
 
     number: int
@@ -73,13 +96,15 @@ class RankHeading(NamedTuple):
 class CellReader(dict[str, Marks | None]):
     """A mapping from a cell below a candidate to its marks, or to None if it has no meaning.
 
-    A sheet has many cells and few texts, so each text is parsed once.
+    No marks, `()`, and None are both false. So `if reader[cell]` asks whether the cell has a mark,
+    and `reader[cell] is not None` whether it is readable. A sheet has many cells and few texts, so
+    each text is parsed once, when it is first looked up.
 
     Args:
         question: the method and its scale.
-        zero: the marks of a 0 among ranks: `()` if it means not ranked, `(0,)` if it is the lowest
-            number, and None if it is a mistake.
-        empty: further texts that stand for no mark.
+        zero: the marks of a 0 in a ranking: `ZERO_IS_UNRANKED`, `ZERO_IS_LOWEST`, or None if a 0
+            is a mistake. This also sets the direction of the ranks; see `highest_is_best`.
+        empty: further texts that stand for no mark, from the option --empty.
     """
 
     def __init__(
@@ -100,8 +125,8 @@ class CellReader(dict[str, Marks | None]):
 
     @property
     def highest_is_best(self) -> bool:
-        """Whether ranks are points. Only then is 0 a mark, the lowest."""
-        return self.zero == (0,)
+        """Whether the numbers of a ranking are points, so that the highest is the best."""
+        return self.zero == ZERO_IS_LOWEST
 
     def first_mark(self, cell: str) -> int:
         """Return the first number in a cell, or 0 if it has none."""
@@ -148,7 +173,8 @@ class CellReader(dict[str, Marks | None]):
         return self._grades.get(meaning_of(text).lower())
 
     def _parse_score(self, text: str) -> Marks | None:
-        # A number is no position on the scale where grades have digits, or are yes and no.
+        # A bare number may stand for a grade's position, but not if the grades have digits of
+        # their own, or are yes and no.
         if contains_digits(self.question.grades) or self.question.required_majority:
             return None
         number = plain_number(text)
@@ -159,7 +185,7 @@ class CellReader(dict[str, Marks | None]):
     def _parse_ranks(self, text: str) -> Marks | None:
         number = plain_number(text)
         if number == 0:
-            return (0,) if has_points(text) else self.zero
+            return ZERO_IS_LOWEST if has_points(text) else self.zero
         ranks = [number] if number else _parse_named_ranks(text)
         return tuple(ranks) if all(0 < rank <= MAX_CANDIDATES for rank in ranks) else None
 
@@ -211,6 +237,7 @@ def stated_best(text: str) -> Literal["lowest", "highest"] | None:
         return None
     labels_low_end = int(match[1]) <= 1
     says_best = bool(match[2])
+    # Both "1 = best" and "5 = worst" make the lowest number the best.
     return "lowest" if labels_low_end == says_best else "highest"
 
 
@@ -229,7 +256,7 @@ def rank_in_heading(title: str) -> RankHeading | None:
     """Return the rank that a heading names, if any."""
     text = _RANK_HEADING.comparable(title)
     if text.isascii() and text.isdigit() and len(text) < len(str(MAX_CANDIDATES)):
-        return RankHeading(int(text))
+        return RankHeading(int(text))  # a bare number, too short to be a year
     if text in _ANY_ORDINAL:
         is_sure = text in _SURE_ORDINAL
         return RankHeading(_parse_ordinal(text), is_sure=is_sure, is_weak=not is_sure)
@@ -237,7 +264,8 @@ def rank_in_heading(title: str) -> RankHeading | None:
     match = _RANK_HEADING.search(text)
     if match is None:
         return None
-    # The rest keeps its accents, unless dropping them has moved the positions.
+    # The match was found in `text`, which has no accents. Cut the rest from the heading with its
+    # accents, if that has the same length and so the same positions.
     heading = fold(title) if len(fold(title)) == len(text) else text
     before = heading[: match.start()].strip()
     after = heading[match.end() :].strip()

@@ -1,8 +1,9 @@
 """Finds out what the columns of a ballot sheet are.
 
-A sheet has one of three layouts:
+`sheet` calls `find_header`, and then `LayoutFinder.find`, which lists the steps. The votes have one
+of three shapes: a column for each candidate, a column for each rank, or one column with a list.
 
-    candidates           ranks                    list
+    "candidates"         "ranks"                  "list"
     Alder,Birch          1st choice,2nd choice    Who shall chair?
     2,1                  Birch,Alder              Birch;Alder;
 
@@ -10,8 +11,14 @@ Other columns stand beside them: ballot numbers, timestamps, a form's other ques
 left out only if its heading or its cells show that it holds no votes, and the user is told. Where
 it could be either, the file is refused with the options that settle it.
 
-Two terms recur. A "form" is the export of an online form, which shows in its column of times.
-"Bookkeeping" is a column about the ballot and not its votes: its number, time, voter or a comment.
+These terms recur:
+
+- A "mark" is the number that a cell gives its candidate: a rank, a score, or 1 for a tick. A cell
+  is "readable" if it has marks or means "no mark". See `sheet_cells.CellReader`.
+- A "form" is the export of an online form. It is recognised by its column of timestamps.
+- "Bookkeeping" is a column about the ballot, not its votes: its number, time, voter or a comment.
+- A column is "kept" if it counts as a candidate whatever it looks like, as with the option --keep.
+- A "regular" ranking runs 1, 2, 3 without a tie or a gap.
 """
 
 import re
@@ -55,6 +62,8 @@ from quorate_counting.formats.table import (
 )
 from quorate_counting.vocabulary import FIRST_LANGUAGES, Headings, Words
 
+# `<ballot_headings.weight>` stands for the words of that list in `vocabulary/en.toml`, which
+# explains the lists, and in the files of the other languages.
 _WEIGHT = Headings("<ballot_headings.weight>")
 _MAYBE_WEIGHT = Headings("<ballot_headings.maybe_weight>")
 _IDENTIFIER = Headings("<ballot_headings.identifier>")
@@ -70,7 +79,7 @@ _MAYBE_BOOKKEEPING = Headings(
 _UNLIKELY_NAME = Headings("<ballot_headings.unlikely_name>")
 """Headings that are doubted only where they would be counted as a candidate."""
 _ALSO_A_NAME = Headings("<ballot_headings.also_a_name>")
-"""Those of the headings above that people and options are also called."""
+"""Headings of bookkeeping that people and options are also called, such as Ward and Booth."""
 _VALID = Headings("<ballot_headings.valid>")
 _INVALID = Headings("<ballot_headings.invalid>")
 _STATUS = Headings("<ballot_headings.status>")
@@ -85,13 +94,15 @@ _TIMESTAMP = re.compile(
     r"[0-9]{1,2}[:h](?P<minutes>[0-9]{2})(?::(?P<seconds>[0-9]{2})(?:[.,][0-9]+)?)?"
     r"(?: ?[ap]\.? ?m\.?)?(?: ?[a-z]{1,5})?(?: ?[-+][0-9:]{1,5})?"
 )
+"""A time of day, perhaps after a date, and perhaps followed by am or pm and a time zone."""
 _NUMBERED_HEADING = re.compile(r"([0-9]{1,3})(?:[a-zè]{1,3}|\.)? (.+)|([pr]) ?([0-9]{1,3})")
 """A heading with a number and a word, as in `1. Stimme`, or a letter and a number, as in `P1`."""
-_QUIZ = Words("<ballot_headings.quiz> [-\u2013] ")  # Microsoft Forms adds two a question
+_QUIZ = Words("<ballot_headings.quiz> [-\u2013] ")
+"""The start of `Points - ...` and `Feedback - ...`, which Microsoft Forms adds to a quiz."""
 _GROUPED = re.compile(r"([^\[]*[^\[\s]|)\s*\[(.+)\]|(.+)!!(.+)", re.DOTALL)
 """A heading `Question [Candidate]` of Google Forms, or `Question!!Candidate` of BetterVoting."""
 _NUMERIC = re.compile(r"[-+]?[0-9][0-9.,]*(?:[eE][-+][0-9]+)?")
-_WITH_UNIT = re.compile(r"([0-9]{1,4}) [^\W\d]")
+_WITH_UNIT = re.compile(r"([0-9]{1,4}) [^\W\d]")  # a number before a word, as in `3 hearts`
 _MAX_SIGN_CHARS = 2
 """A cell up to this length is a sign, such as `o`, and no name."""
 _RESULT_COLUMNS = 2  # the candidates, and their votes
@@ -110,7 +121,13 @@ Shape = Literal["candidates", "ranks", "list"]
 
 @dataclass(frozen=True, slots=True, eq=False)
 class Column:
-    """A column: its position from 0, its heading, and how often it has each non-empty cell."""
+    """A column of the sheet. Columns are compared by identity.
+
+    Attributes:
+        index: its position, from 0.
+        cells: how often each text occurs below the heading, without the empty cells. So
+            `len(cells)` counts the different texts, and `cells.total()` the filled cells.
+    """
 
     index: int
     heading: str
@@ -123,7 +140,7 @@ class Column:
 
     @property
     def key(self) -> str:
-        """The heading for comparing with known ones."""
+        """The heading's letters and digits in lower case, for comparing with known headings."""
         return heading_key(self.heading)
 
     @property
@@ -134,7 +151,7 @@ class Column:
 
 
 class _Question(NamedTuple):
-    """Columns that belong together. `names` are those of candidates, if columns stand for them."""
+    """The columns of one question. `names` are the candidates, in the shape "candidates" only."""
 
     title: str
     shape: Shape
@@ -155,6 +172,7 @@ class Layout:
 
     Attributes:
         names: the candidates' names, if the columns stand for them.
+        weight: the column that says how many votes each row stands for.
         overvote_rank: BetterVoting's column with the rank at which a ballot has an overvote.
         identifiers: the columns in which no two ballots should agree, such as a voter's number.
         left_out: all columns that hold neither votes nor weights.
@@ -176,11 +194,12 @@ class Layout:
         return any(ballot[index] in cells for index, cells in self.spoiling.items())
 
 
-def find_header(rows: Sequence[Row], cells: CellReader) -> int:
+def find_header(rows: Sequence[Row], cell_reader: CellReader) -> int:
     """Return the index of the header, below any titles."""
 
     def has_marks(row: Row) -> bool:
-        return any(cells[cell] or cell == "0" for cell in row.cells)
+        # The cell reader may reject 0, but a 0 shows as well as a mark that the row is a ballot.
+        return any(cell_reader[cell] or cell == "0" for cell in row.cells)
 
     first_rows = rows[: MAX_HEADER_ROW + 1]
     wide_indexes = [index for index, row in enumerate(first_rows) if len(row.filled) > 1]
@@ -202,12 +221,16 @@ def find_header(rows: Sequence[Row], cells: CellReader) -> int:
         if has_marks(row) and not is_remark(row):
             break  # the ballots have begun
 
-        are_names = len(set(filled)) > 1 and all(cells[cell] is None for cell in filled)
-        has_figures = any(map(str.isdecimal, filled))  # "Cedar, 3" above a candidate called Sim
+        # A row of names is the better header if it is wider than the present one, if it stands
+        # directly above marks, or if the present one is only a remark about the table.
+        are_names = len(set(filled)) > 1 and all(cell_reader[cell] is None for cell in filled)
+        # A row of results such as "Cedar, 3" is no header, even if the next row seems to have a
+        # mark: a candidate can be called Sim, which is Portuguese for yes.
+        has_figures = any(map(str.isdecimal, filled))
         is_as_wide = len(filled) == len(header.filled)
-        heads_marks = is_as_wide and has_marks(next_row) and not has_figures
+        is_above_marks = is_as_wide and has_marks(next_row) and not has_figures
         replaces_remark = is_remark(header) and not is_remark(row)
-        if are_names and (is_wider or heads_marks or replaces_remark):
+        if are_names and (is_wider or is_above_marks or replaces_remark):
             header_index = index
     return header_index
 
@@ -243,17 +266,21 @@ class LayoutFinder:
     """Finds the layout of the `ballots` below a `header`, which all have its width."""
 
     def __init__(
-        self, header: Row, ballots: Sequence[list[str]], cells: CellReader, options: ReadOptions
+        self,
+        header: Row,
+        ballots: Sequence[list[str]],
+        cell_reader: CellReader,
+        options: ReadOptions,
     ) -> None:
         self._line = header.line
         self._ballots = ballots
-        self._cells = cells
+        self._cell_reader = cell_reader
         self._options = options
         self._all_columns = [
             Column(index, heading, _count_cells(ballots, index))
             for index, heading in enumerate(header.cells)
         ]
-        # --keep can also name a row, which is not this class's concern.
+        # --keep can also name a row that looks like a total. `sheet` handles those names.
         kept_titles = [name for name in options.keep if not self._names_row(name)]
         self._kept_columns = self._find_named("--keep", kept_titles)
         """The columns that are candidates, whatever they look like."""
@@ -263,6 +290,7 @@ class LayoutFinder:
 
     def find(self) -> Layout:
         """Return the layout. Raises BallotFileError."""
+        # Set aside the columns that hold no votes: the ignored ones, weights and bookkeeping.
         ignored = self._find_named("--ignore", self._options.ignore)
         used_columns = [column for column in self._all_columns if column.heading or column.cells]
         columns = [column for column in used_columns if column not in ignored]
@@ -277,10 +305,12 @@ class LayoutFinder:
         if weight is None:
             self._check_unclaimed_weights(columns)
 
+        # The votes are among the remaining columns.
         question = self._choose_question(columns)
         if question.shape == "candidates":
             self._check_candidates(question, len(ignored))
 
+        # The columns that are left out can still mark a ballot as spoilt, or identify its voter.
         counted_columns = {weight, *question.columns}
         left_out = [column for column in used_columns if column not in counted_columns]
         side_columns = [column for column in left_out if column not in ignored]
@@ -304,7 +334,8 @@ class LayoutFinder:
             spoiling_cells = _find_spoiling_cells(column)
             if spoiling_cells:
                 spoiling[column.index] = spoiling_cells
-            # One other text is the word for a valid ballot. A second may mean anything.
+            # Besides the spoiling cells we expect one text, the word for a valid ballot. If there
+            # are more, one of them may be a word for invalid that we do not know.
             is_about_validity = any(column.key in words for words in (_VALID, _INVALID, _STATUS))
             if is_about_validity and len(column.cells) - len(spoiling_cells) > 1:
                 self._warnings.append(
@@ -341,9 +372,10 @@ class LayoutFinder:
         return named_columns
 
     def _keep_namesakes(self, columns: Sequence[Column]) -> None:
-        """Keep a candidate who is called like a column of weights or of spoilt ballots.
+        """Keep a candidate whose name is a foreign heading for weights or validity, such as Peso.
 
-        The cells decide. Where they suit both, the heading does, with a warning.
+        The column is kept if its marks can only be a candidate's. Otherwise it is read as its
+        heading says, with a warning if its marks would suit a candidate too.
         """
         marked = [
             column
@@ -370,20 +402,25 @@ class LayoutFinder:
                 )
 
     def _has_candidates_marks(self, column: Column, marked: Sequence[Column]) -> bool:
-        """Return whether a column's marks cannot be the weights or ticks of its heading."""
+        """Return whether a column's marks rule out the weights or validity that its heading names.
+
+        `marked` are the columns that have only readable cells, and are not headed like an ID.
+        """
         if column in self._find_needed_for_ranks(marked):
             return True
-        marks = [self._cells.first_mark(ballot[column.index]) for ballot in self._ballots]
+        marks = [self._cell_reader.first_mark(ballot[column.index]) for ballot in self._ballots]
         if column.heading in _WEIGHT:
-            # One missing weight is a mistake, which is refused with its line.
-            return self._cells.question.kind != "ranking" and marks.count(0) > 1
-        # A column about validity has only ticks.
-        return not self._cells.question.grades and max(marks) > 1
+            # Every ballot has a weight, so several gaps show a candidate. A single gap is taken
+            # for a missing weight, which is later refused with its line.
+            return self._cell_reader.question.kind != "ranking" and marks.count(0) > 1
+        # A column about validity has only ticks, so a higher number is a candidate's mark.
+        return not self._cell_reader.question.grades and max(marks) > 1
 
     def _has_times(self, column: Column) -> bool:
         """Return whether a column says when each ballot was cast, by its heading or its cells.
 
-        Times can be candidates too. Those are round, and several ballots name the same one.
+        Times can also be what people vote on, as in a poll for a meeting. Such times are round,
+        like 18:30, and several ballots name the same one.
         """
         if column.heading in _TIME:
             return True
@@ -398,14 +435,19 @@ class LayoutFinder:
         if not all(map(_is_round_time, times)):
             return 2 * len(column.cells) > column.cells.total()  # most of them differ
 
-        # Round times are a form's only in the first of several columns, and if nothing repeats.
+        # Round times are timestamps only in the first of several columns, and only if none of them
+        # occurs again, in this column or another.
         may_be_time = column.index == 0 and len(self._all_columns) > 1 and not self._options.weight
         if not may_be_time or not self._all_differ(column):
             return False
         return column not in self._find_sharing_columns(self._all_columns)
 
     def _find_sharing_columns(self, columns: Sequence[Column]) -> list[Column]:
-        """Return the columns that name something which another one names on another ballot."""
+        """Return the columns that share a text with another column, on different ballots.
+
+        Columns of ranks do so: Alder is first on one ballot and second on another. The answers to
+        unrelated questions seldom do.
+        """
         columns_by_cell = defaultdict[str, set[Column]](set)
         for row in self._ballots[:_SAMPLE_ROWS]:
             # A text that one ballot has twice counts only for its first column.
@@ -413,9 +455,9 @@ class LayoutFinder:
             for cell, column in first_mentions.items():
                 columns_by_cell[cell].add(column)
         sharing_columns = set[Column]()
-        for cell, owners in columns_by_cell.items():
-            if len(owners) > 1 and cell not in NO_MARK:
-                sharing_columns |= owners
+        for cell, columns_with_cell in columns_by_cell.items():
+            if len(columns_with_cell) > 1 and cell not in NO_MARK:
+                sharing_columns |= columns_with_cell
         return [column for column in columns if column in sharing_columns]
 
     def _all_differ(self, column: Column) -> bool:
@@ -467,44 +509,59 @@ class LayoutFinder:
             return not self._has_repeated_marks(column)
         if column in self._time_columns or key in _BOOKKEEPING or key in _VALID or key in _INVALID:
             return True
+
+        # Other headings, such as Name or Ward, settle nothing without the cells.
         if key in _PERSON and key in _MAYBE_WEIGHT and all(map(_NUMERIC.fullmatch, column.cells)):
-            return not column.cells  # "Nombre" is a name in Spanish, and a number in French
+            # "Nombre" is a name in Spanish, and a number in French. With numbers below it the
+            # column stays, so that `_check_unclaimed_weights` can ask whether they are weights.
+            return not column.cells
         if self.is_form and _QUIZ.match(column.heading):
             return True
         if key in _MAYBE_BOOKKEEPING:
             if not column.cells and key in _ALSO_A_NAME:
                 return False  # it may be a candidate without votes
+            # It is bookkeeping unless most of its filled cells are readable.
             return 2 * self._count_readable(column) <= column.cells.total()
 
-        # Serial numbers are sure only if they run past any rank or score, or have no heading.
-        highest_mark = max(len(self._all_columns), self._cells.question.best + 1)
+        # A column that counts up may still hold marks. It surely numbers the rows only if it runs
+        # past any possible rank or score, or has no heading.
+        highest_mark = max(len(self._all_columns), self._cell_reader.question.best + 1)
         exceeds_marks = len(self._ballots) > highest_mark
         return (exceeds_marks or not column.heading) and self._numbers_the_rows(column)
 
     def _has_repeated_marks(self, column: Column) -> bool:
-        """Return whether a column's cells suit a candidate called Paper better than an ID."""
+        """Return whether a column that is headed like an ID has the marks of a candidate.
+
+        A candidate may be called Paper. IDs all differ and fill most rows, whereas marks repeat or
+        are sparse, and are small numbers.
+        """
         if not column.cells:
             return column.key in _ALSO_A_NAME
         is_sparse = 2 * column.cells.total() <= len(self._ballots)
         has_repetitions = len(column.cells) < column.cells.total()
         if not is_sparse and not has_repetitions:
             return False
-        is_ranked = self._cells.question.kind == "ranking"
+        is_ranked = self._cell_reader.question.kind == "ranking"
+        # No rank exceeds the number of columns. For other marks, any generous bound will do.
         highest_mark = len(self._all_columns) if is_ranked else MAX_CANDIDATES
         for cell in column.cells:
-            marks = self._cells[cell]
+            marks = self._cell_reader[cell]
             if marks is None or max(marks, default=0) > highest_mark:
                 return False
         return True
 
     def _find_needed_for_ranks(self, columns: Sequence[Column]) -> set[Column]:
-        """Return the columns without which regular rankings would have gaps."""
-        if self._cells.question.kind != "ranking":
+        """Return the columns without which regular rankings would have gaps.
+
+        If a ballot reads 1, 2, 3, the columns with the 1 and the 2 must be candidates. That may be
+        chance, so a column needs more than two such ballots for each irregular one.
+        """
+        if self._cell_reader.question.kind != "ranking":
             return set()
         gaps_without = Counter[Column]()
         irregular_count = 0
         for row in self._ballots[:_SAMPLE_ROWS]:
-            ranks = {column: self._cells.first_mark(row[column.index]) for column in columns}
+            ranks = {column: self._cell_reader.first_mark(row[column.index]) for column in columns}
             if is_regular(ranks.values()):
                 last_rank = max(ranks.values())
                 gaps_without.update(
@@ -526,7 +583,9 @@ class LayoutFinder:
 
     def _count_readable(self, column: Column) -> int:
         """Return how many of a column's non-empty cells have a meaning below a candidate."""
-        return sum(times for cell, times in column.cells.items() if self._cells[cell] is not None)
+        return sum(
+            times for cell, times in column.cells.items() if self._cell_reader[cell] is not None
+        )
 
     def _is_all_readable(self, column: Column) -> bool:
         return self._count_readable(column) == column.cells.total()
@@ -534,7 +593,7 @@ class LayoutFinder:
     def _is_text(self, column: Column) -> bool:
         """Return whether a column has words, and nothing that is or could have been a mark."""
         for cell in column.cells:
-            is_mark = self._cells[cell] or _NUMERIC.fullmatch(cell)
+            is_mark = self._cell_reader[cell] or _NUMERIC.fullmatch(cell)
             if is_mark or SPREADSHEET_ERROR.fullmatch(cell) or cell in SPOILT:
                 return False
         return not self._is_all_readable(column)
@@ -545,6 +604,7 @@ class LayoutFinder:
         groups = self._find_rank_groups(columns)
         groups += self._find_candidate_groups(_list_ungrouped(columns, groups))
         ungrouped = _list_ungrouped(columns, groups)
+        # Each remaining column could be a question of its own, whose cells name candidates.
         lists = [_Question(column.title, "list", [column]) for column in ungrouped if column.cells]
 
         if wanted := fold(self._options.question):
@@ -564,7 +624,7 @@ class LayoutFinder:
         if candidates is None:
             if self.is_form or len(lists) <= 1 or not self._have_unknown_marks(ungrouped):
                 return self._choose_list(lists)
-            candidates = ungrouped
+            candidates = ungrouped  # the marks that we cannot read are reported later
         names = tuple(column.heading for column in candidates)
         return _Question("", "candidates", candidates, names)
 
@@ -578,7 +638,8 @@ class LayoutFinder:
         marked = self._without_side_questions(marked)
         if not self._are_candidates(marked, columns):
             return None
-        # A column of signs such as `o` is more likely a candidate with unknown marks.
+        # A column of text is left out, unless it has only short signs such as `o`. It is then more
+        # likely a candidate with marks that we do not know.
         candidates = [
             column
             for column in columns
@@ -594,16 +655,17 @@ class LayoutFinder:
         """
         unreadable = set[str]()
         for column in columns:
-            unreadable.update(cell for cell in column.cells if self._cells[cell] is None)
+            unreadable.update(cell for cell in column.cells if self._cell_reader[cell] is None)
         words = [
             text for text in sorted(unreadable) if any(map(str.isalnum, text)) and not is_rank(text)
         ]
         numbers = [int(match[1]) for match in map(_WITH_UNIT.match, words) if match]
         if len(numbers) == len(words) and min(numbers, default=0) <= 1:
             return True  # there are only signs, or numbers on a scale from 0 or 1
-        if self._cells.question.counting_method.is_motion:
+        if self._cell_reader.question.counting_method.is_motion:
             return False  # each column may be a motion
 
+        # A ballot names each candidate once, but can give several candidates the same mark.
         sample = self._ballots[:_SAMPLE_ROWS]
         repeating_ballots = 0
         for row in sample:
@@ -619,7 +681,8 @@ class LayoutFinder:
         """
         sharing = self._find_sharing_columns(columns)
         unrelated = [column for column in columns if column not in (*sharing, *self._kept_columns)]
-        personal = [column for column in unrelated if self._all_differ(column)]  # as names do
+        # An unrelated column in which no text repeats holds something like the voters' names.
+        personal = [column for column in unrelated if self._all_differ(column)]
         ranks = [column for column in columns if column not in personal]
         if not ranks:
             return list(columns)
@@ -628,8 +691,9 @@ class LayoutFinder:
             return ranks
 
         stems = {_stem(column) for column in sharing}
-        # A late rank may name a candidate whom nobody else ranks. It is then used only by ballots
-        # that also use the rank before it.
+        # An unrelated column is still a rank if it is headed like the sharing ones. It may also be
+        # a late rank that names a candidate whom nobody else ranks, but then every ballot that
+        # uses it also uses the rank before it. Any other unrelated column is refused.
         for previous, column in pairwise([None, *ranks]):
             if column not in unrelated or not column.cells or _stem(column) in stems:
                 continue
@@ -645,13 +709,14 @@ class LayoutFinder:
         return ranks
 
     def _without_side_questions(self, marked: list[Column]) -> list[Column]:
-        """Leave out columns that say "Oui" and "Non" beside candidates with other marks.
+        """Return `marked` without the columns that answer another question with yes and no.
 
-        English and German words among such marks have always been counted.
+        Such a column says "Oui" and "Non", while several candidates have ticks such as `x`. One
+        with English or German words stays a candidate, because earlier releases counted it.
         """
         worded = {column for column in marked if any(map(_is_yes_or_no, column.cells))}
         ticked = [column for column in marked if column.cells and column not in worded]
-        if self._cells.question.kind != "choosing" or len(ticked) <= 1:
+        if self._cell_reader.question.kind != "choosing" or len(ticked) <= 1:
             return marked
         side_questions = set[Column]()
         for column in worded.difference(self._kept_columns):
@@ -660,31 +725,40 @@ class LayoutFinder:
         return [column for column in marked if column not in side_questions]
 
     def _are_candidates(self, marked: Sequence[Column], columns: Sequence[Column]) -> bool:
-        """Return whether the `marked` ones of these columns are the ballot, and no list is."""
+        """Return whether the `marked` columns are the candidates.
+
+        `marked` are those of `columns` that may hold marks. If they are not the candidates, the
+        votes are looked for in a column of names.
+        """
         if not marked:
             return False
         if self._options.columns == "candidates":
             return True
-        if self._cells.question.counting_method.is_motion:
+        if self._cell_reader.question.counting_method.is_motion:
             return any(meaning_of(column.heading) for column in marked)
 
         are_all_marked = len(marked) == len(columns)
         filled = [column for column in marked if column.cells]
         is_lone_column = len(filled) == 1 and (self.is_form or len(marked) == 1)
-        if is_lone_column and self._cells.question.kind != "scoring":
+        # A single column of marks may be a side question, such as "Are you a member?".
+        if is_lone_column and self._cell_reader.question.kind != "scoring":
             return are_all_marked and not self._has_worded_answers(filled[0])
         return bool(filled) or are_all_marked
 
     def _has_worded_answers(self, column: Column) -> bool:
         """Return whether a column has yes, no or another word, as the answers to a question do."""
         for cell in column.cells:
-            is_mark = self._cells[cell] or _NUMERIC.fullmatch(cell)
+            is_mark = self._cell_reader[cell] or _NUMERIC.fullmatch(cell)
             if _is_yes_or_no(cell) or not is_mark:
                 return True
         return False
 
     def _choose_list(self, lists: list[_Question]) -> _Question:
-        """Return the one column whose cells name candidates."""
+        """Return the one column whose cells name candidates.
+
+        `lists` has a question for each column that could be it. Raises BallotFileError, with the
+        option to add, unless the choice is clear.
+        """
         if not lists:
             raise self._error(
                 "no column holds votes; if one is a candidate, name it with --keep COLUMN"
@@ -692,7 +766,7 @@ class LayoutFinder:
         columns = [question.columns[0] for question in lists]
         self._check_is_header(columns)
         sharing = self._find_sharing_columns(columns)
-        if sharing and self._cells.question.kind == "ranking" and not _has_lists(sharing):
+        if sharing and self._cell_reader.question.kind == "ranking" and not _has_lists(sharing):
             raise self._error(
                 f"the columns {listing(column.title for column in sharing)} name the same "
                 "candidates; if they are the ranks, the best first, add --columns ranks"
@@ -708,6 +782,7 @@ class LayoutFinder:
         if self.is_form:
             return self._pick_only(lists, lists)
 
+        # No column is clearly the one. What follows only selects the most helpful error.
         if not sharing and len(lists) > 1 and len(self._ballots) > 1:
             with_words = [question for question in lists if not _is_numeric(question.columns[0])]
             titles = listing(question.title for question in with_answers or with_words or lists)
@@ -717,8 +792,8 @@ class LayoutFinder:
         column = lists[0].columns[0]
         raise self._error(
             f"{excerpt(next(iter(column.cells)))} in the column {excerpt(column.title)} should be "
-            f"{self._cells.expected}; if the cells name candidates, add --columns ranks for a "
-            "column for each rank, or --question COLUMN for one column"
+            f"{self._cell_reader.expected}; if the cells name candidates, add --columns ranks "
+            "for a column for each rank, or --question COLUMN for one column"
         )
 
     def _pick_only(
@@ -785,7 +860,7 @@ class LayoutFinder:
             return True
 
         # Numbers below `Choice 1` and `Choice 2` could be ranks, or the candidates' numbers.
-        if self._cells.question.kind != "ranking" or title:
+        if self._cell_reader.question.kind != "ranking" or title:
             return False
         raise self._error(
             f"the header must name the choices: {titles} could be "
@@ -793,17 +868,21 @@ class LayoutFinder:
         )
 
     def _rank_of(self, column: Column) -> RankHeading | None:
-        """Return the rank in a column's heading. A weak one needs more names than marks below."""
+        """Return the rank that a column's heading names, or None.
+
+        A weak heading such as `Opción 2` is a rank only if it has more names than marks below it,
+        or if the user has given --columns.
+        """
         rank = rank_in_heading(column.name)
         if rank is None or not rank.is_weak or self._options.columns:
             return rank
-        mark_count = sum(times for cell, times in column.cells.items() if self._cells[cell])
+        mark_count = sum(times for cell, times in column.cells.items() if self._cell_reader[cell])
         name_count = column.cells.total() - self._count_readable(column)
         return rank if name_count > mark_count else None
 
     def _are_ticks_or_scores(self, columns: Sequence[Column]) -> bool:
         """Return whether several columns have only the marks of a method without ranks."""
-        if self._options.columns or self._cells.question.kind == "ranking":
+        if self._options.columns or self._cell_reader.question.kind == "ranking":
             return False
         return len(columns) > 1 and all(map(self._is_all_readable, columns))
 
@@ -825,6 +904,8 @@ class LayoutFinder:
             if len(group) > 1
         ]
 
+        # Brackets can also belong to a name, as in `Alder [Green]`. That is assumed if columns
+        # without brackets have marks too, unless a form or BetterVoting wrote the file.
         ungrouped = _list_ungrouped(columns, questions)
         has_other_marks = any(column.cells and not self._is_text(column) for column in ungrouped)
         is_better_voting = any(
@@ -882,7 +963,7 @@ class LayoutFinder:
             if column in unlikely:
                 self._check_unlikely(column, question.columns)
 
-        if self._cells.question.kind == "ranking" and not self._options.columns:
+        if self._cell_reader.question.kind == "ranking" and not self._options.columns:
             self._warnings += _warn_of_numbered_headings(names)
         if self._may_number_rows(question.columns):
             self._warnings.append(
@@ -904,22 +985,23 @@ class LayoutFinder:
     def _check_unlikely(self, column: Column, columns: Sequence[Column]) -> None:
         """Accept a column with an unlikely heading, with a warning, if its marks suit a candidate.
 
-        Bookkeeping spoils ballots that are valid without it. Where any marks are valid, as with
-        scores, only the heading can tell.
+        Raises BallotFileError otherwise. The test is that bookkeeping, if it is counted as a
+        candidate, spoils ballots that are valid without it. Where any marks are valid, as with
+        scores, that test shows nothing, and only a heading in `_ALSO_A_NAME` is accepted.
         """
-        question = self._cells.question
+        question = self._cell_reader.question
         position = columns.index(column)
-        is_limited = question.kind == "choosing" and not is_approval(question)
+        limits_ticks = question.kind == "choosing" and not is_approval(question)
 
         def is_valid(marks: list[int]) -> bool:
             if question.kind == "ranking":
                 return is_regular(marks)
-            return not is_limited or sum(marks) <= question.seats
+            return not limits_ticks or sum(marks) <= question.seats
 
         # Only the ballots that have a mark in this column can tell.
         marked_ballots = list[list[int]]()
         for row in self._ballots[:_SAMPLE_ROWS]:
-            marks = [self._cells.first_mark(row[other.index]) for other in columns]
+            marks = [self._cell_reader.first_mark(row[other.index]) for other in columns]
             if marks[position]:
                 marked_ballots.append(marks)
         invalid_ballots = [marks for marks in marked_ballots if not is_valid(marks)]
@@ -932,8 +1014,9 @@ class LayoutFinder:
             are_many = len(invalid_ballots) > 1 and 2 * len(invalid_ballots) >= len(marked_ballots)
             suits_candidate = not (is_only_cause and are_many)
         else:
-            # Any other needs rules so strict that bookkeeping would have broken them.
-            has_strict_rules = question.kind == "ranking" or (is_limited and question.seats == 1)
+            # Any other heading is a candidate only if it spoils no ballot, under rules so strict
+            # that bookkeeping would have spoilt some.
+            has_strict_rules = question.kind == "ranking" or (limits_ticks and question.seats == 1)
             suits_candidate = has_strict_rules and not invalid_ballots
         if not suits_candidate:
             raise self._ask_about_column(column, "may not be a candidate")
@@ -944,16 +1027,20 @@ class LayoutFinder:
         first, *others = columns
         if first in self._kept_columns or len(self._ballots) != _MIN_SERIAL_ROWS - 1:
             return False
+        # In a ranking, row numbers show themselves by colliding with a candidate's rank.
         has_ties = any(
             row[first.index] == row[other.index] for row in self._ballots for other in others
         )
-        is_ranked = self._cells.question.kind == "ranking"
+        is_ranked = self._cell_reader.question.kind == "ranking"
         return self._numbers_the_rows(first) and (has_ties or not is_ranked)
 
     def _ask_about_column(
         self, column: Column, doubt: str, *, may_ignore: bool = True
     ) -> BallotFileError:
-        """Return the error that asks what a column is. It offers only what the cells allow."""
+        """Return the error that asks what a column is. It offers only options that suit the cells.
+
+        `doubt` completes the sentence "the column X ...".
+        """
         title = quote(column.title)
         remedies = list[str]()
         is_serial = len(self._ballots) >= _MIN_SERIAL_ROWS and self._numbers_the_rows(column)
@@ -961,18 +1048,17 @@ class LayoutFinder:
             remedies.append(f"if it has the ballots' weights, add --weight {title}")
         if may_ignore:
             remedies.append(f"if it has no part in the count, add --ignore {title}")
-        if self._is_all_readable(column) and not self._find_too_high(
-            column, len(self._all_columns)
-        ):
+        is_readable = self._is_all_readable(column)
+        if is_readable and not self._find_too_high(column, len(self._all_columns)):
             remedies.append(f"if it is a candidate, add --keep {title}")
         return self._error(f"the column {excerpt(column.title)} {doubt}; {'; '.join(remedies)}")
 
     def _find_too_high(self, column: Column, rank_count: int) -> list[str]:
         """Return the cells that are too high for a rank."""
-        if self._cells.question.kind != "ranking" or self._cells.highest_is_best:
+        if self._cell_reader.question.kind != "ranking" or self._cell_reader.highest_is_best:
             return []
         rank_cells = (cell for cell in column.cells if not has_points(cell))
-        return [cell for cell in rank_cells if max(self._cells[cell] or (0,)) > rank_count]
+        return [cell for cell in rank_cells if max(self._cell_reader[cell] or (0,)) > rank_count]
 
     def _find_doubt(self, column: Column, rank_count: int) -> str:
         """Return why a column may not be a candidate, or ""."""
@@ -1037,7 +1123,7 @@ def _describe_as_candidate(column: Column) -> str:
 def _find_unlikely_names(columns: Sequence[Column]) -> set[Column]:
     """Return the columns whose heading is usual for bookkeeping, or is a question among names."""
     if all(meaning_of(column.heading) for column in columns):
-        return set()
+        return set()  # the columns are Yes, No and Abstain
     unlikely_columns = {
         column
         for column in columns
@@ -1046,6 +1132,7 @@ def _find_unlikely_names(columns: Sequence[Column]) -> set[Column]:
         or column.key in _UNLIKELY_NAME
     }
     question_columns = {column for column in columns if column.heading.endswith("?")}
+    # A question mark makes a heading stand out only if at most half of the headings have one.
     if 2 * len(question_columns) <= len(columns):
         unlikely_columns |= question_columns
     return unlikely_columns
@@ -1058,8 +1145,9 @@ def _warn_of_numbered_headings(names: Sequence[str]) -> Iterator[str]:
     weak_ranks = list[int]()
     for name in names:
         if match := _NUMBERED_HEADING.fullmatch(fold(name)):
-            numbers.append(int(match[1] or match[4]))
-            wordings.add(f"N {match[2]}" if match[2] else f"{match[3]}N")
+            number_before, word, letter, number_after = match.groups()
+            numbers.append(int(number_before or number_after))
+            wordings.add(f"N {word}" if word else f"{letter}N")  # the heading with N for its number
         rank = rank_in_heading(name)
         if rank and rank.is_weak:
             weak_ranks.append(rank.number)
@@ -1109,7 +1197,7 @@ def _split_heading(column: Column) -> tuple[str, str]:
 
 
 def _stem(column: Column) -> str:
-    """Return a heading's last word, which `Val 1` and `Val 2` have in common."""
+    """Return a heading's last word, which headings such as `Val 1` and `Val 2` have in common."""
     words = re.findall(r"[^\W\d_]+", fold(column.heading))
     return words[-1] if words else ""
 
@@ -1127,6 +1215,7 @@ def _is_numeric(column: Column) -> bool:
 
 
 def _has_lists(columns: Iterable[Column]) -> bool:
+    """Return whether any cell looks like a list of names: `Alder;Birch` or `Alder>Birch`."""
     return any(re.search("[;>]", cell) for column in columns for cell in column.cells)
 
 

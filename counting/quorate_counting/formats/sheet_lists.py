@@ -1,7 +1,8 @@
 """Splits cells such as `Alder;Birch` and `Alder>Birch=Cedar` into names.
 
 Every separator can also be part of a name: `> 50 euros`, `Yes, with changes`, `Mon | Tue`. The
-other cells decide, because a list's names occur there too, and in other places.
+other cells decide: if `Alder, Birch` is a list, then other ballots have Alder or Birch alone, with
+other names, or in another order.
 """
 
 import re
@@ -23,19 +24,20 @@ _SEPARATORS = {
     ",": COMMA,
 }
 """The pattern of each separator, in the order in which they are tried."""
-_EQUALS = r"(?<![<>])=(?!>)"
+_EQUALS = r"(?<![<>])=(?!>)"  # not part of "<=", ">=" or "=>"
 _COMPARISON = re.compile(r"[^\W\d]\s*>\s*[$£€]?[0-9]")  # "Age > 65"
 _SAMPLE_ROWS = 1000
-_LONGEST_COMPARISON_PARTS = 2
+_LONGEST_COMPARISON_PARTS = 2  # a comparison has two sides
 
 Entries = list[tuple[str, ...]]
-"""The entries of a list, each with the names that share it."""
+"""The entries of a list, each with the names that share it. `A>B=C` is `[("A",), ("B", "C")]`."""
 
 
 def is_one_column(rows: Sequence[Row]) -> bool:
-    """Return whether the rows below a heading are lists, whose separator was taken for the file's.
+    """Return whether a CSV file is one column of lists, which was wrongly split into cells.
 
-    The first row of several cells would then be the header, but other rows have its names too.
+    Below a lone heading, the ballot `Alder;Birch` looks like a header of two columns below a title.
+    But a real header's names would not occur again in the other rows.
     """
     wide_indexes = [index for index, row in enumerate(rows[:MAX_HEADER_ROW]) if len(row.filled) > 1]
     if not wide_indexes or wide_indexes[0] == 0:
@@ -64,6 +66,7 @@ def split_cells(texts: Collection[str], *, expects_several: bool) -> tuple[dict[
 
     `expects_several` says that the method lets a voter name several candidates.
     """
+    # Each text begins as one piece. Each separator in turn splits the pieces that it makes lists.
     pieces_by_text = {text: [text] for text in texts}
     used_signs = ""
     for sign, pattern in _SEPARATORS.items():
@@ -74,6 +77,8 @@ def split_cells(texts: Collection[str], *, expects_several: bool) -> tuple[dict[
         parts_by_piece = {
             piece: _cut(piece, pattern) for pieces in pieces_by_text.values() for piece in pieces
         }
+        # If voters can name several candidates, some sign must separate them. Until one is found,
+        # less evidence is needed.
         needs_separator = expects_several and not used_signs
         lists = set(_find_lists(parts_by_piece, sign, expects_several=needs_separator))
         if not lists:
@@ -104,7 +109,11 @@ def _cut(text: str, pattern: str) -> list[str]:
 def _find_lists(
     parts_by_text: dict[str, list[str]], sign: str, *, expects_several: bool
 ) -> Iterator[str]:
-    """Yield the texts in which `sign` separates names. `parts_by_text` has the names if it does."""
+    """Yield the texts in which `sign` separates names.
+
+    `parts_by_text` has the parts that each text would have if it were split at the sign. A comma
+    needs the most evidence, because names often have one.
+    """
     texts_with_part = Counter[str]()
     for parts in parts_by_text.values():
         texts_with_part.update(dict.fromkeys(parts, 1))
@@ -122,6 +131,7 @@ def _find_lists(
         is_reordered_elsewhere = all(part_recurs) and not first_parts.isdisjoint(parts[1:])
         has_space_after_sign = f"{sign} " in text
         if len(parts) <= 1 or is_reordered_elsewhere:
+            # The sign stands only at an end, as in "Alder;", or other cells reorder the parts.
             is_list = sign != "," or expects_several or any_part_stands_alone
         elif sign == ">" and _COMPARISON.search(text) and not text[0].isdigit():
             # "Age > 65" is one name, unless the chain goes on or other cells are lists.
@@ -134,6 +144,8 @@ def _find_lists(
         elif sign == ">":
             is_list = any_part_recurs or len(parts_by_text) == 1 or not has_space_after_sign
         else:
+            # The method expects one name, so only "Alder;Birch" or a part that is also a whole
+            # cell shows a list. "Mon | Tue" stays one name.
             is_list = any_part_stands_alone or (sign != "," and not has_space_after_sign)
         if is_list:
             yield text

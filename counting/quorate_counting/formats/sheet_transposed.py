@@ -4,7 +4,9 @@
     Alder,1,2               1st choice,Alder,Birch
     Birch,2,1               2nd choice,Birch,Alder
 
-Read as it stands, such a table would elect a voter.
+Read as it stands, such a table would elect a voter. So `sheet` calls `check_upright`, which refuses
+it, and calls `transpose` once the user has added --columns voters. A table is "upright" if each row
+is a ballot. A row's "label" is the cell that names it, such as `Alder`.
 """
 
 from collections.abc import Collection, Sequence
@@ -27,11 +29,11 @@ _NAME_COLUMN = 1
 _ADVICE = "add --columns voters, or transpose the table so that each row is a ballot"
 
 Grid = Sequence[Sequence[int]]
-"""The first mark of each cell, or 0, line by line."""
+"""The first mark of each cell, or 0 for none. Its lines are the table's rows, or its columns."""
 
 
 def check_upright(
-    header: Row, ballots: Sequence[list[str]], cells: CellReader, ignored: Collection[str]
+    header: Row, ballots: Sequence[list[str]], cell_reader: CellReader, ignored: Collection[str]
 ) -> list[str]:
     """Raise BallotFileError if the ballots are in the columns. Return a warning if they may be."""
     if len(ballots) > MAX_CANDIDATES:
@@ -45,23 +47,26 @@ def check_upright(
     if len(other_indexes) <= 1 or len(labels) <= 1:
         return []
 
-    # A corner such as "Voter" rules out a refusal. It may still label its row, and not its column.
+    # A corner such as "Voter" suggests that the rows are voters, so the table is not refused. It
+    # may still get a warning, because the word could also describe the headings to its right.
     names_voters = corner in _VOTER_COLUMN
     headings = [header.cells[index] for index in other_indexes]
     are_numbered = all(heading in _NUMBERED_BALLOT for heading in headings)
-    if not names_voters and (are_numbered or _has_ranks_in_rows(header, ballots, cells)):
+    if not names_voters and (are_numbered or _has_ranks_in_rows(header, ballots, cell_reader)):
         raise refusal(header.line, f"each column seems to be a ballot; {_ADVICE}")
 
     rows = [[ballot[index] for index in other_indexes] for ballot in ballots]
     # A transposed table has a different name in each row's label, and marks beside it.
-    are_names = len(set(labels)) == len(labels) and all(cells[label] is None for label in labels)
-    if not are_names or not _are_mostly_marks(rows, cells):
+    are_distinct = len(set(labels)) == len(labels)
+    are_names = are_distinct and all(cell_reader[label] is None for label in labels)
+    if not are_names or not _are_mostly_marks(rows, cell_reader):
         return []
 
-    by_row = [list(map(cells.first_mark, row)) for row in rows]
+    # Read the marks both ways, and see which way they obey the method's rules.
+    by_row = [list(map(cell_reader.first_mark, row)) for row in rows]
     by_column = list(zip(*by_row, strict=True))
-    are_rows_ballots = _are_ballots(by_row, cells)
-    are_columns_ballots = _are_ballots(by_column, cells)
+    are_rows_ballots = _are_ballots(by_row, cell_reader)
+    are_columns_ballots = _are_ballots(by_column, cell_reader)
     cause = f"the rows, such as {excerpt(labels[0])}, seem to be candidates, and the columns voters"
     is_telling = len(by_row) * len(by_column) >= _MIN_TELLING_CELLS
     if is_telling and are_columns_ballots and not are_rows_ballots and not names_voters:
@@ -71,7 +76,7 @@ def check_upright(
 
     # The marks fit either way, as all scores and approvals do. Only the headings can tell.
     is_wide = len(by_column) >= len(by_row)
-    is_ranked = cells.question.kind == "ranking"
+    is_ranked = cell_reader.question.kind == "ranking"
     may_be_voters = is_wide and not is_ranked and _may_name_voters(headings, ignored)
     if corner in _CANDIDATE or (may_be_voters and not names_voters):
         raise refusal(
@@ -80,6 +85,7 @@ def check_upright(
             "their names",
         )
 
+    # Nothing is certain. Warn if the rows' labels could be the names of candidates.
     if are_rows_ballots or not all(map(_may_name_candidate, labels)):
         return []
     if is_wide or not (names_voters or corner in _PERSON):
@@ -104,7 +110,10 @@ def _may_name_voters(headings: Sequence[str], ignored: Collection[str]) -> bool:
 
 
 def transpose(header: Row, rows: Sequence[Row]) -> Table:
-    """Return the table with a row for each voter's column. Its line is the column's number."""
+    """Return the table with a row for each voter's column.
+
+    The columns' numbers serve as the new rows' line numbers. Raises BallotFileError.
+    """
     width = len(header.cells)
     if len(rows) > MAX_CANDIDATES or width * len(rows) > LIMITS.cells:
         raise refusal(header.line, f"there may be at most {MAX_CANDIDATES} choices")
@@ -112,7 +121,7 @@ def transpose(header: Row, rows: Sequence[Row]) -> Table:
         if any(row.cells[width:]):
             raise refusal(row.line, f"there should be {width} cells, as in the header")
 
-    grid = [[row.text([place]) for place in range(width)] for row in (header, *rows)]
+    grid = [[row.text([index]) for index in range(width)] for row in (header, *rows)]
     label_index = _find_label_column(grid[1:])
     grid[0][label_index] = "Voter"
     table = Table()
@@ -136,7 +145,7 @@ def _find_label_column(rows: Sequence[list[str]]) -> int:
     return _NAME_COLUMN if names.isdisjoint(next_cells) else 0
 
 
-def _has_ranks_in_rows(header: Row, ballots: Sequence[list[str]], cells: CellReader) -> bool:
+def _has_ranks_in_rows(header: Row, ballots: Sequence[list[str]], cell_reader: CellReader) -> bool:
     """Return whether the first column counts the ranks, and the others name candidates."""
     for number, ballot in enumerate(ballots, 1):
         label = ballot[0]
@@ -146,21 +155,21 @@ def _has_ranks_in_rows(header: Row, ballots: Sequence[list[str]], cells: CellRea
             return False
         if is_bare_number and header.cells[0] not in _RANK:
             return False
-    return not _are_mostly_marks([ballot[1:] for ballot in ballots], cells)
+    return not _are_mostly_marks([ballot[1:] for ballot in ballots], cell_reader)
 
 
-def _are_mostly_marks(rows: Sequence[Sequence[str]], cells: CellReader) -> bool:
+def _are_mostly_marks(rows: Sequence[Sequence[str]], cell_reader: CellReader) -> bool:
     filled = [cell for row in rows for cell in row if cell]
-    marks = [cell for cell in filled if cells[cell] is not None or cell.isdecimal()]
+    marks = [cell for cell in filled if cell_reader[cell] is not None or cell.isdecimal()]
     return 2 * len(marks) > len(filled)
 
 
-def _are_ballots(grid: Grid, cells: CellReader) -> bool:
+def _are_ballots(grid: Grid, cell_reader: CellReader) -> bool:
     """Return whether over two thirds of the marked lines obey the method's rules.
 
-    Any scores and approvals would, so for those the marks tell nothing, and the result is False.
+    Any scores and approvals obey the rules, so they show nothing, and the result is False for them.
     """
-    question = cells.question
+    question = cell_reader.question
     marked_lines = [marks for marks in grid if any(marks)]
     if question.kind == "ranking":
         valid_lines = [marks for marks in marked_lines if is_regular(marks)]
