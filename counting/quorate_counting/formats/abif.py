@@ -1,8 +1,13 @@
 """A reader and a writer for ABIF, a ballot format for both rankings and scores.
 
-A file has a title, a token for each choice, and one line for each distinct ballot, in byte order:
-`12:c2>c1=c3`, `12:c2/5>c1/0` with scores, `12:c1/1=c2/1` for approval. Reserved characters in names
-are replaced. The reader also takes names in place of tokens, and commas between scores. See
+    {"title": "Board"}    metadata
+    =c1:[Alder]           a declaration: the "token" c1 stands for Alder
+    12:c2>c1=c3           12 ballots rank c2 first, and then c1 and c3 equally
+    12:c2/5>c1/0          the same with scores, which ABIF calls "ratings"
+    12:c1/1=c2/1          approvals
+
+The writer gives each distinct ballot one line, sorted by its packed bytes, and replaces reserved
+characters in names. The reader also takes names in place of tokens, and commas between scores. See
 https://electowiki.org/wiki/ABIF.
 """
 
@@ -46,6 +51,7 @@ _METADATA = re.compile(r"""\{\s*"?(\w+)"?\s*:(.*?)\}\s*(?:#.*)?""")
 _DECLARATION = re.compile(rf"=\s*({_CANDIDATE})\s*:\s*({_CANDIDATE})\s*(?:#.*)?")
 _VOTES = re.compile(r"([0-9.]+)\s*:(.*)")
 _PREFERENCE = re.compile(rf"\s*({_CANDIDATE})\s*(?:/\s*([0-9]{{1,9}})\s*)?([>=,]|#.*|$)")
+"""A candidate on a ballot. The groups are the token, any rating, and the separator that follows."""
 _LINE_START = re.compile(r"\{.*\}|=.*:|[0-9.]+\s*:|\[.*\]\s*:")
 """How the lines of ABIF begin: metadata, a declaration, votes, or a name in brackets."""
 _SAMPLE_BYTES = 1 << 16
@@ -58,7 +64,12 @@ _READING_NOTES = {
 
 
 class _Ballot(NamedTuple):
-    """A line of votes. `ranks` is None if commas leave the order to the ratings."""
+    """A line of votes.
+
+    Attributes:
+        ranks: the order as written, or None if commas leave the order to the ratings.
+        ratings: the score of each candidate who has one, by the candidate's number.
+    """
 
     line: int
     weight: Weight
@@ -174,7 +185,11 @@ class _Reader:
         self._declared_count += 1
 
     def _choose_kind(self, question: Question) -> Kind:
-        """Return how to read the ballots for a method."""
+        """Return whether the ballots are read as rankings, as scores or as chosen candidates.
+
+        The method decides if the file has ratings. But ratings above 1 are no approvals: they are
+        read as rankings, whose top ranks `load` takes for a method with a limited number of votes.
+        """
         highest_rating = max(
             (max(ballot.ratings.values()) for ballot in self._ballots if ballot.ratings),
             default=None,
@@ -280,7 +295,8 @@ def _pack_ballot(
     highest_score = max(ratings.values())
     if highest_score > packing.best:
         raise ValueError(f"the score {highest_score} is above {packing.best}; see --top")
-    return pack(packing, [ratings.get(choice, -1) for choice in range(len(names))])
+    scores = [ratings.get(choice, -1) for choice in range(len(names))]  # -1 is no score
+    return pack(packing, scores)
 
 
 def _unquote(token: str) -> str:
@@ -322,7 +338,8 @@ def _format_ballot(question: Question, packed: bytes) -> str:
         return ">".join(levels)
     if question.kind == "choosing":
         # Without a rating, readers take several choices for a ranking with a tie.
-        rating = "/1" if question.max > 1 or not question.counting_method.max_is_seats else ""
+        is_single_vote = question.max <= 1 and question.counting_method.max_is_seats
+        rating = "" if is_single_vote else "/1"
         return "=".join(f"c{choice + 1}{rating}" for choice in cast("tuple[int, ...]", answer))
     ranks = cast("tuple[tuple[int, ...], ...]", answer)
     return ">".join("=".join(f"c{choice + 1}" for choice in rank) for rank in ranks)

@@ -8,7 +8,8 @@
 
 Hill, Wichmann and Woodall described the format ("Algorithm 123", The Computer Journal, 1987).
 OpenSTV and OpaVote added comments, ballot ids `(A7) 1 2 0`, equal ranks `1=2` or `(1 2)`, and
-skipped ranks `-`. As in those programs, a ballot cannot span lines.
+skipped ranks `-`. As in those programs, a ballot cannot span lines. Droop is another counting
+program, whose files differ in a few details.
 
 A thousand wards have a million ballot lines, nearly all of plain numbers. The reader therefore
 merges equal lines and tries a fast path with one table lookup for each number.
@@ -60,7 +61,8 @@ _BLANK = re.compile(_COMMENT)
 _HEADER = re.compile(rb"([0-9]{1,9})\s+([0-9]{1,9})" + _COMMENT)
 _WITHDRAWN = re.compile(rb"(-[0-9]{1,9}(?:\s+-[0-9]{1,9})*)" + _COMMENT)
 _END = re.compile(rb"0" + _COMMENT)
-_BEGINNING = re.compile(rb"(?:\s*+#[^\n]*+\n)*+\s*+[0-9]++[ \t]++[0-9]")  # never backtracks
+_BEGINNING = re.compile(rb"(?:\s*+#[^\n]*+\n)*+\s*+[0-9]++[ \t]++[0-9]")
+"""Any comments, and then two numbers. With `*+` and `++`, the pattern never backtracks."""
 _ZERO_DIGIT = ord("0")
 _SOURCE_NOTE_LINES = 2
 
@@ -108,7 +110,7 @@ class _BallotParser:
         for number, choice in self._choices.items():
             packed_by_number[b"%d" % number] = pack(self._question, ((choice,),))
 
-        whole = self.weighted.whole
+        votes_by_answer = self.weighted.whole
         other_lines = list[bytes]()
         for line, times in Counter(lines).items():
             ballot = _parse_simple_line(line, packed_by_number.__getitem__)
@@ -116,7 +118,7 @@ class _BallotParser:
                 other_lines.append(line)
             else:
                 packed, votes = ballot
-                whole[packed] = whole.get(packed, 0) + votes * times
+                votes_by_answer[packed] = votes_by_answer.get(packed, 0) + votes * times
         return other_lines
 
     def _add_general(self, text: str, line_numbers: Sequence[int]) -> None:
@@ -160,19 +162,19 @@ class _BallotParser:
     def _parse_ranks(self, tokens: Sequence[str]) -> Iterator[list[int]]:
         """Yield the candidates of each rank; a skipped one has none."""
         bracketed: list[int] | None = None  # the candidates since an opening bracket
-        for mark in tokens:
+        for word in tokens:
             if bracketed is not None:
-                if mark == ")":
+                if word == ")":
                     yield bracketed
                     bracketed = None
                 else:
-                    bracketed.append(self._parse_number(mark))
-            elif mark == "(":
+                    bracketed.append(self._parse_number(word))
+            elif word == "(":
                 bracketed = []
-            elif mark == "-":
+            elif word == "-":
                 yield []
             else:
-                yield [self._parse_number(part) for part in mark.split("=")]
+                yield [self._parse_number(part) for part in word.split("=")]
         if bracketed is not None:
             raise ValueError("a bracket is not closed")
 
@@ -182,7 +184,8 @@ class _BallotParser:
             number = int(text)
             if 1 <= number <= self._candidate_count:
                 return number
-        hint = "; a skipped rank is -" if text == "0" else ""  # where programs disagree
+        # Programs disagree on what a 0 inside a ballot means, so it is refused with a hint.
+        hint = "; a skipped rank is -" if text == "0" else ""
         numbering = f"candidates are numbered 1 to {self._candidate_count}"
         raise ValueError(f"{excerpt(text)} is not a candidate: {numbering}{hint}")
 
@@ -190,7 +193,8 @@ class _BallotParser:
 def _parse_simple_line(line: bytes, lookup: Callable[[bytes], bytes]) -> tuple[bytes, int] | None:
     """Return the packed ranking and the votes of a line of plain numbers, or None.
 
-    Every other line, valid or not, is left to the general parser, which can explain it.
+    `lookup` gives the packed form of a candidate's number, or raises KeyError. Every other line,
+    valid or not, is left to the general parser, which can explain it.
     """
     try:
         votes, *ranked, end = line.split()
@@ -230,7 +234,7 @@ def read_blt(data: bytes, read_options: ReadOptions, origins: Sequence[int] = ()
     parser = _BallotParser(candidate_count, withdrawn, rules)
     line_numbers = range(ballots_start + 1, ballots_end + 1)
     problems = parser.add(lines[ballots_start:ballots_end], line_numbers)
-    if ballots_end == len(lines):
+    if ballots_end == len(lines):  # no line ends the ballots
         if problems:  # any names were parsed as ballots, so only the first error means much
             raise BallotFileError(problems[0])
         raise refusal(ballots_end, "the file ends without the line that ends the ballots, a lone 0")
@@ -291,10 +295,10 @@ def _read_withdrawn(lines: Sequence[bytes], index: int, candidate_count: int) ->
 
 
 def _find_source_note(lines: Sequence[bytes], start: int, candidate_count: int) -> int:
-    """Return where the text after the title begins, if that is a source and a comment in quotes.
+    """Return the index of the line at which a note after the title begins, or `len(lines)`.
 
-    Droop's files have these two lines. Any other text there is more likely a surplus name, and the
-    result is then the number of lines.
+    Droop's files have such a note: a source and a comment, each on a line in quotes. Any other text
+    after the title is more likely a surplus name, which `_read_names` reports.
     """
     filled = [index for index in range(start, len(lines)) if not _BLANK.fullmatch(lines[index])]
     after_title = filled[candidate_count + 1 :]
@@ -313,9 +317,11 @@ def _read_names(
     problems: list[LineError],
 ) -> tuple[tuple[Candidate, ...], str]:
     """Return the candidates and the title. The first error is appended to `problems`."""
-    packed_names = split_packed_names([line.decode() for line in lines[start:]], candidate_count)
-    if packed_names:
-        numbered_lines = [(start + 1, text.encode()) for text in packed_names]
+    names_from_shared_lines = split_packed_names(
+        [line.decode() for line in lines[start:]], candidate_count
+    )
+    if names_from_shared_lines:
+        numbered_lines = [(start + 1, text.encode()) for text in names_from_shared_lines]
     else:
         numbered_lines = list(enumerate(lines[start:], start + 1))
 
@@ -376,7 +382,8 @@ def write_blt(ballot_set: BallotSet) -> bytes:
     """Return the ballots as a BLT file in UTF-8. Raises ValueError for ballots with scores.
 
     Weights are in the profile's units. Equal ranks are written as `1=2`, since the core format has
-    none. Chosen choices are written as ranks in ballot order.
+    none. If voters chose candidates and did not rank them, each answer is written as a ranking of
+    the chosen candidates in the order of the ballot paper.
     """
     if ballot_set.question.kind == "scoring":
         raise ValueError("a BLT file holds rankings, and these ballots hold scores")

@@ -2,6 +2,9 @@
 
 Examples are `Ann ALDER (Green)`, `"Ann ALDER" "Green"` and `"Lab "Ann ALDER" "`. Each also occurs
 as a spreadsheet saves it: in quotes, with its own quotes doubled.
+
+`blt` cuts each line into its one or two "texts" with `split_name_line`, and makes a candidate of
+them with `parse_candidate`.
 """
 
 import re
@@ -23,6 +26,7 @@ _PREFLIB_PREFIX = re.compile(r"#\s*ALTERNATIVE NAME \d+:\s*", re.IGNORECASE)
 _STRAIGHT_QUOTES = str.maketrans("\u201c\u201d\u201e", '"' * 3)
 _GROUP = r"\((?:[^()]|\([^()]*\))*\)"  # a text in brackets, which may have brackets itself
 _WITH_PARTY = re.compile(rf"(.*?\S)\s*\(((?:[^()]|\([^()]*\))*)\)((?:\s*{_GROUP})*)")
+"""`Name (Party)`. The groups are the name, the party, and any further texts in brackets."""
 _IN_BRACKETS = re.compile(r"\(([^()]*)\)")
 _EMPTY_QUOTES_AT_END = re.compile(r'"\s*"\s*$')
 _PERSON = re.compile(r"\w.* [^\W\d_]*[A-Z]{2}")  # the surname in capitals
@@ -54,7 +58,9 @@ def split_name_line(line: str) -> tuple[str, ...]:
 def split_packed_names(lines: Sequence[str], count: int) -> list[str]:
     """Return a line for each name and the title, if they share lines; otherwise nothing.
 
-    Hill's files end so. Two texts on a line are a name and a party, so some line must have three.
+    The files of Hill, an author of the BLT format, end like this: `"Ann" "Bob" "Cy" "Title"`. Two
+    texts on a line are a name and a party, so some line must have three. `count` is the number of
+    candidates.
     """
     filled_lines = [line for line in lines if line and not line.startswith("#")]
     if not all(_ONLY_QUOTED.fullmatch(line) for line in filled_lines):
@@ -116,7 +122,7 @@ def _split_quoted(line: str) -> Iterator[str]:
         offset = match.end()
     if offset == len(line) or line[offset] == "#":
         yield from filter(str.strip, texts)
-    else:  # quotes around quotes that nobody doubled
+    else:  # the quotes inside were not doubled, as in `"Ann "Green""`: drop only the outer pair
         yield line.rstrip(" ,;").removeprefix('"').removesuffix('"')
 
 
@@ -143,6 +149,7 @@ def _is_party_first(text: str, first_part: str, quoted_part: str) -> bool:
     first_is_person = _PERSON.match(first_part) is not None
     quoted_is_person = _PERSON.match(quoted_part) is not None
     if first_is_person == quoted_is_person:
+        # The capitals do not tell. The form with the party first has a space at its end.
         return text.endswith(" ")
     return quoted_is_person
 

@@ -53,7 +53,7 @@ def read_tally_sheet(text: str, read_options: ReadOptions) -> FileContent:
             continue
         fields = line.removeprefix("V:").split(maxsplit=1)
         vote = fields[0] if fields else ""
-        voter = fields[1] if len(fields) > 1 else str(number)
+        voter = fields[1] if len(fields) > 1 else str(number)  # without a login, each line differs
         if len(vote) != len(names) or not re.fullmatch("[-1-9A-Za-z]+", vote):
             reason = f"a vote has a rank or a dash for each of the {len(names)} options"
             problems.append(LineError(number, f"{excerpt(vote)}: {reason}"))

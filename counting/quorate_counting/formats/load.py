@@ -82,7 +82,8 @@ def read(
         f"the point in a weight such as {content.ambiguous_weight} is read as a decimal point; "
         "if it marks thousands, add --decimal-mark comma"
     )
-    # The count refuses the file if the two readings give different outcomes.
+    # Read the file again, with the point marking thousands. `CountRules.count` counts both
+    # readings, and refuses the file if their outcomes differ.
     as_thousands = read(data, options, encoding, replace(read_options, decimal_mark="comma"))
     return replace(_fit_to_method(content, options, read_options), as_thousands=as_thousands)
 
@@ -115,9 +116,11 @@ def _read_text(utf8: bytes, options: CountOptions, read_options: ReadOptions) ->
 
 
 def _read_csv(utf8: bytes, read_options: ReadOptions) -> list[Table]:
+    """Return the one table of a CSV text, read again as one column if its lines are lists."""
     tables = read_tables(utf8, "utf-8", read_options.sheet)
     if is_one_column(tables[0].rows):
-        with suppress(InputError):  # names in quotes of their own are cells after all
+        # A line such as `"Alder","Birch"` cannot be read as one cell. The first reading stands.
+        with suppress(InputError):
             return read_tables(utf8, "utf-8", one_column=True)
     return tables
 
@@ -127,9 +130,9 @@ def _fit_to_method(
 ) -> BallotSet:
     """Return a file's ballots as answers of the kind that the method counts."""
     question = _apply_no_opinion(_build_question(content, options), content, read_options)
-    answers, decimals = content.weighted.profile()
-    void = answers.pop(VOID, 0)
-    profile: Profile = answers
+    valid_answers, decimals = content.weighted.profile()
+    void = valid_answers.pop(VOID, 0)
+    profile: Profile = valid_answers
 
     if question.kind == "scoring" and content.kind != "scoring":
         raise refusal(WHOLE_FILE, f"the file has rankings, but {options.method} needs scores")
@@ -137,8 +140,8 @@ def _fit_to_method(
         profile = _rankings_to_choices(question, profile)
         _check_not_all_approved(question, profile)
     elif question.kind == "choosing":
-        # This changes `profile` too, which is the same dictionary as `answers`.
-        void += _remove_overvotes(question, answers, read_options, content)
+        void += _remove_overvotes(question, valid_answers, read_options, content)
+        profile = valid_answers
 
     if question.counting_method.is_motion:
         profile = _renumber_for_motion(question, profile)
@@ -216,7 +219,10 @@ def _renumber_for_motion(question: Question, profile: Profile) -> Profile:
 def _remove_overvotes(
     question: Question, profile: dict[bytes, int], read_options: ReadOptions, content: FileContent
 ) -> int:
-    """Remove the answers that choose too many, and return their weight."""
+    """Remove from `profile` the answers that choose too many candidates, and return their votes.
+
+    Raises BallotFileError if they are the majority, which suggests the wrong method or seats.
+    """
     total = sum(profile.values())
     overvotes = [packed for packed in profile if len(unpack(question, packed)) > question.max]
     void = sum(map(profile.pop, overvotes))
@@ -234,7 +240,8 @@ def _remove_overvotes(
 def _check_not_all_approved(question: Question, profile: Profile) -> None:
     """Raise BallotFileError if reading rankings as approvals makes every ballot approve all."""
     everybody = pack(question, range(len(question.choices)))
-    if len(question.choices) > question.seats and profile.keys() - {b""} == {everybody}:
+    non_blank_answers = profile.keys() - {b""}
+    if len(question.choices) > question.seats and non_blank_answers == {everybody}:
         raise refusal(
             WHOLE_FILE,
             f"every ballot ranks all candidates, so {question.method} would give them all the same "
@@ -247,10 +254,10 @@ def _rankings_to_choices(question: Question, rankings: Profile) -> Profile:
 
     A shared rank that would exceed `max` is left out entirely.
     """
-    # Schulze only tells `unpack` that the answers are rankings, which may have equal ranks.
+    # `unpack` needs a question of a ranking method. Nothing is counted by Schulze here.
     ranking_question = replace(question, method="schulze")
     profile = dict[bytes, int]()
-    has_wide_choices = is_wide(question)
+    has_wide_choices = is_wide(question)  # with so many choices, each is packed into two bytes
     for packed, votes in rankings.items():
         if has_wide_choices or EQUAL_RANK in packed:
             ranks = unpack(ranking_question, packed)

@@ -1,7 +1,13 @@
 """The data model of ballot files: candidates, weighted ballots, options and errors.
 
-Weights are exact. If one has decimals, all weights of its file are scaled to the same unit: tenths
-of a vote for 1.5.
+Each format's reader fills a `FileContent`. `load` fits that to the counting method, and returns a
+`BallotSet`, which can be counted.
+
+A "packed" answer is a ballot as the bytes that `quorate_counting.answers.pack` makes. A "profile"
+maps each packed answer to its votes. A "weight" is the number of votes that a line stands for.
+
+Weights are exact. If one has decimals, all weights of its file are scaled to the same unit. With
+the weights 1.5 and 2, the profile has 15 and 20 tenths of a vote, and `decimals` is 1.
 """
 
 import re
@@ -64,7 +70,10 @@ class CountOptions:
             check_answer_order(sample)
 
     def question(self, choices: tuple[str, ...] = ()) -> Question:
-        """Return a question with these options. Without choices, it tells what a cell may hold."""
+        """Return a question with these options.
+
+        Readers call this before they know the choices, to learn the method and its scale.
+        """
         method = find_method(self.method)
         default_grades = YES_NO_GRADES if method and method.yes_or_no and method.scale else ()
         return Question(
@@ -90,7 +99,7 @@ class ReadOptions:
         sheet: the sheet of a workbook.
         question: the question of a form that has several.
         ignore: the headings of columns to leave out.
-        keep: the columns or rows that are candidates, although they look like something else.
+        keep: the names of columns or rows that are candidates, whatever they look like.
         weight: the heading of the column with each ballot's weight.
         columns: whether the columns of a sheet stand for candidates, ranks or voters.
         best: which number is the best rank.
@@ -139,7 +148,8 @@ class BallotSet:
         warnings: what the user should check.
         notes: how the file was read.
         void: the spoilt ballots, in the units of `profile`.
-        as_thousands: if weights such as 1.200 are ambiguous, the ballots with 1200 for 1.2.
+        as_thousands: the same file with a weight such as 1.200 read as 1200, and not as 1.2. It is
+            None unless the weights are ambiguous.
     """
 
     title: str
@@ -153,11 +163,14 @@ class BallotSet:
     as_thousands: "BallotSet | None" = None
 
     def count(self, lot: bytes, context: Context | None = None) -> Result:
-        """Count the ballots. The result's void ballots include the spoilt ones."""
+        """Count the ballots. The result's void ballots include the spoilt ones.
+
+        `lot` is the seed from which ties are drawn.
+        """
         context = replace(context or Context(), invalid=self.void)
         result = count(self.question, self.profile, lot, context)
         if has_rules(self.question):
-            return result  # applying the rules has added `context.invalid`
+            return result  # a count with decision rules has already added `context.invalid`
         return replace(result, void=result.void + self.void)
 
 
@@ -233,7 +246,7 @@ class WeightedBallots:
             self.whole[packed] = self.whole.get(packed, 0) + digits
 
     def profile(self) -> tuple[dict[bytes, int], int]:
-        """Return each answer's scaled weight, and the number of decimals.
+        """Return each answer's total weight in units of 10 ** -decimals votes, and `decimals`.
 
         Raises BallotFileError if there are too many votes.
         """
@@ -255,7 +268,7 @@ class FileContent:
     Attributes:
         kind: how the answers in `weighted` are packed.
         weighted: the answers. They are about the candidates who did not withdraw.
-        top: the highest score, if the file states it.
+        top: the highest score, or 0 if the file does not state it.
         no_opinion: the file says that unranked candidates take no part in comparisons.
         ambiguous_weight: a weight whose decimal point could also mark thousands, or "".
     """
@@ -273,7 +286,10 @@ class FileContent:
 
 
 def sample_question(kind: Kind, candidates: int) -> Question:
-    """Return a question that packs and unpacks any answer of this kind."""
+    """Return a stand-in question, with which `pack` and `unpack` handle answers of this kind.
+
+    They need only the kind and the number of candidates, so any method of that kind will do.
+    """
     method = {"choosing": "approval", "ranking": "schulze", "scoring": "score"}[kind]
     return Question("", "", ("",) * candidates, method)
 

@@ -1,8 +1,12 @@
 """Number formats in workbooks, where they change what a cell means.
 
 A format can put zeros before a number, as in the member number 00042, or show it as a percentage.
-python-calamine reads only the value, so these functions rewrite such cells as text before it reads
-them.
+python-calamine reads only the value, so `workbook` has these functions rewrite such cells as text
+before the library reads them. A percentage becomes a tag followed by its value, which
+`restore_percent` turns into a `PercentCell` afterwards.
+
+A format's "width" is the number of digits that it pads to: 5 for `00000`. Two values are special:
+PERCENT for a percentage, and 0 for a format that changes nothing.
 """
 
 import re
@@ -16,6 +20,7 @@ _TAGGED = re.compile(f"{_PERCENT_TAG}({_VALUE})")
 _LITERAL = re.compile(r'"[^"]*"|&quot;.*?&quot;|[\\_*].')
 """Quoted or escaped text in a format. A percent sign there does not scale the number."""
 _ZEROS = re.compile(r"(?:\[[^\]]*\])*(0{2,30})(?:_.)?(?:;.*)?")
+"""A format of only zeros, the group, perhaps with a colour, a space or further sections."""
 _MAX_FORMAT_CHARS = 255
 _ATTRIBUTE = re.compile(rb'\s(\w+)="([^"]*)"')
 _FORMAT = re.compile(rb"<(?:\w+:)?numFmt\s[^<>]*>")
@@ -30,6 +35,7 @@ _XLSX_NUMBER = re.compile(
 _ODS_INTEGER = re.compile(
     rb'office:value-type="float" office:value="([0-9]{1,15})"(?=[^<>/]{0,300}>\s*<text:p>(0+\1)<)'
 )
+"""An integer whose displayed text, the second group, has leading zeros."""
 _ODS_PERCENT = re.compile(rb'office:value-type="percentage" office:value="(%s)"' % _VALUE.encode())
 
 
@@ -93,6 +99,7 @@ def pad_xlsx(sheet: bytes, widths: dict[bytes, int]) -> bytes:
     def rewrite_cell(cell: re.Match[bytes]) -> bytes:
         prefix, written_attributes, value, whole_value = cell.groups()
         attributes = _parse_attributes(written_attributes)
+        # The attribute `s` is the index of the cell's style, and `t` its type: `n` for a number.
         width = widths.get(attributes.get(b"s", b"0"))
         is_number = attributes.get(b"t", b"n") == b"n"
         if not width or not is_number:

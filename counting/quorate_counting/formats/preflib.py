@@ -48,11 +48,15 @@ class _Line(NamedTuple):
 _COMMENTS = re.compile(rb"(?:\s*+#[^\n]*+)*+")
 _HEADER_LINE = re.compile(rb"# ([A-Z ]+[0-9]*): *(.*)")
 _DATA_TYPES = (b"soc", b"soi", b"toc", b"toi", b"cat")
-"""PrefLib's data types for ballots. Others look similar but mean something else."""
+"""PrefLib's data types for ballots. Others look similar but mean something else.
+
+The first four are orders. `so` is strict and `to` has ties; `c` is complete and `i` incomplete.
+"""
 _CATEGORY = re.compile(rb"\{[^{}]*\}|[0-9]+")
 _WARD_HEADER = re.compile(rb"[0-9]+,[0-9]+,*\s")
 _WARD_CANDIDATE = re.compile(rb'"Candidate [0-9]+", *')
 _AS_BLT = bytes.maketrans(b":,{}", b"  ()")
+"""Turns the ballot `3: {1,2},4` into `3  (1 2) 4`, which lacks only BLT's final 0."""
 _ABSENT = _Line(WHOLE_FILE, b"")
 """Stands for a line that the header lacks."""
 
@@ -60,7 +64,7 @@ _ABSENT = _Line(WHOLE_FILE, b"")
 class _Parts(NamedTuple):
     """The lines of a file, by section."""
 
-    numbers: _Line  # of candidates and seats
+    numbers: _Line  # BLT's first line: the numbers of candidates and of seats
     ballots: Sequence[_Line]
     names: Sequence[_Line]
     title: Sequence[_Line]
@@ -129,6 +133,7 @@ def _read_as_blt(lines: Sequence[_Line], parts: _Parts, read_options: ReadOption
     try:
         return read_blt(blt, read_options, origins=[line.number for line in blt_lines])
     except BallotFileError as error:
+        # Give each error the number and the text of its line in the original file.
         problems: list[LineError] = []
         for problem in error.problems:
             line = blt_lines[problem.line - 1]
@@ -227,10 +232,10 @@ def _convert_categories(
     content.weighted = WeightedBallots()
     packing = sample_question(question.kind, len(content.candidates))
     for ballot in ballots:
-        levels = [_parse_category(category) for category in ballot.categories]
+        choices_by_category = [_parse_category(category) for category in ballot.categories]
         if last_is_best:
-            levels.reverse()
-        content.weighted.add(_pack_levels(packing, levels), int(ballot.voters))
+            choices_by_category.reverse()
+        content.weighted.add(_pack_levels(packing, choices_by_category), int(ballot.voters))
 
     best_first = reversed(names) if last_is_best else names
     meanings = {
@@ -287,6 +292,7 @@ def _pack_levels(packing: Question, levels: Sequence[Sequence[int]]) -> bytes:
         return pack(packing, [rank for rank in ranks if rank])
     if not scores:
         return b""  # blank
+    # A candidate in no category gets -1, which is no score.
     return pack(packing, [scores.get(choice, -1) for choice in range(len(packing.choices))])
 
 

@@ -1,7 +1,11 @@
 """The rules for irregular rankings: an overvote, a repeated rank and a skipped rank.
 
-For each, the user chooses to skip that rank, to stop before it, or to void the ballot. A ballot
-that stops before its first preference is void. Every use of a rule is reported.
+An overvote is one rank with several candidates. A repeated rank names a candidate for the second
+time. A skipped rank is empty, although a later one is used.
+
+For each, the user chooses a rule: "skip" that rank, "stop" before it, or "void" the ballot. A
+ballot that stops before its first preference is void. Every use of a rule is reported. The readers
+of all formats pass their rankings through `RankRules.apply`.
 """
 
 from collections.abc import Collection, Iterable, Mapping, Sequence
@@ -23,7 +27,7 @@ _OUTCOMES = {
 """What each rule does, for messages. "share" keeps a shared rank as it is."""
 _MAX_LINES_SHOWN = 5
 _MAX_COUNTED_GAP = 2
-"""No rule tells a gap of more than two ranks from a gap of two."""
+"""Longer gaps are shortened to this many ranks, since every rule treats them alike."""
 
 
 class LineReport:
@@ -37,7 +41,10 @@ class LineReport:
         self._lines.setdefault(text, set()).update(lines)
 
     def messages(self, origins: Sequence[int] = ()) -> list[str]:
-        """Return one message for each remark. `origins` renumbers the lines of a converted file."""
+        """Return one message for each remark.
+
+        If the file was converted from another format, `origins` has each line's number there.
+        """
         messages = list[str]()
         for text, lines in self._lines.items():
             original_lines = {origins[line - 1] for line in lines} if origins else lines
@@ -60,7 +67,8 @@ class RankRules:
 
     Args:
         options: the user's choice of rules.
-        equal_ranks: a shared rank is regular, unless the user chose a rule for overvotes.
+        equal_ranks: candidates may share a rank without a warning. A rule that the user chose for
+            overvotes still applies.
         cleaned: a program wrote the file from valid ballots, so a repeated rank means damage.
     """
 
@@ -74,7 +82,9 @@ class RankRules:
     def apply(
         self, ranks: Iterable[Rank], lines: Sequence[int], names: Mapping[int, str] | None = None
     ) -> list[Rank] | None:
-        """Return the ranks that count, or None for a void ballot, which stands on `lines`.
+        """Return the ranks that count, or None if the ballot is void.
+
+        `lines` are the numbers of the lines that have this ballot, for the report.
 
         Raises ValueError for a repeated rank in a cleaned file, unless the user chose a rule. The
         error gives the candidate's name, or else their number.
@@ -122,7 +132,10 @@ class RankRules:
     def _handle_irregular(
         self, rank: Rank, seen: set[int], lines: Sequence[int], names: Mapping[int, str]
     ) -> tuple[str, Rank]:
-        """Report a shared or repeated rank. Return its rule, and what remains of it."""
+        """Report a shared or repeated rank. Return its rule, and its candidates who still count.
+
+        The rule "skip" means that the ballot goes on, also after a rank that stays shared.
+        """
         if rank == OVERVOTE or len(set(rank)) > 1:
             rule = self._options.overvote or ("stop" if rank == OVERVOTE else "share")
             if rule != "share" or not self._equal_ranks:
@@ -149,20 +162,20 @@ class RankRules:
 def ranks_by_number(numbers: Iterable[tuple[int, int]], *, highest_first: bool) -> list[Rank]:
     """Return the ranks that pairs of a number and a candidate make, the best first.
 
-    Ranks from 1 upward keep their gaps as skipped ranks. After a shared rank, both 1, 1, 2 and
-    1, 1, 3 are without a gap.
+    If 1 is the best, a gap in the numbers gives skipped ranks: 1, 3 has one. After a shared rank,
+    both 1, 1, 2 and 1, 1, 3 are without a gap. With `highest_first`, gaps mean nothing.
     """
-    levels = dict[int, Rank]()
+    candidates_by_number = dict[int, Rank]()
     for number, candidate in sorted(numbers):
-        levels[number] = (*levels.get(number, ()), candidate)
+        candidates_by_number[number] = (*candidates_by_number.get(number, ()), candidate)
     if highest_first:
-        return list(reversed(levels.values()))
+        return list(reversed(candidates_by_number.values()))
 
     ranks = list[Rank]()
-    expected = 1
-    for number, rank in levels.items():
-        if number > expected:
-            ranks += [()] * min(number - expected, _MAX_COUNTED_GAP)
+    next_number = 1
+    for number, rank in candidates_by_number.items():
+        if number > next_number:
+            ranks += [()] * min(number - next_number, _MAX_COUNTED_GAP)
         ranks.append(rank)
-        expected = number + len(rank)
+        next_number = number + len(rank)
     return ranks

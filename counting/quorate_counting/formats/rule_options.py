@@ -1,7 +1,10 @@
 """Decision rules for counting a ballot file, which states none itself.
 
-The rules are those of a question. They name candidates as the file does, and their numbers are
-whole votes, even if the file's weights have decimals.
+`quorate count` builds `CountRules` from its options: a required majority, a quorum, withdrawals and
+so on. It calls `check` before it reads any file, and `count` for each file.
+
+The rules are those that a `Question` can have. They name candidates as the file does, and their
+numbers are whole votes, even if the file's weights have decimals.
 """
 
 from collections.abc import Mapping
@@ -36,8 +39,9 @@ class CountRules:
 
     Attributes:
         casting_vote: how the chair decides a tied motion, or "pending".
-        list_sizes: by name. A list that is not named cannot run out.
-        entitled: the votes that could have been cast.
+        list_sizes: the number of candidates on each party list, by the list's name. A list that is
+            not named can fill every seat.
+        entitled: the votes that could have been cast, or 0 if that is not known.
         withdrawn: the names of the candidates who withdrew.
         invalid: the spoilt ballots that are not in the file.
     """
@@ -142,6 +146,7 @@ class CountRules:
                 WHOLE_FILE, f"it has more votes than the {self.entitled} that were entitled"
             )
 
+        # A file does not tell voters from their weights, so one number stands for both.
         context = Context(entitled=Headcount(entitled, entitled), withdrawn=withdrawn)
         result = replace(ballots, question=question, void=void).count(lot, context)
         if self.casting_vote != "pending" and awaits_casting_vote(question, result):
@@ -158,6 +163,7 @@ class CountRules:
             return question.choices[_find_choice(ballots, name)] if name else ""
 
         quorum = sample.quorum
+        # A quorum without a denominator is a number of votes. A fraction needs no scaling.
         if quorum and not quorum.threshold.denominator:
             scaled = replace(quorum.threshold, numerator=quorum.threshold.numerator * scale)
             quorum = replace(quorum, threshold=scaled)
@@ -189,7 +195,10 @@ def _outcome_of(result: Result) -> object:
 
 
 def _find_choice(ballots: BallotSet, name: str) -> int:
-    """Return the number of the choice with this name. Case matters only between equal names."""
+    """Return the number of the choice with this name. Raises BallotFileError.
+
+    The name may be in another case, if only one choice then matches.
+    """
     choices = ballots.question.choices
     if name in choices:
         return choices.index(name)

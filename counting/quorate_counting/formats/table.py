@@ -1,6 +1,9 @@
 """The table reader for ballot sheets and member lists: CSV, TSV and workbooks.
 
-1. A table is the same rows of trimmed text in NFC, however it was saved.
+`read_tables` turns a file into rows of text, and gives the cells no meaning. `RowLabels` helps the
+callers to recognise the rows that are about the table, such as a title or a total.
+
+1. A table gives the same rows of trimmed text in Unicode's form NFC, however it was saved.
 2. Every row keeps the number of the line on which it begins, for messages.
 3. Nothing is dropped here. The caller finds its header, and reports the titles and footers that it
    leaves out.
@@ -31,23 +34,28 @@ SPREADSHEET_ERROR = re.compile(r"#N/?[ADV]|#[^\sa-z]+[!?]|Err:\d+|=\S+")
 
 _SEPARATORS = "\t;,|"
 _NO_SEPARATOR = "\x1f"
-"""A control character that no table has, with which a whole line is one cell."""
-_SEPARATOR_LINE = re.compile(r'"?sep=(.)"?[ ,;\t]*(?:\r\n?|\n)', re.IGNORECASE)  # Excel's
+"""A control character that no table has. With it as the separator, a whole line is one cell."""
+_SEPARATOR_LINE = re.compile(r'"?sep=(.)"?[ ,;\t]*(?:\r\n?|\n)', re.IGNORECASE)
+"""A first line such as `sep=;`, with which a file tells Excel its separator."""
 _SAMPLE_CHARS = 1 << 20
 _SAMPLE_LINES = 200
 _MAX_SHARED_ROWS = 50_000
 _MAX_REMARK_CELLS = 2
 """A remark is a text, or a label and its value. With a colon in its label it may have more."""
 
-# These are patterns for `Words`. `<rows.total>` stands for any entry of that vocabulary list.
+# These are templates for `Words`. `<rows.total>` stands for any word of the list `total` in the
+# table `[rows]` of `vocabulary/en.toml`, and of the other languages' files.
 _TOTAL = r"<rows.total>(?: <rows.counted>)?(?:\s*[:=(].*|\s+[0-9].*)?"
+"""The label of a total: `Total`, `Total votes` or `Total: 12`."""
 _REMARK = r"<rows.remark>|©|[-=_`*]{3}|# "
+"""The beginning of a remark: words such as `Exported on`, a line of dashes, or a comment."""
 _STATED_COUNT = (
     r"(?:<rows.in_all>:? )?([0-9]{1,9}) <rows.counted>(?: <rows.found>)?\.?"
-    r"|(?!<rows.single> [0-9])"  # `Member 7` names one
+    r"|(?!<rows.single> [0-9])"  # `Member 7` names one member, and is no count
     r"(?:<rows.number_of> )?<rows.counted>(?: <rows.after_counted>)?\s*[:=]? ([0-9]{1,9})"
     r"|<rows.count>: ([0-9]{1,9})"
 )
+"""A number of rows, in one of three forms: `12 members`, `Members: 12` or `Count: 12`."""
 
 
 class Row(NamedTuple):
@@ -132,14 +140,17 @@ def plain_digits(cell: str) -> str:
         first_digit = scientific[1]
         other_digits = scientific[2]
         exponent = int(scientific[3])
-        if exponent <= len(other_digits):
+        if exponent <= len(other_digits):  # every digit before the point is written out
             decimals = other_digits[exponent:].rstrip("0") or "0"
             text = f"{first_digit}{other_digits[:exponent]}.{decimals}"
     return re.sub(r"(?<=[0-9])[.,]00?$", "", text)  # decimals that are only zeros
 
 
 class RowLabels:
-    """Recognises the titles, totals and footers of a table. `words` says in which languages."""
+    """Recognises the titles, totals and footers of a table.
+
+    `words` makes a matcher from a template, and so decides the languages. `Words` has them all.
+    """
 
     def __init__(self, words: Callable[[str], Words]) -> None:
         self._total = words(_TOTAL)
@@ -147,7 +158,7 @@ class RowLabels:
         self._stated_count = words(_STATED_COUNT)
 
     def is_total(self, row: Row) -> bool:
-        """Return whether a row begins with a label such as `Total`."""
+        """Return whether a row's first filled cell is, as a whole, a label such as `Total`."""
         first_filled = next((cell for cell in row.cells if cell), "")
         return first_filled in self._total
 
@@ -228,6 +239,7 @@ def _parse_csv(text: str, separator: str) -> Iterator[tuple[int, list[str]]]:
 
 
 def _add_rows(table: Table, rows: Iterable[tuple[int, list[str]]]) -> None:
+    """Add the filled rows to a table, and note the empty rows that have several cells."""
     for line, cells in rows:
         if any(cells):
             table.rows.append(Row(line, cells))
@@ -251,7 +263,13 @@ def _guess_separator(text: str) -> str:
 
 
 class _SeparatorEvidence(NamedTuple):
-    """The signs that a character is a file's separator, the most important first."""
+    """The signs that a character is a file's separator. As tuples, they compare in this order.
+
+    Attributes:
+        lines_with_it: the number of lines that have the character.
+        lines_with_usual_count: the number of lines that have it `usual_count` times.
+        usual_count: the commonest number of times that such a line has it.
+    """
 
     lines_with_it: int = 0
     lines_with_usual_count: int = 0

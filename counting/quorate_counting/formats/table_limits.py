@@ -4,9 +4,9 @@ from typing import NamedTuple
 
 from quorate_counting.formats.text import InputError
 
-# A workbook may always have this much, however small its file is.
-_SPARE_CELLS = 3_000_000
-_SPARE_TEXT_BYTES = 32 << 20
+# A workbook may have this much however small its file is, if the `TableLimits` allow it.
+_BASE_CELLS = 3_000_000
+_BASE_TEXT_BYTES = 32 << 20
 _MAX_TEXT_RATIO = 4
 """The bytes of text that a workbook may have for each byte of its unpacked size."""
 
@@ -23,16 +23,14 @@ class TableLimits(NamedTuple):
 class WorkbookBudget:
     """Adds up a workbook's sheets before they are loaded. Its methods raise InputError.
 
-    Empty cells and repeated texts take memory but no space in the file. So a small file, by its
-    unpacked `size`, gets less than the limits.
+    Empty cells and repeated texts take memory but no space in the file. So the budget grows with
+    `size`, the file's unpacked bytes, and only a large file may reach the full limits.
     """
 
     def __init__(self, limits: TableLimits, size: int) -> None:
         self._max_lines = limits.lines
-        self._max_cells = min(limits.cells, max(_SPARE_CELLS, size // 2))
-        self._max_text_bytes = min(
-            limits.text_bytes, max(_SPARE_TEXT_BYTES, _MAX_TEXT_RATIO * size)
-        )
+        self._max_cells = min(limits.cells, max(_BASE_CELLS, size // 2))
+        self._max_text_bytes = min(limits.text_bytes, max(_BASE_TEXT_BYTES, _MAX_TEXT_RATIO * size))
         self._lines = 0
         self._cells = 0
         self._text_bytes = 0

@@ -30,6 +30,7 @@ _BINARY_FORMATS = (
     (b"\xff\xd8\xff", "a picture (JPEG)"),
     (b"SQLite format", "a database (SQLite)"),
 )
+# The patterns with which files of other text formats begin, and the formats' names for messages.
 _TEXT_FORMATS = {
     rb"\s*\{\\rtf": "a text document (RTF)",
     rb"\s*[{<].*CastVoteRecordReport": "a cast vote record in NIST's format",
@@ -46,7 +47,8 @@ _TEXT_FORMATS = {
 class InputError(ValueError):
     """A file that cannot be read as text or as a table.
 
-    `kind` lets a front end word the error itself. `line` is 0 for the whole file.
+    `kind` is a keyword for the cause, such as "encoding" or "size", so that a caller can word the
+    error itself. `line` is 0 for the whole file.
     """
 
     def __init__(self, kind: str, text: str, line: int = 0) -> None:

@@ -1,11 +1,17 @@
 """Reading the cells of .xlsx, .xls and .ods workbooks as text.
 
-python-calamine reads .xlsx and .ods. It needs help in two ways:
+`table` calls `read_workbook`. An .xls file is passed on to `xls`. The other two formats are zip
+archives of XML files, the "parts", and python-calamine reads them. It needs help in three ways:
 
 1. It has no limits, and builds a sheet's whole rectangle in memory. So an archive is unpacked and
    measured here, and the library gets an uncompressed copy of exactly what was measured.
 2. It reads an error such as `#N/A`, and a formula that was never calculated, as an empty cell. On a
    ballot that would be a valid answer. So the copy has them as text, as a CSV export would.
+3. It ignores number formats. So the copy has a number such as 00042 as text; see `number_formats`.
+
+An .xlsx file stores most texts once, in a table of "shared texts" to which its cells refer. An .ods
+file stores equal rows or cells once, with a number of repetitions. Either way a small file can fill
+much memory, so both are measured as if they were written out.
 """
 
 import io
@@ -36,13 +42,14 @@ LIMITS = TableLimits(
     unpacked_bytes=MAX_UNPACKED_BYTES,
     text_bytes=4 * MAX_UNPACKED_BYTES,
 )
-_MAX_KEPT_TEXTS = 4096
+_MAX_CACHED_TEXTS = 4096
 _MAX_PARTS = 10_000
 _SHORT_TEXT_BYTES = 100
 """Shared texts up to this size are not added up, since the limit on cells bounds them."""
 _CHUNK_BYTES = 1 << 20
 _LETTERS_IN_ALPHABET = 26
 _ENCRYPTED = "EncryptedPackage".encode("utf-16-le")
+"""The name of a stream that an .xlsx file has only if it has a password."""
 _ZIP = b"PK\3\4"
 _COMPOUND_FILE = b"\xd0\xcf\x11\xe0"
 """The container of .xls, and of an .xlsx that has a password."""
@@ -51,14 +58,17 @@ _ROW_END = re.compile(rb"</(?:\w+:)?(?:table-)?row>")
 _XLSX_ROW = re.compile(rb"""<(?:\w+:)?row\b(?:[^<>]*?\sr=["']([0-9]{1,12}))?""")
 _UNPLACED_CELL = re.compile(rb"c(?! r=)(?<=[<:]c)(?=[\s>/])(?![^<>]*?\br=)")
 """A cell without an address such as `r="B7"`. It follows the cell before it."""
-# The last group of these two is empty for a cell without a value. A pattern that failed there would
-# read the rest of the tag again from each further attribute.
+# The next two patterns also match a cell without a value, and then leave their last group empty.
+# A pattern that failed there would be slow, as it would reread the tag from each further attribute.
 _PLACED_CELL = re.compile(rb"""r=["']([A-Za-z]{1,9})([0-9]{1,12})["'][^<>/]*(>?)""")
+"""A cell with an address. The groups are its column, its row, and `>` if it has content."""
 _SHARED_TEXT = re.compile(rb"""t=["']s["'][^<>]*(?:>\s*<(?:\w+:)?v>([0-9]{1,9})<)?""")
+"""A cell that refers to a shared text. The group is the text's index."""
 _SHARED_END = re.compile(rb"</(?:\w+:)?si>")
 _UNCALCULATED = re.compile(
     rb'<c (r="\w+")(?![^<>]*t="str")[^<>]*><f\b[^<>]*(?:/>|>[^<>]*</f>)(?:<v ?/>|<v></v>)?</c>'
 )
+"""A cell with a formula, `<f>`, but no saved value, `<v>`."""
 _ODS_ERROR = re.compile(rb'<table:table-cell [^<>]*calcext:value-type="error"[^<>]*>')
 _ODS_VALUE = re.compile(rb' (?:office|calcext):(?:value-type|value|string-value)="[^"]*"')
 _ODS_ROWS = re.compile(rb'rows-repeated="([0-9]{1,12})"')
@@ -103,7 +113,9 @@ def read_workbook(
 
     with _translate_library_errors(is_encrypted=_ENCRYPTED in data):
         sheets = read_xls(data, WorkbookBudget(limits, len(data)), leading_zeros=leading_zeros)
-        worksheets = [Worksheet(name, _convert_rows(rows, 0)) for name, rows in sheets]
+        worksheets = [
+            Worksheet(name, _convert_rows(rows, empty_columns=0)) for name, rows in sheets
+        ]
         return Workbook(worksheets, hides_rows=False)
 
 
@@ -166,8 +178,8 @@ class _Texts(dict[object, str]):
             text = str(value).upper()
         else:
             text = str(value)
-        # As keys, 0 and 1 equal False and True, which have other texts.
-        if len(self) < _MAX_KEPT_TEXTS and value not in (0, 1):
+        # 0 and 1 are not cached: as keys they equal False and True, which have other texts.
+        if len(self) < _MAX_CACHED_TEXTS and value not in (0, 1):
             self[value] = text
         return text
 
@@ -179,7 +191,7 @@ def _copy_within_limits(
     parts = dict(_unpack(data, limits.unpacked_bytes))
     budget = WorkbookBudget(limits, sum(map(len, parts.values())))
     shared_text_sizes = _measure_shared_texts(parts.get("xl/sharedStrings.xml", b""))
-    widths = read_xlsx_widths(parts.get("xl/styles.xml", b"")) if leading_zeros else {}
+    padded_widths = read_xlsx_widths(parts.get("xl/styles.xml", b"")) if leading_zeros else {}
 
     copy = io.BytesIO()
     hides_rows = False
@@ -196,7 +208,7 @@ def _copy_within_limits(
             elif b"sheetData" in part:  # one sheet of an .xlsx file
                 _measure_xlsx(part, shared_text_sizes, budget)
                 hides_rows = hides_rows or _has_hidden_row(part, attribute=b"hidden=")
-                chunks = (pad_xlsx(_xlsx_errors_as_text(chunk), widths) for chunk in chunks)
+                chunks = (pad_xlsx(_xlsx_errors_as_text(chunk), padded_widths) for chunk in chunks)
             with archive.open(name, "w") as stream:
                 stream.writelines(chunks)
     copy.seek(0)
@@ -284,6 +296,7 @@ def _measure_xlsx(sheet: bytes, shared_text_sizes: dict[int, int], budget: Workb
             budget.add_text(sum(shared_text_sizes.get(int(index), 0) for index in indexes))
 
     if _UNPLACED_CELL.search(sheet):
+        # Cells and rows without an address follow the one before, so the size must be estimated.
         # At worst, the row with the most such cells has them after the last placed column.
         line = 0
         for row_tag in _XLSX_ROW.finditer(sheet):
@@ -294,7 +307,7 @@ def _measure_xlsx(sheet: bytes, shared_text_sizes: dict[int, int], budget: Workb
 
 
 def _xlsx_errors_as_text(sheet: bytes) -> bytes:
-    """Return a sheet whose errors and uncalculated formulas are text cells."""
+    """Return a sheet whose errors (`t="e"`) and uncalculated formulas are text (`t="str"`)."""
     if b"<f" in sheet:
         sheet = _UNCALCULATED.sub(rb'<c \1 t="str"><v>#FORMULA?</v></c>', sheet)
     return sheet.replace(b' t="e"', b' t="str"')
@@ -327,6 +340,7 @@ def _measure_ods(content: bytes, budget: WorkbookBudget) -> None:
         last_value = piece.rfind(b"office:value")
         if last_value < 0:
             continue
+        # Cut out the row from its opening tag to the end of its last cell with a value.
         row = piece[piece.find(b"<table:table-row") : piece.find(b"table:table-cell", last_value)]
         cell_count, text_bytes = _measure_ods_row(row)
         height = line
@@ -344,6 +358,7 @@ def _measure_ods_row(row: bytes) -> tuple[int, int]:
         further_copies = int(repeated_cell[1]) - 1
         cell_count += further_copies
         if not repeated_cell[0].endswith(b"/>"):
+            # The cell is not empty, so each copy has its content too.
             content_end = row.find(b"</table:table-cell>", repeated_cell.end())
             text_bytes += further_copies * len(row[repeated_cell.end() : content_end])
     return cell_count, text_bytes

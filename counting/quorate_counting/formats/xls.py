@@ -30,14 +30,15 @@ def read_xls(
         ragged_rows=True,
         ignore_workbook_corruption=True,  # PHP's exporters write overlapping sectors
     )
-    formats = (book.format_map[style.format_key].format_str for style in book.xf_list)
-    widths = (
-        [padded_width(number_format or "") for number_format in formats] if leading_zeros else []
-    )
+    widths = list[int]()  # the `padded_width` of each cell style, by the style's index
+    if leading_zeros:
+        for style in book.xf_list:
+            number_format = book.format_map[style.format_key].format_str
+            widths.append(padded_width(number_format or ""))
     for index in range(book.nsheets):
         sheet = book.sheet_by_index(index)
         book.unload_sheet(index)
-        if not sheet.visibility:
+        if not sheet.visibility:  # xlrd has 0 for a visible sheet
             yield sheet.name, _read_rows(sheet, budget, book, widths)
 
 
@@ -46,6 +47,7 @@ def _read_rows(
 ) -> Iterator[list[object]]:
     """Yield a sheet's rows up to its last value, all of one width, within the budget."""
     unfilled_types = bytes((xlrd.XL_CELL_EMPTY, xlrd.XL_CELL_BLANK))
+    # The length of each row, without the unfilled cells at its end.
     lengths = [
         len(bytes(sheet.row_types(index)).rstrip(unfilled_types)) for index in range(sheet.nrows)
     ]

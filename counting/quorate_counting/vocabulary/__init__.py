@@ -1,9 +1,17 @@
 """The vocabulary: the words that Quorate recognises in ballots and files, in every language.
 
-1. Each language has a TOML file of lists of regular expressions, named `table.key`. `en.toml` has
-   and explains them all.
+Code that reads what people typed names a list of words, and never spells them out:
+
+    _BLANK = Words("<marks.blank>")
+    "No Vote" in _BLANK    # True
+
+`<marks.blank>` is the list `blank` in the table `[marks]` of the TOML files in this folder.
+
+1. Each language has one file of such lists. Their entries are regular expressions. `en.toml` has
+   every list, and explains them.
 2. All languages apply at once, since a file or a ballot does not say which one it is in.
-3. No verdict of a node or an audit depends on these words: those use `questions.meaning_of`.
+3. No verdict of a node or an audit depends on these words, so the lists can grow. Verdicts use the
+   frozen words of `questions.meaning_of`.
 4. The files are read, and the patterns compiled, on first use.
 """
 
@@ -18,7 +26,7 @@ from quorate_counting.folding import fold, heading_key, without_accents
 
 FOLDER = Path(__file__).parent
 FIRST_LANGUAGES = ("en", "de")
-"""The languages that every release has read. They take precedence."""
+"""The languages that all releases have understood. Their words come before those of the others."""
 _LIST_NAME = re.compile(r"<([a-z_]+\.[a-z_0-9]+)>")
 _NOTHING = "(?!)"
 """A regular expression that never matches."""
@@ -45,14 +53,21 @@ def lists_of(language: str) -> dict[str, list[str]]:
 
 
 def entries(name: str, language: str) -> list[str]:
-    """Return one list of one language, which may lack it. Raises KeyError if English does."""
+    """Return the entries of a list in one language, or none if the language lacks the list.
+
+    Raises KeyError if English lacks it, since the name is then a mistake.
+    """
     if name not in lists_of("en"):
         raise KeyError(name)
     return lists_of(language).get(name, [])
 
 
 def in_order(name: str) -> tuple[str, ...]:
-    """Return a list's plain words: those in each language's first entry, then in the second."""
+    """Return the words of a list in all languages, the preferred ones first.
+
+    This is for lists whose entries are plain words, such as `name|full name`, and are sorted by
+    preference. Every language's first entry comes first, then every language's second, and so on.
+    """
     lists = [entries(name, language) for language in languages()]
     words = list[str]()
     for entries_at_position in zip_longest(*lists):
@@ -119,7 +134,7 @@ class Words:
 
 
 class Headings(Words):
-    """Matches headings by their letters and digits alone."""
+    """Matches headings by their letters and digits alone, so `First_Name` is `first name`."""
 
     def comparable(self, text: str) -> str:
         """Return the heading's key, without accents."""
@@ -130,7 +145,10 @@ class Headings(Words):
 
 
 class ExactWords(Words):
-    """Matches texts in any case, but only with their accents and spaces, as imports always have."""
+    """Matches texts in any case, but only with their accents and spaces.
+
+    The import of member lists uses this, since earlier releases matched their words so.
+    """
 
     def comparable(self, text: str) -> str:
         """Return the text unchanged."""
@@ -154,7 +172,7 @@ class ExactHeadings(Words):
 def position_in(name: str, word: str, only: Sequence[str] = ()) -> int:
     """Return a word's position, from 1, in a list such as the months.
 
-    It is 0 if the word is in no language's list, or has different positions.
+    It is 0 if no language has the word, or if the word stands at several positions.
     """
     numbers = set[int]()
     for language in only or languages():
