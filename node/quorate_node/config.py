@@ -76,6 +76,7 @@ class SettingSources:
         """
         # A list counts as one setting, so the path ends before the first list index.
         path = tuple(map(str, takewhile(lambda part: isinstance(part, str), location)))
+        # A single value comes from the source with the highest precedence that has it.
         flag_value = _lookup(self.flags, path)
         if flag_value is not None and not _is_table(flag_value):
             return _flag_name(path)
@@ -85,6 +86,7 @@ class SettingSources:
         if variable_value is not None and not _is_table(variable_value):
             return f"environment {max(variables, key=len)}"  # the most specific one wins
 
+        # The value is from the file. If it is a table, flags and variables may set parts of it.
         overrides = [
             _flag_name(leaf) for leaf in _leaf_paths(self.flags) if leaf[: len(path)] == path
         ]

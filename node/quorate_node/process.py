@@ -1,4 +1,8 @@
-"""A node's lifecycle: startup, background tasks and graceful shutdown."""
+"""A node's lifecycle: startup, background tasks and graceful shutdown.
+
+`serve` is the entry point. `_Node` creates the components around the `Replica`, which is this
+node's copy of the replicated state. `_Node._background_jobs` lists all that runs beside the calls.
+"""
 
 import asyncio
 import logging
@@ -158,6 +162,7 @@ class _Node:
         self._reporter = StatusReporter(config, self._replica, self._clock, clock_us)
         self._sealed = self._create_sealed_services(PeerRpc(rpc_channel, self._reporter.answer))
 
+        # Tokens are bound to the cluster's CAs. In lab mode clients use no TLS, so there is no CA.
         authorities = (None,) if config.lab else certificates.current.authorities
         self._tokens = TokenIssuer(secrets, config.cluster_id, *authorities)
         self._connect_reporter()

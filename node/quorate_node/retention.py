@@ -1,8 +1,9 @@
 """Applies the retention period: deletes each finished election's ballots when its time has come.
 
-Every node proposes a clock reading once its own clock has passed the end of an election's retention
-period. The leader proposes the deletion once the cluster clock has passed it too. So an idle
-cluster writes nothing before then.
+The state machine knows the time only as the cluster clock, which advances when a majority of the
+nodes has proposed a reading of its own clock (see `timers`). So every node proposes a reading once
+its own clock has passed the end of an election's retention period. The leader proposes the deletion
+once the cluster clock has passed it too. An idle cluster writes nothing before then.
 """
 
 import asyncio
@@ -77,7 +78,8 @@ class RetentionTask:
             return None
 
         if self._clock.clock_is_sane():  # every proposal carries a clock reading
-            # A reading helps only if neither the cluster clock nor the last reading is that far.
+            # Send a reading if an expiry has passed here, but the log does not show that yet: it is
+            # later than both the cluster clock and this node's last reading.
             logged_us = max(cluster_us, sent_us)
             if any(logged_us < expiry.due_us <= now_us for expiry in expiries):
                 await self._replica.send_clock(TIMEOUT_S)
@@ -89,7 +91,10 @@ class RetentionTask:
         return min(max(until_first_s, POLL_S), MAX_SLEEP_S)
 
     def _refresh_schedule(self, state: Elections) -> tuple[int, int]:
-        """Update the schedule, and return the cluster clock and this node's last reading."""
+        """Update the schedule, and return the cluster clock and this node's last reading.
+
+        A node without a reading gets `NEVER_US`, which is earlier than any time.
+        """
         version = state.version, state.next_end_us()  # an election may also end by the clock
         if version != self._schedule.version:
             expiries = _list_expiries(state) if state.retention_s else []
@@ -116,7 +121,7 @@ def _list_expiries(state: Elections) -> list[_Expiry]:
     """Return the expiries of the elections whose ballots may be deleted, the earliest first."""
     expiries: list[_Expiry] = []
     for election in state.in_order():
-        if check_deletion(state, election) is not Outcome.ACCEPTED:
+        if check_deletion(state, election) is not Outcome.ACCEPTED:  # unfinished, or deleted
             continue
         due_us = expire_us(state, election)
         if due_us is not None:

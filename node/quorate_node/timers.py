@@ -3,11 +3,12 @@
 Periodic tasks sleep until the next multiple of their period, so the process wakes once for all of
 them.
 
-Every node sets a timer for the next opening or end and then proposes its clock reading. So an
-election opens and closes within one commit of its time, and an idle cluster writes nothing.
+Elections open and end by the cluster clock. That advances only when a majority of the nodes has put
+a reading of its own clock into the log, which every proposal does. Every node sets a timer for the
+next opening or end and then proposes its reading. So an election opens and closes within one commit
+of its time, and an idle cluster writes nothing.
 
-The cluster clock advances only with the readings of a majority. A leader that cannot gather them
-hands the leadership over.
+A leader that cannot gather a majority's readings hands the leadership over.
 """
 
 import asyncio
@@ -90,7 +91,7 @@ def _knows_members(state: Elections, replica: Replica) -> bool:
 
 
 async def close_on_time(replica: Replica, member: str, clock: Clock) -> None:
-    """Propose a clock reading whenever an election, a lease or an upload ends, until cancelled.
+    """Propose a clock reading whenever `_next_end` has come, until cancelled.
 
     Also propose one if this member's last reading is in the future, so that a corrected clock
     replaces its wrong reading.
@@ -110,6 +111,7 @@ async def close_on_time(replica: Replica, member: str, clock: Clock) -> None:
                 await asyncio.sleep(RETRY_S)
             continue
 
+        # Sleep until the next end, or until the state changes.
         if is_reading_due:  # but this node's clock is off
             timeout_s = RETRY_S
         elif end_us is None or has_ended:
@@ -130,7 +132,7 @@ async def hand_over_if_stuck(replica: Replica, member: str, clock: Clock) -> Non
     while True:
         await next_tick(HANDOVER_TICK_S)
         end_us, sent_us = await replica.read(lambda state: _next_end(state, member))
-        # The end is overdue if this node has sent a later reading, yet the cluster clock is short.
+        # The end is overdue if this node's reading has passed it, but the cluster clock has not.
         is_overdue = end_us is not None and sent_us >= end_us
         if clock.clock_is_sane() and not is_overdue:
             allowed_ticks = HANDOVER_TICKS
@@ -149,7 +151,12 @@ async def hand_over_if_stuck(replica: Replica, member: str, clock: Clock) -> Non
 
 
 def _next_end(state: Elections, member: str) -> tuple[int | None, int]:
-    """Return the next time that the cluster clock must pass, and a member's last reading."""
+    """Return the next time that the cluster clock must pass, and a member's last reading.
+
+    That time is when an election opens or ends, or a lease or an upload in the officers' store
+    expires. It is None if nothing is due. A member without a reading gets `NEVER_US`, which is
+    earlier than any time.
+    """
     ends = (state.next_end_us(), state.office.next_end_us(state.clock.now_us))
     first_end_us = min((end_us for end_us in ends if end_us is not None), default=None)
     return first_end_us, state.clock.readings.get(member, NEVER_US)

@@ -19,7 +19,7 @@ from quorate_proto.internal import command_pb2 as pb
 from quorate_replication import ClusterError, Elections, Replica
 from quorate_replication.cluster_config import ClusterConfig, ClusterMember
 
-REQUEST_ID = b"quorate init"
+REQUEST_ID = b"quorate init"  # the same on every node, since all propose the same command
 TIMEOUT_S = 5.0
 CREATORS_RETRY_S = 0.05
 ADDRESSES_RETRY_S = 0.5
@@ -29,6 +29,7 @@ async def init_creators(replica: Replica, *, voters_create: bool) -> None:
     """Return once the state restricts creation to officers, unless `voters_create`."""
     if voters_create:
         return
+    # With `at_first` the command has no effect if the creators were ever set before.
     command = pb.SetCreators(request_id=REQUEST_ID, officers_alone=True, at_first=True)
     while not await replica.read(_are_creators_set):
         with suppress(ClusterError):
@@ -41,6 +42,7 @@ async def init_creators(replica: Replica, *, voters_create: bool) -> None:
 
 
 def _are_creators_set(state: Elections) -> bool:
+    """Return whether any request has set who may create elections."""
     return bool(state.creators.request_ids)
 
 
@@ -78,7 +80,8 @@ async def publish_own_addresses(replica: Replica, configured: ClusterMember) -> 
         entry = None if config is None else config.get(configured.name)
         # The configuration may be stale until the node has caught up.
         if entry is not None and replica.status.caught_up:
-            if entry.with_defaults(configured) == entry:
+            has_all_addresses = entry.with_defaults(configured) == entry
+            if has_all_addresses:
                 _warn_of_mismatch(entry, configured)
                 return
             with suppress(ClusterError):

@@ -1,5 +1,9 @@
 """Membership changes that operators request: add, move, replace and remove.
 
+A member is a node of the cluster, and a voter here is a member that votes in Raft. The cluster
+configuration lists the members. It is stored in the log, and each change gives it the next number.
+To move a member is to change its addresses. To replace it is to let it come back with a new disk.
+
 Rule 1: `put`, `remove` and `check_majority` are pure functions of the cluster configuration.
 Rule 2: a change that is already in effect does nothing, so requests are idempotent.
 Rule 3: a member's `since` is the number of the configuration in which it was added or got a new
@@ -176,6 +180,7 @@ class MembershipAdmin:
     ) -> tuple[bool, ClusterConfig]:
         """Add, move or replace a member. Raises ChangeRefused and ClusterError.
 
+        `accepted_risks` has the `RISK_` values whose checks the operator has chosen to skip.
         Returns whether anything changed, and the new configuration.
         """
         deadline = monotonic() + timeout_s
@@ -268,7 +273,7 @@ async def _check_reachable(address: str) -> None:
 
     A closed port is acceptable, because the node there may not have been started yet.
     """
-    reason = "the host name cannot be resolved"
+    reason = "the host name cannot be resolved"  # always that of the step which is tried next
     with suppress(OSError):  # a timeout too
         async with asyncio.timeout(PROBE_TIMEOUT_S):
             host, port = split_address(address)

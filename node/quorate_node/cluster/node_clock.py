@@ -1,5 +1,9 @@
 """The time by which a node works. It waits before it believes a leap of the machine's clock.
 
+There are three clocks here. The machine's clock comes from `PeerMonitor`. The trusted time is this
+node's reading, which every batch that it proposes carries into the log. The cluster clock follows
+from a majority's readings, and opens and closes elections.
+
 `PeerMonitor` notices a clock that differs from the others. It cannot notice one that all nodes
 share, and an election that such a clock closes never reopens. So:
 
@@ -135,15 +139,15 @@ class NodeClock:
         wait = self._wait
         known_leap_us = 0 if wait is None else wait.leap_us
         is_new_leap = leap_us > known_leap_us + LEAP_US
-        if is_new_leap and self._leap_wait_us:  # rule 1
+        if is_new_leap and self._leap_wait_us:  # rule 1; a wait of 0 switches the rule off
             self._begin_wait(ClockWait(leap_us, uptime_us() + self._leap_wait_us))
-        elif wait is None:
+        elif wait is None:  # the normal case: the trusted time is the machine's
             self._trusted_boot_us = boot_us
         elif not wait.left_us:
             self._believe_machine_clock("the wait is over")
         elif leap_us <= LEAP_US and not wait.at_start:
             self._believe_machine_clock("it was corrected")
-        else:
+        else:  # the wait goes on
             self._wait = replace(wait, leap_us=leap_us)
 
     async def _check_start(self, replica: Replica) -> None:
@@ -159,7 +163,8 @@ class NodeClock:
     def _wait_if_closing(self, times: _LogTimes) -> None:
         """Begin the wait of rule 2 if the clock is past the log and would close an election."""
         reading_us = self.reading_us()
-        is_ahead_of_log = NEVER_US < times.newest_us < reading_us
+        has_logged_time = times.newest_us > NEVER_US  # a new cluster's log has no reading
+        is_ahead_of_log = has_logged_time and reading_us > times.newest_us
         if times.would_close(reading_us) and is_ahead_of_log:
             self._trusted_boot_us = times.newest_us - uptime_us()
             leap_us = reading_us - times.newest_us

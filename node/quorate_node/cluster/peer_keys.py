@@ -1,4 +1,7 @@
-"""The other members' public receipt keys, kept on disk so that a silent member can still be named.
+"""The other members' public receipt keys, kept on disk so that they outlast a restart.
+
+A sealed election's definition lists each node's receipt key. This node's status of the cluster has
+the stored key of a member that does not answer, so that a definition can still list that member.
 
 Rule 1: a key is stored only as its own member reported it, over their authenticated connection. The
 keys are not replicated, because a dishonest leader could then put a second key of its own in place

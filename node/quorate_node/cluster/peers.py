@@ -2,11 +2,13 @@
 
 Requests use the connections between members, so a flood at the voters' port cannot block them.
 
-A node whose clock is too far from the members' median is not ready and accepts no ballots. Learners
-are polled too, but their clocks do not count.
+A clock is sane if it is within a limit of the members' median, and skewed if it is not. A node with
+a skewed clock is not ready and accepts no ballots. Learners, the members that do not vote yet, are
+polled too, but their clocks do not count.
 
 Clocks are compared by their deltas. A clock's delta is its time minus this machine's uptime, which
-no adjustment of a clock moves. So a delta stays the same until that clock jumps or drifts.
+no adjustment of a clock moves. So a delta stays the same until that clock jumps or drifts. If a
+peer's delta is 3 s more than this clock's, the peer is 3 s ahead, however long ago it was polled.
 
 A member that has hung for a while is only polled in the background, so it delays no officer's page.
 
@@ -123,9 +125,9 @@ class PeerMonitor:
     @property
     def _voters(self) -> list[_PeerState]:
         """The other voting members."""
-        peers = self._peers  # this brings `_peers_by_name` up to date
+        peers = self._peers  # this brings `_peers_by_name` up to date, and has the same order
         voter_names = {member.name for member in self._others() if member.votes}
-        names_and_peers = zip(self._peers_by_name, peers, strict=True)
+        names_and_peers = zip(self._peers_by_name.keys(), peers, strict=True)
         return [peer for name, peer in names_and_peers if name in voter_names]
 
     @property
@@ -138,11 +140,12 @@ class PeerMonitor:
         return self._is_sane(self._clock_us() - uptime_us())
 
     def reading_us(self) -> int:
-        """Return the clock reading for the log, ignoring any jump of this clock.
+        """Return the time that this node's proposals carry, ignoring any jump of this clock.
 
         While the clock is skewed, time continues on the monotonic clock from its last sane reading.
-        A wrong reading would stay in the log until replaced, and could form a majority with another
-        member's later one.
+        The cluster clock advances to any time that a majority's latest readings have reached (see
+        `state/clock.py`). A wrong reading would count there until this node proposes again, and
+        meanwhile another member's wrong reading could complete a majority.
         """
         monotonic_us = uptime_us()
         own_delta_us = self._clock_us() - monotonic_us  # read once: the clock may jump
@@ -216,7 +219,11 @@ class PeerMonitor:
             await asyncio.sleep(INTERVAL_S if self.clock_is_known else STARTUP_INTERVAL_S)
 
     async def poll(self, *, digest_within_s: float | None = None) -> list[pb.NodeStatus]:
-        """Return every peer's current status, waiting up to `digest_within_s` for its digest."""
+        """Return every peer's current status.
+
+        With `digest_within_s`, each peer is also asked for the hash of its state, and has that many
+        seconds to answer.
+        """
         own_delta_us = self._clock_us() - uptime_us()
         statuses = await asyncio.gather(
             *(self._poll_one(peer, digest_within_s) for peer in self._peers)
@@ -248,6 +255,7 @@ class PeerMonitor:
         answer = await self._ask_one(peer.status.name, request.SerializeToString(), timeout_s)
         after_us = uptime_us()
         status = None if answer is None else _decode_status(answer)
+        # Without a connection `_ask_one` returns None at once, so a slow None was a timeout.
         half_timeout_us = timeout_s / 2 * 1e6
         peer.timed_out = answer is None and after_us - before_us > half_timeout_us
 

@@ -1,6 +1,7 @@
 """Consistent copies of the whole state for backups, and digests for comparing replicas.
 
-The Raft thread only freezes the state. Other threads read it and free it, while the node goes on.
+The Raft thread only freezes the state, which means that it takes an immutable view. Other threads
+read that view and free it, while the node goes on. A digest is a hash of the whole state.
 """
 
 import asyncio
@@ -104,7 +105,7 @@ class StateDigest:
 
     def __init__(self, replica: Replica) -> None:
         self._replica = replica
-        self._index = -1  # the log index of `_digest`
+        self._index = -1  # the log index of `_digest`; -1 until the first one is computed
         self._digest = b""
         self._task: asyncio.Task[None] | None = None
         self._next_allowed_at = 0.0

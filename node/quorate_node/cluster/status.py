@@ -1,4 +1,8 @@
-"""This node's own status and readiness."""
+"""This node's own status and readiness.
+
+A node is ready when it should get ballots; `StatusReporter.not_ready_reason` lists the conditions.
+The status goes to the other members, which poll it, and to clients that ask for the cluster's.
+"""
 
 import shutil
 from collections.abc import Callable
@@ -21,7 +25,7 @@ from quorate_replication.cluster_config import ClusterConfig, ClusterMember
 STUCK_S = 1.0  # a lagging node that applies nothing for this long is not ready
 CONNECT_S = 10.0  # a node that has found no leader by then is no longer just starting
 
-# Why a member without a vote is not ready.
+# Why a member without a vote is not ready, by `EngineStatus.standing`. The default is `_NEW_DISK`.
 _NEW_DISK = "its disk is new: it is catching up before it votes"
 _REASONS_BY_STANDING = {
     "asking": "its disk is empty: it is asking every other member whether it is known with another",
@@ -90,8 +94,8 @@ class StatusReporter:
     def member_endpoints(self, listener: str) -> str:
         """Return the members' `client` or `officer` endpoints for response trailers.
 
-        The format is the configuration's number, then NAME=HOST:PORT for each member. It is empty
-        until the configuration is in the log.
+        The format is the configuration's number, then NAME=HOST:PORT for each member, as in
+        `3 n1=a.example:7001 n2=b.example:7001`. It is empty until the configuration is in the log.
         """
         config = self.replica.status.configuration
         if config is not self._cached_for:  # cached: every call needs it
@@ -162,8 +166,8 @@ class StatusReporter:
     async def report(self, *, digest_within_s: float | None = None) -> pb.NodeStatus:
         """Return this node's status.
 
-        With `digest_within_s` it includes the state's digest and its index, if that is ready in
-        time. NotCommitted is then raised if the replica is stopped.
+        With `digest_within_s` it includes a hash of the whole state and the log index at which that
+        was taken, if it is ready in time. NotCommitted is then raised if the replica is stopped.
         """
         index_and_digest = None
         if digest_within_s is not None:

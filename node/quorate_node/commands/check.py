@@ -72,7 +72,10 @@ class _Config:
 
     @classmethod
     def find(cls, directory: Path) -> Self:
-        """Read the settings in a node's folder, or in the parent of a data folder."""
+        """Read the settings in a node's folder, or in the parent of a data folder.
+
+        If there are none for this folder, the result has no `data_dir`.
+        """
         inside = cls._read(directory / CONFIG)
         if inside.data_dir is not None:
             return inside

@@ -2,6 +2,8 @@
 
 The state comes from a backup on standard input, or from a stopped node. It is loaded in full, as a
 node would load it, so a node accepts whatever this command accepts.
+
+`quorate_operations.recovery.inspect` reads the summary.
 """
 
 import json
@@ -91,14 +93,15 @@ def _read_data_dir(data_dir: Path, target: Path | None) -> dict[str, object]:
     return {
         "cluster_id": member.cluster_id,
         "name": member.name,
-        "counts": salvaged.counts,
+        "counts": salvaged.counts,  # whether its vote counted, and it was not still catching up
         "index": salvaged.index,
         "term": salvaged.term,
-        "damage": salvaged.damage,
-        "since": own_entry.since,
+        "damage": salvaged.damage,  # why the data may be incomplete, or ""
+        "since": own_entry.since,  # the number of the configuration that added it or its disk
+        # An incarnation is the random id of one data folder. `met` has those of the other members.
         "incarnation": None if member.standing.is_new_disk else member.incarnation.hex(),
         "met": {name: peer.incarnation.hex() for name, peer in member.known.items()},
-        "seats": [asdict(entry) for entry in cluster_config.members],
+        "seats": [asdict(entry) for entry in cluster_config.members],  # the members in the log
         **_summarize(machine.state),
     }
 
@@ -135,6 +138,7 @@ def _summarize(state: Elections) -> dict[str, object]:
         "elections": [_summarize_election(state, election) for election in state.in_order()],
         "signing_id": state.signed.log.cluster.hex(),
         "office": {"revision": office.revision, "recovery_key": office.recovery_key.hex()},
+        # The sealed elections that officers have neither confirmed nor annulled, with their hashes.
         "unfinished_sealed": {
             election.name: election.box.e.hex()
             for election in state.in_order()
@@ -154,6 +158,7 @@ def _summarize_unattested(box: SealedBox) -> dict[str, object]:
         "definition": box.definition.decode(),
         "has_board": box.ballots is not None,
         "has_outcome": bool(box.outcome),
+        # After a restore: the old nodes' receipt keys, encrypted, for another restore.
         "escrow": box.restored.escrow.hex() if box.restored else "",
     }
 
@@ -182,7 +187,7 @@ def _summarize_election(state: Elections, election: Election) -> dict[str, objec
         "state": stage,
         "end_time": _format_time(election.end_us),
         "ballots": election.voted.voters,
-        "is_meetings": bool(election.entitled),
+        "is_meetings": bool(election.entitled),  # whether it is a vote of a meeting
     }
 
 

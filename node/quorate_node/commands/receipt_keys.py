@@ -1,5 +1,8 @@
 """`quorate-node receipt-key`: export or import a node's receipt key.
 
+The receipt key signs the receipts and attestations of sealed elections, whose definitions list it.
+With an exported copy, a node that has lost its disk can still sign for those elections.
+
 Rule 1: outside the data folder the key is encrypted, with a passphrase from standard input. Only
 a pipe from `quorate backups receipt-key` carries it in the clear.
 Rule 2: a replaced key is kept beside the new one, because a definition may name it.

@@ -1,5 +1,9 @@
 """Counts each election when it ends, and caches the results.
 
+This concerns unsealed elections with a definition, whose ballot box is a `ContestBox`. The box has
+profiles: a profile maps each distinct answer to a question to the votes that it got. A result is
+canonical JSON, so that the nodes can compare theirs by hash.
+
 Rule 1: every node counts independently. The first committed result is authoritative. A node that
 counts a different one stops with exit status 70 rather than answer.
 Rule 2: one election is counted at a time. A small one (see `work`) is counted in a thread, and any
@@ -54,9 +58,11 @@ class _FrozenElection(NamedTuple):
     """An immutable copy of a finished election."""
 
     request_id: bytes
+    """The id of the action that announced it, by which its result is cached."""
     contest: ContestBox
     facts: CountFacts
     deletion: Deletion | None = None
+    """If the ballots were deleted, this has the compressed result that replaced them."""
 
 
 class ResultCache:
@@ -87,7 +93,7 @@ class ResultCache:
                 result = await _count(frozen)
                 self._remember(frozen.request_id, result)
 
-        committed_hash = frozen.contest.result
+        committed_hash = frozen.contest.result  # empty until some node's hash is committed
         if committed_hash and committed_hash != sha256(result).digest():
             _stop_on_mismatch(name)
         return result
@@ -139,6 +145,7 @@ async def _count(frozen: _FrozenElection) -> bytes:
 
     box = frozen.contest
     if _fits_in_thread(frozen):
+        # `definition` is the definition's bytes, and `terms` the same when parsed.
         profiles = [_to_profile(stored.in_order()) for stored in box.profiles]
         count = partial(result_of, box.definition, box.terms, profiles, frozen.facts)
         result = await try_in_thread(count)

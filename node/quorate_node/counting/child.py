@@ -1,7 +1,8 @@
 """The child process that counts one election, at low priority, without blocking the node.
 
-Standard input has the definition, its `CountFacts` as JSON, and the answers in snapshot
-format. Each part has a 4-byte length prefix. The result goes to standard output.
+`cache` starts it. Standard input has the definition, its `CountFacts` as JSON, and then the answers
+as any number of `ProfileChunk` messages, as in a snapshot. Each part has a 4-byte length prefix.
+The result goes to standard output.
 
 The result is canonical JSON: the same bytes for node and auditor.
 """
@@ -33,10 +34,11 @@ def result_of(
 ) -> bytes:
     """Count every question of an election. `terms` is the parsed `definition`.
 
-    `profiles` are the distinct answers with their weights, in the order of `profile_layout`.
+    A profile maps the distinct answers to a question to their weights. `profiles` follows
+    `profile_layout`: one for each question, and a second if it also needs a majority of voters.
 
-    Lots are seeded with the hash of the definition, which is fixed, and the hash of all answers,
-    which nobody knows before the last ballot.
+    The lots that break ties are seeded with the hash of the definition, which is fixed, and the
+    hash of all answers, which nobody knows before the last ballot.
     """
     definition_hash = sha256(definition).digest()
     profiles_by_question = [list[Profile]() for _ in terms.questions]
@@ -97,6 +99,7 @@ def main() -> None:
     profiles = [dict[bytes, int]() for _ in profile_layout(terms)]
     for part in parts:
         chunk = ProfileChunk.FromString(part)
+        # Despite its name, `question` is the index of a profile. A profile may have several chunks.
         profiles[chunk.question].update((entry.packed, entry.weight) for entry in chunk.entries)
     sys.stdout.buffer.write(result_of(definition, terms, profiles, facts))
 

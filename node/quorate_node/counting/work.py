@@ -33,6 +33,7 @@ def _estimate_steps(question: Question, answers: int, weight: int) -> int:
     seats = question.seats
     reading_steps = answers * (_STEPS_PER_ANSWER + choices)  # one pass over all answers
     row_steps = choices * _STEPS_PER_NUMBER  # one number for each choice, such as a round's totals
+    # Each estimate covers the method's own work. The return statement adds what all methods share.
     match question.counting_method.counter:
         case "plurality" | "yes_or_no":
             counting_steps = 0

@@ -237,6 +237,7 @@ async def serve_monitoring(  # noqa: PLR0913 - the whole node
     def why_not_ready() -> str:
         if servers.is_serving(READINESS):
             return ""
+        # The health service learns of a change a moment after the reporter.
         return reporter.not_ready_reason() or "it is about to be"
 
     collector = NodeCollector(config, take_sample)
@@ -251,6 +252,7 @@ async def serve_monitoring(  # noqa: PLR0913 - the whole node
 
 
 async def _poll(collector: NodeCollector) -> NoReturn:
+    """Let the collector take samples, until cancelled."""
     while True:
         collector.poll()
         await next_tick(POLL_S)

@@ -27,6 +27,7 @@ class RateLimitFilter(logging.Filter):
         """Return whether to log a record, and add the number suppressed before it."""
         if not record.name.startswith(RATE_LIMITED_LOGGERS):
             return True
+        # None drops the record. Any text says how many were dropped before it, and may be empty.
         suffix = self._limiter.admit()
         if suffix is None:
             return False

@@ -66,7 +66,8 @@ class Metrics(MetricsHooks):
     """A node's counters and histograms. Thread-safe."""
 
     def __init__(self) -> None:
-        _disable_created_metrics()  # they would reveal when each kind of call first came
+        # The `_created` series would reveal when each kind of call first came.
+        _disable_created_metrics()
         self.registry = CollectorRegistry()
         self._sync = self._histogram(
             "quorate_log_sync_seconds", "Syncs of the log to the disk.", LOG_BUCKETS_S
@@ -332,6 +333,7 @@ class NodeCollector(Collector):
         )
 
         lags: dict[tuple[str, ...], float] = {}
+        # A match index is the last entry that the leader knows a member to have.
         for name, match_index in sample.status.match_indexes:
             if match_index == 0 and sample.reachable.get(name):
                 continue  # it is about to report its index, and is not really that far behind

@@ -1,7 +1,15 @@
 """A node's attestations of a sealed election: announced, board, outcome and final.
 
 An attestation is a statement about the election that the node signs with its receipt key. The
-election moves on to its next stage once a majority of the nodes has signed the same statement.
+election moves on to its next stage once a majority of the nodes has signed the same statement. The
+four kinds, in their order, say:
+
+- announced: the definition agrees with this node's state. Voting can then begin.
+- board: these are all the ballots that were cast. The trustees can then decrypt them.
+- outcome: this is the count of the decrypted ballots.
+- final: the election's audit log ends here, after officers have confirmed or annulled it.
+
+`AttestationService` runs in the background on every node. `sealed/__init__.py` defines the terms.
 
 Rule 1: a node signs only what it has computed itself, and only one statement of each kind. The
 statement goes into the signed log first, so after a crash the same bytes are signed again.
@@ -61,9 +69,11 @@ async def definition_problem(
         return "it names another cluster, or another authority"
     if Signer(node_info.name, key) not in definition.nodes:
         return "it lists this node with another name or key"
-    if definition.meeting or definition.codes:  # the state machine has compared its voters
+    # With a meeting or its own codes, the state machine has already compared the numbers of voters.
+    if definition.meeting or definition.codes:
         return ""
 
+    # The definition states how many voters have each weight, and calls them the weight's holders.
     declared_holders = {
         weight_class.weight: weight_class.holders for weight_class in definition.classes
     }
@@ -73,7 +83,7 @@ async def definition_problem(
 
 
 async def _read_holders(definition: Definition, replica: Replica) -> dict[int, int]:
-    """Return the number of voters with each weight when the roll was frozen."""
+    """Return the number of voters with each weight when the roll was frozen for the election."""
 
     def query(state: Elections) -> tuple[SortedView[bytes], Collection[int]]:
         freeze = state.freezes.get(definition.election_id)
@@ -91,7 +101,7 @@ def _count_holders(
     holders = Counter[int]()
     for _, packed_voter in roll.in_order():
         voter = unpack(packed_voter)
-        if not voter.registered or not voter.number:
+        if not voter.registered or not voter.number:  # removed, or not on the signed roll
             continue
         if voter.number not in added_numbers and voter.group in definition.groups:
             holders[definition.class_of(voter.weight)] += 1
@@ -113,7 +123,7 @@ class DocumentSource(Protocol):
     """Builds and stores the documents to attest (see `DocumentBuilder`)."""
 
     async def board(self, election_hash: bytes, /) -> Head:
-        """Return the head of the board's rows."""
+        """Return the head of the board: the number of its rows, and their Merkle root."""
         ...
 
     async def rows(self, election_hash: bytes, /) -> Iterable[bytes]:
@@ -121,7 +131,7 @@ class DocumentSource(Protocol):
         ...
 
     async def accounts(self, election_hash: bytes, /) -> Iterable[Opening]:
-        """Return the accounts of the last layer that was opened."""
+        """Return the trustee's accounts of the last decrypted layer: ballots kept and dropped."""
         ...
 
     async def outcome(self, election_hash: bytes, /) -> bytes:
@@ -134,7 +144,8 @@ def is_dormant(sealed: SealedBox, lost: Collection[bytes]) -> bool:
 
     `lost` has the hashes of the elections for which this node has a loss to report (rule 5).
     """
-    is_open = sealed.is_announced and not sealed.closed and sealed.last_actions is None
+    has_ended = sealed.closed or sealed.last_actions is not None  # closed, confirmed or annulled
+    is_open = sealed.is_announced and not has_ended
     return is_open and sealed.e not in lost
 
 
@@ -166,9 +177,10 @@ class ElectionAttester:
 
         # The comparison of rule 2. It begins again if the board changes.
         self._board: tuple[Head, BallotIds] | None = None
-        self._compared_names: set[str] = set()
+        self._compared_names: set[str] = set()  # the nodes whose signed logs were compared with it
+        # The comparisons that are not collected yet. Each runs `BoardComparer.missing`.
         self._comparisons: dict[Signer, asyncio.Task[list[PutNote] | None]] = {}
-        self._compare_deadline = 0.0
+        self._compare_deadline = 0.0  # a monotonic time; see `_can_sign_without`
 
     async def advance(self) -> None:
         """Take the next possible step. Raises ClusterError, StoreError and OSError."""
@@ -232,6 +244,7 @@ class ElectionAttester:
         number = self._own_number(sealed)
         if number == 0 or kind in self._refused_kinds or kind in sealed.attested:
             return False
+        # `pending` has the signatures that are in the state, but are not a majority yet.
         for (pending_kind, _subject), signatures in sealed.pending.items():
             if pending_kind == kind and number in signatures:
                 return False
@@ -240,9 +253,12 @@ class ElectionAttester:
     async def _attest(
         self, sealed: SealedBox, kind: "Attest.Kind.ValueType", subject: bytes
     ) -> None:
-        """Record a statement in the signed log, sign it, and propose it."""
+        """Record a statement in the signed log, sign it, and propose it, if this node owes it.
+
+        `subject` is the board's head or the outcome's hash. The other two kinds have none.
+        """
         message = sealed.message(kind, subject)
-        if message is None or not self._owes(sealed, kind):
+        if message is None or not self._owes(sealed, kind):  # None: the election is not that far
             return
         definition = sealed.terms
         number = self._own_number(sealed)
@@ -375,13 +391,13 @@ class ElectionAttester:
     async def _take_comparisons(self) -> None:
         """Put the missing ballots that finished comparisons have found into the audit log."""
         while node := self._next_finished_node():
-            differs_rows = self._comparisons.pop(node).result()
-            if differs_rows is None:  # the node did not respond, and will be asked again
+            missing_ballot_notes = self._comparisons.pop(node).result()
+            if missing_ballot_notes is None:  # the node did not respond, and will be asked again
                 continue
-            if differs_rows and self._is_this_node(node):
+            if missing_ballot_notes and self._is_this_node(node):
                 self._refuse(Attest.KIND_BOARD, "it lacks a ballot that this node has signed for")
-            for row in differs_rows:
-                await self._replica.propose(Command(put_note=row), TIMEOUT_S)
+            for note in missing_ballot_notes:
+                await self._replica.propose(Command(put_note=note), TIMEOUT_S)
             self._compared_names.add(node.name)
 
     def _next_finished_node(self) -> Signer | None:
@@ -415,6 +431,8 @@ class ElectionAttester:
         """Return why officers must decide before the outcome is signed, or ""."""
         history = await self._replica.read(lambda state: history_of(state, sealed).copy())
 
+        # `differs` has the evidence of ballots that are missing from the board. An override is the
+        # officers' permission to continue, and lists the evidence that they have overruled.
         waived_evidence = set[bytes]()
         for override in history.overrides:
             waived_evidence.update(override.evidence)

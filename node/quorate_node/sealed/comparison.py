@@ -1,5 +1,9 @@
 """Compares a board with the nodes' signed logs, so that no missing ballot goes unnoticed.
 
+Before a node signs the board, `attestation` has it ask every node, itself included: have you logged
+a ballot that this board lacks? Each such ballot goes into the audit log as evidence, in a row of
+the kind `differs`. `sealed/__init__.py` defines the board and the signed log.
+
 Rule 1: a dishonest leader may have sent nodes different entries, or a snapshot that lacks a ballot.
 So each node is asked about its signed log, not its state.
 Rule 2: a node that reports a missing ballot shows it, with the voter's signature and its own. The
@@ -121,7 +125,8 @@ class BoardComparer:
     ) -> list[pb.PutNote] | None:
         """Return a `differs` row for each ballot that a node shows and the board lacks.
 
-        Returns None if the node did not respond. A malformed response shows nothing.
+        Returns None if the node did not respond in time, and must be asked again. An empty list
+        means that it showed no missing ballot. A malformed response shows nothing.
         """
         rows = list[pb.PutNote]()
         try:
@@ -138,7 +143,7 @@ class BoardComparer:
 
         Returns False if the comparison must be repeated, because the node stopped responding.
         """
-        prefixes = [b""]
+        prefixes = [b""]  # those still to ask about; the empty prefix covers all ids
         request_count = 0
         while prefixes and len(rows) < MAX_REPORTED and request_count < MAX_REQUESTS:
             prefix = prefixes.pop()
@@ -148,13 +153,13 @@ class BoardComparer:
                 return False
 
             for id_or_prefix in _find_differences(prefix, summary, board):
-                if len(id_or_prefix) < _ID_BYTES:
+                if len(id_or_prefix) < _ID_BYTES:  # a bucket differs, so look into it later
                     prefixes.append(id_or_prefix)
                     continue
                 evidence = await self._request(node, election_hash + id_or_prefix)
                 if evidence is None:
-                    return bool(rows)
-                if evidence:
+                    return bool(rows)  # evidence that was found already counts as a response
+                if evidence:  # it is empty if the node cannot show that ballot
                     number = int.from_bytes(evidence[:_VOTER_NUMBER_BYTES])
                     payload = evidence[_VOTER_NUMBER_BYTES:]
                     rows.append(pb.PutNote(what="differs", object=payload, number=number))
@@ -259,6 +264,7 @@ def _find_differences(prefix: bytes, node_summary: bytes, board: BallotIds) -> I
             if len(listed_id) == _ID_BYTES and listed_id not in board:
                 yield listed_id
     elif form == _BUCKET_HASHES and len(prefix) < _ID_BYTES - 1:
+        # A bucket can hide a missing ballot only if the node has ids in it, and the hashes differ.
         empty_hash = _hash_bucket([])
         for next_byte in range(_BUCKETS):
             node_hash = _read_bucket_hash(node_summary, next_byte)

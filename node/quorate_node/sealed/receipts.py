@@ -5,6 +5,16 @@ a tree and the nodes' signatures of that tree, so one signature serves many ball
 
 `ReceiptSigner` signs for this node. `EagerSigner` is the fast path, which signs an entry's ballots
 as it is applied. `ReceiptCollector` assembles the signatures at the node that the voter called.
+
+An entry is an entry of the Raft log, and may hold many ballots. Its proposer is the node that their
+voters called. For example, a voter calls n2 in a cluster of three, whose leader is n1:
+
+1. n2 proposes an entry with the ballot, and the entry is committed.
+2. As n1 and n2 apply it, each writes its ballots to its signed log and signs their tree.
+3. n1 pushes its signature to n2, which now has a majority and returns the receipt.
+4. If that signature is late, n2 requests one from n1 or n3.
+
+`sealed/__init__.py` defines the other terms, such as board and signed log.
 """
 
 import asyncio
@@ -140,7 +150,7 @@ class ReceiptTree:
         return max(0, self.definition.majority - len(self.signatures))
 
     def add_signature(self, number: int, signature: bytes | None) -> bool:
-        """Add another node's signature if it is valid, and return whether it was."""
+        """Add the signature of the node with this number if it is valid. Return whether it was."""
         key = self.definition.nodes[number - 1].key
         if signature is None or not is_signed(key, self.message, signature):
             return False
@@ -185,7 +195,7 @@ CATCH_UP_S = 1.0
 MAX_WRITE_BALLOTS = 500
 """The most queued ballots in one write, since a write holds the signed log's lock."""
 SIGNATURE_CACHE_SIZE = 20_000
-"""The cache avoids verifying a ballot again after admission, or on a repeated request."""
+"""The cache avoids verifying a ballot twice, as when it is cast and again when it is signed for."""
 _is_signed = lru_cache(SIGNATURE_CACHE_SIZE)(is_signed)
 
 
@@ -208,8 +218,9 @@ class ReceiptSigner:
     Rule 1: it signs only ballots that it holds, has verified, and has written to the signed log.
     Rule 2: all other applied ballots are written shortly after, in batches. Their signatures are
     verified when needed: for a receipt, as evidence, or for the board.
-    Rule 3: before comparing the board it seals the signed log, and then signs only ballots in the
-    log or on the board. Otherwise a leader could get a receipt that contradicts the signed board.
+    Rule 3: before the node compares the board with the signed logs (see `comparison`), it seals its
+    own log, and then signs only ballots in that log or on the board. Otherwise a leader could get a
+    receipt that contradicts the signed board.
     """
 
     signed_log: SignedLog
@@ -218,6 +229,7 @@ class ReceiptSigner:
     def __init__(self, replica: Replica) -> None:
         self._replica = replica
         self.public_key = b""
+        """The public half of this node's receipt key. It is empty until `open` is called."""
         self.statement_keys = dict[bytes, Ed25519PrivateKey]()
         """The keys that sign attestations, by public key.
 
@@ -243,7 +255,10 @@ class ReceiptSigner:
         signed_log: SignedLog,
         restored: Iterable[Ed25519PrivateKey] = (),
     ) -> None:
-        """Start signing, once the data folder is known to be this node's."""
+        """Start signing, once the data folder is known to be this node's.
+
+        `restored` are the old cluster's receipt keys, if this one was restored from a backup.
+        """
         self._key = key
         self.signed_log = signed_log
         self.public_key = key.public_key().public_bytes_raw()
@@ -276,7 +291,8 @@ class ReceiptSigner:
         if not valid_ballots or not self.public_key:  # there is no key before `open`
             return None
         election_hash = valid_ballots[0].election
-        if not _run_or_stop(partial(self.signed_log.try_append, election_hash, valid_ballots)):
+        is_logged = _run_or_stop(partial(self.signed_log.try_append, election_hash, valid_ballots))
+        if not is_logged:
             return None
         tree = ReceiptTree(definition, valid_ballots)
         return tree if self.sign(tree) else None
@@ -294,7 +310,8 @@ class ReceiptSigner:
         """Write queued ballots to the signed log, until cancelled."""
         while True:
             await self._arrived.wait()
-            # An election's first ballots are written at once, which loads its definition.
+            # Wait, so that more ballots share a write. An election's first ballots do not wait,
+            # because `flush` also loads the definition that `EagerSigner` needs.
             if self._unlogged and self._unlogged[0].election in self.definitions:
                 await next_tick(FLUSH_INTERVAL_S)
             self._arrived.clear()
@@ -323,7 +340,7 @@ class ReceiptSigner:
         """Log the `count` ballots of the board, then seal the election's log (rule 3)."""
         await self.flush()
         logged_count = await self._run_on_disk(partial(self.signed_log.count, election_hash))
-        if logged_count != count:
+        if logged_count != count:  # otherwise the board is not read at all
             while ballots := await asyncio.to_thread(list, islice(board, MAX_WRITE_BALLOTS)):
                 await self._run_on_disk(partial(self.signed_log.append, ballots))
         await self._run_on_disk(partial(self.signed_log.seal, election_hash))
@@ -347,7 +364,9 @@ class ReceiptSigner:
     async def verify_and_log(
         self, election_hash: bytes, numbers: Sequence[int]
     ) -> list[AcceptedBallot]:
-        """Return some voters' accepted ballots, verified and logged, waiting for missing ones.
+        """Return the ballots with these voter numbers, once they are verified and logged.
+
+        If this node has not applied one of them yet, wait for it. The caller sets the timeout.
 
         Raises LookupError if one has an invalid signature, or arrived after the board.
         """
@@ -368,7 +387,11 @@ class ReceiptSigner:
         return ballots
 
     async def _catch_up(self, since: int) -> None:
-        """Wait for entries that another node has applied. A barrier fetches the commit at once."""
+        """Wait for entries that another node has applied.
+
+        The read barrier asks the leader how far the log is committed, rather than wait to be told.
+        `since` is the value of `Replica.changes` before the last read.
+        """
         with suppress(ClusterError):
             await self._replica.barrier(CATCH_UP_S)
         await self._replica.wait_for_change(since)
@@ -378,7 +401,9 @@ class ReceiptSigner:
     ) -> bytes | None:
         """Log and sign a statement. Return None if the signed log has a conflicting one.
 
-        `key` is the public key to sign with. The default is this node's own.
+        The statement is an attestation, and `message` has its bytes. Two statements conflict if
+        they have the same `kind` (an `Attest.Kind`) and `name` (an election's hash or id), but
+        different messages. `key` is the public key to sign with. The default is this node's own.
         """
         first_message = await self._run_on_disk(
             lambda: self.signed_log.record_statement(kind, name, message)
@@ -473,8 +498,8 @@ class PendingTree(NamedTuple):
 class EagerSigner:
     """Signs an entry's ballots in the Raft thread as it is applied. Create it in the event loop.
 
-    Waking another thread or asking another node costs as much as verifying a signature. This way
-    the leader's signature travels with its commit message.
+    Waking another thread or asking another node costs as much as verifying a signature. Signing
+    here avoids both, and the leader's signature travels with its commit message.
 
     Rule 1: the first majority of `signing_order` signs, and each pushes the tree's root and its
     signature to the proposer.
@@ -510,7 +535,7 @@ class EagerSigner:
 
         signers = self._choose_signers(definition, proposer)
         tree = self._receipts.sign_now(definition, ballots) if self.name in signers else None
-        if tree is None:
+        if tree is None:  # this node is not one of the signers, or cannot sign without blocking
             self._receipts.log_later(ballots)
         elif proposer == self.name:
             # The voters called this node, so `ReceiptCollector` will ask for their ballots' tree.
@@ -519,6 +544,7 @@ class EagerSigner:
             for index, cast in enumerate(tree.ballots):
                 self.pending.put(cast, (pending, index))
         else:
+            # This node signs for another node's voters, and pushes its signature to that node.
             (own_signature,) = tree.signatures.values()
             self._rpc.notify(proposer, SIGN_BALLOTS, tree.root + own_signature)
         return list(signers)
@@ -672,6 +698,7 @@ class ReceiptCollector:
                 answer = self._ask(name, SIGN_BALLOTS, request, REQUEST_TIMEOUT_S)
                 in_flight[asyncio.ensure_future(answer)] = number, name
 
+        # Ask for just enough signatures. The other nodes work while this one signs.
         if sign_here and any(node.key == self.receipts.public_key for node in nodes):
             ask_more_nodes(tree.missing_signatures - 1)
             if not await self._sign_here(tree, voter_numbers):
@@ -679,6 +706,7 @@ class ReceiptCollector:
         else:
             ask_more_nodes(tree.missing_signatures)
 
+        # Collect the answers. Each node that fails is replaced by the next in line.
         while in_flight and tree.missing_signatures:
             done, _ = await asyncio.wait(
                 in_flight, timeout=HEDGE_DELAY_S, return_when=FIRST_COMPLETED

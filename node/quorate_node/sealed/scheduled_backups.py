@@ -1,6 +1,8 @@
 """A node's part in scheduled backups: its encrypted receipt key, and the schedulers' reports.
 
-A scheduler is the process that makes backups at intervals and may copy them off-site.
+A scheduler is the process that makes backups at intervals and may copy them off-site. It fetches
+each node's receipt key for the backup, and reports to the nodes, which show that in their status.
+The recipient is the public key to which a node encrypts its receipt key.
 
 Rule 1: the key is encrypted only to the recipient in the node's own folder, never to one that a
 caller names. Otherwise an operator's certificate would be enough to sign for a majority.
@@ -139,6 +141,7 @@ def _choose_best_copy(previous: OffSiteCopy, copies: Sequence[OffSiteCopy]) -> O
 
     If there is none, keep the time of the previous copy, with the problem that is reported now.
     """
+    # `copier` is the name of a scheduler whose copying works, or "". Any name is greater than "".
     best = max(copies, key=lambda copy: (copy.copier, copy.problem))
     if best.copier:
         return best

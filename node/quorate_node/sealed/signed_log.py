@@ -1,9 +1,15 @@
 """The signed log: what this node has signed, kept where no leader's snapshot can overwrite it.
 
+It holds the ballots that this node may sign receipts for, and its statements. A statement is an
+attestation (see `attestation`), or one of this log's own markers, such as `SEALED`. The log lets
+the node refuse to contradict itself, and show a ballot that is missing from the board.
+
 Rule 1: everything is written and synced before it is signed.
-Rule 2: of conflicting statements the first counts. It may be signed again, but no other.
-Rule 3: a torn tail is truncated, since none of it was signed. Any other damage is a loss, and so is
-a new log on a node that had one. The node reports a loss in the audit log.
+Rule 2: of statements with the same kind and name, the first counts. It may be signed again, but no
+other.
+Rule 3: a torn tail, which a crash leaves of an unfinished write, is truncated, since none of it was
+signed. Any other damage is a loss, and so is a new log on a node that had one. The node reports a
+loss in the audit log.
 Rule 4: once `seal` was called for an election, no further ballot of it is logged or signed for.
 Rule 5: the file of a deleted election is removed. Replaying the Raft log does not bring it back.
 
@@ -85,7 +91,10 @@ class SignedLog:
         return (BEGUN, bytes(_NAME_BYTES)) in self._messages
 
     def begin(self, in_progress: Iterable[bytes]) -> None:
-        """Record the elections that this node may have signed for before this log existed."""
+        """Mark a new log as begun, and the elections that are `in_progress` as lost (rule 3).
+
+        This node may have signed for their ballots before this log existed.
+        """
         for election_hash in in_progress:
             self.record_statement(LOST, election_hash, b"")
         self.record_statement(BEGUN, b"", b"")
@@ -145,8 +154,8 @@ class SignedLog:
 
     def _append(self, ballots: Iterable[AcceptedBallot]) -> bool:
         """Write the ballots that are not logged yet. The caller holds the lock."""
-        # By election hash and ballot id. A deleted election gets an empty entry, which makes the
-        # result False without opening its file.
+        # First find the records to write, by election hash and ballot id. A deleted election gets
+        # an empty entry, which makes the result False without opening its file.
         new_records: dict[bytes, dict[bytes, bytes]] = {}
         for cast in ballots:
             if self._is_deleted(cast.election):
@@ -157,6 +166,7 @@ class SignedLog:
             if record_id not in self._open_ballots(cast.election).ids:
                 new_records.setdefault(cast.election, {})[record_id] = record
 
+        # Then write them, except to the elections that take no more ballots (rules 4 and 5).
         are_all_logged = True
         for election_hash, records_by_id in new_records.items():
             if (SEALED, election_hash) in self._messages or self._is_deleted(election_hash):
