@@ -1,7 +1,12 @@
 """Officers' calls: signed actions, drafts of elections, and voter registration.
 
-An action is an officer's command with a name and JSON fields. It is signed on this machine, and the
-nodes keep it in the audit log.
+An action is an officer's command with a name and JSON fields, such as `publish` with
+`{"name": "dues"}`. It is signed on this machine, and the nodes keep it in the audit log. The gRPC
+API calls an action an act, and its fields the object. The action's id makes a repeat harmless. An
+attachment is a document that is sent with the action, whose fields name it by its hash.
+
+The data format is the version of the replicated data, and newer actions need newer formats. An old
+node merely calls such an action invalid, so `_check_format` turns that into advice to upgrade.
 """
 
 import secrets
@@ -129,6 +134,8 @@ class AdminApi(StatusApi):
         if not self._profile.former_cas or not is_on_sealed_election:
             return current_key
 
+        # The cluster has had another CA, so it may have been restored. A sealed election from
+        # before a restore may need the former registrar's key.
         try:
             election = await self._new_call().run(
                 self._routes.officers("registrar"),
@@ -151,7 +158,11 @@ class AdminApi(StatusApi):
         action_id: bytes | None,
         needed_format: DataFormat = DataFormat.V5,
     ) -> ActionResult:
-        """Submit an action that names a plain election by its name, or a sealed one by its hash."""
+        """Submit an action that names a plain election by its name, or a sealed one by its hash.
+
+        The groups for decisions, electorates and paper use this. `election` is always a name, so
+        the election is looked up first. `needed_format` is the data format that has the action.
+        """
         target = {"name": election}
         try:
             response = await self._get_election(election, as_officer=True)
@@ -162,6 +173,7 @@ class AdminApi(StatusApi):
             # so it must not have `key`, the ballot key that a paper mark has in a sealed election.
             fields = {name: value for name, value in fields.items() if name != "key"}
         except NotDone as error:
+            # With the caller's own id this may be a repeat, whose first attempt may have succeeded.
             if action_id is None:
                 raise
             message = f"{error}; an earlier attempt may have been applied"
@@ -199,7 +211,7 @@ class AdminApi(StatusApi):
             "name": validation.text(name, "name"),
             "replaces": to_base64(replaces),
         }
-        if definition.has_electorate(sealed=True):  # an older node would call it invalid
+        if definition.has_electorate(sealed=True):  # a node before format 6 would call it invalid
             await self._check_format(DataFormat.V6)
         async with self._needing_format_5(needs=definition.version > 1):
             return await self.submit_action("draft", fields, attachment=encoded, act_id=act_id)
@@ -242,7 +254,10 @@ class AdminApi(StatusApi):
         return await self.submit_action("announce", fields, act_id=act_id, read_token=read_token)
 
     async def _check_older_draft(self, name: str, definition_hash: bytes) -> None:
-        """Raise LocalError for a draft that an older release saved with misplaced answers."""
+        """Raise LocalError if the draft has the words for yes, no and abstain in the wrong order.
+
+        `put_draft` refuses such a draft, but an older release may have saved one.
+        """
         try:
             draft = await self.get_draft(name)
             definition = Definition.from_json(from_json(draft.definition))
@@ -484,7 +499,11 @@ class AdminApi(StatusApi):
         return await self._list_login_ids(request) or frozenset()
 
     async def _list_login_ids(self, request: roll_pb2.ListVotersRequest) -> frozenset[str] | None:
-        """Return the login ids on all pages, or None if a node did not apply the filter."""
+        """Return the login ids on all pages, or None if a node did not apply the filter.
+
+        The filter is the request's `voted_in` or `excluded_from`. A page confirms it with
+        `only_voted` or `only_excluded`.
+        """
         login_ids: set[str] = set()
         while True:
             page = await self._query(
@@ -504,7 +523,8 @@ class AdminApi(StatusApi):
     async def _needing_format_5(self, *, needs: bool = True) -> AsyncGenerator[None]:
         """Replace InvalidRequest by advice to upgrade, if the cluster is before data format 5.
 
-        An older node calls every action invalid that it does not know.
+        An older node calls every action invalid that it does not know. With `needs=False` this
+        action does not need format 5, and the error passes unchanged.
         """
         try:
             yield

@@ -1,5 +1,9 @@
 """Reading and verifying the audit log: who signed what, and that no row is changed or missing.
 
+The audit log is the cluster's permanent list of actions. Each row is a JSON object with the
+action's name (`what`), its fields (`object`), its time (`at`), the id of the signer's certificate
+(`by`) and the signature. `AuditLogReader` turns a row into an `AuditLogEntry`.
+
 Rule 1. A signature is valid if the row's certificate made it for this cluster, and one of the
         cluster's CAs issued that certificate. A node cannot forge such a row.
 Rule 2. The Merkle tree over all rows has the root that the node reports. Election records contain
@@ -241,6 +245,7 @@ class AuditLogReader:
         if not isinstance(key, EllipticCurvePublicKey):
             return "its certificate has no key of this kind"
 
+        # The signature covers the cluster's id, which a restore changes. Any known id will do.
         action_id = from_base64(fields["id"])
         action_fields = to_json(fields["object"])
         officer = fields.get("officer", "")

@@ -1,7 +1,16 @@
 """The base class of every group of calls, with the ways in which a group sends a request.
 
 `_query` and `_read` send a query, and `_send_as` sends a voter's request. Each ends in `Call.run`
-of `transport/call.py`, which retries the request and fails over between the nodes.
+of `transport/call.py`, which retries the request and fails over between the nodes. A call that
+fails raises NotDone if it certainly had no effect, and Unknown if it may have had one.
+
+The groups share these terms:
+
+- The profile is the file `cluster.toml`, with the nodes' addresses and any officers' key files.
+- A route is the set of endpoints that a request may go to: the nodes' ports for voters or officers.
+- A `Credential`, passed as `by`, is a voter's token, or a key with which the client logs in.
+- A read token lets its holder read one members-only election or meeting, which is its subject.
+- A `Method` picks the gRPC method on a channel, as `lambda channel: Stub(channel).GetElection`.
 """
 
 import os
@@ -150,7 +159,11 @@ class ClientBase:
         repeated: bool = True,
         attempt_timeout_s: float | None = None,
     ) -> Call:
-        """Start a call's deadline. Without a `request_id` it gets a new one, and is no repeat."""
+        """Start a call's deadline. Without a `request_id` it gets a new one, and is no repeat.
+
+        `repeated` means that the given id may have been sent before. The call can then no longer
+        fail with NotDone, because the earlier request may have been applied.
+        """
         self._check_open()
         if request_id is None:
             request_id = new_request_id()
@@ -294,7 +307,10 @@ class ClientBase:
         return response.read_token
 
     def _read_token(self, subject: str | bytes) -> bytes:
-        """Return the read token for an election's or a meeting's name, or for an election hash."""
+        """Return the read token for an election's or a meeting's name, or for an election hash.
+
+        A token from an enclosing `reading_with` block comes first. Without any, the result is b"".
+        """
         context_token = given_read_token()
         if context_token is not None:
             return context_token
@@ -351,7 +367,8 @@ class ClientBase:
     async def _signing_cluster_id(self, call: Call) -> bytes:
         """Return the id that officers sign for: the cluster's id when its roll began.
 
-        It can differ from the profile's only after a recovery, so only then is a node asked.
+        That id is the profile's, unless the cluster was restored or recovered since. The profile
+        then lists former ids or CAs, and only then is a node asked.
         """
         if not self._profile.former_ids and not self._profile.former_cas:
             return bytes.fromhex(self._profile.cluster_id)

@@ -49,7 +49,7 @@ class ElectionsApi(ClientBase):
 
         if response.definition:
             definition = _parse_definition(name, response.definition)
-        else:
+        else:  # some elections from `create_election` have none; see `get_definition`
             ends_us = election.end_time.ToMicroseconds()
             definition = Definition.of_one_choice(
                 election.name, election.choices, election.groups, ends_us
@@ -141,6 +141,7 @@ class ElectionsApi(ClientBase):
         route = self._route_for(as_officer=as_officer)
 
         async def stream_changes() -> AsyncIterator[WatchElectionResponse]:
+            # The loop repeats only to try again with a new read token.
             while True:
                 stream: AsyncGenerator[WatchElectionResponse] = watch(
                     route,

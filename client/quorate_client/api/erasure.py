@@ -1,4 +1,9 @@
-"""Erasing a person's name from the cluster."""
+"""Erasing a person's name from the cluster.
+
+The client first asks a node for a plan, which says what is stored about the person, and lists the
+obstacles: the elections and meetings that prevent an erasure for now. If there are none, it
+removes the person from the signed roll and submits the action `erase`.
+"""
 
 import secrets
 from collections.abc import Sequence

@@ -1,10 +1,15 @@
 """General meetings: officers' actions, check-ins and queries.
 
-An opened vote is an ordinary election. Cast, close and read it by its name. Opening it fixes its
-entitled set: the members and proxies who may vote in it.
+A meeting has terms, which are its rules, and an agenda of votes. Each vote begins as a draft with
+its wording. An opened vote is an ordinary election. Cast, close and read it by its name. Opening it
+fixes its entitled set: the members and proxies who may vote in it.
 
 A proxy's holder casts the absent member's ballot with a voting card. That is an entry of its own on
-the roll or in the meeting's electorate, with its own keys.
+the roll or in the meeting's electorate, with its own keys. An electorate is a list of voters for
+one meeting alone. `member`, `holder` and `card` are the numbers of such entries.
+
+Documents such as terms and drafts have `written`, their canonical JSON, and `digest`, its hash. An
+action names a document by that hash. `docs/internals/meetings.md` has the design.
 """
 
 import secrets
@@ -246,6 +251,7 @@ class MeetingsApi(RollApi, AdminApi):
         meeting = await self._find_meeting(name)
         if meeting is None:
             return MeetingResult(ActionOutcome.MEETING_NOT_FOUND)
+        # Replacing the terms by none deletes the meeting.
         fields = {"name": name, "replaces": to_base64(meeting.terms.digest), "terms": ""}
         return await self._act("meeting", fields)
 
@@ -315,7 +321,7 @@ class MeetingsApi(RollApi, AdminApi):
             return MeetingResult(ActionOutcome.DRAFT_NOT_FOUND)
         fields = {
             **_meeting_fields(meeting, stored_meeting.terms.meeting_id),
-            "draft": "",
+            "draft": "",  # replacing the draft by none deletes the vote
             "position": 0,
             "replaces": to_base64(vote.draft.digest),
             "vote": name,
@@ -366,6 +372,7 @@ class MeetingsApi(RollApi, AdminApi):
         card new keys if they do not derive from that code, as after the holder's letter was
         replaced. That may raise NotDone during a vote.
         """
+        # Ask first whether the proxy would be accepted, so that no card is added in vain.
         check = await self._new_call().run(
             self._routes.officers("registrar"),
             lambda channel: MeetingServiceStub(channel).CheckProxy,
@@ -378,6 +385,7 @@ class MeetingsApi(RollApi, AdminApi):
         if not proxy_exists and check.outcome != ActionOutcome.DONE:
             return ProxyResult(ActionOutcome(check.outcome))
 
+        # Derive the card's code from the holder's, if that code yields the holder's current key.
         cluster_id = (await self.get_roll_head()).cluster
         card = check.card or _draw_card_number()
         code = ""
@@ -393,6 +401,7 @@ class MeetingsApi(RollApi, AdminApi):
                 await self._renew_card(card_keys, code, check)
             return ProxyResult(ActionOutcome.DONE, card=card, code=code, derived=is_derived)
 
+        # The card must exist before the action that gives the proxy can name it.
         if not is_derived:
             code = make_code(secrets.token_bytes(RANDOM_BYTES))
         card_keys = VoterKey.from_code(card_name(card), code, cluster_id)
@@ -493,7 +502,10 @@ class MeetingsApi(RollApi, AdminApi):
         return OpenResult(ActionOutcome.ATTENDANCE_DIFFERS)
 
     async def _check_older_vote(self, meeting: str, name: str, draft: bytes) -> None:
-        """Raise LocalError for a vote that an older release prepared with misplaced answers."""
+        """Raise LocalError if the draft has the words for yes, no and abstain in the wrong order.
+
+        `put_vote` refuses such a draft, but an older release may have prepared one.
+        """
         questions = VoteDraft.read(draft).questions if draft else ()
         if not any(misplaced(question) for question in questions):
             return
@@ -505,6 +517,7 @@ class MeetingsApi(RollApi, AdminApi):
     async def _get_entitled(
         self, meeting: str, vote: str, *, current: bool, held_us: int = 0
     ) -> pb.GetEntitledResponse:
+        """Fetch a vote's entitled set. With `current`, compute it anew even if one is fixed."""
         request = pb.GetEntitledRequest(
             meeting=validation.text(meeting, "meeting"),
             vote=validation.text(vote, "vote"),
@@ -522,7 +535,8 @@ class MeetingsApi(RollApi, AdminApi):
     async def _find_meeting(self, name: str, action_id: bytes | None = None) -> Meeting | None:
         """Return the meeting that an action is about, or None if it does not exist.
 
-        An action with an `action_id` may be a repeat, so even this query cannot fail definitely.
+        An action with an `action_id` may be a repeat of one that was applied. If this query fails,
+        it therefore raises Unknown in place of NotDone.
         """
         try:
             return await self.get_meeting(name)
@@ -583,6 +597,7 @@ def _meeting_fields(name: str, meeting_id: bytes) -> dict[str, object]:
 def _opening_fields(response: pb.GetEntitledResponse) -> dict[str, object]:
     """Return the fields by which opening a vote commits to its election's definition."""
     draft = _read_draft(response.draft)
+    # A vote gets the latest end that is allowed. The chair normally closes it long before.
     ends_us = response.cluster_time.ToMicroseconds() + MAX_VOTE_US
     definition = draft.definition(_read_terms(response.terms), ends_us)
     # A secret vote gets its definition later, when its sealed election is announced.

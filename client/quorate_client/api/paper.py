@@ -1,4 +1,9 @@
-"""Officers' calls on paper ballots: marking a voter, entering the papers, and finishing."""
+"""Officers' calls on paper ballots: marking a voter, entering the papers, and finishing.
+
+A mark is the signed note that a voter votes on paper, and ends their right to vote online. Voters
+are named by the numbers of their entries, and proxies by those of their voting cards. A stack is a
+set of paper ballots that are entered together.
+"""
 
 from collections.abc import Sequence
 

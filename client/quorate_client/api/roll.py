@@ -1,7 +1,11 @@
 """Calls on the signed roll, which is the list of voters as a log of signed changes.
 
-The registrar signs changes in batches. Each batch names the hash of the one before it. Voters find
-their entry by their code, and may replace their own keys.
+The registrar signs changes in batches. Each batch names the hash of the one before it. The head
+says where the log ends: `seq` is the number of the last batch, and `before` is its hash. An
+electorate is a log of the same kind for one election or meeting.
+
+A voter's keys derive from their name and the secret code in their invitation. Voters find their
+entry by a hash of that code, its lookup key. They may replace their own keys.
 """
 
 import asyncio
@@ -264,6 +268,7 @@ class RollApi(ClientBase):
                 with suppress(Unauthenticated):
                     await self._tokens.request_new(self._new_call(), key)
                     return key
+        # There is only one spelling, or none could log in. A wrong key fails at the next login.
         return VoterKey.from_code(spellings(name)[-1], code, head.cluster)
 
     async def get_my_entry(self, *, by: Credential, election: str = "") -> GetMyEntryResponse:

@@ -110,6 +110,7 @@ class StatusApi(ClientBase):
         )
         best_view = max(_combine_views(first_view, replies.answers.values()), key=rank_view)
 
+        # If another node has the better view, steer later calls from the first node to that one.
         if reaches_majority(best_view.nodes) and rank_view(best_view) > rank_view(first_view):
             if isolated_endpoint := route.discovery.endpoint_of(first_view.answered_by):
                 route.health.failed(isolated_endpoint, time.monotonic())
@@ -121,6 +122,7 @@ class StatusApi(ClientBase):
 
     async def _any_view(self, *, include_digest: bool) -> View:
         """Return the view of the first node that responds."""
+        # A digest is slow at every node, so a second node is asked only after the whole timeout.
         attempt_timeout_s = self._view_timeout_s(include_digest=include_digest)
         return await self._new_call(attempt_timeout_s=attempt_timeout_s).run(
             self._routes.most_privileged(),

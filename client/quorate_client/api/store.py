@@ -1,6 +1,8 @@
 """Calls on the officers' store: the opaque records and the leases that desks keep in the cluster.
 
-`quorate/v1/store.proto` defines them.
+A desk is the officers' web application. It encrypts its records before it stores them. A commit
+changes several records at once, and a revision numbers the changes. A lease is a named lock
+that expires. `quorate/v1/store.proto` defines the calls.
 """
 
 from typing import TypeVar

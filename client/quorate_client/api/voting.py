@@ -1,7 +1,7 @@
 """Voters' calls: logging in, casting and checking ballots, and creating elections.
 
 These methods build the requests. `Call.run` in `transport/call.py` sends each one, retries it and
-fails over between the nodes.
+fails over between the nodes. `base.py` explains credentials, and the errors NotDone and Unknown.
 """
 
 import asyncio
@@ -165,7 +165,8 @@ class VotingApi(ElectionsApi, AdminApi):
             request,
             CastBallotOutcome,
         )
-        # A node that did not answer may still submit its copy, when the rejection no longer holds.
+        # An earlier attempt went to a node that did not answer. That node may still submit it, at a
+        # time when the reason for this rejection is gone. So the ballot may yet be counted.
         if call.may_still_apply and outcome in TRANSIENT_REJECTIONS:
             raise Unknown(
                 f"{outcome}, but an earlier attempt may yet be carried out", call.request_id
@@ -345,6 +346,8 @@ class VotingApi(ElectionsApi, AdminApi):
                 timeout_s=self._timeout_s,
             ):
                 index = len(results)
+                # The first `items.in_doubt` ballots of this batch went to a node that was then
+                # abandoned, and that may still cast them.
                 in_doubt = index - batch_start < items.in_doubt
                 result = await self._resolve(ballots[index], response, in_doubt=in_doubt)
                 results.append(result)
@@ -397,7 +400,9 @@ class VotingApi(ElectionsApi, AdminApi):
             message = f"{outcome}, but an earlier attempt may yet be carried out; repeat the call"
             raise Unknown(message, ballot.request_id)
 
-        if response.refused_because:  # every node would refuse it; newer ones have other limits
+        # A stream reports a malformed ballot in `refused_because`, and goes on with the others.
+        # Every node would refuse it, although newer ones have other limits.
+        if response.refused_because:
             outcome = CastBallotOutcome.VOTE_INVALID
         problem = response.flaw or response.refused_because
         return CastBallot(outcome, response.receipt, response.annulled_because, problem)
