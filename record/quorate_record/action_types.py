@@ -1,7 +1,11 @@
 """The table of actions: every kind of row in the audit log, with its fields and its wording.
 
-Nodes parse officers' actions with it, and the command line and the desk describe rows with it. The
-handlers are registered under the same names in `quorate_replication.state.commands.officers`.
+An action is a name and a JSON object, such as `extend` with `{"ends": ..., "name": "Budget"}`.
+`ACTION_TYPES` has an entry for each name. `parse_action` turns the JSON into one of the tuples
+below, here `Extend`. `describe_action` gives the sentence that people read for the row.
+
+Nodes parse officers' actions with the table, and the command line and the desk describe rows with
+it. The handlers have the same names in `quorate_replication.state.commands.officers`.
 
 Names and fields are signed and stored, so they never change. The fields of an action on a sealed
 election are checked by the auditor's rules, in `quorate_record.audit.actions`.
@@ -73,7 +77,7 @@ class Dispute(NamedTuple):
 
 
 class MarkPaper(NamedTuple):
-    """Let an entry or a voting card vote on paper, and no longer online."""
+    """Mark the voter or voting card with this number: it votes on paper, and no longer online."""
 
     name: str
     number: int
@@ -224,7 +228,11 @@ class PutVote(NamedTuple):
 
 
 class OpenVote(NamedTuple):
-    """Fix a vote's entitled set as of an attendance `revision`. The bytes are hashes."""
+    """Open a meeting's vote, and fix who may cast a ballot in it.
+
+    `draft`, `definition` and `entitled` are the hashes of the vote's draft, its election's
+    definition and its `EntitledSet`. `revision` is the set's number of changes of attendance.
+    """
 
     name: str
     meeting_id: bytes
@@ -386,6 +394,7 @@ def _parse_draft(fields: FieldReader) -> PutDraft:
 def _parse_creators(fields: FieldReader) -> SetCreators:
     if not fields.has("everyone"):
         entries = fields.array("groups", 0, MAX_GROUPS)
+        # A FieldReader checks only fields, so each entry is wrapped as the field of an object.
         groups = [_read_name(FieldReader({"groups": entry}), "groups") for entry in entries]
         return SetCreators(tuple(groups))
     if not fields.flag("everyone"):
@@ -756,9 +765,10 @@ def parse_action(name: str, data: bytes) -> UnsealedAction | SealedAction:
 
     if name in BEFORE_ANNOUNCEMENT:
         return SealedAction(fields)
-    if reader.has("election"):
-        # Fields are sorted by name. Every released node rejects an action with a field before
-        # `election`, and replicas must agree. The exception is `by`, which only `lost` has.
+    if reader.has("election"):  # only actions on a sealed election name it by this field
+        # Canonical JSON sorts fields by name. Every released node rejects an action with a field
+        # that sorts before `election`, and replicas must agree. The exception is `by`, which only
+        # the action `lost` has.
         first_field = next(iter(fields))
         if first_field not in ("by", "election"):
             raise reader.error(first_field, "is not a known field")

@@ -1,5 +1,8 @@
 """Anonymity sets: the people among whom a ballot hides, and the warnings if they are too few.
 
+Secret ballots are published one by one after decryption. Whoever knows most ballots of a small set
+can work out the others. *Tellers* are the people who enter the paper ballots.
+
 Rule 1: a ballot hides only among those of its weight, because each weight is counted apart.
 Rule 2: people count, not ballots. The holder of proxies knows all the ballots that they cast.
 Rule 3: tellers know the paper ballots. So from tellers, a paper ballot hides only among paper
@@ -57,7 +60,10 @@ class AnonymitySet(NamedTuple):
 def anonymity_sets(
     ballots: Iterable[Ballot], entitled: EntitledSet | None = None
 ) -> dict[int, AnonymitySet]:
-    """Return the anonymity set of each weight, ascending. A meeting's vote has `entitled`."""
+    """Return the anonymity set of each weight, ascending.
+
+    For a meeting's vote, give `entitled`: a voting card's ballot then counts for the card's holder.
+    """
     holder_by_card = {proxy.card: proxy.holder for proxy in entitled.proxies} if entitled else {}
     online_casters = defaultdict[int, list[int]](list)
     paper_casters = defaultdict[int, list[int]](list)
@@ -86,7 +92,7 @@ def people_by_weight(entitled: EntitledSet) -> dict[int, int]:
 
 
 def rare_weights(people: Mapping[int, int], least: int = MIN_BALLOTS) -> list[int]:
-    """Return the weights that fewer than `least` people have, given their number by weight."""
+    """Return the weights that fewer than `least` people have. `people` counts them by weight."""
     if len(people) <= 1:
         return []  # a weight that everybody has identifies nobody
     return sorted(weight for weight, count in people.items() if count < least)
@@ -111,7 +117,11 @@ def ordinary_weights_warning(
 
 
 def secret_weights_warning(people: Mapping[int, int], unit: str, min_class: int) -> Message | None:
-    """Return a warning if a weighted secret vote would be refused, or would reveal a vote."""
+    """Return a warning if a weighted secret vote would be refused, or would reveal a vote.
+
+    `people` counts the people of each weight. The vote is refused if a weight has fewer than
+    `min_class` of them.
+    """
     is_refused = bool(rare_weights(people, min_class))
     least = min_class if is_refused else MIN_BALLOTS
     rare = list_weights(rare_weights(people, least), unit)

@@ -1,5 +1,8 @@
 """A complete audit: one or more copies of a record, with evidence, receipts and voter lists.
 
+`quorate audit` calls `run_audit`. It audits each copy by itself, compares the copies, and then
+checks the other files against the first copy of the requested election.
+
 Rule 1: evidence blames a party only if the signed files of a record confirm it.
 Rule 2: copies of one record must agree. If they differ, those who signed both versions are at
 fault. Otherwise nobody is, since anybody can alter a copy.
@@ -135,7 +138,10 @@ def run_audit(request: AuditRequest, progress: Progress | None = None) -> Report
 def _select_trusted(
     records: Mapping[str, Record], reports: Mapping[str, Report]
 ) -> dict[str, Record]:
-    """Return the records whose parties' names can be trusted (rule 3)."""
+    """Return the records whose parties' names can be trusted (rule 3).
+
+    These are the first record that is not known to be of another election, and its copies.
+    """
     requested = {name: record for name, record in records.items() if not reports[name].is_other}
     if not requested:
         return {}
@@ -218,7 +224,7 @@ def _compare_voter_list(name: str, written: bytes, record: Record, report: Repor
 def _dropped_ballots(evidence: Evidence, record: Record) -> set[tuple[bytes, int]]:
     """Return an identifier and the weight of the dropped ballot that evidence shows, if any."""
     if isinstance(evidence, LayerEvidence):
-        return {(evidence.after, evidence.weight)}
+        return {(evidence.after, evidence.weight)}  # `after` is the ballot that the output lacks
     if isinstance(evidence, ReceiptEvidence):
         person = record.voters_by_key().get(evidence.receipt.key)
         return set() if person is None else {(evidence.receipt.key, person.weight)}

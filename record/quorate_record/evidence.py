@@ -1,5 +1,8 @@
 """Evidence: unforgeable proofs that a node or a trustee misbehaved, and their verification.
 
+A voter or a trustee writes evidence to a file, or an audit finds it in two copies of a record.
+`verify_evidence` judges it against a record, and names who is at fault. There are four kinds:
+
 - `layer`: a ballot before and after a layer, with the ephemeral key that links the two.
 - `receipt`: the nodes' signatures for a ballot.
 - `deposit`: a trustee's key shares that do not give the key.
@@ -102,7 +105,7 @@ class DepositEvidence:
 class EquivocationEvidence:
     """Two conflicting messages that the key `signer` has signed.
 
-    `objects` are the messages' definitions. Both are empty if the definition is the same.
+    `objects` has the JSON of each message's definition. Both are empty if the two are the same.
     """
 
     messages: tuple[bytes, bytes]
@@ -219,7 +222,7 @@ def slot_of(definition: Definition, message: bytes, signer: bytes = b"") -> Slot
     election_hash = definition.e
 
     # The slots of an acceptance and an announcement leave out the hash, so that two definitions
-    # with one id conflict.
+    # with one id conflict. The layout of each message is in `formats/signed_messages.py`.
     accepts_prefix = _ACCEPTS_TAG + election_id + election_hash
     if message.startswith(accepts_prefix):
         number_byte = message.removeprefix(accepts_prefix)[:1]
@@ -367,7 +370,7 @@ def _candidate_ballot_keys(evidence: LayerEvidence, record: Record) -> Iterator[
     if somebody cast a copy of the ballot, which decrypts only for its real owner.
     """
     if evidence.layer > 1:
-        yield b""
+        yield b""  # later layers are bound to no key
         return
     for row in record.rows:
         if row.ballot == evidence.before and row.weight == evidence.weight:

@@ -1,7 +1,11 @@
 """The documents of a general meeting: its terms, the draft of a vote, and a vote's entitled set.
 
-Each is canonical JSON that omits fields with their default, and officers sign its SHA-256. Members
-and voting cards are named by their numbers on the signed roll.
+The terms are the meeting's rules. A draft has a vote's questions. The entitled set is fixed when
+the vote opens, and says who may cast a ballot. An absent member may give a proxy to a *holder*, who
+casts that member's ballots with a *voting card*: an extra entry on the roll, with keys of its own.
+
+Each document is canonical JSON that omits fields with their default, and officers sign its SHA-256.
+Members and voting cards are named by their numbers on the signed roll.
 
 Rule 1: an entitled set has a member in person or by a card, never both.
 Rule 2: a card's holder is present in person, as a member or a guest, so proxies form no chains.
@@ -105,7 +109,7 @@ class _Document:
         fields.integer("version", VERSION, VERSION)
         document = cls._read(fields)
         fields.finish()
-        if document.written != written:
+        if document.written != written:  # this also refuses an unknown `audience` in the terms
             raise MemberError("object", "is not in canonical form; leave out default values")
         return document
 
@@ -354,7 +358,10 @@ class EntitledSet(_Document):
 
     @cached_property
     def voters(self) -> Mapping[int, int]:
-        """The members and cards that may cast a ballot: for each number, whose ballot it is."""
+        """The numbers that may cast a ballot, each with the member whose ballot it is.
+
+        A member who is present maps to themselves, and a voting card to its absent member.
+        """
         excluded = set(self.excluded)
         voters = {member: member for member in self.present if member not in excluded}
         for proxy in self.proxies:

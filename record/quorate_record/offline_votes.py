@@ -98,7 +98,10 @@ class Hands(NamedTuple):
 
     @property
     def voted(self) -> Headcount:
-        """The total of all hands. Without `heads` they are 0; without `weights` each weighs 1."""
+        """The total of all hands.
+
+        Without totals by `heads`, the number of voters is 0. Without `weights`, each hand weighs 1.
+        """
         return Headcount(sum(self.heads), sum(self.weights or self.heads))
 
     def exceeds(self, voting: Headcount) -> bool:

@@ -1,7 +1,13 @@
 """Checking the audit-log rows of one sealed election, and the history that follows from them.
 
-An election with an electorate has a log of its own, which starts with its announcement and holds no
-row about anything else. Only a meeting's vote has earlier rows: those of `is_preamble`.
+`ActionAuditor` replays the rows in order. It reports each row that breaks a rule, and builds an
+`ElectionHistory`: the end that is in force, the lost keys, the paper marks and so on. The kinds of
+rows are in `action_types.py`. The package's `__init__.py` defines *step*, *mark* and *electorate*.
+
+An election that uses the cluster's roll has the cluster's whole log, with rows about other things.
+An election with an electorate (`Definition.codes`) has a log of its own, which starts with its
+announcement and holds no row about anything else. Only a meeting's vote has earlier rows there:
+those that `is_preamble` accepts.
 """
 
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
@@ -39,8 +45,9 @@ _NO_STEP = b"-"
 class KeyLoss(NamedTuple):
     """A declaration that a trustee's key is lost, and that trustee `by` decrypts instead.
 
-    `id` is the id of the action `lost`. `message` is what the officer signed for it, and the
-    helpers sign its hash.
+    `layer` is the lost key's layer, and so also its trustee's number. `id` is the id of the action
+    `lost`, and `message` is what the officer signed for it. The helpers, who give trustee `by`
+    their shares of the key, sign the hash of that message.
     """
 
     layer: int
@@ -90,6 +97,7 @@ class ElectionHistory:
     """The days in force from the close until the decryption is overdue."""
     frozen: bool = False
     thawed: bool = False
+    """Whether officers have undone the roll's freeze, which `frozen` records."""
     announced: bytes = b""
     """The row of the announcement, or empty."""
     closed_us: int = 0
@@ -116,6 +124,7 @@ class ElectionHistory:
     pages: list[bytes] = field(default_factory=list[bytes])
     """The page hashes that officers have approved. The last one is in force."""
     notices: list[Action] = field(default_factory=list[Action])
+    """The rows with the texts that officers have posted on the ballot."""
     disputed: list[int] = field(default_factory=list[int])
     """The numbers of the entries whose members disown their ballots or their marks."""
     extensions: list[int] = field(default_factory=list[int])
@@ -173,7 +182,10 @@ def cluster_row_hash(what: str, payload: bytes) -> bytes:
 
 
 def is_preamble(definition: Definition, row: Action) -> bool:
-    """Return whether a row may precede the announcement in the log of a meeting's vote."""
+    """Return whether a row may precede the announcement in the log of a meeting's vote.
+
+    These are the signed rows with the meeting's terms and proxies, and the one that opens the vote.
+    """
     if definition.meeting is None or not row.signature:
         return False
     if row.what == "meeting":  # it names no meeting id; `audit.meeting` checks it by its hash
@@ -206,8 +218,9 @@ class ActionAuditor:
     which reads the row's fields, yields a reason for each violation, and updates `history`.
 
     Attributes:
-        steps: the hashes of the complete steps, from step 0. The list may grow.
-        cast: returns the board's ballot for a ballot key. That is empty if the key has cast none,
+        steps: the hashes of the complete steps: the board's at index 0, and then that of each
+            decrypted layer at its number. The list may grow.
+        cast: returns the board's ballot for a ballot key. It returns b"" if the key has cast none,
             and None if it is no voter's current key. In an electorate, replaced keys and the keys
             of marks count as a voter's.
         has_ballot: returns whether a voter number is on the board.
@@ -287,7 +300,7 @@ class ActionAuditor:
         layer = row.payload.get("layer")
         if not isinstance(layer, int) or not self._is_about_election(row):
             return ""
-        if row.what == "here" and len(self.steps) > layer:
+        if row.what == "here" and len(self.steps) > layer:  # the trustee objects to a loss
             return "comes after the layer was opened"
         if row.what == "lost":
             steps_before = self.steps[:layer]
@@ -296,7 +309,7 @@ class ActionAuditor:
         return ""
 
     def _check_row(self, row: Action) -> Iterator[str]:
-        """Yield the problems of any row. One about another election needs only its signature."""
+        """Yield a row's problems. A row about something else is not checked for its content."""
         if row.id:
             if row.id in self._used_ids:
                 yield "its id is already used"
@@ -537,11 +550,13 @@ class ActionAuditor:
 
         # A layer gets a second substitute only if the first one's key is lost too.
         history = self.history
-        if any(not history.active_losses(loss.by) for loss in history.active_losses(layer)):
+        earlier_substitutes = [loss.by for loss in history.active_losses(layer)]
+        if any(not history.active_losses(trustee) for trustee in earlier_substitutes):
             yield "declares a key lost that already has a substitute"
         officers_message = row.message(self._definition.cluster)
         history.losses.append(KeyLoss(layer, substitute, row.id, officers_message))
 
+        # Rebuilding a key takes the shares of this many trustees who still have their own keys.
         helpers_needed = self._definition.helpers
         lost_keys = {loss.layer for loss in history.losses if loss.id not in history.refuted_losses}
         if not helpers_needed or len(trustees) - len(lost_keys) < helpers_needed:
@@ -561,7 +576,10 @@ class ActionAuditor:
         self.history.refuted_losses.add(loss_id)
 
     def _apply_go_on(self, _: Action, fields: FieldReader) -> Iterator[str]:
-        """Record an override. One for the layer after the last allows the count."""
+        """Record an override: officers allow the next layer despite evidence or many losses.
+
+        An override for the layer after the last one allows the count.
+        """
         layer = fields.integer("layer", 1, len(self._definition.trustees) + 1)
         evidence = decode_entries(fields.array("evidence"), "hash", HASH_BYTES)
         step = fields.data("step", HASH_BYTES)

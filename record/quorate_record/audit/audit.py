@@ -1,11 +1,15 @@
 """The audit of one record, and witnessing its steps.
 
-The audit does not stop at the first problem. It reports every finding, and who is at fault for it.
+`audit` checks, in this order: that the record is of the election that the user named, the nodes'
+signatures, the roll, the board, the layers, the audit log, the announcement, and the count. It does
+not stop at the first problem. It reports every finding, and who is at fault for it. That comes from
+a `Coverage` (see `blame.py`): `coverage.board` names the nodes that signed the board, and `()`
+blames nobody. The package's `__init__.py` defines *step*, *head*, *mark* and *electorate*.
 
 A node checks an audit-log row by the steps of the tally that are complete when it arrives. A record
 does not say when a step was completed, but it gives bounds: a row that names a step's hash was
 written after that step, and the outcome names the length of the log when the last step was
-complete. Only rows that these bounds prove misplaced are reported, so an honest record has none.
+complete. `misplaced_rows` reports only what these bounds prove, so an honest record passes.
 
 To witness, an auditor named in the definition signs when they saw a published step. Voters check
 their ballots on the board, and again before the last layer is decrypted. Two witness signatures
@@ -74,6 +78,7 @@ def _ballot_problems(record: Record, row: BoardRow, person: RollEntry | None) ->
     if person is None or person.is_removed:
         yield f"number {row.number} is not on the roll"
         return
+    # A voter who is marked for paper loses their own key: only the key of the mark may cast.
     if row.key != record.marks.get(row.number, person.ballot_key):
         expected_key = "that of the paper mark" if row.number in record.marks else "the current key"
         yield f"the key is not {expected_key} of number {row.number}"
@@ -81,7 +86,7 @@ def _ballot_problems(record: Record, row: BoardRow, person: RollEntry | None) ->
     if row.weight != weight:
         yield f"number {row.number} has weight {weight}, not {row.weight}"
 
-    was_added_late = person.since >= definition.roll.count
+    was_added_late = person.since >= definition.roll.count  # after the roll's head in `definition`
     admits_late_voters = definition.late_roll or definition.codes
     allowed_weights = {weight_class.weight for weight_class in definition.classes}
     if definition.meeting:
@@ -102,7 +107,7 @@ def _ballot_problems(record: Record, row: BoardRow, person: RollEntry | None) ->
 def misplaced_rows(record: Record, steps: Sequence[bytes]) -> Iterator[tuple[int, str]]:
     """Yield the index of each audit log row that is too early or too late, and the reason."""
     step_numbers = {to_base64(step): number for number, step in enumerate(steps)}
-    # With nothing to open, the outcome names the log as of the board, which bounds no step.
+    # If no ballot was decrypted, the outcome has the log's length at the board, which is no bound.
     outcome = record.outcome if record.openings else None
     rows_when_all_opened = len(record.actions) if outcome is None else outcome.actions.count
 
@@ -114,13 +119,14 @@ def misplaced_rows(record: Record, steps: Sequence[bytes]) -> Iterator[tuple[int
         if index >= rows_when_all_opened:
             complete_layers = len(record.definition.trustees)
         layer = row.payload.get("layer")
-        step = step_numbers.get(str(row.payload.get("step")))
+        step = step_numbers.get(str(row.payload.get("step")))  # None if the row names no step
 
         if row.what == "differs" and not is_closed:
             yield index, "says that a ballot is missing from the board before voting has closed"
         if isinstance(layer, int):
             if row.what == "here" and layer <= complete_layers:
                 yield index, f"says that a lost key was found after layer {layer} was opened"
+            # A loss must name the last step that is complete, among those before its layer.
             if row.what == "lost" and step is not None and step < min(complete_layers, layer - 1):
                 yield index, "names an earlier step than the last complete one"
 
@@ -181,6 +187,7 @@ def _check_anchor(record: Record, election_hash: bytes, ca: bytes, report: Repor
             f"{len(definition.other_cas)} more, whose officers count as well"
         )
 
+    # A meeting's links carry the hash of its charter, which has the keys of all its secret votes.
     charter = Charter.of(definition)
     # A fingerprint is the first 20 bytes of a hash, which is enough against a second preimage.
     is_long_enough = len(election_hash) >= FINGERPRINT_BYTES
@@ -364,6 +371,8 @@ def _audit_actions(
     record: Record, steps: list[bytes], coverage: Coverage, report: Report
 ) -> ElectionHistory:
     """Check the audit log, also against the layers and the board. Return the election's history."""
+    # Later checks need the history at three lengths of the log: when the last layer was decrypted,
+    # at the last row that the nodes have signed, and at its end.
     rows_at_count = coverage.counted or len(record.actions)
     lengths = {rows_at_count, coverage.signed_actions, len(record.actions)}
     histories = _check_rows(record, steps, lengths, coverage, report)
@@ -386,7 +395,7 @@ def _audit_actions(
     if record.board is not None and not _ends_with_close(record, record.board.actions.count):
         report.add_finding(archive.BOARD, "was not made when the election closed", coverage.board)
     record.officers.used.update(row.by for row in record.actions)  # includes unsigned actions
-    if record.officers.unused:
+    if record.officers.unused:  # a record has only the certificates that its rows name
         report.add_finding(
             archive.CERTIFICATES, f"{record.officers.unused} of the certificates signed nothing"
         )

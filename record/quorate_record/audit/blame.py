@@ -1,5 +1,8 @@
 """Accountability: which signatures cover which data, and so who is to blame for an error in it.
 
+`signature_coverage` verifies the nodes' signatures on the board, the outcome and the final
+attestation. The other checks take from its result whom to name in a finding.
+
 Rule 1: nodes are accountable only as a majority, and only for what their signatures hash. The board
 covers all ballots, the roll and the actions up to the close. The outcome also covers the files of
 all layers and further actions. The final attestation covers all actions up to it.
@@ -17,7 +20,7 @@ from quorate_record.formats import archive, signed_messages
 from quorate_record.formats.signed_messages import Head, Signed, valid_signers
 
 Parties = tuple[str, ...]
-"""The names of those who are accountable, such as "node n1" or "trustee Ada"."""
+"""The names of those who are accountable, such as "node n1" or "trustee Ada". Empty is nobody."""
 _FILE_ACTIONS = frozenset({"differs", "disputed", "seen", "lost", "go-on"})
 """The rows that are checked against the board or a step (rule 3)."""
 
@@ -41,7 +44,7 @@ class Coverage:
     counted: int = 0
 
     def of_action(self, index: int, what: str) -> Parties:
-        """Return who is accountable for the row with index `place` and the action `what`."""
+        """Return who is accountable for the audit log's row at `index`, whose action is `what`."""
         if what in _FILE_ACTIONS:
             return self.outcome if index < self.counted else ()
         for length, signers in self.actions:
@@ -58,7 +61,7 @@ class Coverage:
 def signature_coverage(record: Record, step: bytes, report: Report) -> Coverage:
     """Return who is accountable for what, and report where the files differ from what was signed.
 
-    `step` is the hash of the last step, computed from this copy.
+    `step` is the hash of the last step, computed from this copy. It is empty before the board.
     """
     coverage = Coverage()
     log_rows = [action.written for action in record.actions]

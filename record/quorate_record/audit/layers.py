@@ -1,5 +1,10 @@
 """Checking the decryption mix net, layer by layer, for audits and for trustees' uploads.
 
+Trustee 1 decrypts layer 1 of the board's ballots, trustee 2 decrypts layer 2 of that output, and so
+on. For each weight, a trustee publishes the output list and a signed account (an `Opening`). If a
+key is lost, another trustee decrypts its layer as a *substitute*, and `Opening.by` then differs
+from the layer. *Helpers* are the trustees whose key shares rebuild the lost key.
+
 Rule 1: a trustee is accountable for what they signed: the input and output lists, the undecryptable
 ballots, the duplicates and the totals. They are not accountable for a file that was altered later.
 Rule 2: the record cannot show that a trustee decrypted honestly. Only voters can check that, each
@@ -150,6 +155,7 @@ def unauthorized_substitutions(
 
 def has_lost_key(record: Record, history: ElectionHistory, trustee: int, layer: int) -> bool:
     """Return whether a trustee cannot help with a layer, having lost their key before using it."""
+    # The format bars no trustee of a later layer from helping, even one with a declared loss.
     if trustee > layer or not history.active_losses(trustee):
         return False
     own_layer = openings_of_layer(record.openings, trustee)
@@ -178,7 +184,8 @@ def missing_overrides(
     openings = openings_in(record, steps)
     for layer in range(1, len(steps)):
         has_gone_on = layer + 1 < len(steps) or record.outcome is not None
-        # The override after the last layer can only come after that layer was decrypted.
+        # An override must precede the layer that it allows. That for the count follows the last
+        # layer, so it is looked for in the whole history.
         has_next_layer = layer < len(record.definition.trustees)
         overrides = history_at_count.overrides if has_next_layer else history.overrides
         is_allowed = any(override.layer == layer + 1 for override in overrides)
@@ -278,6 +285,7 @@ def check_next_layer(files: Mapping[str, bytes], layer: int) -> tuple[list[str],
 
 def election_history(record: Record, steps: Sequence[bytes]) -> ElectionHistory:
     """Return the history of an election whose audit log has already passed the audit."""
+    # The problems are ignored here, so the auditor needs no way to look up ballots.
     auditor = ActionAuditor(record.definition, record.officers, steps, lambda _: None)
     for _ in auditor.problems(record.actions):
         pass  # checking the rows builds the history

@@ -1,10 +1,15 @@
-"""Checking a vote's entitled set against the signed roll and the audit log.
+"""Checking a meeting vote's entitled set against the signed roll and the audit log.
+
+The *entitled set* lists who may cast a ballot in one vote: members who are present, and voting
+cards. A *card* is an extra entry on the roll, with which the holder of a proxy casts an absent
+member's ballot. A *guest* is a holder who is no member. The *terms* are the meeting's rules. All
+are described in `quorate_record.meetings`.
 
 `EntitledSet.read` refuses a set that has a member both in person and by a card, or by two cards.
 The checks here show that the set names its members and cards truthfully.
 
-Rule 1: everybody present or represented is a member on the roll, with that weight. No card is.
-Each guest is on it as a guest.
+Rule 1: everybody present or represented is a member on the roll, with the weight that the set
+states. No card is a member. Each guest is on the roll as a guest.
 Rule 2: each card is on the roll as a card of this meeting, and an officer has signed that it stands
 for this member, in the hands of this holder, and for nobody else.
 Rule 3: the totals, on which quorums and majorities rest, follow from the set and the roll.
@@ -112,7 +117,10 @@ def _group_of(number: int, find: Callable[[int], Standing | None]) -> str | None
 
 
 def log_problems(entitled: EntitledSet, vote: str, rows: Sequence[SignedRow]) -> Iterator[str]:
-    """Yield each violation of rules 2 and 4."""
+    """Yield a message unless officers have signed the set's hash and each card (rules 4 and 2).
+
+    `vote` is the vote's name.
+    """
     meeting_rows = _rows_up_to_opening(entitled, vote, rows)
     opening_fields: Mapping[str, object] = {}
     if meeting_rows:
@@ -122,18 +130,18 @@ def log_problems(entitled: EntitledSet, vote: str, rows: Sequence[SignedRow]) ->
         return
 
     # The rows' fields are unchecked JSON. `repr` makes any value hashable, and tells 1 from true.
-    links: dict[str, list[object]] = {}
+    links_by_card: dict[str, list[object]] = {}
     for what, fields in meeting_rows:
         if what == "meeting-proxy":
             link = fields.get("member"), fields.get("holder")
-            links.setdefault(repr(fields.get("card")), []).append(link)
+            links_by_card.setdefault(repr(fields.get("card")), []).append(link)
     for member, holder, card in entitled.proxies:
-        if links.get(repr(card)) != [(member, holder)]:
+        if links_by_card.get(repr(card)) != [(member, holder)]:
             yield f"no officer has signed that card {card} stands for member {member} alone"
 
 
 def revoked_proxies(entitled: EntitledSet, vote: str, rows: Sequence[SignedRow]) -> Iterator[str]:
-    """Yield each violation of rule 5."""
+    """Yield a message for each card that was revoked before the vote opened (rule 5)."""
     meeting_rows = _rows_up_to_opening(entitled, vote, rows)
     revoked = {
         repr(fields.get("card")) for what, fields in meeting_rows if what == "meeting-revoke"
@@ -144,13 +152,15 @@ def revoked_proxies(entitled: EntitledSet, vote: str, rows: Sequence[SignedRow])
 
 
 def terms_problems(definition: Definition, entitled: EntitledSet, written: bytes) -> Iterator[str]:
-    """Yield each violation of rule 6. `written` is the meeting's terms, as canonical JSON.
+    """Yield each way in which a vote departs from the terms (rule 6). `written` is their JSON.
 
     Fields that have no bearing on this vote are not read.
     """
     try:
+        # The wrapping object makes an error name `terms` if they are no JSON object.
         terms = FieldReader({"terms": from_json(written)}).mapping("terms")
-        limit = FieldReader({"max_proxies": 0, **terms}).integer("max_proxies", 0, MAX_PROXIES_HELD)
+        with_default = FieldReader({"max_proxies": 0, **terms})  # by default, no proxy is allowed
+        limit = with_default.integer("max_proxies", 0, MAX_PROXIES_HELD)
     except ValueError as error:
         yield str(error)
         return
@@ -186,7 +196,7 @@ def _encode_field(value: object) -> bytes:
 
 def are_last_terms(written: bytes, rows: Sequence[SignedRow]) -> bool:
     """Return whether each `meeting` row replaces the one before, and the last names these terms."""
-    terms_hash: object = ""
+    terms_hash: object = ""  # in base64url; the first row replaces nothing
     for what, fields in rows:
         if what != "meeting":
             continue

@@ -1,4 +1,9 @@
-"""The last part of an audit: recounting the decrypted ballots, and reporting progress."""
+"""The last part of an audit: recounting the decrypted ballots, and reporting progress.
+
+The *outcome* is the count that the nodes have published. The audit counts the last trustee's lists
+again, and must get the same bytes. The *final action* confirms or annuls the election. *Doubts* are
+ballots that the count lacks or may have wrongly; the report says if they could change a result.
+"""
 
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
@@ -152,6 +157,7 @@ def _find_motion_margins(result: Result, *, is_weight: bool) -> Iterator[tuple[i
 
     A double majority has two counts. If the motion failed, only those that it missed matter.
     """
+    # `result.heads` is the count with one vote each. It is None without a double majority.
     for count in missed_majorities(result) or (result, result.heads):
         if count is None or not count.needed:
             continue
@@ -187,7 +193,11 @@ def _describe_progress(record: Record, history: ElectionHistory, opened_layers: 
 
 
 def count_record(record: Record, history: ElectionHistory, actions: Head, step: bytes) -> Outcome:
-    """Count the opened ballots. `actions` and `step` are the outcome's fields of these names."""
+    """Count the decrypted ballots.
+
+    `actions` is the audit log's head when the last layer was decrypted, and `step` is that step's
+    hash. The outcome only repeats both.
+    """
     circumstances = tally.Circumstances(
         electorate=record.electorate(),
         voted=record.voted(),
@@ -261,18 +271,19 @@ def doubts_of(record: Record, history: ElectionHistory) -> Doubts:
     """
     cast_weights = {row.number: row.weight for row in record.rows}
     marked_numbers = record.marks.keys() & record.people.keys()
-    missing_weights = {
+    # The weights of the voters who are marked for paper, and have no ballot on the board.
+    missing_paper_weights = {
         number: record.definition.ballot_weight(number, record.people[number].weight)
         for number in marked_numbers - cast_weights.keys()
     }
 
     # A false mark takes a member's vote even if no paper is entered, so its weight counts too.
-    weights = cast_weights | missing_weights
+    weights = cast_weights | missing_paper_weights
     disputed = set(history.disputed)
     disputed_weight = sum(weights.get(number, 0) for number in disputed)
     return Doubts(
         withheld=withheld_ballots(record),
-        papers=Headcount(len(missing_weights), sum(missing_weights.values())),
+        papers=Headcount(len(missing_paper_weights), sum(missing_paper_weights.values())),
         is_paper_done=history.papers is not None,
         disputed=Headcount(len(disputed), disputed_weight),
         disputed_marks=len(disputed & record.marks.keys()),

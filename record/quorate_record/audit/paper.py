@@ -1,12 +1,14 @@
 """Checking paper marks against the electorate and the board.
 
-`audit.actions` checks the order of the marks in the audit log.
+A *mark* is an officer's row which says that a voter votes on paper. It names a new key, with which
+the paper ballot is cast under the voter's number. `audit.actions` checks the order of the marks in
+the audit log.
 
 Rule 1: a mark names a number that may vote here, and whose member has no keys of their own.
 Rule 2: its key is none that the electorate has or had. Only that key casts for the number.
 Rule 3: `paper-done` states how many marked numbers have a ballot on the board.
 
-Before the board, a record lacks the latecomers, so rules 1 and 2 wait for it.
+Before the board, a record lacks the voters who were added late, so rules 1 and 2 wait for it.
 """
 
 from collections import Counter
@@ -40,7 +42,7 @@ def paper_problems(
 def paper_report(record: Record, history: ElectionHistory) -> PaperReport:
     """Return the numbers of marks and paper ballots."""
     papers_by_weight = Counter(row.weight for row in record.rows if row.number in record.marks)
-    exposed = 0
+    exposed = 0  # online ballots of a weight that has papers, and too few online ones to hide in
     for weight in record.weights():
         online = len(record.cast[weight]) - papers_by_weight[weight]
         if papers_by_weight[weight] and online < enough_online(record.definition):

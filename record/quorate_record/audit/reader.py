@@ -1,6 +1,8 @@
 """The record reader: parses every file that it can, and reports a finding for each other one.
 
-Merkle roots are cached, because the audit often compares them with signed ones.
+The result is a `Record`, on which all other checks work. Reading verifies no signature of the
+election. A part is *intact* if this copy has the Merkle root that was stated for it. Roots are
+cached, because the audit often compares them.
 """
 
 from collections.abc import Callable, Mapping, Sequence
@@ -151,7 +153,10 @@ class Record:
         return not is_guest and not is_card_group(entry.group)
 
     def voters_by_key(self) -> dict[bytes, RollEntry]:
-        """Return the voters by ballot key. In an electorate, replaced and marks' keys count too."""
+        """Return the voters by ballot key.
+
+        In an electorate, a voter's replaced keys and the key of their paper mark count too.
+        """
         voters = {
             key: self.people[number] for number, key in self.marks.items() if number in self.people
         }

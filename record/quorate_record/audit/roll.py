@@ -1,5 +1,9 @@
 """Checking the signed roll or an electorate row by row, and comparing it with a list of voters.
 
+The roll is a log with two kinds of rows. A *batch* is a registrar's list of changes: voters who are
+added, changed or removed, or who get new keys (a `Reissue`). In the other kind, a voter replaces
+their own keys. `RollAuditor` replays the rows to find the voters, and yields the violations.
+
 Rule 1: a batch hashes the previous one and is signed by a registrar. Keys that a voter generated
 are signed by the old ballot key and by both new keys.
 Rule 2: a number is assigned once, no key appears twice, and nothing follows a voter's removal.
@@ -7,16 +11,18 @@ Rule 3: the definition names the head of the roll at the freeze. After that head
 are added and lost letters replaced. Replacements are limited in number, and never replace keys that
 a voter generated.
 
-An electorate has only batches, whose signatures cover its id. Its `group` is an entry's kind.
+An electorate is the roll of one election or meeting, and `Definition.codes` says that there is one.
+It has only batches, whose signatures cover its id. In place of a group, an entry has a *kind*:
+`member`, `own-keys`, `guest`, or the group of a meeting's voting cards.
 
 Rule 4: an entry keeps its kind, and keys of the kind `own-keys` are never replaced. Other keys may
 be replaced any number of times. In a meeting, a change brings back a removed entry that is no card.
 Rule 5: outside a meeting, the batches up to the definition's head only add entries, in ascending
 order of their numbers. At most `latecomers` follow, each with a weight of the definition's classes.
 
-The roll has a salted hash of each name. The salts are on the voters' letters and in the list that
-`quorate roll import --codes` wrote, so that list links numbers to names. The list is unsigned, so a
-difference blames nobody.
+The roll has a salted hash of each name. The salts are in the registrar's list, which
+`quorate roll import --codes` wrote, so that list links numbers to names. Only letters of earlier
+releases print the salt too. The list is unsigned, so a difference blames nobody.
 """
 
 import csv
@@ -137,7 +143,7 @@ class RollAuditor:
     def _check_row(self, index: int, row: bytes) -> Iterator[str]:
         """Check and apply one row: a registrar's batch, or a voter's new keys."""
         is_late = index >= self._definition.roll.count  # after the definition's head
-        if row.startswith(b'{"acts"'):
+        if row.startswith(b'{"acts"'):  # canonical JSON sorts its fields, so a batch begins so
             batch = FieldReader.read(from_json(row), _read_batch, "batch")
             yield from self._check_batch(batch, index)
             for change in map(parse_change, batch.acts):

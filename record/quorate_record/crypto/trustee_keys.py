@@ -6,7 +6,9 @@ shares. The signing key signs the trustee's work.
 The seed's backup code on paper has 52 characters from the alphabet of voters' codes, and a check
 character.
 
-Replicated secret sharing lets any t other trustees recover the opening key:
+Replicated secret sharing lets any t other trustees recover the opening key. t is
+`Definition.helpers`. A key's `owner` and the `holder` of shares are trustees' numbers, from 1. A
+share's index counts from 0. With three trustees t is 2, and each of the other two holds one share.
 
 Rule 1: of n trustees, t = n // 2 + 1 are needed. For each set of t - 1 other trustees there is one
 share that exactly these do not get. The key is the XOR of all shares. So t - 1 trustees always lack

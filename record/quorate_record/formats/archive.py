@@ -8,6 +8,9 @@ After the table of contents come, each as soon as it exists: `definition.json`, 
 and weight; `outcome.json`, `outcome-signatures.json`, `final.json` and `actions.jsonl`. An election
 with an electorate has `electorate.jsonl` in place of `roll.jsonl`, and after it, if it is a
 meeting's vote, `terms.json`.
+
+A layer is one trustee's decryption. Its list has the output ballots of one weight, and its account
+is the trustee's signed report on them: `layer-2/weight-1.list` and `layer-2/weight-1.json`.
 """
 
 import re

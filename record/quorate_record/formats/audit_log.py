@@ -4,8 +4,8 @@ Rule 1: an action's id is used once. The cluster's rows have no id, signer or si
 Rule 2: for an action that is not about a sealed election, the audit checks the signature but not
 the payload.
 Rule 3: a row attributes to an officer only what they signed. The exceptions are a few unsigned
-calls, whose rows have an id and an officer on the nodes' word alone. In a lab nobody has a
-certificate, and rows have only an id.
+calls, whose rows have an id and an officer on the nodes' word alone. In a lab, which is a cluster
+without certificates, rows have only an id.
 Rule 4: a row with an id may name the `officer` for whom a shared certificate acted. A signature
 covers that name.
 """

@@ -1,11 +1,12 @@
 """The three forms of a sealed ballot: its plaintext, its bulletin board row and its receipt.
 
-The plaintext is a tracker and a vote.
+The plaintext is a tracker and a vote: `{"tracker":"...","vote":[[0],[2,1]]}` answers two questions.
+The tracker is 32 characters by which the voter finds the ballot after decryption.
 
 Rule 1: it is canonical JSON, padded with spaces to the election's fixed length.
 Rule 2: the pseudorandom tracker comes first, so the order of the last list reveals nothing.
 Rule 3: any other plaintext is invalid. It is listed but not counted. Only in an election with paper
-may an answer be `SPOILT`.
+ballots may an answer be `SPOILT`, which is a number in place of the answer's list.
 
 The bulletin board has one row for each voter who voted, by voter number.
 

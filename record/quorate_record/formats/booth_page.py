@@ -1,7 +1,8 @@
 """The booth's page with its styles, icon and scripts inside, so that one request loads it.
 
-`<!-- include NAME -->` in `index.html` stands for a file. A page without that stays as it is. The
-result depends on the sources alone, so the page hash covers it.
+The booth is the voting page of a secret ballot. `<!-- include NAME -->` in its `index.html` stands
+for a file. A page without that stays as it is. The result depends on the sources alone, so the page
+hash that officers sign covers it; see `booth_manifest.py`.
 """
 
 import re

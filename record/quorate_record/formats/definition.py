@@ -1,5 +1,9 @@
 """The definition of a sealed election, which all parties sign before voting opens.
 
+It has the questions, the times, the rules and the parties' keys. `Definition.read` accepts only one
+encoding of each definition, and refuses fields that contradict each other. A *class* is the voters
+who have one weight. The ballots of each class are decrypted apart from the others.
+
 Rule 1: it never changes. Only the end may move, before it has passed, by an action in the audit
 log: to a later time, or to the present if the definition has `close_by_hand`.
 Rule 2: it names every party that the election depends on, with their keys: trustees, nodes and
@@ -7,9 +11,10 @@ auditors.
 Rule 3: its hash, the election hash, is on every letter as a fingerprint. A client encrypts a ballot
 for no other hash.
 Rule 4: all ballots are padded to one length, so that the length reveals nothing.
-Rule 5: in a meeting's vote, the entitled set says who may cast, and `groups` says who is a member.
-Rule 6: with `codes`, the election has its own electorate, or its meeting's. `roll` is then the head
-of that electorate.
+Rule 5: in a meeting's vote, the entitled set (see `meetings.py`) says who may cast, and `groups`
+says who is a member.
+Rule 6: if `codes` is empty, the cluster's roll says who may vote. Otherwise the election has an
+*electorate*: a signed list of voters of its own, or its meeting's. `roll` is then the head of that.
 """
 
 from base64 import b32decode, b32encode
@@ -52,11 +57,12 @@ def _longest_answer(question: Question) -> object:
     """Return an answer with the longest possible encoding."""
     count = len(question.choices)
     last_choices = range(count - question.max, count)  # the highest numbers are the longest
+    # A ranking is longest without ties, where each choice has a list of its own.
     if question.kind == "choosing":
         return list(last_choices)
     if question.kind == "ranking":
         return [[choice] for choice in last_choices]
-    # A choice without a score is written as -1, which is longer than a score of one digit.
+    # Scoring. A choice without a score is written as -1, which is longer than a score of one digit.
     is_unscored_longer = len(str(question.best)) < len("-1")
     scored = question.min if is_unscored_longer else question.max
     return [question.best] * scored + [-1] * (count - scored)
@@ -212,11 +218,14 @@ class Definition:
     by_heads: bool = False
     """Whether every ballot has weight 1, whatever the roll says. A meeting has its own flag."""
     codes: str = ""
-    """The kind of codes, if it has an electorate. `late_roll` and `reissues` are then unused."""
+    """With an electorate, whether voters' codes are for this election only, or lasting. Else empty.
+
+    An election with an electorate does not use `late_roll` and `reissues`.
+    """
     latecomers: int = 0
     """How many entries may be added to the electorate."""
     audience: bytes = b""
-    """The hash of the read token if the election is for members only, or else empty."""
+    """If only members may read the election, the hash of the token for that. Otherwise empty."""
     officers_see_voters: bool = False
     paper_s: int = 0
     """How long after the end paper ballots are taken; 0 allows none. Paper needs an electorate."""
@@ -244,6 +253,7 @@ class Definition:
             return WEIGHTS_VERSION
         has_rules_field = self.description or self.close_by_hand or self.key_holder or self.meeting
         if has_rules_field or any(question.version > 1 for question in self.questions):
+            # Version 2 differs from version 1 only by `other_cas`.
             return RULES_VERSION
         return 2 if self.other_cas else 1
 
@@ -298,7 +308,7 @@ class Definition:
         return f"{weight:,}"
 
     def withheld(self, cast: Mapping[int, int]) -> list[int]:
-        """Return the weights that stay sealed, given the number of ballots of each."""
+        """Return the weights that stay sealed. `cast` has the number of ballots of each weight."""
         least = self.min_cast if self.small == "withhold" else 1
         return sorted(weight for weight, ballots in cast.items() if 0 < ballots < least)
 

@@ -8,6 +8,9 @@ This is no JavaScript parser. It accepts these forms at the start of a line, and
     import { a, b as c } from "./x.js";      import * as x from "./x.js";      import "./x.js";
     export const a = ...      export [async] function a ...      export class A ...
 
+Each imported module becomes a function, `$define("x.js", () => { ...; return { a }; })`, and an
+import from it becomes `const { a } = $exports["x.js"]`. The *entry* module comes last, unwrapped.
+
 Rule 1. Modules run in the browser's order: depth first, each once.
 Rule 2. In an import cycle, a name is set once its module has run. Use it only within functions.
 Rule 3. Only the entry module may have a top-level `await`.
@@ -88,6 +91,7 @@ def classic_scripts(entry: str, files: Mapping[str, bytes]) -> list[str]:
     first_import = _IMPORT.search(files[entry].decode())
     if first_import is None:
         return [text]
+    # Cut the bundle after the first imported module, at the heading of the next one.
     first_module = _resolve(entry, first_import["address"])
     start = text.index(f'$define("{first_module}"')
     end = text.index(_HEADING, start)

@@ -80,7 +80,10 @@ def _other_trustees(definition: Definition, owner: int) -> list[int]:
 
 
 def excluded_sets(definition: Definition, owner: int) -> list[tuple[int, ...]]:
-    """Return, for each share of a trustee's key, the trustees who do not get it."""
+    """Return, for each share of a trustee's key, the trustees who do not get it.
+
+    For trustee 1 of 3 that is `[(2,), (3,)]`: there are two shares, and each other lacks one.
+    """
     return list(combinations(_other_trustees(definition, owner), definition.helpers - 1))
 
 

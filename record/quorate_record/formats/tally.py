@@ -9,7 +9,8 @@ The outcome is the count of the decrypted ballots:
 Rule 1: a tracker that appears with different votes, or in two weights, counts each time and is
 listed. Copying a tracker therefore cannot cancel a vote.
 Rule 2: invalid ballots are listed, so that anybody can see why they are invalid.
-Rule 3: ties are broken by a lot that is seeded with E and unknown before the last ballot.
+Rule 3: ties are broken by a lot that is seeded with the election hash, and that is unknown before
+the last ballot.
 Rule 4: the outcome is provisional until an action confirms or annuls it. The first such action
 counts.
 Rule 5: every ballot on the board counts towards a quorum. One that is invalid, withheld or lost in
@@ -291,7 +292,8 @@ def tally(
     layer was decrypted, and that step's hash.
     """
     questions = definition.questions
-    # A profile has the total of each distinct answer: as its question counts, and by heads.
+    # For each question, a profile maps each distinct answer to its total. `profiles` add up weights
+    # if the question is weighted. `head_profiles` always count each ballot as 1.
     profiles = [defaultdict[bytes, int](int) for _ in questions]
     head_profiles = [defaultdict[bytes, int](int) for _ in questions]
     trackers: Counter[str] = Counter()

@@ -1,5 +1,9 @@
 """A trustee's step of the mix net: decrypting one layer, for all weights together.
 
+A trustee's program reads an `AuditedRecord`, and calls `require_ready`, `begin` and `open_ballots`.
+The *signing log* is the trustee's local file of what their key has done; see `session.py`. A *loss*
+is the declaration that a trustee's key is lost; see `key_recovery.py`.
+
 `require_ready` checks the conditions for decrypting, or for releasing key shares:
 
 Rule 1: the record passes the audit, it is this layer's turn, and the election is not annulled.
@@ -7,8 +11,9 @@ Rule 2: the definition's waits have passed: for the board before the first layer
 list before the last layer, and for a declared loss before its shares are used. A wait starts when
 the trustee first saw the item, by their own clock. It starts earlier if two auditors witnessed the
 step earlier, but never before the close.
-Rule 3: the trustee knows of no evidence against a trustee, no missing ballot with a majority's
-receipt, and no `differs` row, unless an officers' override lists it.
+Rule 3: the trustee knows of no evidence against a trustee, and of no ballot that is missing from
+the board despite a majority's receipt or a node's `differs` row. An officers' override that lists
+the evidence lifts this.
 Rule 4: if the previous layer dropped many ballots, officers have given an override.
 
 `begin` and `open_ballots` keep a key from being used as a decryption oracle:
@@ -73,7 +78,7 @@ class AuditedRecord:
 
     @property
     def turn(self) -> int:
-        """The next layer to decrypt: 0 before the board, and one more than the last after it."""
+        """The next layer to decrypt: 0 before the board, and the last plus 1 once all are done."""
         return len(self.steps)
 
     @property
@@ -188,6 +193,8 @@ def _find_obstacles(
 def _blocking_party(audited: AuditedRecord, evidence: Evidence) -> str:
     """Return the parties at fault if the evidence blocks decryption (rule 3), or ""."""
     parties = verify_evidence(evidence, audited.record).parties
+    # A receipt blocks only if a majority signed it: only then was its ballot cast. Other evidence
+    # blocks only if it is against a trustee.
     if isinstance(evidence, ReceiptEvidence):
         definition = audited.record.definition
         if len(evidence.receipt.signers(definition)) < definition.majority:
@@ -213,6 +220,7 @@ def _start_waits(context: DecryptionContext, layer: int, loss: KeyLoss | None) -
     since_us = _first_seen_us(context, step)
     witness_times_us = audited.seen_us(step)
     if len(witness_times_us) >= _MIN_WITNESSES:
+        # The time by which two auditors had seen the step, but not before the close.
         witnessed_us = max(witness_times_us[_MIN_WITNESSES - 1], audited.history.closed_us)
         since_us = min(since_us, witnessed_us)
     until_us = since_us + wait_s(definition, layer) * SECOND_US
@@ -275,6 +283,7 @@ def begin(
                 "opening (--paper), or confirm that it opened nothing (--never-opened)"
             )
         statement = signed_messages.never_opened(session.definition().e, session.number)
+        # "word" is the stored name of the entry: the trustee's word that nothing was decrypted.
         session.signing_log.record_once("word", session.keys.signing.sign(statement))
 
     if session.signing_log.record_once(log_key, step) != step:

@@ -153,7 +153,10 @@ class KeyFile(TrusteeFile):
 
     @property
     def locked_seed(self) -> bytes:
-        """The salt and the encrypted seed, without the authentication tag; see `unlock_seed`."""
+        """The salt and the encrypted seed, for the printed key sheet; see `unlock_seed`.
+
+        It leaves out the authentication tag.
+        """
         return self.salt + self.sealed[:-_TAG_BYTES]
 
     def has_passphrase(self) -> bool:

@@ -1,5 +1,7 @@
 """The rules of the relay, the cluster's mailbox through which trustees exchange their files.
 
+A node calls `relayed_name` for each file that a trustee sends. `files.py` lists the kinds of files.
+
 Rule 1: a trustee can send only files of their own, for this election. Each is parsed in full, so a
 key file or a ballot that is sent by mistake is refused.
 Rule 2: a name is a file's kind, with its layer if it has one. A trustee has one file of each name,

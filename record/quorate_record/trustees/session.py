@@ -5,8 +5,9 @@ The signing log is a write-ahead record of what a key has signed or begun:
 Rule 1: an entry is written once. Repeating an operation returns the stored bytes, and a conflicting
 operation is refused.
 Rule 2: an entry is synced to disk before its operation takes effect.
-Rule 3: a log without `MADE` belongs to a second copy of the key: it was restored from paper, or the
-log was lost. Such a log does not know what the first copy did.
+Rule 3: the log of the machine that generated the keys has the entry `MADE`. A log without it
+belongs to a second copy of the key: that was restored from paper, or the log was lost. Such a log
+does not know what the first copy did.
 
 Setup is to accept the definition, and then to check all acceptances:
 
@@ -218,6 +219,7 @@ def check(session: TrusteeSession, accepted: AllAccepted) -> Checked:
     if accept(session, definition).accept not in accepted.accepts:
         raise RefusedError("your own acceptance is not the one that you made: who has your key?")
 
+    # Rule 6: the trustee's own key must decrypt what is encrypted to it in the definition.
     opening_key = definition.trustees[number - 1].opening_key
     info = hpke.key_test_info(definition.e, number)
     box = hpke.seal(opening_key, info, _TEST_MESSAGE, ephemeral=secrets.token_bytes(32))

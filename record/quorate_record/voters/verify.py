@@ -1,7 +1,8 @@
 """Individual verification: finding a voter's ballot on the board, in every list and in the count.
 
-The search runs on the whole record, locally, so no server learns which ballot is the voter's. The
-voter number comes from the letter, which exposes a ballot file made with somebody else's key.
+A `BallotFile` gives the ballot's bytes at every layer, so each can be looked up in its list. The
+search runs on the whole record, locally, so no server learns which ballot is the voter's. The voter
+types their number from their letter, which exposes a ballot file made with somebody else's key.
 """
 
 from collections.abc import Iterator
@@ -31,7 +32,7 @@ def parse_voter_number(text: str) -> int:
 
 
 class CheckState(StrEnum):
-    """The result of one check."""
+    """The result of one check. FOUND passes, MISSING fails, and NOT_YET needs a later record."""
 
     FOUND = "found"
     NOT_YET = "not yet"
