@@ -1,4 +1,10 @@
-"""Sealed voting: fetching an election, sealing and casting ballots, and fetching the record."""
+"""Sealed voting: fetching an election, sealing and casting ballots, and fetching the record.
+
+To *seal* a ballot is to encrypt it for the trustees. A voter calls `get_sealed_election`, then
+`seal_vote`, which writes a ballot file, and then `cast_sealed`, which sends it. The ballot is cast
+once a majority of the nodes has signed for it; see `quorum.py`. The *profile* is the client's
+`cluster.toml`, which lists the nodes.
+"""
 
 import os
 from collections.abc import Callable, Mapping, Sequence
@@ -330,6 +336,7 @@ class SealedVotingApi(RollApi):
     ) -> SealedCast:
         """Return the result that one node's response proves, or else ask every node."""
         evaluator = QuorumEvaluator(ballot, self._configured_nodes)
+        # One node's refusal proves nothing. Its receipt may, if it has a majority's signatures.
         if not response.refused_because:
             evaluator.add_response(_ANY_NODE, response)
 

@@ -1,12 +1,17 @@
 """Builds a sealed election's definition from the officer's file, roll, nodes and trustees.
 
+The officer's file gives a *plain* definition, with the questions and times that any election has,
+and `SealedTerms`. This module adds the parties' keys and a *class* for each weight, with its number
+of voters. The roll is the cluster's signed log of voters, and its *head* is its length and Merkle
+root. An *electorate* is such a log for one election. `setup.py` fetches the facts from the cluster.
+
 Rule 1. The roll is replayed from its log, up to the head that the definition names. So anyone with
         the log gets the same numbers.
 Rule 2. An election that would reveal how somebody voted, such as by a rare weight, is refused,
         unless its officer has chosen to count every ballot.
 Rule 3. Ballots are mixed apart by weight only if a question uses the weights.
-Rule 4. With an electorate, the numbers are those of the voters who get an entry. Its head replaces
-        the roll's once it is written.
+Rule 4. With an electorate, the classes count the voters who get an entry in it. Once it is written,
+        the caller replaces the definition's `roll` by the electorate's head.
 """
 
 import math
@@ -179,10 +184,12 @@ def _add_weights(
     may_have_weights = has_electorate or set(voters_by_weight) != {1}
     weights_may_differ = len(voters_by_weight) > 1 or (has_electorate and bool(voters_by_weight))
 
+    # A sealed question is weighted unless it says otherwise, so write each question's rule out.
     questions = definition.questions
     if may_have_weights and not plain.weighted:
         questions = _state_weighting(questions, plain)
 
+    # `_check_weights` refuses weights on the roll unless the officer has said whether they count.
     is_weighting_stated = plain.states_weighting or plain.weighted or written.ignores_weights
     by_heads = is_weighting_stated and weights_may_differ and not needs_weights(questions)
     if by_heads:  # no question uses the weights, so all ballots are mixed together
@@ -212,7 +219,7 @@ def _add_electorate(
     return replace(
         definition,
         audience=hash_read_token(read_token) if plain.audience == MEMBERS else b"",
-        by_heads=False,
+        by_heads=False,  # an electorate's entries have weight 1 instead
         codes=plain.codes or LASTING_CODES,
         latecomers=latecomers,
         officers_see_voters=plain.officers_see_voters,
@@ -252,6 +259,7 @@ def build_secret_vote(  # noqa: PLR0913 - a released signature
     has_weights = members.weight != members.voters
     if has_weights and not asked.weighted:
         questions = _state_weighting(questions, asked)
+    # `entitled.weights` lists only the weights that are not 1.
     by_heads = bool(entitled.weights) and not needs_weights(questions)
     meeting = MeetingVote(charter.chair, entitled, by_heads)
     classes = weight_classes(meeting.weight_of(number) for number in entitled.voters)

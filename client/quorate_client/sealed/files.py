@@ -58,7 +58,7 @@ def save_new_ballot(path: Path, ballot: BallotFile) -> None:
     is_new = os.fstat(file.descriptor).st_size == 0
     try:
         if is_new:
-            file.allow_replacing()
+            file.allow_replacing()  # on Windows this closes the file, so that it can be replaced
             write_file(target, ballot.written)
     except LocalError:
         file.delete()
@@ -101,7 +101,7 @@ class Envelope:
             key=self.key,
             ballot=self.ballot,
             signature=self.signature,
-            knows_deletion=True,
+            knows_deletion=True,  # this client understands the outcome ELECTION_DELETED
         )
 
 

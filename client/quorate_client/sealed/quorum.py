@@ -3,6 +3,10 @@
 A single node could hide the end of a record, misreport a weight or drop a ballot. So these calls
 ask node after node until enough agree. A silent node costs HEDGE_DELAY_S before the next is asked
 too. That is safe, because every node gets the same request.
+
+`QuorumCall` does the asking. `QuorumEvaluator` decides what the responses to a ballot prove. The
+*profile* is the client's `cluster.toml`. Its endpoints are known to be different nodes, unlike the
+further ones that nodes advertise. A failure is *definite* if the request was certainly not applied.
 """
 
 import asyncio
@@ -40,8 +44,8 @@ MAX_PAUSE_S = 2.0
 MAX_COMPARE_TIMEOUT_S = 5.0  # for each node, when all are asked for the record's hash
 STRAGGLERS_S = 2.0  # how long to wait for the other nodes once a majority has the record
 
-Q = TypeVar("Q")
-A = TypeVar("A")
+Q = TypeVar("Q")  # a request
+A = TypeVar("A")  # its response
 
 
 class QuorumCall(Generic[Q, A]):
@@ -80,6 +84,7 @@ class QuorumCall(Generic[Q, A]):
                     return True
                 pause_s = min(2 * pause_s, MAX_PAUSE_S)
 
+            # The time is up. The attempts in flight end now too, with a response or an error.
             if not self._in_flight:
                 return False
             finished, _ = await asyncio.wait(self._in_flight, timeout=GRACE_PERIOD_S)
@@ -201,7 +206,11 @@ class SealedCast:
 
 
 def quorum_size(nodes: Collection[str], definition: Definition) -> int:
-    """Return how many of the profile's `nodes` must agree; see `QuorumEvaluator`, rule 3."""
+    """Return how many of the profile's `nodes` must agree on a refusal or a weight.
+
+    That is a majority of the election's nodes, or of the profile's if it names fewer. If it names
+    too few even for the election's majority, that majority stands. See `QuorumEvaluator`, rule 3.
+    """
     if len(nodes) < definition.majority:
         return definition.majority
     return min(definition.majority, len(nodes) // 2 + 1)
@@ -233,7 +242,7 @@ class QuorumEvaluator:
             self._counted_nodes = frozenset(nodes)
         self._majority = quorum_size(nodes, self._definition)
         self._refusals: dict[str, SealedCast] = {}  # by endpoint
-        self._is_accepted = receipt is not None
+        self._is_accepted = receipt is not None  # some node says so, even if none has signed
         self.unproven_claim = ""
         """The last claim that was not proven, and which node made it."""
 

@@ -1,7 +1,13 @@
 """Officers' and trustees' calls for sealed elections: setup, and uploading openings.
 
-An action's id is derived from its content, so every step is idempotent. It may be repeated on any
-machine until it is known to be done.
+A registrar builds the definition with `define_sealed`, and calls `freeze_roll` unless the election
+has its own list of voters, an *electorate*. Once all trustees have accepted the definition,
+`announce_sealed` announces it. After the close, `put_opening` uploads each trustee's *opening*, the
+result of decrypting their layer. A meeting uses `make_charter` once, to fix its keys, and
+`define_secret_vote` for each vote.
+
+`submit_action_once` derives an action's id from its content, so these steps are idempotent. They
+may be repeated on any machine until they are known to be done.
 """
 
 import time
@@ -430,9 +436,11 @@ class SealedAdminApi(AuditLogApi, RollApi, AdminApi):
     ) -> T:
         """Send a stream to one node after another, until one has accepted it.
 
-        `send` takes a channel and the seconds that are left. `extra_s` adds to the timeout.
+        `send` takes a channel and the seconds that are left. `extra_s` adds to the minimum timeout.
         """
-        await self.get_roll_head()  # a stream is not hedged, so first find a node that answers
+        # An upload waits for one node at a time. This quick call finds one that answers, and
+        # `route.health` may then prefer it.
+        await self.get_roll_head()
         deadline = time.monotonic() + max(self._timeout_s, MIN_UPLOAD_TIMEOUT_S + extra_s)
         untried = list(route.health.endpoints)
         all_definite = True

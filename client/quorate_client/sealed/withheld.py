@@ -51,6 +51,7 @@ def apply_doubts(
 
     Fetch `details` and `sealed` after the publication's result, so that they are not older.
     """
+    # `missing` is about the voters who are marked for paper, and whose paper was not entered.
     missing = details.election.paper.missing
     doubts = replace(
         _count_withheld(publication, sealed) if sealed else Doubts(),

@@ -12,4 +12,13 @@ Start with the first two modules, which do the retries and the failover.
     tls.py            Loads and checks certificates.
     diagnosis.py      Finds out why a connection failed.
     trace.py          Records which nodes a call went to.
+
+These words are used throughout:
+
+- An *endpoint* is a node's address, as HOST:PORT. The *profile* (`cluster.toml`) lists them.
+- An *attempt* is one request to one endpoint. A *round* makes an attempt at every endpoint.
+- To *hedge* is to start an attempt at another endpoint while the first is still silent.
+- A failure is *definite* if the request was certainly not applied, and otherwise *indefinite*.
+  Callers get NotDone for the first and Unknown for the second.
+- A *rejection* is an error that every node would give, so that no other node is tried.
 """

@@ -1,7 +1,11 @@
 """Automatic batching: concurrent calls to one node share a stream (`quorate.v1.BatchService`).
 
-This lies below `call.py`, where it replaces the unary call of one attempt. So deadlines, hedging,
-failover and request ids are the same either way.
+A *unary* call is gRPC's ordinary one, with one request and one response. This module lies below
+`call.py`, where it replaces the unary call of one attempt. So deadlines, hedging, failover and
+request ids are the same either way.
+
+`Batcher.call` queues a request and waits for its answer. Each stream has two tasks: `_write` sends
+the queued requests, and `_run_stream` hands each answer to its caller.
 
 Rule 1. A call never waits for others. A lone call is unary. A message carries the calls that have
         arrived while the previous message was written.
@@ -90,7 +94,11 @@ class _QueuedCall(NamedTuple):
 
 
 class Batcher:
-    """Batches the calls on one channel. Enter it for the duration of each call, unary or not."""
+    """Batches the calls on one channel.
+
+    Make each call, unary or not, inside `with batcher:`. That counts the calls in flight, which
+    shows whether a call is alone (rule 1).
+    """
 
     def __init__(self, channel: aio.Channel) -> None:
         self._channel = channel
@@ -215,6 +223,7 @@ class Batcher:
                 else:
                     await self._wake_writer.wait()
 
+            # This stream takes no more calls (rule 4), but its answers are still read.
             self._accepting_task = None
             if self._queue or sent_count >= BUSY_CALLS:
                 self._open_stream()

@@ -59,7 +59,8 @@ _REASONS = {
     ),
 }
 _NO_SUCH_METHOD = "this node has no such method"  # the nodes' wording since version 0.1
-_FOR_OLD_CLIENTS = ", and Quorate 0.4 or newer"  # ends a NOT_FOUND; this client is new enough
+# Nodes end some NOT_FOUND texts with this advice. It is cut off, since this client is new enough.
+_FOR_OLD_CLIENTS = ", and Quorate 0.4 or newer"
 # gRPC has no status code for an oversized message, so its text is matched.
 _REQUEST_TOO_LARGE = re.compile("SERVER: .{1,99} larger than max")
 _ANSWER_TOO_LARGE = re.compile("CLIENT: .{1,99} larger than max")
@@ -75,7 +76,8 @@ class Call:
 
     It may send several requests (log in, cast, log in again, cast again). Once a mutating request
     may have been applied, the call can no longer fail definitely. Nor can a `repeated` call,
-    because the original may have been applied. `pace` is awaited before each request.
+    because the original may have been applied. `pace` is awaited before each request, and may delay
+    it.
     """
 
     def __init__(
@@ -93,7 +95,10 @@ class Call:
         self._indefinite = repeated  # whether a request with this id may have been applied
         self.request_id = request_id
         self.may_still_apply = False
-        """Whether an attempt of this call may still be applied after the call ends."""
+        """Whether an attempt of this call got no clear answer, so that a node may yet apply it.
+
+        Unlike `_indefinite`, this leaves out the earlier calls with the same request id.
+        """
 
     async def run(  # noqa: PLR0913 - options by keyword
         self,
@@ -202,7 +207,8 @@ class Call:
     def _is_in_doubt(self, error: QuorateError, policy: RetryPolicy) -> bool:
         """Return whether the request may have been applied although it ended in `error`."""
         if isinstance(error, LocalError | InvalidRequest):
-            # Earlier calls would have failed the same way, so a repetition adds no doubt.
+            # An earlier call with this request id would have failed the same way. So only this
+            # call's own attempts can have been applied.
             return self.may_still_apply or policy.may_still_apply
         return policy.indefinite
 

@@ -89,7 +89,7 @@ class Lease:
 class ChannelPool:
     """The channels that share one TLS configuration, or None for plaintext.
 
-    `typed` means that a user typed the endpoints; see `diagnose`.
+    `typed` means that a user typed the endpoints, so that an unknown host name is their mistake.
     """
 
     def __init__(self, tls: Tls | None, *, typed: bool) -> None:

@@ -148,7 +148,8 @@ class Diagnosis:
 class TlsSettings:
     """The intended TLS connection, to a node that the CA in `authority` (PEM) certified.
 
-    `officer` says whether the client presents a certificate; `presented` is the one to test.
+    `officer` says whether the client presents an officer's certificate. `presented` has the files
+    of that certificate, if the diagnosis is to test whether the node accepts it.
     """
 
     authority: str

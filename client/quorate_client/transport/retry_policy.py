@@ -1,7 +1,8 @@
 """The retry policy: failover order, hedging, backoff and when to give up.
 
 It is pure. The driver (`call.py`) calls `next_step`, carries the step out and reports each
-attempt's result. Time and jitter are arguments, so a test can replay any run.
+attempt's result. Time and jitter are arguments, so a test can replay any run. `EndpointHealth`
+lasts for all calls of a client, and `RetryPolicy` for one. `__init__.py` defines the terms.
 
 Rule 1. No attempt or wait extends beyond the overall deadline.
 Rule 2. Hedging: after `hedge_delay_s` without a response, another endpoint is tried as well, and
@@ -69,7 +70,8 @@ class EndpointHealth:
     def hint(self, *leader: str) -> None:
         """Prefer the leader's endpoint, ignoring unknown ones.
 
-        Of several, choose the first that has not failed since it last responded.
+        A leader may have several endpoints. Choose the first that has not failed since it last
+        responded, or else the first of all.
         """
         known_endpoints = [endpoint for endpoint in leader if endpoint in self.endpoints]
         if known_endpoints:
@@ -100,7 +102,10 @@ class EndpointHealth:
         """Choose by rules 5 and 6 among `candidates` (at least one)."""
 
         def rank(endpoint: str) -> tuple[bool, bool, float]:
-            """Return a key that is smallest for the best endpoint."""
+            """Return a key that is smallest for the best endpoint.
+
+            It says whether it failed recently, whether it is not preferred, and when it failed.
+            """
             is_not_preferred = endpoint != self._preferred
             failed_at = self._failed_at.get(endpoint, -math.inf)
             if now - failed_at < FAILURE_PENALTY_S:
@@ -192,7 +197,7 @@ class RetryPolicy:
 
     @property
     def may_still_apply(self) -> bool:
-        """Whether an attempt of this call may yet be applied."""
+        """Like `indefinite`, but only for this call's attempts, and not those of earlier calls."""
         return self._has_lost_attempt or (self._mutates and bool(self._in_flight))
 
     def next_step(self, now: float, jitter: float) -> Step:

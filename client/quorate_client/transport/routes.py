@@ -24,6 +24,7 @@ from quorate_client.transport.tls import Tls, load_tls, profiles_by_ca
 from quorate_common.address import parse_address
 
 MEMBERS_KEY = "quorate-members"  # in a response's trailing metadata
+# A list of nodes is its version, then each node's name and endpoint: "7 n1=a:7000 n2=b:7000".
 _MEMBER_LIST = re.compile(r"(?P<version>\d{1,18})(?P<nodes>(?: [^ =]+=[^ =]+)+)", re.ASCII)
 
 
@@ -133,6 +134,7 @@ class Routes:
         endpoints = list(endpoints_by_name.values())
         random.shuffle(endpoints)  # so that not every client begins with the first node
         health = EndpointHealth(endpoints)
+        # A profile without a cluster id was made from addresses that the user typed.
         channels = ChannelPool(tls, typed=not self._profile.cluster_id)
         route = Route(health, channels, Discovery(endpoints_by_name, health))
 

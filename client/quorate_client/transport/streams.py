@@ -91,6 +91,7 @@ async def watch(
     while True:
         endpoint = route.health.best(untried, time.monotonic())
         untried.remove(endpoint)
+        # Whether another node is left that has never failed in this call.
         has_untried = any(other not in last_failures for other in untried)
         timeouts = _choose_timeouts(idle_timeout_s, timeout_s, has_untried=has_untried)
         failures: list[Failure] = []
@@ -201,7 +202,7 @@ class Items(Generic[Q, A, R]):
         self.sent = 0
         """How many items were sent, to any node."""
         self.in_doubt = 0
-        """How many items were sent to an abandoned node, which may still apply them."""
+        """How many items, from the first, went to an abandoned node, which may still apply them."""
 
     @property
     def all_answered(self) -> bool:
@@ -234,6 +235,7 @@ async def exchange(
     Raises what `watch` raises, but Unknown instead of NotDone once an item may have been sent.
     """
 
+    # Each node gets the items that are still unanswered.
     def begin(channel: aio.Channel) -> _Exchange[Q, A, R]:
         return _Exchange(method(channel)(), items)
 
