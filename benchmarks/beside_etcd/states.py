@@ -16,7 +16,7 @@ from quorate_proto.internal import command_pb2 as pb
 from quorate_proto.signing.roll import Add, batch_row
 from quorate_replication import Elections
 from quorate_replication.cluster_config import ClusterConfig, ClusterMember
-from quorate_replication.state.commands.sealed import stored_ballot
+from quorate_replication.state.commands.sealed_ballots import stored_ballot
 from quorate_replication.state.snapshot import dump
 from quorate_replication.storage.disk import OsDisk
 from support.cluster import LocalCluster, eventually

@@ -104,7 +104,7 @@ class RetentionTask:
     async def _expire(self, name: str) -> None:
         """Propose to replace an election's ballots by its result."""
         try:
-            kept_result = await self._results.to_keep(name, COUNT_TIMEOUT_S)
+            kept_result = await self._results.result_to_keep(name, COUNT_TIMEOUT_S)
         except (ClusterError, OSError) as error:  # the other elections need not wait for it
             log.debug("the deletion of %r has to wait: %s", name, error)
             return

@@ -63,7 +63,7 @@ UNIT_TESTED = {
         "match_index",
     ),
     "match-not-forgotten": (
-        test_pysyncobj_fixes.test_what_a_peer_had_before_its_connection_broke_is_not_counted_on,
+        test_pysyncobj_fixes.test_a_peers_match_index_is_reset_when_it_reconnects,
         "match_index",
     ),
     "proposal-of-any-term": (
@@ -83,7 +83,7 @@ UNIT_TESTED = {
         "sent(Vote) == []",
     ),
     "vote-counts-twice": (
-        test_leader_election.test_in_five_one_vote_repeated_is_one,
+        test_leader_election.test_a_repeated_vote_counts_once,
         "not member.member.raft.is_leader",
     ),
     "late-vote-unconfirmed": (
@@ -91,11 +91,11 @@ UNIT_TESTED = {
         "not member.member.raft.is_leader",
     ),
     "no-pre-vote": (
-        test_leader_election.test_a_member_that_was_cut_off_asks_before_it_disturbs,
+        test_leader_election.test_a_partitioned_member_sends_pre_votes_and_keeps_its_term,
         "term == 1",
     ),
     "config-in-effect-when-applied": (
-        test_membership.test_from_when_it_is_appended_the_new_majority_is_needed,
+        test_membership.test_a_configuration_sets_the_quorum_once_it_is_appended,
         "voters(member)",
     ),
     "dropped-config-stays": (
@@ -103,7 +103,7 @@ UNIT_TESTED = {
         'members(member) == ["n1", "n2", "n3"]',
     ),
     "replaced-counts-too-early": (
-        test_membership_catch_up.test_it_does_not_ask_before_old_candidates_have_given_up,
+        test_membership_catch_up.test_a_new_disk_waits_until_old_candidates_have_given_up,
         "sent(RequestReadIndex) == []",
     ),
     "replaced-counts-at-once": (
@@ -111,7 +111,7 @@ UNIT_TESTED = {
         "not own.counts",
     ),
     "empty-disk-counts": (
-        test_identity.test_a_member_that_asks_counts_once_every_other_member_has_welcomed_it,
+        test_identity.test_an_empty_disk_counts_once_every_other_member_has_welcomed_it,
         "not own.counts",
     ),
     "no-sync-at-start": (
@@ -119,7 +119,7 @@ UNIT_TESTED = {
         "inode.synced",
     ),
     "damage-ignored": (
-        test_wal_recovery.test_the_same_hole_behind_which_a_later_write_lies_is_corruption,
+        test_wal_recovery.test_a_hole_before_a_later_write_is_corruption,
         "pytest.raises(WalError)",
     ),
     "withdrawn-comes-back": (

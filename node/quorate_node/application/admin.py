@@ -141,7 +141,7 @@ class AdminApplication:
             await self.clock_checks.check_setting_back()
         if isinstance(action, Delete):
             # The result cannot be counted again without the ballots, so the command carries it.
-            kept_result = await self.results.to_keep(action.name, timeout_s)
+            kept_result = await self.results.result_to_keep(action.name, timeout_s)
             if isinstance(kept_result, Outcome):
                 return kept_result
             act.kept.CopyFrom(kept_result)
@@ -304,7 +304,7 @@ class AdminApplication:
         # create an election with one choice without --yes.
         return [warning for warning in warnings if warning.code != "one-choice"]
 
-    async def why_annulled_by(self, act: pb.Act) -> str:
+    async def explain_annulment(self, act: pb.Act) -> str:
         """Return the reason for the annulment of the election that an action is about."""
         action = parse_action(act.what, act.object)
         if isinstance(action, Setting | Erase | DropElectorate):

@@ -263,7 +263,7 @@ class MeetingApplication:
     ) -> tuple[Sequence[pb.RollCallVote], int]:
         """Return a page of a roll call, and its last member's number, or 0 if no page follows."""
         roll_call = await self._replica.read_latest(
-            lambda state: roll_call_of(state, name), timeout_s
+            lambda state: find_roll_call(state, name), timeout_s
         )
         # One key more than a page shows whether another page follows.
         member_keys = list(islice(roll_call.answers.keys_after(roll_call_key(after)), size + 1))
@@ -399,7 +399,7 @@ class _RollCall(NamedTuple):
         return pb.RollCallVote(member=member, vote=to_json(vote), on_paper=member in self.on_paper)
 
 
-def roll_call_of(state: Elections, name: str) -> _RollCall:
+def find_roll_call(state: Elections, name: str) -> _RollCall:
     """Return a vote's roll call, which is empty until the close. Raises Refusal."""
     if state.meetings.of_vote(name) is None:
         raise Refusal(grpc.StatusCode.NOT_FOUND, "no meeting has a vote of that name")

@@ -70,7 +70,7 @@ from quorate_replication.state.commands.decisions import withdrawn_from
 from quorate_replication.state.commands.deletion import check_deletion, expire_us, finish_us
 from quorate_replication.state.commands.electorates import elections_of
 from quorate_replication.state.commands.erasure import has_erased_ballot
-from quorate_replication.state.commands.sealed import may_vote
+from quorate_replication.state.commands.sealed_ballots import may_vote
 from quorate_replication.state.election import Election, Restore, holds
 from quorate_replication.state.paper import PaperTotals
 from quorate_replication.state.roll.voters import Voter, is_listed
@@ -627,7 +627,7 @@ class ResultQueries:
         left_s = timeout_s - (monotonic() - started)
         return await self._plain_result(view, left_s, unpublished=unpublished)
 
-    async def to_keep(self, name: str, timeout_s: float) -> KeptResult | ActOutcome:
+    async def result_to_keep(self, name: str, timeout_s: float) -> KeptResult | ActOutcome:
         """Return the result to keep when an election's ballots are deleted, or RESULT_TOO_LARGE.
 
         The result is empty where there is nothing to keep, as for an election that is not finished.

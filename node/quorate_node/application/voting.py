@@ -48,7 +48,7 @@ from quorate_replication.state.ballot_box import VoteError, read_vote
 from quorate_replication.state.ballot_box.simple import check_ballot_paper
 from quorate_replication.state.collections import Page
 from quorate_replication.state.commands.erasure import has_erased_ballot
-from quorate_replication.state.commands.sealed import precheck_ballot
+from quorate_replication.state.commands.sealed_ballots import precheck_ballot
 from quorate_replication.state.commands.voting import rejection_after_deletion
 from quorate_replication.state.election import Election
 from quorate_replication.state.quotas import Creators

@@ -46,7 +46,7 @@ from quorate_record.formats.tally import Opening, has_many_losses
 from quorate_replication import ClusterError, Elections, Outcome, Replica
 from quorate_replication.state.ballot_box.sealed import AcceptedBallot, SealedBox
 from quorate_replication.state.collections import SortedView
-from quorate_replication.state.commands.sealed import history_of
+from quorate_replication.state.commands.sealed_audit import history_of
 from quorate_replication.state.roll.voters import unpack
 
 log = logging.getLogger(__name__)

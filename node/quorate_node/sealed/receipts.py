@@ -44,7 +44,7 @@ from quorate_replication import ClusterError, Elections, Replica
 from quorate_replication.errors import disk_failure
 from quorate_replication.runtime import fail_stop, post, set_exception, set_result
 from quorate_replication.state.ballot_box.sealed import AcceptedBallot, CastBatch
-from quorate_replication.state.commands.sealed import stored_ballot
+from quorate_replication.state.commands.sealed_ballots import stored_ballot
 
 T = TypeVar("T")
 

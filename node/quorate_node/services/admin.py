@@ -95,7 +95,7 @@ class OfficeService(office_pb2_grpc.OfficeServiceServicer):
         if outcome is Outcome.ACCEPTED:
             add_warnings(reply, await self._application.action_warnings(act))
         if outcome in (Outcome.ANNULLED, Outcome.ELECTION_ANNULLED):
-            reply.annulled_because = await self._application.why_annulled_by(act)
+            reply.annulled_because = await self._application.explain_annulment(act)
         if outcome is Outcome.ACT_REFUSED:
             reply.refused_because = await self._application.explain_refusal(act)
         if outcome in _CLOCK_REJECTIONS and self._application.clock_checks.cluster_is_ahead():

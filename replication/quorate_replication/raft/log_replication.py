@@ -71,7 +71,7 @@ MAX_MESSAGE_BYTES = 512 * 1024
 MAX_MESSAGE_ENTRIES = 4096
 MAX_INFLIGHT_BYTES = 4 << 20
 """The window of unacknowledged entries for each follower (rule 1)."""
-ENTRY_OVERHEAD_BYTES = 64
+ENTRY_ALLOWANCE_BYTES = 64
 """What an entry counts for in these limits, besides its command."""
 COMMIT_LAG_S = 0.01
 """The longest that the news of a commit waits for entries to travel with (rule 3)."""
@@ -227,7 +227,7 @@ def _take_entries(log: list[Entry], start: int) -> tuple[tuple[Entry, ...], int]
     size = 0
     end = start
     while end < len(log) and size < MAX_MESSAGE_BYTES and end - start < MAX_MESSAGE_ENTRIES:
-        size += len(log[end].command) + ENTRY_OVERHEAD_BYTES
+        size += len(log[end].command) + ENTRY_ALLOWANCE_BYTES
         end += 1
     return tuple(log[start:end]), size
 

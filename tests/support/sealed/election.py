@@ -26,7 +26,7 @@ from quorate_replication.state.ballot_box.sealed import (
     Attested,
     is_signed_by_voter,
 )
-from quorate_replication.state.commands.sealed import history_of
+from quorate_replication.state.commands.sealed_audit import history_of
 from quorate_replication.state.outcome import Outcome
 from support.sealed.memory_cluster import ENDS, VOTERS, Town
 from support.sealed.people import authority, officer, public, seed

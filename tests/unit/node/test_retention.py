@@ -28,7 +28,7 @@ class Node:
         self.replica.read.side_effect = lambda query: query(self.machine.state)
         self.replica.propose.side_effect = lambda command, _: self.machine.do(command, at_us=now_us)
         self.clock = Mock(reading_us=lambda: now_us, clock_is_sane=lambda: True)
-        self.results = Mock(to_keep=AsyncMock(return_value=KeptResult()))
+        self.results = Mock(result_to_keep=AsyncMock(return_value=KeptResult()))
 
     async def run_two_rounds(self):
         """Run the task, and return the names of the elections that it proposed to delete."""
@@ -80,12 +80,12 @@ async def test_a_node_with_a_skewed_clock_proposes_nothing(cluster_us):
 
 async def test_an_election_whose_result_is_too_large_keeps_its_ballots(caplog):
     node = Node(DUE)
-    node.results.to_keep.side_effect = [Outcome.RESULT_TOO_LARGE, KeptResult()]
+    node.results.result_to_keep.side_effect = [Outcome.RESULT_TOO_LARGE, KeptResult()]
     assert await node.run_two_rounds() == ["b"]
     assert caplog.text.count("the ballots of 'a' stay") == 1
 
 
 async def test_an_election_that_is_still_being_counted_delays_no_other():
     node = Node(DUE)
-    node.results.to_keep.side_effect = [NotCommitted("counting"), KeptResult(), KeptResult()]
+    node.results.result_to_keep.side_effect = [NotCommitted("counting"), KeptResult(), KeptResult()]
     assert await node.run_two_rounds() == ["b", "a"]

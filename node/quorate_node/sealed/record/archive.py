@@ -34,7 +34,8 @@ from quorate_replication import Elections, Replica
 from quorate_replication.state.audit_log import FrozenAuditLog
 from quorate_replication.state.ballot_box.sealed import SealedBox
 from quorate_replication.state.election import Deletion
-from quorate_replication.state.roll.signed import FrozenRollLog, Signer
+from quorate_replication.state.roll.signed import FrozenRollLog
+from quorate_replication.state.roll.signers import Signer
 
 MAX_CACHED_RECORDS = 100
 """The most recently requested records stay on disk."""

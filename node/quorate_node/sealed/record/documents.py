@@ -30,7 +30,7 @@ from quorate_record.formats.tally import Opening
 from quorate_replication import Elections, Replica
 from quorate_replication.state.ballot_box.sealed import SIGNATURE_BYTES, SealedBox
 from quorate_replication.state.collections import SortedView
-from quorate_replication.state.commands.sealed import history_of
+from quorate_replication.state.commands.sealed_audit import history_of
 from quorate_replication.state.paper import Mark
 from quorate_replication.state.roll.voters import unpack
 

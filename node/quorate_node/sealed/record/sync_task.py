@@ -41,7 +41,7 @@ from quorate_record.formats.signed_messages import next_step
 from quorate_replication import ClusterError, Elections, Replica
 from quorate_replication.state.ballot_box.sealed import SealedBox
 from quorate_replication.state.commands.restored import awaits_statement
-from quorate_replication.state.commands.sealed import history_of
+from quorate_replication.state.commands.sealed_audit import history_of
 from quorate_replication.state.election import holds
 from quorate_replication.storage.disk import OsDisk
 

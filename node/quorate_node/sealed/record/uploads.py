@@ -26,7 +26,7 @@ from quorate_record.formats import archive
 from quorate_replication import Elections, NotCommitted, Outcome, Replica
 from quorate_replication.state import limits
 from quorate_replication.state.ballot_box.sealed import SealedBox
-from quorate_replication.state.commands.sealed import HELD, check_note
+from quorate_replication.state.commands.sealed_audit import HELD, check_note
 
 REPLICATE_TIMEOUT_S = 120.0
 PROPOSE_S = 10.0

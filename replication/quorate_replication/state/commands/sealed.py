@@ -48,17 +48,10 @@ from quorate_replication.state.commands import electorates, meetings
 from quorate_replication.state.commands.audit_rows import action_row
 from quorate_replication.state.commands.paper import why_key_is_unfit
 from quorate_replication.state.commands.sealed_audit import (
-    HELD,
     audit_head,
-    check_note,
     check_row,
     history_of,
     log_if_allowed,
-)
-from quorate_replication.state.commands.sealed_ballots import (
-    may_vote,
-    precheck_ballot,
-    stored_ballot,
 )
 from quorate_replication.state.commands.sealed_counting import close_sealed
 from quorate_replication.state.election import Election
@@ -68,17 +61,6 @@ from quorate_replication.state.outcome import Outcome
 from quorate_replication.state.paper import Paper
 from quorate_replication.state.roll.freezes import Freeze
 from quorate_replication.state.store import StateStore
-
-__all__ = [
-    "HELD",
-    "check_note",
-    "explain_refusal",
-    "freeze_row",
-    "history_of",
-    "may_vote",
-    "precheck_ballot",
-    "stored_ballot",
-]
 
 Handler = Callable[[StateStore, pb.Act, Action], Outcome]
 """Applies an action, given the row that it will leave. Raises ValueError if it is malformed."""

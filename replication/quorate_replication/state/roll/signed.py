@@ -49,8 +49,8 @@ from quorate_record.formats.signed_messages import Head
 from quorate_record.meetings import is_card_group
 from quorate_replication.state import limits
 from quorate_replication.state.outcome import Outcome
-from quorate_replication.state.roll.freezes import Freeze, FreezeRules
-from quorate_replication.state.roll.signers import Signer, Signers
+from quorate_replication.state.roll.freezes import FreezeRules
+from quorate_replication.state.roll.signers import Signers
 from quorate_replication.state.roll.voters import (
     DUMMY_VOTER,
     Roll,
@@ -58,18 +58,6 @@ from quorate_replication.state.roll.voters import (
     Voter,
     unpack_sealed_voter,
 )
-
-__all__ = [
-    "BatchValidator",
-    "ClusterRoll",
-    "CompactKeySet",
-    "Freeze",
-    "FrozenRollLog",
-    "SignedRoll",
-    "SignedVoters",
-    "Signer",
-    "Verdict",
-]
 
 REGISTRAR = "registrar"
 """The role of an officer who may sign batches."""

@@ -20,11 +20,11 @@ from quorate_replication.state import limits
 from quorate_replication.state.ballot_box.sealed import Restored
 from support import actions, paper_state
 from support.electorate_state import ID, READ_TOKEN, Club, announcing
+from support.lone_node import REQUEST_ID, TIMEOUT_S, LoneNode, board_election
 from support.meeting_state import MOTION, TERMS, Hall, motion, put_meeting
 from support.sealed import SealedElection
 from support.sealed.people import officer
 from support.state_commands import NOON, Machine, register
-from unit.node.application.lone_node import REQUEST_ID, TIMEOUT_S, LoneNode, board_election
 
 
 async def carry_out(node: LoneNode, command: pb.Command) -> Outcome:

@@ -4,8 +4,8 @@ import pytest
 
 from quorate_node.application.voting import Ballot
 from quorate_replication import NotCommitted
+from support.lone_node import LoneNode
 from support.sealed import SealedElection
-from unit.node.application.lone_node import LoneNode
 
 
 async def test_ballots_are_refused_if_the_clock_check_at_startup_does_not_finish():

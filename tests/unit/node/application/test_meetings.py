@@ -13,15 +13,15 @@ from quorate_record.meetings import EntitledSet
 from quorate_replication import NotCommitted, Outcome
 from support import actions
 from support.electorate_state import READ_TOKEN
-from support.meeting_state import Hall, ballot, motion
-from support.state_commands import END, NOON, SECOND
-from unit.node.application.lone_node import (
+from support.lone_node import (
     FORGED_TOKEN,
     REQUEST_ID,
     TIMEOUT_S,
     LoneNode,
     hall_with_hidden_meeting,
 )
+from support.meeting_state import Hall, ballot, motion
+from support.state_commands import END, NOON, SECOND
 
 LOG_IN_AGAIN = "the token is invalid or has expired"
 UNKNOWN_MEETING = "there is no meeting of that name, or it is for members only"

@@ -24,10 +24,7 @@ from quorate_replication.state.ballot_box.simple import SimpleBox, pack_ballot_p
 from quorate_replication.state.clock import NEVER_US
 from support import actions
 from support.electorate_state import READ_TOKEN, OwnElection, with_login
-from support.meeting_state import Hall
-from support.sealed import SealedElection
-from support.state_commands import END, OTHER_KEY, register
-from unit.node.application.lone_node import (
+from support.lone_node import (
     TIMEOUT_S,
     LoneNode,
     board_election,
@@ -35,6 +32,9 @@ from unit.node.application.lone_node import (
     finish_board,
     hidden_board,
 )
+from support.meeting_state import Hall
+from support.sealed import SealedElection
+from support.state_commands import END, OTHER_KEY, register
 
 TWO_VOTERS = {"ada": 1, "bob": 1}
 

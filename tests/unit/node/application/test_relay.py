@@ -10,8 +10,8 @@ from quorate_record.trustees.files import Draft, PublicKeys
 from quorate_record.trustees.relay import link_hash
 from quorate_replication import NotCommitted
 from quorate_replication.state import relays
+from support.lone_node import TIMEOUT_S, LoneNode
 from support.sealed import SealedElection
-from unit.node.application.lone_node import TIMEOUT_S, LoneNode
 
 ELECTION_ID = b"e" * 16
 TOM = "the token of Tom's link"

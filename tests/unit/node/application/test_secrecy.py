@@ -3,9 +3,9 @@
 import pytest
 
 from quorate_node.application.secrecy import closing_warnings, vote_warnings
+from support.lone_node import LoneReplica
 from support.meeting_state import Hall, motion
 from support.sealed import SealedElection
-from unit.node.application.lone_node import LoneReplica
 
 
 @pytest.mark.parametrize(

@@ -14,7 +14,7 @@ from quorate_node.errors import Refusal
 from quorate_proto.internal.command_pb2 import Act
 from quorate_proto.signing.actions import action_message
 from support import registrar
-from unit.node.application.lone_node import Caller
+from support.lone_node import Caller
 
 
 def certificate_for(public_key) -> bytes:

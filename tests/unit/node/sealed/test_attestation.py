@@ -27,7 +27,7 @@ from quorate_record.formats.signed_messages import Head
 from quorate_record.formats.tally import Opening
 from quorate_replication import Elections, Outcome, Replica
 from quorate_replication.state.ballot_box.sealed import Restored, SealedBox
-from quorate_replication.state.commands.sealed import history_of
+from quorate_replication.state.commands.sealed_audit import history_of
 from support import trust
 from support.replay import Replay
 from support.signing_nodes import E, Node, OneState, among_three, ballots

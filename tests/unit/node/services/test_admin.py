@@ -16,7 +16,7 @@ from quorate_proto.signing.actions import action_message
 from quorate_proto.v1 import office_pb2 as pb
 from quorate_replication import Outcome
 from support import actions, registrar
-from unit.node.application.lone_node import OFFICERS, Caller, LoneNode, expect_status
+from support.lone_node import OFFICERS, Caller, LoneNode, expect_status
 
 
 async def accept_files(*_):

@@ -8,7 +8,7 @@ from quorate_node.services.elections import ElectionService
 from quorate_proto.v1 import election_pb2 as pb
 from support import actions
 from support.electorate_state import ID, READ_TOKEN
-from unit.node.application.lone_node import (
+from support.lone_node import (
     FORGED_TOKEN,
     OFFICERS,
     REQUEST_ID,

@@ -9,8 +9,7 @@ from quorate_node.services.ballots import BallotService
 from quorate_proto.v1 import ballot_pb2 as pb
 from quorate_replication import NotCommitted
 from support import actions
-from support.state_commands import END, withdraw
-from unit.node.application.lone_node import (
+from support.lone_node import (
     OFFICERS,
     REQUEST_ID,
     Caller,
@@ -19,6 +18,7 @@ from unit.node.application.lone_node import (
     delete_board,
     expect_status,
 )
+from support.state_commands import END, withdraw
 
 OTHER_ID = b"o" * 16
 

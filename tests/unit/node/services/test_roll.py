@@ -10,8 +10,7 @@ from quorate_proto.signing.roll import MAX_LISTED_NUMBERS
 from quorate_proto.v1 import roll_pb2 as pb
 from support import actions
 from support.electorate_state import Club
-from support.registrar import CLUSTER, public
-from unit.node.application.lone_node import (
+from support.lone_node import (
     OFFICERS,
     REQUEST_ID,
     Caller,
@@ -19,6 +18,7 @@ from unit.node.application.lone_node import (
     board_election,
     expect_status,
 )
+from support.registrar import CLUSTER, public
 
 TOO_MANY = MAX_LISTED_NUMBERS + 1
 SHORT_ELECTORATE = "electorate: must have 16 bytes, not 1"

@@ -15,7 +15,7 @@ from quorate_replication.transport.messages import (
 from support.single_raft_node import Lone, MakeLone
 
 
-def test_a_member_that_was_cut_off_asks_before_it_disturbs(lone: MakeLone) -> None:
+def test_a_partitioned_member_sends_pre_votes_and_keeps_its_term(lone: MakeLone) -> None:
     member = lone(0, 1, term=1)
     member.pass_time(60)
     assert member.member.raft.term == 1
@@ -62,7 +62,7 @@ def test_a_repeated_pre_vote_counts_once(lone: MakeLone) -> None:
     assert member.sent(RequestVote)
 
 
-def test_in_five_one_vote_repeated_is_one(lone: MakeLone) -> None:
+def test_a_repeated_vote_counts_once(lone: MakeLone) -> None:
     member = lone(0, 1, term=1, names=("n1", "n2", "n3", "n4", "n5"))
     member.pass_time(1.1)
     for peer in ("n3", "n4"):

@@ -147,7 +147,7 @@ def test_a_new_member_counts_for_nothing_until_it_has_caught_up(lone: MakeLone) 
     assert voters(member) == ["n1", "n2", "n3", "n4"]
 
 
-def test_from_when_it_is_appended_the_new_majority_is_needed(lone: MakeLone) -> None:
+def test_a_configuration_sets_the_quorum_once_it_is_appended(lone: MakeLone) -> None:
     member = leader(lone)
     grown = member.member.status.configuration.with_member(ClusterMember("n4", "n4:1"))
     ask(member, grown)

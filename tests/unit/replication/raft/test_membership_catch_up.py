@@ -49,7 +49,7 @@ def test_a_new_disk_keeps_its_standing_after_a_restart(lone: MakeLone) -> None:
     assert member.member.status.votes
 
 
-def test_it_does_not_ask_before_old_candidates_have_given_up(lone: MakeLone) -> None:
+def test_a_new_disk_waits_until_old_candidates_have_given_up(lone: MakeLone) -> None:
     member = lone(standing=Standing.REPLACING)
     for _ in range(20):
         member.pass_time(0.1)

@@ -137,7 +137,7 @@ def test_an_acknowledgement_of_a_copy_that_does_not_count_commits_nothing(lone: 
     assert member.member.raft.commit_index == last
 
 
-def test_what_a_peer_had_before_its_connection_broke_is_not_counted_on(lone: MakeLone) -> None:
+def test_a_peers_match_index_is_reset_when_it_reconnects(lone: MakeLone) -> None:
     member = lone(0, 1, term=1)
     member.lead()
     member.receive("n2", AppendReply(2, 3, success=True, reset=False))

@@ -489,7 +489,7 @@ def test_an_empty_folder_does_not_bootstrap_a_cluster_alone(folder: Path) -> Non
     assert list(folder.iterdir()) == []
 
 
-def test_a_member_that_asks_counts_once_every_other_member_has_welcomed_it(folder: Path) -> None:
+def test_an_empty_disk_counts_once_every_other_member_has_welcomed_it(folder: Path) -> None:
     own = on_an_empty_folder(folder, *ALL)
     assert own.standing is Standing.ASKING
     WriteAheadLog.open(OsDisk(folder)).close()

@@ -155,7 +155,7 @@ def test_pages_of_one_write_that_came_out_of_order_are_a_torn_tail() -> None:
     assert recovered(with_content(disk, bytes(data))).last_index in {8, 9}
 
 
-def test_the_same_hole_behind_which_a_later_write_lies_is_corruption() -> None:
+def test_a_hole_before_a_later_write_is_corruption() -> None:
     disk = closed()
     before = len(content(disk))
     wal = WriteAheadLog.open(disk, segment_bytes=1 << 20)

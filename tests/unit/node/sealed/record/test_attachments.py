@@ -8,7 +8,7 @@ from quorate_node.errors import Refusal
 from quorate_node.sealed.record import attachments
 from quorate_node.sealed.record.blobs import GC_GRACE_S
 from quorate_record.formats.signed_messages import Head
-from quorate_replication.state.roll.signed import Freeze
+from quorate_replication.state.roll.freezes import Freeze
 from support.record_node import keeper
 from support.replay import Replay
 

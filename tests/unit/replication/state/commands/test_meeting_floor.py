@@ -208,7 +208,7 @@ def test_only_a_meeting_has_roll_calls_and_hands(flag):
 
 def called(hall, name="fee"):
     hall.restart()
-    found = served.roll_call_of(hall.state, name)
+    found = served.find_roll_call(hall.state, name)
     votes = map(found.vote_of, map(int, found.answers))
     return [(each.member, each.vote, each.on_paper) for each in votes]
 
