@@ -227,7 +227,10 @@ def _dropped_ballots(evidence: Evidence, record: Record) -> set[tuple[bytes, int
         return {(evidence.after, evidence.weight)}  # `after` is the ballot that the output lacks
     if isinstance(evidence, ReceiptEvidence):
         person = record.voters_by_key().get(evidence.receipt.key)
-        return set() if person is None else {(evidence.receipt.key, person.weight)}
+        for number, entry in record.people.items():
+            if entry is person:
+                weight = record.definition.ballot_weight(number, entry.weight)
+                return {(evidence.receipt.key, weight)}
     return set()
 
 

@@ -35,7 +35,7 @@ _REMAINS = {
     Kind.ATTENDANCE: "without the name: attendance at {amount:,} meeting{s}; minutes that were "
     "saved or printed still have the name",
     Kind.ROLL_LOG: "without the name: number, group, weight, public keys and a salted hash in the "
-    "roll's signed log, which audits need; the salt is on their letter",
+    "roll's signed log, which audits need; letters of earlier releases have the salt",
     Kind.HASHED_ROWS: "without the name: a salted hash in {amount:,} row{s} of the audit log",
 }
 _FILES = {Kind.FILE, Kind.STORED, Kind.UNSEARCHED, Kind.BACKUP_FILE}

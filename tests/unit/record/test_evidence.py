@@ -14,7 +14,8 @@ from quorate_record.crypto.onion import LayerOutput, seal_ballot
 from quorate_record.formats import archive, signed_messages
 from quorate_record.formats.tally import Opening
 from support import second_reader
-from support.forging import Files, closed_election, judged, record
+from support.actions import FEE
+from support.forging import Files, closed_election, judged, receipt_for, record
 from support.sealed import SealedElection
 from support.sealed.people import public
 
@@ -223,3 +224,16 @@ def test_a_ballot_that_was_sealed_for_another_voter_accuses_nobody() -> None:
                 d.e, 1, weight, ballot.layers[0], ballot.layers[1], ballot.ephemerals[0]
             )
             assert verdict(election, files, given).parties == []
+
+
+def test_a_dropped_ballot_is_worth_one_vote_where_heads_are_counted() -> None:
+    question = replace(FEE, weighted=False)
+    election = SealedElection({"ada": 40, "bob": 1, "cy": 1}, by_heads=True, questions=(question,))
+    election.begin()
+    election.cast("bob", [0])
+    election.cast("cy", [0])
+    receipt = receipt_for(election, "ada", b"a ballot that the board lacks", (2, 3))
+    election.close()
+    records = {"a": record(election.files(), election)}
+    report = run_audit(AuditRequest(records=records, receipts={"ada": receipt.written}))
+    assert "dropped, as shown here: 1, worth 1 votes" in report.notes[-1]
