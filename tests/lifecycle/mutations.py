@@ -81,7 +81,7 @@ def _edit(*arguments):
 
 MUTATIONS = {
     "equal-votes-sorted-by-weight": [
-        _edit("quorate_client", "by_heads = is_stated", "by_heads = False")
+        _edit("quorate_client", "by_heads = is_weighting_stated", "by_heads = False")
     ],
     "withheld-ballots-decide": [_edit("quorate_counting", "if not votes or", "if True or")],
     "new-motion-counts-heads": [
@@ -138,7 +138,7 @@ MUTATIONS = {
         _edit("quorate_office.roll", "it.exact * (whole or own)", "it.exact * own")
     ],
     "uncounted-papers-decide-nothing": [
-        _edit("quorate_counting", "if not (is_undecided or doubts.is_paper_done):", "if False:")
+        _edit("quorate_counting", "if are_uncounted and not is_undecided:", "if False:")
     ],
     "request-outlives-code": [
         _edit("quorate_office.meetings", 'each.login_key not in {b"", keys[number]}', "False")

@@ -101,6 +101,13 @@ def test_a_fixed_fault_has_not_returned(mutation):
     assert not failure, failure.report()
 
 
+def test_every_mutation_still_finds_the_text_that_it_edits():
+    """The gate plants no fault, so a rewritten line would otherwise go unnoticed."""
+    for mutation in MUTATIONS:
+        with mutated(mutation):  # fails unless exactly one function has the text
+            pass
+
+
 @pytest.mark.extended
 @pytest.mark.mutation
 @pytest.mark.parametrize("mutation", MUTATIONS)
