@@ -34,7 +34,7 @@ test: .venv/ready  ## static checks, unit tests, the course contract, and an ele
 .NOTPARALLEL:
 LONG = .venv/bin/tox run -e long --
 POOL = $(LONG) --numprocesses=4
-CHAOS_RUNS = $(wildcard tests/chaos/test_chaos.py tests/chaos/test_command.py)
+CHAOS_RUNS = tests/chaos/test_chaos.py tests/chaos/test_command.py
 PLAYBOOKS = tests/cluster/test_operating.py
 MOVING = tests/cluster/test_moving.py
 ONE_SERVER = tests/cluster/test_one_server.py
