@@ -176,12 +176,14 @@ def quorum_reasons(words: CountWording) -> Iterator[str]:
         templates = _phrase_attendance_quorum(quorum, words, needs_one_head=needs_one_head)
 
     def fill_in(sentences: list[str], attendance: Attendance, figure: Callable[[int], str]) -> str:
-        return " ".join(sentences).format(
-            share=share(quorum.threshold, words.gettext, short=True),
-            of=figure(attendance.entitled),
-            needed=figure(attendance.needed),
-            voted=figure(attendance.voted),
-        )
+        figures = {
+            "share": share(quorum.threshold, words.gettext, short=True),
+            "of": figure(attendance.entitled),
+            "needed": figure(attendance.needed),
+            "voted": figure(attendance.voted),
+        }
+        # A translation chooses its plural forms in `format`, which a joined text could not.
+        return " ".join(sentence.format(**figures) for sentence in sentences)
 
     if check.heads:
         yield fill_in(templates.by_heads, check.heads, words.heads)
