@@ -97,6 +97,7 @@ def test_every_link_and_image_of_the_manual_is_served(local):
         ("a<!-- b --> <i> `<!--c-->`", "<p>a &lt;i&gt; <code>&lt;!--c--&gt;</code></p>"),
         ("<script>", "&lt;script&gt;"),
         ("[a](../README.md)", "<p><a>a</a></p>"),
+        ("[a](../node/b.py) c", "<p>a (node/b.py) c</p>"),
         ("# A b?\n# A b", '<h1 id="a-b">A b?</h1>\n<h1 id="a-b-1">A b</h1>'),
     ],
 )

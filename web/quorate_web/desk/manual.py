@@ -74,7 +74,13 @@ def render_markdown(address: str, text: str) -> str:
             token.content = escape(re.sub(r"(?s)<!--.*?-->", "", token.content))
         elif token.type == "link_open":
             target = urlsplit(urljoin(address, str(token.attrs["href"])))
-            if not target.scheme and target.path not in manual_files():
+            if not target.scheme and target.path.endswith(".py"):
+                # The desk serves no source, so it names the file after the link's text.
+                closing = next(later for later in tokens[at:] if later.type == "link_close")
+                token.hidden = True
+                closing.type = "text"
+                closing.content = f" ({target.path.removeprefix('/')})"
+            elif not target.scheme and target.path not in manual_files():
                 del token.attrs["href"]
         elif token.type == "table_open":
             token.attrs["tabindex"] = 0  # to scroll it by keyboard
