@@ -38,6 +38,7 @@ INSTEAD = {
     "deploy": _HAS_THE_FOLDER,
     "compose": ON_A_LINUX_MACHINE,
     "chaos": _HAS_THE_FOLDER,
+    "chaos run": ON_A_LINUX_MACHINE,
 }
 """What to do instead, by command. A group's entry covers all its commands."""
 
