@@ -48,7 +48,7 @@ def count(
     spoilt = answers.pop(SPOILT_PACKED, 0)
 
     tie_lot = Lot(question, profile, lot)
-    # The counter sees the slate: the choices without the withdrawn ones, numbered anew.
+    # The counter sees the slate: the choices without the withdrawn ones, renumbered.
     slate = Slate(question, context.withdrawn)
     slate_answers, votes_for_only_withdrawn = slate.translate(answers)
     slate_result = _count_votes(slate.question, slate_answers, tie_lot.renumbered(slate.originals))

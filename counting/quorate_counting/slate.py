@@ -5,7 +5,7 @@
 2. Under the single transferable vote, none of the above stands once for each seat. When it is
    elected, its surplus passes to its next copy.
 
-The counters see only the slate, whose choices are numbered anew. If Ben withdraws from Ann (0),
+The counters see only the slate, whose choices are renumbered. If Ben withdraws from Ann (0),
 Ben (1) and Cyn (2), the slate is Ann (0) and Cyn (1). `counter.count` calls `translate` for the
 answers, and `restore` for the result, which then has the ballot's numbers again.
 """

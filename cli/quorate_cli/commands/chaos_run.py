@@ -185,7 +185,7 @@ def _run_and_report(arguments: _Arguments) -> bool:
     folder = ReportFolder(arguments.out)
     folder.prepare()
     if arguments.compose_file is None:
-        namespace.enter()  # as root, this starts the command anew
+        namespace.enter()  # as root, this restarts the command
 
     options = RunOptions(
         seed=arguments.seed,

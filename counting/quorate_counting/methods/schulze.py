@@ -35,7 +35,7 @@ def count(question: Question, profile: Profile, lot: Lot) -> Result:
     preferred = pairwise_matrix(question, profile)
     dropped = _find_dropped(question, preferred)
 
-    # The paths run only through the choices that remain, which are numbered anew for that.
+    # The paths run only through the choices that remain, which are renumbered for that.
     remaining = [choice for choice in range(len(preferred)) if choice not in dropped]
     remaining_pairs = [[preferred[row][column] for column in remaining] for row in remaining]
     levels = _rank_by_paths(_find_strongest_paths(remaining_pairs, valid))
