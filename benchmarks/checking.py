@@ -13,8 +13,8 @@ from pathlib import Path
 from playwright.sync_api import sync_playwright
 
 from beside_etcd.states import Large
-from support.booth import serving
-from support.forging import record
+from support.browsers.booth import serving
+from support.forgery.forging import record
 
 BOOTH = Path(__file__).parents[1] / "web/quorate_web/booth"
 ROUNDS = 3

@@ -29,11 +29,13 @@ from quorate_office.meetings import secret
 from quorate_proto.signing.codes import RANDOM_BYTES, make_code
 from quorate_record.formats.definition import format_fingerprint
 from quorate_record.meetings import MeetingTerms, VoteDraft
-from support import firefox, machines, public_ca
-from support.cluster import eventually
+from support.browsers import firefox
+from support.hosts import machines
+from support.hosts.servers import SITE, Servers, why_not
+from support.nodes.cluster import eventually
 from support.pages.meeting import ROOF
 from support.sealed.on_nodes import enroll, hold
-from support.servers import SITE, Servers, why_not
+from support.services import public_ca
 
 BROWSERS = ("chromium", "firefox-esr")
 VOTERS, LIMIT_S, DAY_S = 40, 60, 86400

@@ -25,9 +25,9 @@ from pathlib import Path
 import httpx2
 
 from quorate_office import sharing
-from support.cluster import LocalCluster
-from support.mail_server import MailServer
+from support.nodes.cluster import LocalCluster
 from support.pages.scriptless_officer import DeskPage
+from support.services.mail_server import MailServer
 
 QUORATE = [sys.executable, "-c", "import sys; from quorate_cli.main import main; sys.exit(main())"]
 GIVEN = ("Agnes", "Björn", "Chloé", "Dmitri", "Esther", "Farid", "Gudrun")

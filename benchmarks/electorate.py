@@ -25,8 +25,15 @@ from quorate_client import Client
 from quorate_client.sync import download_record
 from quorate_office.elections import manage
 from quorate_record.formats import archive
-from support.cluster import LocalCluster
-from support.electorates import HELD, PLAIN, USUAL, announce_file, import_members, write_election
+from support.clubs.electorates import (
+    HELD,
+    PLAIN,
+    USUAL,
+    announce_file,
+    import_members,
+    write_election,
+)
+from support.nodes.cluster import LocalCluster
 
 QUORATE = [sys.executable, "-c", "import sys; from quorate_cli.main import main; sys.exit(main())"]
 

@@ -21,8 +21,8 @@ from statistics import median
 from beside_etcd.load import Load, Way
 from beside_etcd.quorate import Quorate
 from quorate_client import Client
-from support.cluster import LocalCluster, eventually
-from support.former_program import FormerProgram
+from support.nodes.cluster import LocalCluster, eventually
+from support.processes.former_program import FormerProgram
 
 BALLOTS, ROUNDS, IDLE_S = 50, 3, 5
 

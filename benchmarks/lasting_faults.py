@@ -27,7 +27,7 @@ from chaos.faulty_first import faulty_first
 from chaos.stage import Stage
 from quorate_client import CastBallotOutcome, QuorateError
 from quorate_operations.chaos.run.cluster import namespace
-from support.one_ballot import prepare_ballot
+from support.nodes.one_ballot import prepare_ballot
 
 NO_FAULT = "none"
 GOAL_S = 5.0

@@ -20,8 +20,8 @@ from pathlib import Path
 from quorate_client import Client
 from quorate_counting.definition import Definition
 from quorate_office import sharing
-from support.cluster import LocalCluster
-from support.mail_server import MailServer
+from support.nodes.cluster import LocalCluster
+from support.services.mail_server import MailServer
 
 QUORATE = [sys.executable, "-c", "import sys; from quorate_cli.main import main; sys.exit(main())"]
 SENDER = "vote@example.org"

@@ -27,7 +27,7 @@ from pathlib import Path
 
 import httpx2
 
-from support.cluster import LocalCluster
+from support.nodes.cluster import LocalCluster
 
 QUORATE = [sys.executable, "-c", "import sys; from quorate_cli.main import main; sys.exit(main())"]
 GIVEN = ("Agnes", "Björn", "Chloé", "Dmitri", "Esther", "Farid", "Gudrun")

@@ -39,11 +39,11 @@ from beside_etcd.voters import (
 )
 from quorate_office.sign_in import save_provider
 from quorate_operations.backups.keys import ensure_backup_key
-from support import programs
-from support.cluster import eventually, free_ports
-from support.electorates import USUAL, write_election
+from support.clubs.electorates import USUAL, write_election
+from support.nodes.cluster import eventually, free_ports
 from support.pages import Council
-from support.sign_in_stand_in import StandIn
+from support.processes import programs
+from support.services.sign_in_stand_in import StandIn
 
 FIRST, AGAIN, ELECTION = "first sign-in", "repeated sign-in", "council"
 

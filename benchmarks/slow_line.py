@@ -22,10 +22,10 @@ from beside_etcd.voters import voters_of
 from quorate_office.roll.credentials import Letter
 from quorate_office.roll.links import personal_link
 from quorate_record.formats.definition import format_fingerprint
-from support.former_program import FormerProgram
 from support.pages import Council
 from support.pages.chromium import FULL_BROWSER, HEADLESS_SHELL, launch_options
 from support.pages.web_server import WebServer, wait_ready
+from support.processes.former_program import FormerProgram
 
 LINE = {"offline": False, "latency": 400, "downloadThroughput": 50_000, "uploadThroughput": 50_000}
 WATCH = """

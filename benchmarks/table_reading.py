@@ -18,7 +18,7 @@ from pathlib import Path
 from quorate_counting.formats import CountOptions, read
 from quorate_office.roll.csv_import import ListOptions, read_member_list
 from quorate_office.roll.plan import compare
-from support.workbooks import Cell, Sheets, ods, xls, xlsx
+from support.samples.workbooks import Cell, Sheets, ods, xls, xlsx
 
 CANDIDATES = 10
 XLS_ROWS = 65_535

@@ -45,11 +45,11 @@ from quorate_office.mail.ledger import MAX_CLAIMED
 from quorate_proto.v1.sealed_pb2 import CastSealedBallotRequest
 from quorate_record.crypto.onion import SEED_BYTES, seal_ballot
 from quorate_record.formats import signed_messages
-from support import programs
-from support.cluster import LocalCluster, eventually, free_ports
+from support.nodes.cluster import LocalCluster, eventually, free_ports
 from support.pages.election_form import shown
 from support.pages.https import write_certificate
 from support.pages.scriptless_officer import DeskPage
+from support.processes import programs
 
 NAME, CANDIDATES = "President", ("Ann Archer", "Ben Bold", "Cleo Cedar")
 GIVEN = ("Agnes", "Björn", "Chloé", "Dmitri", "Esther", "Farid", "Gudrun")

@@ -24,9 +24,9 @@ from urllib.parse import urlsplit
 
 from playwright.sync_api import Page, ViewportSize, sync_playwright
 
-from support.cluster import eventually, free_ports
-from support.mail_server import MailServer, text_of
+from support.nodes.cluster import eventually, free_ports
 from support.pages.chromium import FULL_BROWSER, HEADLESS_SHELL, launch_options
+from support.services.mail_server import MailServer, text_of
 
 LAPTOP, PHONE = ViewportSize(width=1366, height=768), ViewportSize(width=375, height=667)
 MEMBERS = [

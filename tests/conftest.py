@@ -18,10 +18,10 @@ from xdist.workermanage import WorkerController
 
 from quorate_office.mail.providers import PROVIDERS
 from quorate_office.organisation.mail_account import parse_server
-from support import cheap_hashing, costs, seeds, selection, skips
-from support.cluster import LocalCluster
-from support.signals import ignore_alone, ignored
-from support.single_raft_node import lone
+from support.nodes.cluster import LocalCluster
+from support.processes.signals import ignore_alone, ignored
+from support.raft.single_raft_node import lone
+from support.suite import cheap_hashing, costs, seeds, selection, skips
 
 __all__ = ["lone"]  # a fixture
 
@@ -92,7 +92,7 @@ def pytest_configure(config: pytest.Config) -> None:
     providers = (parse_server(each.server).host for each in PROVIDERS.values())
     os.environ["QUORATE_UNCHECKED_DOMAINS"] = ",".join((*MADE_UP_DOMAINS, *providers))
     if "QUORATE_SECOND_TRY" in os.environ:
-        config.pluginmanager.import_plugin("support.second_try")
+        config.pluginmanager.import_plugin("support.suite.second_try")
 
 
 @pytest.hookimpl(optionalhook=True)

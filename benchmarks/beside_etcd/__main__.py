@@ -28,7 +28,7 @@ from beside_etcd.report import write_report
 from beside_etcd.sizes import sealed_size, sizes
 from quorate_operations.chaos.run.cluster import namespace
 from rolling_restart import NODES, measure
-from support.cluster import free_ports
+from support.nodes.cluster import free_ports
 
 PARTS = ("voters", "casting", "start-up", "deaths", "restarts", "sizes", "sealed-size")
 IDLE_S = 10.0

@@ -16,7 +16,7 @@ from typing import Protocol
 import grpc
 
 from quorate_operations.chaos.run.cluster import namespace
-from support.cluster import unary
+from support.nodes.cluster import unary
 
 TRY_S, PATIENCE_S, QUIET_S = 0.005, 10.0, 1.0
 

@@ -19,7 +19,7 @@ import grpc
 from beside_etcd.load import Answers, Load, Way
 from beside_etcd.processes import Processes
 from quorate_operations.provision import plan_cluster, provision
-from support.cluster import eventually, free_ports, unary
+from support.nodes.cluster import eventually, free_ports, unary
 
 NODES = 3
 TXN, STATUS = "/etcdserverpb.KV/Txn", "/etcdserverpb.Maintenance/Status"

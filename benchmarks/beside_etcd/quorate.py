@@ -35,7 +35,7 @@ from quorate_proto.v1 import ballot_pb2 as pb
 from quorate_proto.v1 import sealed_pb2 as sealed
 from quorate_record.crypto.onion import SEED_BYTES, seal_ballot
 from quorate_record.formats import signed_messages as papers
-from support.cluster import LocalCluster
+from support.nodes.cluster import LocalCluster
 from support.sealed.on_nodes import Announced, announce, enroll
 
 CAST = "/quorate.v1.BallotService/CastBallot"

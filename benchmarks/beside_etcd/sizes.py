@@ -16,7 +16,7 @@ from beside_etcd.load import Load, Way
 from beside_etcd.quorate import Quorate
 from beside_etcd.states import PATIENCE_S, YEAR_US, Large, beginning_with, name_of, plain, running
 from quorate_proto.v1.sealed_pb2 import CastSealedBallotRequest
-from support.cluster import eventually
+from support.nodes.cluster import eventually
 
 SIZES = (1_000, 100_000, 1_000_000)
 OUTSTANDING, BALLOTS, LOADS = 64, 900, 7

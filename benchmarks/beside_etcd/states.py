@@ -19,7 +19,7 @@ from quorate_replication.cluster_config import ClusterConfig, ClusterMember
 from quorate_replication.state.commands.sealed_ballots import stored_ballot
 from quorate_replication.state.snapshot import dump
 from quorate_replication.storage.disk import OsDisk
-from support.cluster import LocalCluster, eventually
+from support.nodes.cluster import LocalCluster, eventually
 from support.sealed import SealedElection
 
 YEAR_US = 365 * 86_400_000_000

@@ -34,10 +34,10 @@ from http2_client import http2_context
 from quorate_client import VoterKey
 from quorate_common.process import prepare_process
 from quorate_operations.demo.http_client import browser_context
-from support import programs
-from support.cluster import eventually, free_ports
+from support.nodes.cluster import eventually, free_ports
 from support.pages import Council
 from support.pages.https import DOMAIN, ONE_SITE, write_certificate
+from support.processes import programs
 from support.sealed.on_nodes import CHAIR, hold
 
 FEW, MANY = 64, 1000

@@ -16,12 +16,12 @@ from playwright.sync_api import Browser, Page, ViewportSize
 from quorate_client import Client
 from quorate_office.organisation.mail_account import MailAccount
 from quorate_office.organisation.settings import Organisation
-from support import programs
-from support.cluster import LocalCluster, eventually, free_ports
-from support.mail_server import MailServer
+from support.clubs.paper_club import vote_online
+from support.nodes.cluster import LocalCluster, eventually, free_ports
 from support.pages.officer import open_desk
 from support.pages.window import Window
-from support.paper_club import vote_online
+from support.processes import programs
+from support.services.mail_server import MailServer
 
 T = TypeVar("T")
 PHONE = ViewportSize(width=420, height=300)

@@ -22,8 +22,8 @@ from screenshots.club import (
     serving,
 )
 from screenshots.pictures import save, save_screen
-from support.cluster import LocalCluster, free_ports
-from support.electorates import codes_of
+from support.clubs.electorates import codes_of
+from support.nodes.cluster import LocalCluster, free_ports
 from support.pages.hosted_desk import enrol
 from support.pages.trustee import BrowserTrustee
 from support.pages.window import Window

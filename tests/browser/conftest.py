@@ -9,8 +9,8 @@ from pathlib import Path
 import pytest
 from playwright.sync_api import Browser, Page, expect, sync_playwright
 
-from support.booth import Booth, serving
-from support.firefox import Firefox, firefox
+from support.browsers.booth import Booth, serving
+from support.browsers.firefox import Firefox, firefox
 from support.pages.chromium import FULL_BROWSER, HEADLESS_SHELL, launch_options
 from support.pages.fixtures import council, https_council
 from support.pages.pictures import FOLDER

@@ -7,14 +7,14 @@ from collections import Counter
 import pytest
 from playwright.sync_api import expect
 
-from support.cluster import eventually
-from support.electorates import USUAL
-from support.mail_server import text_of
+from support.clubs.electorates import USUAL
+from support.nodes.cluster import eventually
 from support.pages.accessibility import barriers
 from support.pages.campus import Campus
 from support.pages.hosted_desk import enrol
 from support.pages.window import DESKTOP, Window, next_page
-from support.programs import kill_group
+from support.processes.programs import kill_group
+from support.services.mail_server import text_of
 
 pytestmark = [pytest.mark.cluster, pytest.mark.extended]
 

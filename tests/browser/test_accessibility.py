@@ -14,8 +14,7 @@ from playwright.sync_api import Browser
 
 from quorate_office.i18n import LANGUAGES
 from quorate_operations.recovery.recover import restore
-from support.cluster import LocalCluster
-from support.levels import first_in_gate
+from support.nodes.cluster import LocalCluster
 from support.pages import Council
 from support.pages.accessibility import barriers, too_wide
 from support.pages.officer import SEALED, open_desk, tour_of_desk
@@ -23,6 +22,7 @@ from support.pages.pictures import save_picture
 from support.pages.tour import Elections, hold_elections, tour
 from support.pages.window import Window
 from support.sealed.on_nodes import await_trustees
+from support.suite.levels import first_in_gate
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 

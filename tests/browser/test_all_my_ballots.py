@@ -13,14 +13,14 @@ from quorate_client import Client
 from quorate_office.sign_in import Kind, Provider, save_provider
 from quorate_office.sign_in.delivery import ALONE
 from quorate_office.sign_in.flow import ALL, MAX_BALLOTS
-from support.cluster import eventually
-from support.electorates import HELD, PLAIN, USUAL, announce_file, write_election
-from support.glewlwyd import CLIENT_ID, USER_NAMES, log_in
+from support.clubs.electorates import HELD, PLAIN, USUAL, announce_file, write_election
+from support.nodes.cluster import eventually
 from support.pages.accessibility import barriers
 from support.pages.campus import Campus
 from support.pages.chromium import FULL_BROWSER, launch_options
 from support.pages.window import Window
-from support.programs import kill_group
+from support.processes.programs import kill_group
+from support.services.glewlwyd import CLIENT_ID, USER_NAMES, log_in
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 

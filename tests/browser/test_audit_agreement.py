@@ -13,7 +13,7 @@ from quorate_record.audit.report import as_json
 from quorate_record.formats import archive
 from quorate_record.formats.definition import Definition
 from support import second_reader
-from support.booth import Booth
+from support.browsers.booth import Booth
 from support.sealed import electorates, paper
 from support.sealed.insiders import (
     ALLOWED,

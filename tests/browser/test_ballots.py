@@ -17,8 +17,8 @@ from quorate_record.formats import archive, ballots, signed_messages
 from quorate_record.formats.ballots import Receipt
 from quorate_record.formats.definition import Definition
 from quorate_record.voters.ballot_file import BallotFile
-from support import tampering
-from support.booth import Booth, BoothError
+from support.browsers.booth import Booth, BoothError
+from support.forgery import tampering
 from support.trust import member, vectors
 
 pytestmark = pytest.mark.long

@@ -14,7 +14,7 @@ from quorate_proto.signing.encoding import from_base64
 from quorate_proto.v1.roll_pb2 import VoterDetails
 from quorate_record.formats.definition import format_fingerprint
 from quorate_record.voters.ballot_file import BallotFile
-from support.booth_voter import Visitor
+from support.browsers.booth_voter import Visitor
 from support.pages.council import KINDS, Council
 from support.pages.https import THREE_SITES
 from support.sealed.on_nodes import Announced, hold

@@ -14,8 +14,8 @@ from quorate_counting.publishing.rule_wording import describe_rules
 from quorate_counting.publishing.sentences import display_names
 from quorate_counting.registry import METHODS
 from quorate_office.i18n import LANGUAGES, translations
-from support.booth import Booth, BoothError
-from support.informed import HOSTILE, ORDINARY, QUESTIONS
+from support.browsers.booth import Booth, BoothError
+from support.samples.informed import HOSTILE, ORDINARY, QUESTIONS
 
 pytestmark = pytest.mark.long
 

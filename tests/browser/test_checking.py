@@ -15,9 +15,10 @@ from quorate_record.formats import archive, signed_messages, tally
 from quorate_record.formats.definition import Definition
 from quorate_record.voters.ballot_file import BallotFile
 from quorate_record.voters.verify import complaint as complaint_of
-from support import tampering, trust
-from support.booth import Booth, BoothError
-from support.forging import closed_election, lines, receipt_of, record, sign_board
+from support import trust
+from support.browsers.booth import Booth, BoothError
+from support.forgery import tampering
+from support.forgery.forging import closed_election, lines, receipt_of, record, sign_board
 from support.sealed import SealedElection
 from support.sealed.people import public, seed
 from support.trust.stages import E, stage

@@ -10,8 +10,8 @@ from quorate_client import SealedStage
 from quorate_client.sync import download_record
 from quorate_proto.signing.encoding import to_base64
 from quorate_record.formats.definition import format_fingerprint
-from support.booth_voter import Visitor
-from support.cluster import eventually
+from support.browsers.booth_voter import Visitor
+from support.nodes.cluster import eventually
 from support.pages.accessibility import barriers
 from support.pages.council import KINDS, Council
 from support.pages.officer import open_desk

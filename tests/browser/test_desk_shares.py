@@ -3,7 +3,7 @@
 import pytest
 from playwright.sync_api import expect
 
-from support.cluster import LocalCluster
+from support.nodes.cluster import LocalCluster
 from support.pages.officer import open_desk
 from support.pages.window import DESKTOP, Window
 

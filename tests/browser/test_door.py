@@ -17,11 +17,11 @@ from quorate_office.roll.credentials import open_codes
 from quorate_office.roll.csv_import import Entry
 from quorate_office.roll.plan import Plan
 from quorate_record.meetings import MeetingTerms
-from support import programs
-from support.cluster import LocalCluster, eventually, free_ports
+from support.nodes.cluster import LocalCluster, eventually, free_ports
 from support.pages.accessibility import barriers
 from support.pages.hosted_desk import enrol
 from support.pages.window import DESKTOP, Window
+from support.processes import programs
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 

@@ -19,9 +19,9 @@ from quorate_proto.signing.login import login_message
 from quorate_record.formats import archive
 from quorate_record.formats.definition import Definition
 from quorate_record.formats.setup import Announcement, announcement_gaps
-from support import tampering
-from support.booth import Booth, BoothError
-from support.confusables import TYPED_AND_ENROLLED
+from support.browsers.booth import Booth, BoothError
+from support.forgery import tampering
+from support.samples.confusables import TYPED_AND_ENROLLED
 from support.trust import member, vectors
 
 pytestmark = pytest.mark.long

@@ -9,11 +9,11 @@ import pytest
 from playwright.sync_api import Browser, expect
 
 from quorate_counting import Question
-from support.levels import first_in_gate
 from support.pages import Council, Visitor
 from support.pages.faults import DEATHS
 from support.pages.https import DOMAIN, ONE_SITE, THREE_SITES
 from support.pages.window import Window
+from support.suite.levels import first_in_gate
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 

@@ -14,10 +14,10 @@ from playwright.sync_api import expect
 
 from quorate_operations.supervisor import shut_down
 from quorate_operations.workspace import PORT_COUNT
-from support import programs
-from support.cluster import TIMEOUT_S, eventually, free_ports
+from support.browsers.qr_codes import seen_in
+from support.nodes.cluster import TIMEOUT_S, eventually, free_ports
 from support.pages.window import Window
-from support.qr_codes import seen_in
+from support.processes import programs
 
 pytestmark = [
     pytest.mark.cluster,

@@ -21,12 +21,12 @@ from quorate_office.accounts.store import AccountStore
 from quorate_operations.pki.issue import renew
 from quorate_operations.pki.revoke import revoke
 from quorate_record.meetings import MeetingTerms
-from support import programs
-from support.cluster import LocalCluster, eventually, free_ports
+from support.nodes.cluster import LocalCluster, eventually, free_ports
 from support.pages.accessibility import barriers, too_wide
 from support.pages.hosted_desk import Authenticator, enrol, sign_in, sign_out
 from support.pages.https import DOMAIN, write_certificate
 from support.pages.window import DESKTOP, Window, next_page
+from support.processes import programs
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 

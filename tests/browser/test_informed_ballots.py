@@ -10,12 +10,12 @@ from quorate_client import ActionOutcome, Client, VoterKey
 from quorate_proto.signing.encoding import to_base64
 from quorate_record.formats.definition import format_fingerprint
 from quorate_record.voters.ballot_file import BallotFile
-from support import booth_voter
-from support.cluster import eventually
-from support.informed import DESCRIPTION, FILES, LONG_HASH, QUESTIONS
+from support.browsers import booth_voter
+from support.nodes.cluster import eventually
 from support.pages import Council
 from support.pages.accessibility import barriers
 from support.pages.window import Window
+from support.samples.informed import DESCRIPTION, FILES, LONG_HASH, QUESTIONS
 from support.sealed.on_nodes import hold
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]

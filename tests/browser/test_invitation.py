@@ -10,10 +10,10 @@ import pytest
 from playwright.sync_api import expect
 
 from quorate_client import Profile
-from support import programs
-from support.cluster import LocalCluster, eventually, free_ports
+from support.browsers.web_app import web_app
+from support.nodes.cluster import LocalCluster, eventually, free_ports
 from support.pages.window import Window
-from support.web_app import web_app
+from support.processes import programs
 
 MAILPIT = shutil.which("mailpit")
 ELECTION = """\

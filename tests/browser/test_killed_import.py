@@ -9,10 +9,10 @@ from playwright.sync_api import expect
 from quorate_office import sharing
 from quorate_office.roll.credentials import codes_in
 from quorate_office.roll.unfinished_import import mark_import
-from support import programs
-from support.cluster import LocalCluster
+from support.nodes.cluster import LocalCluster
 from support.pages.officer import open_desk
 from support.pages.window import DESKTOP, Window
+from support.processes import programs
 
 pytestmark = [pytest.mark.cluster, pytest.mark.extended]
 

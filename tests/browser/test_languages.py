@@ -6,9 +6,9 @@ from playwright.sync_api import expect
 
 from quorate_office.i18n import LANGUAGES
 from quorate_office.i18n.plurals import PluralText
-from support.booth_voter import Visitor
-from support.client_fakes import FakeCluster
-from support.web_app import web_app
+from support.browsers.booth_voter import Visitor
+from support.browsers.web_app import web_app
+from support.fakes.client_fakes import FakeCluster
 
 pytestmark = pytest.mark.long
 

@@ -14,8 +14,8 @@ from quorate_office.letters.wording import Wording
 from quorate_office.meetings.votes import draft_of, motion
 from quorate_office.roll.credentials import Letter
 from quorate_record.meetings import MeetingTerms
-from support import fake_sealed
-from support.levels import first_in_gate
+from support.fakes import fake_sealed
+from support.suite.levels import first_in_gate
 
 pytestmark = pytest.mark.long
 

@@ -13,14 +13,14 @@ from quorate_office.jobs.paper import follow_up
 from quorate_office.mail import Mailer
 from quorate_office.organisation.mail_account import MailAccount
 from quorate_office.organisation.settings import Organisation
-from support import paper_club as club
-from support import programs
-from support.cluster import LocalCluster, eventually
-from support.electorates import codes_of
-from support.mail_server import MailServer, text_of
+from support.clubs import paper_club as club
+from support.clubs.electorates import codes_of
+from support.nodes.cluster import LocalCluster, eventually
 from support.pages.accessibility import barriers
 from support.pages.officer import open_desk
 from support.pages.window import Window
+from support.processes import programs
+from support.services.mail_server import MailServer, text_of
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 

@@ -13,12 +13,12 @@ from playwright.sync_api import Browser, Page, expect
 from quorate_client import Client
 from quorate_office.roll.credentials import open_codes
 from quorate_office.roll.electorates.announced import Electorate
-from support import programs
-from support.cluster import eventually
+from support.nodes.cluster import eventually
 from support.pages import Council
 from support.pages.accessibility import barriers
 from support.pages.scriptless_officer import Officer, officer_at_desk
 from support.pages.window import Window
+from support.processes import programs
 
 pytestmark = [pytest.mark.cluster, pytest.mark.extended]
 

@@ -9,9 +9,8 @@ import pytest
 from playwright.sync_api import Browser, Page, expect
 
 from quorate_office.meetings import secret
-from support.booth import WITHOUT_CURVES
-from support.cluster import eventually
-from support.informed import VERBATIM
+from support.browsers.booth import WITHOUT_CURVES
+from support.nodes.cluster import eventually
 from support.pages import Council, Visitor
 from support.pages.accessibility import barriers
 from support.pages.council import KINDS
@@ -21,6 +20,7 @@ from support.pages.meeting import ROOF, Assembly
 from support.pages.officer import open_desk
 from support.pages.pictures import save_picture
 from support.pages.window import DESKTOP, Window
+from support.samples.informed import VERBATIM
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 

@@ -22,18 +22,18 @@ from quorate_record.formats.definition import format_fingerprint
 from quorate_record.voters.ballot_file import BallotFile
 from quorate_web.server.settings import Settings
 from quorate_web.site.app import make_app
-from support import programs
-from support.cluster import eventually
-from support.fake_voter_cluster import StandIn
+from support.browsers.web_app import web_app
+from support.fakes.fake_voter_cluster import StandIn
+from support.nodes.cluster import eventually
 from support.pages import scriptless_voter
 from support.pages.accessibility import barriers
 from support.pages.chromium import FULL_BROWSER
 from support.pages.council import Council
 from support.pages.https import connect
 from support.pages.window import Window
-from support.photos import portrait
+from support.processes import programs
+from support.samples.photos import portrait
 from support.sealed.on_nodes import set_peers
-from support.web_app import web_app
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 

@@ -27,12 +27,12 @@ from quorate_office.sealed.restored import REASON
 from quorate_office.store.database import Store
 from quorate_proto.v1.meeting_pb2 import RollCallVote
 from quorate_record.offline_votes import Hands, Papers, PaperStack
-from support.cluster import LocalCluster
-from support.levels import first_in_gate
+from support.nodes.cluster import LocalCluster
 from support.pages.accessibility import barriers
 from support.pages.officer import open_desk
 from support.pages.pictures import save_picture
 from support.pages.window import DESKTOP, Window
+from support.suite.levels import first_in_gate
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 

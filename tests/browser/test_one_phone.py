@@ -21,13 +21,14 @@ from quorate_office.roll.credentials import CODES_FILE, open_codes
 from quorate_office.roll.directory import Directory
 from quorate_office.sign_in.delivery import ALONE
 from quorate_proto.signing.codes import make_code
-from support import electorates, programs
-from support.cluster import eventually
-from support.levels import first_in_gate
+from support.clubs import electorates
+from support.nodes.cluster import eventually
 from support.pages import Council
 from support.pages.accessibility import barriers
 from support.pages.pictures import save_picture
 from support.pages.window import Window
+from support.processes import programs
+from support.suite.levels import first_in_gate
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 

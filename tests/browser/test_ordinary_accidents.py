@@ -9,12 +9,12 @@ import pytest
 from playwright.sync_api import Browser, expect
 
 from quorate_counting import Question
-from support.cluster import eventually
-from support.confusables import TYPED_AND_ENROLLED
+from support.nodes.cluster import eventually
 from support.pages import Council, Visitor
 from support.pages.chromium import FULL_BROWSER, launch_options
 from support.pages.https import ONE_SITE
 from support.pages.window import Window
+from support.samples.confusables import TYPED_AND_ENROLLED
 
 pytestmark = [pytest.mark.cluster, pytest.mark.extended]
 

@@ -6,7 +6,7 @@ import pytest
 from playwright.sync_api import Browser
 
 from quorate_office.page_check import fetch_page
-from support.booth_server import Site, serving
+from support.browsers.booth_server import Site, serving
 from support.pages.chromium import FULL_BROWSER
 
 pytestmark = pytest.mark.long

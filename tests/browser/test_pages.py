@@ -9,13 +9,13 @@ from playwright.sync_api import Browser, Page, expect
 from quorate_office.roll.credentials import Letter
 from quorate_office.roll.links import personal_link
 from quorate_proto.signing.codes import make_code
-from support.cluster import eventually
-from support.levels import first_in_gate
+from support.nodes.cluster import eventually
 from support.pages import Council
 from support.pages.accessibility import barriers
 from support.pages.chromium import FULL_BROWSER
 from support.pages.faults import DEATHS
 from support.pages.window import Window, next_page
+from support.suite.levels import first_in_gate
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 

@@ -9,13 +9,13 @@ from playwright.sync_api import expect
 from quorate_client import Client
 from quorate_office.organisation.settings import Organisation
 from quorate_office.paper import marking
-from support import paper_club as club
-from support.cluster import LocalCluster
+from support.clubs import paper_club as club
+from support.clubs.paper_club import ADA, BEN, DEE, FAY
+from support.nodes.cluster import LocalCluster
 from support.pages.accessibility import barriers, too_wide
 from support.pages.officer import open_desk
 from support.pages.pictures import FOLDER, save_picture
 from support.pages.window import DESKTOP, Window, next_page
-from support.paper_club import ADA, BEN, DEE, FAY
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 

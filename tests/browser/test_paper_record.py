@@ -20,7 +20,8 @@ from quorate_record.formats import archive, signed_messages
 from quorate_record.meetings import VoteDraft, guest_name
 from quorate_record.voters.ballot_file import BallotFile
 from support import second_reader
-from support.cluster import LocalCluster
+from support.browsers.web_app import web_app
+from support.nodes.cluster import LocalCluster
 from support.pages.accessibility import barriers
 from support.pages.trustee import PASSWORD, MemoryRelay, backup_file
 from support.sealed.hall import NUMBERS, Hall, enroll
@@ -28,7 +29,6 @@ from support.sealed.memory_cluster import ELECTION_ID
 from support.sealed.paper import LIFT, ROOF, at_the_board, mark_key
 from support.sealed.people import public, seed
 from support.trust.versions import FOLDER
-from support.web_app import web_app
 
 pytestmark = pytest.mark.long
 

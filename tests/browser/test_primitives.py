@@ -12,8 +12,8 @@ from quorate_proto.signing.encoding import to_base64, to_json
 from quorate_record.crypto import hpke
 from quorate_record.crypto.onion import derive
 from quorate_record.formats.x25519 import is_public_key
-from support import edwards
-from support.booth import WITHOUT_CURVES, Booth
+from support.browsers.booth import WITHOUT_CURVES, Booth
+from support.forgery import edwards
 from support.vectors import wycheproof
 
 pytestmark = pytest.mark.long

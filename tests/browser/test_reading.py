@@ -13,13 +13,13 @@ from playwright.sync_api import expect
 from quorate_office.organisation.mail_account import MailAccount
 from quorate_office.organisation.settings import Organisation
 from release.user import User
-from support.electorates import PLAIN
-from support.levels import first_in_gate
-from support.mail_server import MailServer, text_of
+from support.clubs.electorates import PLAIN
+from support.clubs.paper_club import import_club, vote_online
 from support.pages.accessibility import barriers
 from support.pages.council import Council
 from support.pages.window import Window
-from support.paper_club import import_club, vote_online
+from support.services.mail_server import MailServer, text_of
+from support.suite.levels import first_in_gate
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 

@@ -17,14 +17,14 @@ from quorate_office.sealed.key_holder import open_and_publish
 from quorate_record.crypto.onion import open_layer
 from quorate_record.trustees import decrypt
 from release.user import User
-from support.cluster import eventually
-from support.levels import first_in_gate
-from support.mail_server import MailServer, text_of
+from support.clubs.paper_club import import_club, mark_and_close, vote_online
+from support.nodes.cluster import eventually
 from support.pages.accessibility import barriers
 from support.pages.council import Council
 from support.pages.meeting import Assembly
 from support.pages.window import Window
-from support.paper_club import import_club, mark_and_close, vote_online
+from support.services.mail_server import MailServer, text_of
+from support.suite.levels import first_in_gate
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 

@@ -25,7 +25,7 @@ from quorate_web.server.settings import Settings
 from support.pages.accessibility import barriers
 from support.pages.pictures import save_picture
 from support.pages.window import DESKTOP, PHONE
-from support.results import EXAMPLES, counted, published
+from support.samples.results import EXAMPLES, counted, published
 
 pytestmark = pytest.mark.long
 

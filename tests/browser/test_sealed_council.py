@@ -9,10 +9,10 @@ from playwright.sync_api import Browser, expect
 from quorate_client import ActionOutcome, Client, SealedStage, VoterKey
 from quorate_proto.signing.encoding import digest, to_base64
 from quorate_record.formats.definition import format_fingerprint
-from support.booth_voter import Visitor
-from support.cluster import eventually
-from support.informed import QUESTIONS
+from support.browsers.booth_voter import Visitor
+from support.nodes.cluster import eventually
 from support.pages.council import KINDS, Council
+from support.samples.informed import QUESTIONS
 from support.sealed.on_nodes import Announced, hold, opened
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]

@@ -21,14 +21,16 @@ from quorate_record.formats import archive, signed_messages
 from quorate_record.voters.ballot_file import BallotFile
 from quorate_web.server.middleware.rate_limit import Rate
 from quorate_web.site.views import login, sealed_api
-from support import fake_sealed, tampering, trust
-from support.booth import WITHOUT_CURVES
-from support.booth_server import Site, serving
-from support.booth_voter import Visitor
-from support.client_fakes import FakeCluster
+from support import trust
+from support.browsers.booth import WITHOUT_CURVES
+from support.browsers.booth_server import Site, serving
+from support.browsers.booth_voter import Visitor
+from support.browsers.web_app import web_app
+from support.fakes import fake_sealed
+from support.fakes.client_fakes import FakeCluster
+from support.forgery import tampering
 from support.pages.accessibility import barriers
 from support.pages.window import PHONE
-from support.web_app import web_app
 
 pytestmark = pytest.mark.extended
 

@@ -8,14 +8,14 @@ from playwright.sync_api import expect
 
 from quorate_office.organisation.mail_account import MailAccount
 from quorate_office.organisation.settings import Organisation
-from support.booth_voter import Visitor
-from support.cluster import eventually
-from support.mail_server import MailServer, text_of
+from support.browsers.booth_voter import Visitor
+from support.nodes.cluster import eventually
 from support.pages.accessibility import barriers
 from support.pages.council import Council
 from support.pages.officer import open_desk
 from support.pages.secret_ballot import NODES_MS, links_of_letters, open_draft, start_secret_ballot
 from support.pages.window import DESKTOP, Window
+from support.services.mail_server import MailServer, text_of
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 

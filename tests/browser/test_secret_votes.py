@@ -16,11 +16,11 @@ from quorate_record.formats import archive
 from quorate_record.formats.signed_messages import Signer
 from quorate_record.meetings import Proxy
 from support import second_reader
-from support.cluster import LocalCluster, eventually
+from support.browsers.web_app import web_app
+from support.nodes.cluster import LocalCluster, eventually
 from support.pages.trustee import BrowserTrustee
 from support.sealed.hall import CODES, NUMBERS, Hall, enroll
 from support.sealed.people import public, signing_key
-from support.web_app import web_app
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 

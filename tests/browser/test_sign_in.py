@@ -11,15 +11,15 @@ from playwright.sync_api import expect
 from quorate_office.sign_in import Kind, Provider, save_provider
 from quorate_office.sign_in.delivery import ALONE
 from quorate_office.sign_in.flow import CALLBACK_PATH, Flow
-from support.cluster import eventually
-from support.electorates import HELD, PLAIN, USUAL, write_election
-from support.glewlwyd import ADDRESSES, CLIENT_ID, USER_NAMES, log_in
-from support.mail_server import text_of
+from support.clubs.electorates import HELD, PLAIN, USUAL, write_election
+from support.nodes.cluster import eventually
 from support.pages.accessibility import barriers
 from support.pages.campus import Campus
 from support.pages.hosted_desk import enrol
 from support.pages.window import DESKTOP, Window
-from support.programs import kill_group
+from support.processes.programs import kill_group
+from support.services.glewlwyd import ADDRESSES, CLIENT_ID, USER_NAMES, log_in
+from support.services.mail_server import text_of
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 

@@ -15,12 +15,12 @@ from playwright.sync_api import Browser, expect
 
 from quorate_office.accounts.address import invitation_link
 from quorate_office.accounts.store import AccountStore
-from support import programs
-from support.cluster import LocalCluster, eventually, free_ports
+from support.nodes.cluster import LocalCluster, eventually, free_ports
 from support.pages.accessibility import barriers
 from support.pages.hosted_desk import enrol
 from support.pages.window import DESKTOP, Window
-from support.sign_in_stand_in import CLIENT, SECRET, StandIn
+from support.processes import programs
+from support.services.sign_in_stand_in import CLIENT, SECRET, StandIn
 
 pytestmark = [pytest.mark.cluster, pytest.mark.extended]
 

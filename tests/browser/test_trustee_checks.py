@@ -30,14 +30,23 @@ from quorate_record.trustees.decrypt import (
     require_ready,
 )
 from quorate_record.trustees.session import DEFINITION, MADE, SigningLog, TrusteeSession
-from support.forging import Files, about, lines, own, receipt_for, record, row_of, sign_board
+from support.forgery.forging import (
+    Files,
+    about,
+    lines,
+    own,
+    receipt_for,
+    record,
+    row_of,
+    sign_board,
+)
+from support.forgery.tampering import every_entry, every_field
 from support.pages.trustee import PACKAGE, SITE
 from support.sealed import SealedElection
 from support.sealed.memory_cluster import ELECTION_ID, ENDS, OPENS, VOTERS
 from support.sealed.people import authority, officer, public, seed, signing_key
 from support.sealed.scenarios import differs, eventful, lost
 from support.sealed.secret_vote import CHEATS, SecretVote, cheated_record
-from support.tampering import every_entry, every_field
 
 pytestmark = pytest.mark.long
 

@@ -16,11 +16,12 @@ from quorate_client import Client, Profile, SealedStage
 from quorate_office.relay.officer import TrusteeRelay
 from quorate_proto.signing.encoding import from_base64, to_base64
 from quorate_record.crypto.trustee_keys import derive_keys
-from support import programs, second_reader
-from support.booth import WITHOUT_CURVES
-from support.cluster import LocalCluster, eventually
+from support import second_reader
+from support.browsers.booth import WITHOUT_CURVES
+from support.browsers.web_app import web_app
+from support.nodes.cluster import LocalCluster, eventually
 from support.pages.trustee import BrowserTrustee, seed_in
-from support.web_app import web_app
+from support.processes import programs
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 

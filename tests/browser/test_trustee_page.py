@@ -29,7 +29,7 @@ from quorate_record.trustees.files import (
     Takeover,
 )
 from quorate_record.trustees.session import DEFINITION, MADE, SigningLog, TrusteeSession
-from support.forging import receipt_for, record, sign_board
+from support.forgery.forging import receipt_for, record, sign_board
 from support.pages.accessibility import barriers
 from support.pages.trustee import (
     PACKAGE,

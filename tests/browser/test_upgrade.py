@@ -12,14 +12,14 @@ from playwright.sync_api import expect
 
 from quorate_record.voters.ballot_file import BallotFile
 from release.user import User
-from support.booth_voter import Visitor
-from support.cluster import LocalCluster, eventually
-from support.former_program import FormerProgram, why_not
+from support.browsers.booth_voter import Visitor
+from support.nodes.cluster import LocalCluster, eventually
 from support.pages.accessibility import barriers
 from support.pages.officer import open_desk
 from support.pages.trustee import BrowserTrustee
 from support.pages.web_server import WebServer, wait_ready
 from support.pages.window import DESKTOP, Window
+from support.processes.former_program import FormerProgram, why_not
 
 RELEASE = "dc8bcef"
 pytestmark = [

@@ -19,15 +19,16 @@ from quorate_counting.withheld import could_change
 from quorate_record.audit.audit import audit
 from quorate_record.crypto.onion import LayerOutput
 from quorate_record.formats import archive, tally
-from support import tampering, trust
-from support.booth import Booth
-from support.forging import closed_election, lines, record, sign_board
+from support import trust
+from support.browsers.booth import Booth
+from support.forgery import tampering
+from support.forgery.forging import closed_election, lines, record, sign_board
+from support.samples.uncounted import UncountedCase
+from support.samples.withheld import WithheldCase
 from support.sealed import SealedElection, insiders
 from support.sealed.scenarios import by_heads
 from support.sealed.secret_vote import CHEATS, SecretVote, cheated_record, honest_record
 from support.trust.stages import E
-from support.uncounted import UncountedCase
-from support.withheld import WithheldCase
 
 pytestmark = pytest.mark.long
 

@@ -7,11 +7,11 @@ from quorate_client import PutRollBatchOutcome, RollChange
 from quorate_proto.signing.roll import Change
 from quorate_record.formats.definition import format_fingerprint
 from release.user import User
-from support.booth_voter import Visitor
-from support.levels import first_in_gate
+from support.browsers.booth_voter import Visitor
 from support.pages.council import Council
 from support.pages.officer import open_desk
 from support.pages.window import DESKTOP, Window
+from support.suite.levels import first_in_gate
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 

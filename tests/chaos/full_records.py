@@ -5,7 +5,7 @@ from dataclasses import dataclass, field, fields
 from typing import Self
 
 from quorate_operations.chaos.run.records import NodeFinal, Op, Run
-from support.store_desks import StoreCall, StoreFinal
+from support.clubs.store_desks import StoreCall, StoreFinal
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -10,7 +10,7 @@ from tempfile import TemporaryDirectory
 from chaos.broken_node import BROKEN
 from quorate_operations.processes.process_table import node_command
 from quorate_operations.provision import Plan, provision
-from support.former_program import FormerProgram
+from support.processes.former_program import FormerProgram
 
 Command = Callable[[Path], Sequence[str]]
 """What starts a node with its configuration file."""

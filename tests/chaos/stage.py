@@ -27,7 +27,7 @@ from quorate_operations.chaos.run.waiting import eventually, finish
 from quorate_operations.members.change import Membership, MembershipChange
 from quorate_operations.provision import Plan, plan_cluster
 from quorate_operations.provision.plan import PEER_HOSTS
-from support.cluster import free_ports
+from support.nodes.cluster import free_ports
 
 FORMER_NAMES = 2  # of members that have gone, before one of them comes again
 CALL_S = 20.0

@@ -12,7 +12,7 @@ from quorate_proto.internal import command_pb2 as pb
 from quorate_record.formats import archive, signed_messages
 from quorate_record.voters.ballot_file import BallotFile
 from quorate_replication.storage.disk import OsDisk
-from support import forging
+from support.forgery import forging
 from support.sealed.people import public, seed
 
 NODES = ("n1", "n2", "n3")

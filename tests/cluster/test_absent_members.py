@@ -20,9 +20,9 @@ from quorate_operations.backups.scheduler import Scheduler
 from quorate_operations.members.change import Membership
 from quorate_operations.pki.revoke import revoke
 from quorate_operations.recovery.inspect import survey
-from support.cluster import LocalCluster, eventually, free_ports
-from support.membership_changes import GrowingCluster
-from support.monitoring import samples
+from support.nodes.cluster import LocalCluster, eventually, free_ports
+from support.nodes.membership_changes import GrowingCluster
+from support.services.monitoring import samples
 
 pytestmark = [pytest.mark.cluster, pytest.mark.extended]
 

@@ -5,10 +5,10 @@ import subprocess
 
 import pytest
 
-from support import former_program
-from support.machines import network
-from support.rented import AT_DESK, DESK, TOOLS, Rented, days_left
-from support.servers import ROOT, SITE, HostedOfficer, commands, why_not
+from support.hosts.machines import network
+from support.hosts.rented import AT_DESK, DESK, TOOLS, Rented, days_left
+from support.hosts.servers import ROOT, SITE, HostedOfficer, commands, why_not
+from support.processes import former_program
 
 RELEASE = "18a21604"
 WHY_NOT = why_not(*TOOLS) or former_program.why_not(RELEASE)

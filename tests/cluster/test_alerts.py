@@ -33,9 +33,9 @@ from quorate_web.desk.troubles import watch_of
 from quorate_web.server.cluster import ClusterClient
 from quorate_web.server.rendering import Renderer
 from quorate_web.server.settings import Settings
-from support.cluster import LocalCluster, eventually, free_ports
-from support.failing_disks import small_disk
-from support.mail_server import MailServer, text_of
+from support.disks.failing_disks import small_disk
+from support.nodes.cluster import LocalCluster, eventually, free_ports
+from support.services.mail_server import MailServer, text_of
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 

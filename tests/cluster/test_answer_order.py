@@ -13,7 +13,7 @@ from quorate_client import Client, LocalError, validation
 from quorate_office.election_toml import read_election_file
 from quorate_office.elections import drafting
 from quorate_office.roll.credentials import CodeList
-from support.cluster import LocalCluster
+from support.nodes.cluster import LocalCluster
 from support.pages.scriptless_officer import officer_at_desk
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]

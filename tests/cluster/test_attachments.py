@@ -16,8 +16,8 @@ from quorate_counting.questions import Question
 from quorate_operations.recovery.recover import restore
 from quorate_proto.v1.attachment_pb2 import PutAttachmentRequest
 from quorate_proto.v1.attachment_pb2_grpc import AttachmentServiceStub
-from support.cluster import LocalCluster, eventually
-from support.photos import portrait
+from support.nodes.cluster import LocalCluster, eventually
+from support.samples.photos import portrait
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 

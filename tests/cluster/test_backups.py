@@ -22,8 +22,8 @@ from quorate_counting.definition import Definition
 from quorate_operations.pki.issue import issue_officer
 from quorate_operations.recovery.inspect import summarize_backup, survey
 from quorate_operations.recovery.recover import changes_since, recover_cluster, restore
-from support import entries
-from support.cluster import LocalCluster
+from support.clubs import entries
+from support.nodes.cluster import LocalCluster
 from support.sealed.on_nodes import CHAIR, enroll
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]

@@ -20,9 +20,9 @@ from quorate_client import Client, SealedStage
 from quorate_counting import Question
 from quorate_proto.signing.encoding import to_json
 from quorate_record.voters.ballot_file import BallotFile
-from support.cluster import LocalCluster, eventually
-from support.monitoring import get
+from support.nodes.cluster import LocalCluster, eventually
 from support.sealed.on_nodes import TRUSTEES, Announced, announce, opened
+from support.services.monitoring import get
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 

@@ -16,9 +16,9 @@ from quorate_office.organisation.mail_account import MailAccount
 from quorate_office.organisation.settings import Organisation
 from quorate_office.roll.credentials import codes_in
 from quorate_office.roll.electorates.announced import Electorate
-from support.cluster import LocalCluster, eventually
-from support.mail_server import MailServer
+from support.nodes.cluster import LocalCluster, eventually
 from support.pages.scriptless_officer import officer_at_desk
+from support.services.mail_server import MailServer
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 KINDS = {"plain": 'sealed = false\ntitle = "Board"', "secret": 'key_holder = "officer"'}

@@ -34,11 +34,11 @@ from quorate_operations.pki.inventory import list_certificates
 from quorate_operations.pki.issue import issue_officer, renew
 from quorate_operations.pki.revoke import revoke
 from quorate_operations.pki.store import CertificateStore
-from support import programs
-from support.cluster import LocalCluster, eventually
-from support.monitoring import get
+from support.nodes.cluster import LocalCluster, eventually
 from support.pages.scriptless_officer import officer_at_desk
 from support.pages.web_server import WebServer, vote_on_page
+from support.processes import programs
+from support.services.monitoring import get
 
 pytestmark = [pytest.mark.cluster, pytest.mark.extended]
 

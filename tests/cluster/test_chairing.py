@@ -15,7 +15,7 @@ from quorate_office.meetings import hands, votes
 from quorate_office.publishing import find_publication
 from quorate_office.roll.credentials import open_codes
 from quorate_office.roll.electorates.announced import Electorate
-from support.cluster import LocalCluster, eventually
+from support.nodes.cluster import LocalCluster, eventually
 from support.pages.scriptless_officer import Officer, officer_at_desk
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]

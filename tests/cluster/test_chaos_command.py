@@ -15,9 +15,9 @@ from quorate_client import Client
 from quorate_client.profile import Profile
 from quorate_operations.processes.process_table import running_nodes, running_web_servers
 from quorate_proto.v1.cluster_pb2 import Role
-from support import programs
-from support.cluster import TIMEOUT_S, eventually
-from support.firewall import needs_iptables
+from support.hosts.firewall import needs_iptables
+from support.nodes.cluster import TIMEOUT_S, eventually
+from support.processes import programs
 
 from .test_up import Up, alive, make, up
 

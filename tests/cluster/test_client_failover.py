@@ -20,8 +20,8 @@ from quorate_client.transport import channels
 from quorate_node.admission.limits import GRPC_OPTIONS
 from quorate_proto.v1.ballot_pb2 import CastBallotOutcome, CheckBallotOutcome
 from quorate_proto.v1.election_pb2 import GetResultsOutcome
-from support.cluster import LocalCluster
-from support.levels import first_in_gate
+from support.nodes.cluster import LocalCluster
+from support.suite.levels import first_in_gate
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 

@@ -15,7 +15,7 @@ from quorate_client import (
     VoterKey,
     new_request_id,
 )
-from support.cluster import LocalCluster, eventually
+from support.nodes.cluster import LocalCluster, eventually
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 

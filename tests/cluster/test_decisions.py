@@ -26,10 +26,10 @@ from quorate_office.sealed.actions import confirmation, publication
 from quorate_proto import voting_pb2, voting_pb2_grpc
 from quorate_proto.v1 import election_pb2, election_pb2_grpc
 from support import second_reader
-from support.actions import FEE
-from support.cli_user import Desk
-from support.cluster import LocalCluster, eventually
+from support.nodes.cluster import LocalCluster, eventually
+from support.processes.cli_user import Desk
 from support.sealed import on_nodes
+from support.state.actions import FEE
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 

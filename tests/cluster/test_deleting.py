@@ -24,13 +24,13 @@ from quorate_proto import voting_pb2, voting_pb2_grpc
 from quorate_proto.signing.encoding import to_base64
 from quorate_proto.v1 import ballot_pb2, ballot_pb2_grpc
 from quorate_record.formats import archive
-from support import meeting_state
-from support.actions import CHAIR, define
-from support.cli_user import Desk
-from support.cluster import LocalCluster, eventually
-from support.former_program import FormerProgram, why_not
+from support.nodes.cluster import LocalCluster, eventually
+from support.processes.cli_user import Desk
+from support.processes.former_program import FormerProgram, why_not
 from support.sealed.hall import CODES, NUMBERS, Hall, enroll
 from support.sealed.on_nodes import set_peers
+from support.state import meeting_state
+from support.state.actions import CHAIR, define
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 

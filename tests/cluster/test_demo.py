@@ -13,8 +13,8 @@ from pathlib import Path
 
 import pytest
 
-from support.cluster import TIMEOUT_S, eventually
-from support.signals import STOPPING
+from support.nodes.cluster import TIMEOUT_S, eventually
+from support.processes.signals import STOPPING
 
 pytestmark = pytest.mark.cluster
 QUORATE = [

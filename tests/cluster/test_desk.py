@@ -13,9 +13,9 @@ from quorate_client import Client
 from quorate_record.formats import archive
 from quorate_record.trustees.decrypt import AuditedRecord
 from quorate_record.trustees.key_recovery import offer_takeover
-from support.cluster import LocalCluster, eventually
+from support.nodes.cluster import LocalCluster, eventually
 from support.pages.officer import open_desk
-from support.photos import portrait
+from support.samples.photos import portrait
 from support.sealed.on_nodes import at_desk, await_trustees
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]

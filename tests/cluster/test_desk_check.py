@@ -10,9 +10,9 @@ from quorate_client import Client
 from quorate_office.checkup import check_folder
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.members import add_member
-from support import programs
-from support.cluster import LocalCluster, free_ports
+from support.nodes.cluster import LocalCluster, free_ports
 from support.pages.officer import open_desk
+from support.processes import programs
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 

@@ -13,8 +13,8 @@ from quorate_client.transport.channels import ChannelPool
 from quorate_operations.pki.issue import issue_officer, renew
 from quorate_web.desk import __main__ as desk
 from quorate_web.desk.troubles import watch_of
-from support.cluster import LocalCluster
-from support.paper_club import announce, import_club
+from support.clubs.paper_club import announce, import_club
+from support.nodes.cluster import LocalCluster
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 

@@ -21,10 +21,10 @@ from quorate_office.organisation.microsoft_account import save_cloud
 from quorate_office.organisation.settings import Organisation
 from quorate_office.roll.credentials import CodeList
 from quorate_record.meetings import MeetingTerms
-from support.cluster import LocalCluster, eventually
-from support.mail_server import MailServer, text_of
-from support.microsoft import APPLICATION, TENANT, USER, Microsoft, refusal
+from support.nodes.cluster import LocalCluster, eventually
 from support.pages.officer import open_desk
+from support.services.mail_server import MailServer, text_of
+from support.services.microsoft import APPLICATION, TENANT, USER, Microsoft, refusal
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 

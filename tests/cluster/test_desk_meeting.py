@@ -19,7 +19,7 @@ from quorate_office.roll.plan import Plan
 from quorate_office.roll.renewal import renew_codes
 from quorate_proto.signing.codes import derive_card_code
 from quorate_record.meetings import MeetingTerms, card_name
-from support.cluster import LocalCluster, eventually
+from support.nodes.cluster import LocalCluster, eventually
 from support.pages.scriptless_officer import Officer, officer_at_desk
 
 pytestmark = [pytest.mark.cluster, pytest.mark.extended]

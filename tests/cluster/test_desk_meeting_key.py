@@ -7,7 +7,7 @@ import pytest
 
 from quorate_client import Client
 from quorate_office.meetings import votes
-from support.cluster import LocalCluster, eventually
+from support.nodes.cluster import LocalCluster, eventually
 from support.pages.scriptless_officer import officer_at_desk
 from support.sealed.hall import Hall, enroll
 

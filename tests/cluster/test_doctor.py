@@ -18,8 +18,8 @@ from quorate_operations.doctor.cluster_checks import check_cluster
 from quorate_operations.doctor.model import load_target
 from quorate_operations.pki.issue import issue_officer, renew
 from quorate_operations.pki.revoke import revoke
-from support.cluster import LocalCluster, eventually, free_ports
-from support.membership_changes import GrowingCluster
+from support.nodes.cluster import LocalCluster, eventually, free_ports
+from support.nodes.membership_changes import GrowingCluster
 
 pytestmark = [pytest.mark.cluster, pytest.mark.extended]
 

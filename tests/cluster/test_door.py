@@ -30,11 +30,11 @@ from quorate_web.desk.state import DeskSite
 from quorate_web.server.cluster import ClusterClient
 from quorate_web.server.rendering import Renderer
 from quorate_web.server.settings import Settings
-from support.cli_user import Desk
-from support.cluster import LocalCluster
+from support.browsers.passkeys import DeskBrowser, signed_in_client
+from support.browsers.qr_codes import seen_in
+from support.nodes.cluster import LocalCluster
 from support.pages.scriptless_officer import Officer
-from support.passkeys import DeskBrowser, signed_in_client
-from support.qr_codes import seen_in
+from support.processes.cli_user import Desk
 
 pytestmark = [pytest.mark.cluster, pytest.mark.extended]
 

@@ -15,10 +15,10 @@ from pathlib import Path
 import pytest
 
 from quorate_cli.main import main
-from support.ballots import CALLERS, Ballots
-from support.cluster import LocalCluster, eventually
-from support.failing_disks import PoweredDisk, needs_mount, small_disk
-from support.levels import first_in_gate
+from support.disks.failing_disks import PoweredDisk, needs_mount, small_disk
+from support.nodes.ballots import CALLERS, Ballots
+from support.nodes.cluster import LocalCluster, eventually
+from support.suite.levels import first_in_gate
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 

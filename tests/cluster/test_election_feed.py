@@ -8,7 +8,7 @@ from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
 from quorate_client import AsyncClient, CastBallotOutcome, ElectionState, VoterKey
 from quorate_client.api.elections import ElectionFeedApi
-from support.cluster import LocalCluster
+from support.nodes.cluster import LocalCluster
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 

@@ -39,9 +39,7 @@ from quorate_office.sealed.setup_folder import SetupFolder
 from quorate_record.crypto.trustee_keys import derive_keys
 from quorate_record.meetings import MeetingTerms
 from quorate_record.trustees.files import PublicKeys
-from support.cli_user import Desk
-from support.cluster import LocalCluster, eventually
-from support.electorates import (
+from support.clubs.electorates import (
     HELD,
     PLAIN,
     USUAL,
@@ -50,8 +48,10 @@ from support.electorates import (
     import_members,
     write_election,
 )
-from support.full_disk import room_for
-from support.killing import is_killed
+from support.disks.full_disk import room_for
+from support.nodes.cluster import LocalCluster, eventually
+from support.processes.cli_user import Desk
+from support.processes.killing import is_killed
 from support.sealed.on_nodes import set_peers
 
 pytestmark = [pytest.mark.cluster, pytest.mark.extended]

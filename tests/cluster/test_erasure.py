@@ -25,11 +25,11 @@ from quorate_client import (
 from quorate_office.mail.queue import sender_lock
 from quorate_office.roll.credentials import CodeList
 from quorate_record.formats.definition import format_fingerprint
-from support.cli_user import Desk
-from support.cluster import LocalCluster, eventually
-from support.mail_server import MailServer
+from support.nodes.cluster import LocalCluster, eventually
 from support.pages.officer import open_desk
+from support.processes.cli_user import Desk
 from support.sealed.on_nodes import set_peers
+from support.services.mail_server import MailServer
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 

@@ -10,8 +10,8 @@ from pathlib import Path
 
 import pytest
 
-from support.cluster import free_ports
-from support.terminal import Typist
+from support.nodes.cluster import free_ports
+from support.processes.terminal import Typist
 
 pytestmark = [pytest.mark.cluster, pytest.mark.extended]
 

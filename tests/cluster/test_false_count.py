@@ -14,8 +14,8 @@ from quorate_office.sealed.actions import publication
 from quorate_record.formats import archive
 from quorate_record.trustees.decrypt import AuditedRecord
 from quorate_record.trustees.session import RefusedError
-from support.cli_user import Desk
-from support.cluster import LocalCluster
+from support.nodes.cluster import LocalCluster
+from support.processes.cli_user import Desk
 from support.sealed.hall import CODES, Hall, enroll
 from support.sealed.on_nodes import announce, hold, opened, set_peers
 

@@ -22,8 +22,8 @@ from quorate_replication.storage.disk import OsDisk
 from quorate_replication.storage.snapshots import SnapshotStore
 from quorate_replication.storage.wal_format import crc_seed
 from quorate_replication.storage.wal_recovery import recover
-from support.cluster import TIMEOUT_S, LocalCluster, eventually
-from support.monitoring import get
+from support.nodes.cluster import TIMEOUT_S, LocalCluster, eventually
+from support.services.monitoring import get
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 

@@ -9,8 +9,8 @@ from quorate_office.roll.apply import RollUpdater
 from quorate_office.roll.credentials import CODES_FILE, open_codes
 from quorate_office.roll.importing import ImportChoices, MemberList, apply_import, preview_import
 from quorate_record.meetings import MeetingTerms
-from support.cluster import LocalCluster
-from support.electorates import HELD, PLAIN, USUAL, announce_file, write_election
+from support.clubs.electorates import HELD, PLAIN, USUAL, announce_file, write_election
+from support.nodes.cluster import LocalCluster
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 

@@ -14,8 +14,8 @@ from quorate_web.desk.state import DeskSite
 from quorate_web.server.cluster import ClusterClient
 from quorate_web.server.rendering import Renderer
 from quorate_web.server.settings import Settings
-from support.cluster import LocalCluster, eventually
-from support.passkeys import OFFICERS, DeskBrowser, signed_in_client
+from support.browsers.passkeys import OFFICERS, DeskBrowser, signed_in_client
+from support.nodes.cluster import LocalCluster, eventually
 from support.sealed.hall import Hall, enroll
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]

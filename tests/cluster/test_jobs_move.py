@@ -23,9 +23,9 @@ from quorate_office.mail.queue import MailQueue
 from quorate_office.mail.runs import Runs
 from quorate_office.organisation.mail_account import MailAccount
 from quorate_office.organisation.settings import Organisation
-from support import programs
-from support.cluster import LocalCluster, eventually
-from support.mail_server import MailServer
+from support.nodes.cluster import LocalCluster, eventually
+from support.processes import programs
+from support.services.mail_server import MailServer
 
 pytestmark = [pytest.mark.cluster, pytest.mark.extended]
 

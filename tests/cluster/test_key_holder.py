@@ -17,9 +17,9 @@ from quorate_record.audit.audit import audit
 from quorate_record.formats import archive
 from quorate_record.trustees import keystore
 from support import second_reader
-from support.cli_user import Desk
-from support.cluster import LocalCluster, eventually
-from support.qr_codes import seen_in
+from support.browsers.qr_codes import seen_in
+from support.nodes.cluster import LocalCluster, eventually
+from support.processes.cli_user import Desk
 from support.sealed.on_nodes import enroll, set_peers
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]

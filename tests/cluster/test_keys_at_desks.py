@@ -36,7 +36,7 @@ from quorate_record.formats import archive
 from quorate_record.meetings import MeetingTerms, VoteDraft, card_name
 from quorate_record.trustees import decrypt, session
 from quorate_record.trustees.files import AllAccepted, PublicKeys
-from support.cluster import LocalCluster, eventually
+from support.nodes.cluster import LocalCluster, eventually
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 

@@ -9,12 +9,12 @@ from quorate_client import Client, Profile, SealedStage
 from quorate_office.organisation.mail_account import MailAccount
 from quorate_office.organisation.settings import Organisation
 from quorate_office.roll.credentials import CodeList
-from support.cli_user import Desk
-from support.cluster import LocalCluster
-from support.mail_server import MailServer
+from support.browsers.web_app import web_app
+from support.nodes.cluster import LocalCluster
 from support.pages.officer import open_desk
+from support.processes.cli_user import Desk
 from support.sealed.on_nodes import set_peers
-from support.web_app import web_app
+from support.services.mail_server import MailServer
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 

@@ -13,8 +13,8 @@ from pathlib import Path
 
 import pytest
 
-from support.cluster import LocalCluster
-from support.terminal import Typist
+from support.nodes.cluster import LocalCluster
+from support.processes.terminal import Typist
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 QUORATE = [sys.executable, "-c", "import sys; from quorate_cli.main import main; sys.exit(main())"]

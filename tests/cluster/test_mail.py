@@ -25,11 +25,11 @@ from quorate_office.store.database import STORE_FILE, Store
 from quorate_office.store.schema.mail import TABLES as MAIL_TABLES
 from quorate_proto.v1.roll_pb2 import ListVotersRequest
 from quorate_proto.v1.roll_pb2_grpc import RollServiceStub
-from support import programs
-from support.cli_user import Desk
-from support.cluster import LocalCluster
-from support.mail_server import HANG_UP, MailServer, text_of
-from support.web_app import web_app
+from support.browsers.web_app import web_app
+from support.nodes.cluster import LocalCluster
+from support.processes import programs
+from support.processes.cli_user import Desk
+from support.services.mail_server import HANG_UP, MailServer, text_of
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 

@@ -22,9 +22,9 @@ from quorate_office.roll.electorates.announced import Electorate
 from quorate_office.roll.members import add_member, remove_member
 from quorate_office.store.database import Store
 from quorate_proto.signing.encoding import from_base64
-from support.cli_user import Desk
-from support.cluster import LocalCluster
-from support.mail_server import MailServer, text_of
+from support.nodes.cluster import LocalCluster
+from support.processes.cli_user import Desk
+from support.services.mail_server import MailServer, text_of
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 

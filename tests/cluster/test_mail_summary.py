@@ -29,8 +29,8 @@ from quorate_office.roll.members import add_member, edit_member, reissue_code, r
 from quorate_office.store.database import Store
 from quorate_proto.v1.roll_pb2 import ListVotersRequest
 from quorate_proto.v1.roll_pb2_grpc import RollServiceStub
-from support.cluster import LocalCluster, eventually
-from support.mail_server import MailServer, text_of
+from support.nodes.cluster import LocalCluster, eventually
+from support.services.mail_server import MailServer, text_of
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 

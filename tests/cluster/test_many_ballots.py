@@ -29,7 +29,7 @@ from quorate_proto.v1.sealed_pb2 import BatchCastSealedBallotsRequest, CastSeale
 from quorate_proto.v1.sealed_pb2_grpc import SealedBallotServiceStub
 from quorate_record.crypto.onion import seal_ballot
 from quorate_record.formats import signed_messages
-from support.cluster import LocalCluster
+from support.nodes.cluster import LocalCluster
 from support.sealed.on_nodes import announce, enroll
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]

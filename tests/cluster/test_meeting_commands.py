@@ -13,10 +13,10 @@ import pytest
 from quorate_cli.main import main
 from quorate_client import Client, Profile, VoterKey
 from quorate_office.roll.credentials import CodeList
-from support.cluster import LocalCluster
-from support.mail_server import MailServer, text_of
+from support.browsers.web_app import web_app
+from support.nodes.cluster import LocalCluster
 from support.pages.scriptless_officer import officer_at_desk
-from support.web_app import web_app
+from support.services.mail_server import MailServer, text_of
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 

@@ -9,7 +9,7 @@ import pytest
 
 from quorate_cli.main import main
 from quorate_client import Client, VoteState
-from support.cluster import LocalCluster
+from support.nodes.cluster import LocalCluster
 from support.pages.scriptless_officer import officer_at_desk
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]

@@ -10,7 +10,7 @@ from quorate_office.roll.links import personal_link
 from quorate_office.roll.members import add_member
 from quorate_proto.signing.codes import format_code
 from quorate_record.meetings import MeetingTerms
-from support.cluster import LocalCluster
+from support.nodes.cluster import LocalCluster
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 

@@ -16,7 +16,7 @@ from quorate_office.roll.members import add_member, edit_member, remove_member
 from quorate_office.store.database import Store
 from quorate_proto.signing.roll import Remove
 from quorate_record.meetings import MeetingTerms
-from support.cluster import LocalCluster
+from support.nodes.cluster import LocalCluster
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 

@@ -9,11 +9,11 @@ import pytest
 from quorate_cli.output.times import format_time
 from quorate_client import Client
 from quorate_office.roll.credentials import CodeList
-from support import paper_club as club
-from support.cli_user import Desk
-from support.cluster import LocalCluster, eventually
+from support.clubs import paper_club as club
+from support.clubs.paper_club import ADA, BEN, GUS
+from support.nodes.cluster import LocalCluster, eventually
 from support.pages.scriptless_officer import officer_at_desk
-from support.paper_club import ADA, BEN, GUS
+from support.processes.cli_user import Desk
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 

@@ -12,7 +12,7 @@ from quorate_client import Client, VoteState
 from quorate_office.meetings import weighting
 from quorate_office.meetings.votes import draft_of, motion
 from quorate_office.roll.credentials import CodeList
-from support.cluster import LocalCluster, eventually
+from support.nodes.cluster import LocalCluster, eventually
 from support.pages.scriptless_officer import officer_at_desk
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]

@@ -36,8 +36,8 @@ from quorate_proto.v1 import meeting_pb2
 from quorate_proto.v1.meeting_pb2_grpc import MeetingServiceStub
 from quorate_proto.v1.roll_pb2 import VoterDetails
 from quorate_record.meetings import card_name
-from support.cluster import LocalCluster
-from support.meeting_state import MOTION, TERMS, motion
+from support.nodes.cluster import LocalCluster
+from support.state.meeting_state import MOTION, TERMS, motion
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 

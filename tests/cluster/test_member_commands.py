@@ -9,9 +9,9 @@ import pytest
 from quorate_client import Client, SealedStage
 from quorate_office.roll.electorates.upkeep import follow_roll
 from quorate_proto.signing.encoding import to_base64
-from support.cli_user import Desk
-from support.cluster import LocalCluster
-from support.electorates import HELD, USUAL, announce, import_members
+from support.clubs.electorates import HELD, USUAL, announce, import_members
+from support.nodes.cluster import LocalCluster
+from support.processes.cli_user import Desk
 from support.sealed.on_nodes import set_peers
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]

@@ -12,12 +12,12 @@ from quorate_office.letters.wording import Wording
 from quorate_office.mail import Mailer
 from quorate_office.organisation.mail_account import MailAccount
 from quorate_office.organisation.settings import Organisation
-from support import paper_club as club
-from support.cli_user import Desk
-from support.cluster import LocalCluster
-from support.electorates import HELD
-from support.mail_server import MailServer, text_of
+from support.clubs import paper_club as club
+from support.clubs.electorates import HELD
+from support.nodes.cluster import LocalCluster
 from support.pages.scriptless_officer import officer_at_desk
+from support.processes.cli_user import Desk
+from support.services.mail_server import MailServer, text_of
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 

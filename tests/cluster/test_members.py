@@ -14,9 +14,9 @@ import tomli_w
 
 from quorate_cli.main import main
 from quorate_client import Client, Profile
-from support.ballots import CALLERS, Ballots
-from support.cluster import eventually, free_ports
-from support.membership_changes import GrowingCluster
+from support.nodes.ballots import CALLERS, Ballots
+from support.nodes.cluster import eventually, free_ports
+from support.nodes.membership_changes import GrowingCluster
 from support.pages.web_server import WebServer, vote_on_page, wait_ready
 
 pytestmark = [pytest.mark.cluster, pytest.mark.extended]

@@ -39,11 +39,12 @@ from quorate_proto.v1 import auth_pb2, auth_pb2_grpc, batch_pb2
 from quorate_record.audit.audit import audit
 from quorate_record.formats import archive, signed_messages
 from quorate_record.meetings import MeetingTerms, VoteDraft, card_name
-from support import entries, second_reader
-from support.cluster import LocalCluster
-from support.levels import first_in_gate
-from support.registrar import private
+from support import second_reader
+from support.clubs import entries
+from support.clubs.registrar import private
+from support.nodes.cluster import LocalCluster
 from support.sealed import hall, on_nodes
+from support.suite.levels import first_in_gate
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 

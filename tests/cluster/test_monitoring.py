@@ -13,8 +13,8 @@ from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
 from conformance.course_client import CourseClient, Student
 from quorate_client import Client, Profile, QuorateError, VoterKey
-from support.cluster import LocalCluster, eventually
-from support.monitoring import (
+from support.nodes.cluster import LocalCluster, eventually
+from support.services.monitoring import (
     NEEDED,
     PROGRAMS,
     alert_expressions,

@@ -11,11 +11,11 @@ from datetime import UTC, datetime, timedelta
 
 import pytest
 
-from support import public_ca
-from support.cluster import eventually
-from support.machines import network
-from support.mail_server import MailServer, text_of
-from support.servers import PATIENCE_S, SITE, HostedOfficer, Servers, commands, why_not
+from support.hosts.machines import network
+from support.hosts.servers import PATIENCE_S, SITE, HostedOfficer, Servers, commands, why_not
+from support.nodes.cluster import eventually
+from support.services import public_ca
+from support.services.mail_server import MailServer, text_of
 
 WHY_NOT = why_not("rclone", "sudo")
 pytestmark = [

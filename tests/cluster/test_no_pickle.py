@@ -14,8 +14,8 @@ from random import Random
 
 import pytest
 
-from support.ballots import CALLERS, Ballots
-from support.cluster import LocalCluster, eventually
+from support.nodes.ballots import CALLERS, Ballots
+from support.nodes.cluster import LocalCluster, eventually
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 

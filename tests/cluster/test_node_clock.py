@@ -12,7 +12,7 @@ from grpc_health.v1 import health_pb2
 
 from conformance.course_client import CourseClient, Student
 from quorate_proto.v1 import cluster_pb2
-from support.cluster import LocalCluster, eventually, outcome_of
+from support.nodes.cluster import LocalCluster, eventually, outcome_of
 
 pytestmark = [
     pytest.mark.cluster,

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from quorate_operations.provision import plan_cluster, plan_containers, provision
-from support.cluster import LocalCluster, eventually, free_ports
+from support.nodes.cluster import LocalCluster, eventually, free_ports
 
 pytestmark = [pytest.mark.cluster, pytest.mark.extended]
 

@@ -12,7 +12,7 @@ import pytest
 
 from conformance.course_client import CourseClient, Student, message
 from quorate_proto.v1 import election_pb2, election_pb2_grpc
-from support.cluster import LocalCluster, unary
+from support.nodes.cluster import LocalCluster, unary
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 

@@ -7,7 +7,7 @@ import grpc
 import pytest
 
 from quorate_proto.v1 import auth_pb2, auth_pb2_grpc
-from support.cluster import LocalCluster, eventually, outcome_of, unary
+from support.nodes.cluster import LocalCluster, eventually, outcome_of, unary
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 

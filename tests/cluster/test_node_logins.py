@@ -20,7 +20,7 @@ from quorate_operations.provision import plan_cluster, provision
 from quorate_operations.secret_rotation import rotate_secret
 from quorate_proto.v1 import auth_pb2, auth_pb2_grpc
 from quorate_proto.v1.ballot_pb2 import CastBallotOutcome
-from support.cluster import LocalCluster, eventually
+from support.nodes.cluster import LocalCluster, eventually
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 

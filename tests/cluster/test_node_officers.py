@@ -25,7 +25,7 @@ from quorate_operations.pki.ca import CertificateAuthority, Identity
 from quorate_proto.v1 import roll_pb2, roll_pb2_grpc
 from quorate_proto.v1.record_pb2 import PutOpeningRequest, PutOpeningResponse
 from quorate_proto.v1.record_pb2_grpc import RecordServiceStub
-from support.cluster import LocalCluster
+from support.nodes.cluster import LocalCluster
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 

@@ -20,7 +20,7 @@ from quorate_cli.main import main
 from quorate_proto.v1 import cluster_pb2, cluster_pb2_grpc, roll_pb2, roll_pb2_grpc
 from quorate_replication.storage.check import inspect_folder
 from quorate_replication.storage.disk import OsDisk
-from support.cluster import LocalCluster, eventually
+from support.nodes.cluster import LocalCluster, eventually
 
 pytestmark = [pytest.mark.cluster, pytest.mark.extended]
 

@@ -13,8 +13,8 @@ import pytest
 import tomli_w
 
 from quorate_operations.pki.ca import CertificateAuthority
-from support import programs
-from support.cluster import LocalCluster, eventually
+from support.nodes.cluster import LocalCluster, eventually
+from support.processes import programs
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 

@@ -11,8 +11,8 @@ import pytest
 
 from conformance.course_client import CourseClient, Student, message, parse
 from quorate_proto.v1 import ballot_pb2, ballot_pb2_grpc
-from support.cluster import LocalCluster, eventually, unary
-from support.signals import STOPPING
+from support.nodes.cluster import LocalCluster, eventually, unary
+from support.processes.signals import STOPPING
 
 pytestmark = [pytest.mark.cluster, pytest.mark.extended]
 

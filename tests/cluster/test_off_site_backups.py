@@ -18,10 +18,10 @@ from quorate_operations.backups.folder import list_backups
 from quorate_operations.backups.target import ENVIRONMENT
 from quorate_operations.doctor import CHECKS
 from quorate_operations.doctor.model import load_target
-from support.cluster import LocalCluster, eventually
-from support.monitoring import get
-from support.off_site import s3_server, webdav_server
-from support.scheduler import scheduled
+from support.nodes.cluster import LocalCluster, eventually
+from support.nodes.scheduler import scheduled
+from support.services.monitoring import get
+from support.services.off_site import s3_server, webdav_server
 
 pytestmark = [pytest.mark.cluster, pytest.mark.extended]
 

@@ -44,7 +44,7 @@ from quorate_office.publishing import fetch_publication
 from quorate_proto.signing.actions import action_message
 from quorate_proto.signing.encoding import from_base64, to_base64, to_json
 from quorate_proto.v1 import election_pb2, election_pb2_grpc, office_pb2, office_pb2_grpc
-from support.cluster import LocalCluster, eventually
+from support.nodes.cluster import LocalCluster, eventually
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 

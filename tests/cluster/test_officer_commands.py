@@ -11,9 +11,9 @@ import pytest
 
 from quorate_client import Client, Unknown, VoterKey, load_private_key
 from quorate_client.keys import write_key_files
-from support.cli_user import Desk
-from support.cluster import LocalCluster, eventually
-from support.terminal import Typist, command_in
+from support.nodes.cluster import LocalCluster, eventually
+from support.processes.cli_user import Desk
+from support.processes.terminal import Typist, command_in
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 

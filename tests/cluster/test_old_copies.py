@@ -18,8 +18,8 @@ from quorate_operations.recovery.inspect import survey
 from quorate_operations.recovery.recover import recover_cluster
 from quorate_operations.secret_rotation import rotate_secret
 from quorate_proto.v1.cluster_pb2 import NodeStatus
-from support.cluster import eventually
-from support.membership_changes import GrowingCluster
+from support.nodes.cluster import eventually
+from support.nodes.membership_changes import GrowingCluster
 from support.sealed.on_nodes import announce
 
 pytestmark = [pytest.mark.cluster, pytest.mark.extended]

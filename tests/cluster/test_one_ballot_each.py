@@ -17,10 +17,16 @@ from quorate_office.roll.members import reissue_code
 from quorate_office.sign_in import pins
 from quorate_office.sign_in.identity import Identity
 from quorate_record.meetings import MeetingTerms
-from support.cli_user import Desk
-from support.cluster import LocalCluster
-from support.electorates import announce, announce_file, codes_of, import_members, write_election
+from support.clubs.electorates import (
+    announce,
+    announce_file,
+    codes_of,
+    import_members,
+    write_election,
+)
+from support.nodes.cluster import LocalCluster
 from support.pages.scriptless_officer import officer_at_desk
+from support.processes.cli_user import Desk
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 

@@ -4,9 +4,8 @@ import re
 
 import pytest
 
-from support.cluster import eventually
-from support.machines import network
-from support.rented import (
+from support.hosts.machines import network
+from support.hosts.rented import (
     AT_DESK,
     DESK,
     NAMES,
@@ -18,7 +17,8 @@ from support.rented import (
     days_left,
     invitation_in,
 )
-from support.servers import PATIENCE_S, SITE, HostedOfficer, commands, why_not
+from support.hosts.servers import PATIENCE_S, SITE, HostedOfficer, commands, why_not
+from support.nodes.cluster import eventually
 
 WHY_NOT = why_not(*TOOLS)
 pytestmark = [

@@ -15,11 +15,8 @@ from threading import Event
 
 import pytest
 
-from support import public_ca
-from support.cluster import eventually
-from support.machines import network
-from support.mail_server import MailServer, text_of
-from support.servers import (
+from support.hosts.machines import network
+from support.hosts.servers import (
     DESK,
     DESK_NODES,
     PATIENCE_S,
@@ -32,6 +29,9 @@ from support.servers import (
     commands,
     why_not,
 )
+from support.nodes.cluster import eventually
+from support.services import public_ca
+from support.services.mail_server import MailServer, text_of
 
 WHY_NOT = why_not()
 pytestmark = [

@@ -12,10 +12,11 @@ import httpx2
 import pytest
 
 from quorate_cli.linux_only import INSTEAD
-from support import cheap_hashing, programs
-from support.cluster import LocalCluster
-from support.mail_server import MailServer
+from support.nodes.cluster import LocalCluster
 from support.other_systems import MACOS, WINDOWS, ZONE, computer, environment
+from support.processes import programs
+from support.services.mail_server import MailServer
+from support.suite import cheap_hashing
 
 pytestmark = [pytest.mark.cluster, pytest.mark.extended]
 

@@ -19,15 +19,15 @@ from quorate_office.paper import Poll, counting, marking, notices, sheet
 from quorate_office.paper_tellers import tellers_of
 from quorate_office.refusal import Refused
 from quorate_record.offline_votes import SALT_BYTES, PaperStack
-from support import paper_club as club
-from support.cli_user import Desk
-from support.cluster import LocalCluster
-from support.electorates import HELD, codes_of
-from support.mail_server import MailServer, text_of
+from support.browsers.qr_codes import seen_in
+from support.clubs import paper_club as club
+from support.clubs.electorates import HELD, codes_of
+from support.clubs.paper_club import ADA, BEN, CYN, DEE, ELI, FAY, GUS, HERE
+from support.nodes.cluster import LocalCluster
 from support.pages.scriptless_officer import officer_at_desk
-from support.paper_club import ADA, BEN, CYN, DEE, ELI, FAY, GUS, HERE
-from support.qr_codes import seen_in
-from support.workbooks import xlsx
+from support.processes.cli_user import Desk
+from support.samples.workbooks import xlsx
+from support.services.mail_server import MailServer, text_of
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 

@@ -38,9 +38,9 @@ from quorate_record.crypto.onion import seal_ballot
 from quorate_record.formats import signed_messages
 from quorate_record.formats.signed_messages import Head
 from quorate_record.meetings import guest_name
-from support.cluster import LocalCluster
-from support.meeting_state import TERMS, motion
+from support.nodes.cluster import LocalCluster
 from support.sealed import on_nodes
+from support.state.meeting_state import TERMS, motion
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 

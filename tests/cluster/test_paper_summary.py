@@ -3,7 +3,7 @@
 import pytest
 
 from quorate_cli.main import main
-from support.cluster import LocalCluster
+from support.nodes.cluster import LocalCluster
 from support.pages.scriptless_officer import officer_at_desk
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]

@@ -22,9 +22,9 @@ from quorate_office.organisation.settings import Organisation, change_settings
 from quorate_office.roll.credentials import open_codes
 from quorate_office.store.database import Store
 from quorate_operations.backups.keys import ensure_backup_key
-from support import programs
-from support.cluster import LocalCluster, eventually, free_ports
-from support.mail_server import MailServer, text_of
+from support.nodes.cluster import LocalCluster, eventually, free_ports
+from support.processes import programs
+from support.services.mail_server import MailServer, text_of
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 

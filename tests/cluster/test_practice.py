@@ -11,8 +11,8 @@ from quorate_office.roll.apply import RollUpdater
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.csv_import import ListOptions, read_member_list
 from quorate_office.roll.plan import compare
-from support.cli_user import Desk
-from support.cluster import LocalCluster
+from support.nodes.cluster import LocalCluster
+from support.processes.cli_user import Desk
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 

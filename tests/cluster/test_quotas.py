@@ -17,7 +17,7 @@ from quorate_proto.v1 import (
     roll_pb2_grpc,
 )
 from quorate_proto.v1 import roll_pb2 as roll
-from support.cluster import LocalCluster
+from support.nodes.cluster import LocalCluster
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 

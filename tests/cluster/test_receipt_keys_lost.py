@@ -9,8 +9,8 @@ from quorate_cli.main import main
 from quorate_client import Client
 from quorate_operations.doctor import CHECKS, Level
 from quorate_operations.doctor.model import load_target
-from support.cluster import eventually
-from support.membership_changes import GrowingCluster
+from support.nodes.cluster import eventually
+from support.nodes.membership_changes import GrowingCluster
 from support.sealed.on_nodes import announce
 
 pytestmark = [pytest.mark.cluster, pytest.mark.extended]

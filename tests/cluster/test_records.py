@@ -11,7 +11,7 @@ from quorate_client import Client, GetResultsOutcome, InvalidRequest, SealedStag
 from quorate_operations.recovery.recover import restore
 from quorate_proto.v1 import record_pb2, record_pb2_grpc
 from quorate_record.formats import archive
-from support.cluster import LocalCluster, eventually
+from support.nodes.cluster import LocalCluster, eventually
 from support.sealed.on_nodes import (
     TRUSTEES,
     Announced,

@@ -18,11 +18,11 @@ from quorate_office.organisation.settings import Organisation
 from quorate_office.relay.officer import TrusteeRelay
 from quorate_proto.signing.encoding import to_base64
 from quorate_record.trustees.files import LossNotice
-from support.cli_user import Desk
-from support.cluster import LocalCluster, eventually
-from support.mail_server import MailServer, text_of
+from support.browsers.web_app import web_app
+from support.nodes.cluster import LocalCluster, eventually
 from support.pages.officer import open_desk
-from support.web_app import web_app
+from support.processes.cli_user import Desk
+from support.services.mail_server import MailServer, text_of
 
 pytestmark = [pytest.mark.cluster, pytest.mark.extended]
 

@@ -22,8 +22,8 @@ from quorate_replication.runtime import RaftOptions
 from quorate_replication.state import snapshot
 from quorate_replication.storage.disk import OsDisk
 from quorate_replication.storage.snapshots import SnapshotStore
-from support.cluster import TIMEOUT_S, free_ports
-from support.peers import CLUSTER_ID, found, peer_certificates, roster_of
+from support.nodes.cluster import TIMEOUT_S, free_ports
+from support.raft.peers import CLUSTER_ID, found, peer_certificates, roster_of
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 

@@ -41,12 +41,13 @@ from quorate_operations.workspace import Workspace, restored_web_settings
 from quorate_record.audit.audit import audit
 from quorate_record.formats import archive
 from quorate_record.trustees.files import Draft
-from support import entries, second_reader
-from support.cluster import LocalCluster, eventually
+from support import second_reader
+from support.browsers.web_app import web_app
+from support.clubs import entries
+from support.nodes.cluster import LocalCluster, eventually
 from support.pages.scriptless_officer import officer_at_desk
 from support.sealed.hall import Hall, enroll
 from support.sealed.on_nodes import CHAIR, announce, hold, opened, publish, set_peers
-from support.web_app import web_app
 
 pytestmark = [pytest.mark.cluster, pytest.mark.extended]
 

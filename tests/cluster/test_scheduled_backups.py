@@ -31,12 +31,12 @@ from quorate_operations.backups.keys import load_identity
 from quorate_operations.doctor import CHECKS
 from quorate_operations.doctor.model import load_target
 from quorate_operations.recovery.recover import restore
-from support import programs
-from support.cluster import TIMEOUT_S, LocalCluster, eventually
-from support.membership_changes import GrowingCluster
-from support.monitoring import get
-from support.scheduler import scheduled
+from support.nodes.cluster import TIMEOUT_S, LocalCluster, eventually
+from support.nodes.membership_changes import GrowingCluster
+from support.nodes.scheduler import scheduled
+from support.processes import programs
 from support.sealed.on_nodes import announce, enroll, hold, opened, publish, same_record, set_peers
+from support.services.monitoring import get
 
 pytestmark = [pytest.mark.cluster, pytest.mark.extended]
 

@@ -20,7 +20,7 @@ from quorate_operations.recovery.inspect import survey
 from quorate_operations.recovery.recover import recover_cluster, restore
 from quorate_record.formats import archive
 from support import second_reader
-from support.cluster import LocalCluster, eventually
+from support.nodes.cluster import LocalCluster, eventually
 from support.sealed.on_nodes import (
     Announced,
     announce,

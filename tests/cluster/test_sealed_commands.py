@@ -13,10 +13,10 @@ import pytest
 
 from quorate_client import Client, Profile
 from quorate_record.formats.booth_manifest import hash_of, write_manifest
-from support.booth_server import FILES, Site, serving
-from support.cli_user import Desk
-from support.cluster import LocalCluster, eventually
-from support.web_app import web_app
+from support.browsers.booth_server import FILES, Site, serving
+from support.browsers.web_app import web_app
+from support.nodes.cluster import LocalCluster, eventually
+from support.processes.cli_user import Desk
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 

@@ -16,7 +16,7 @@ from quorate_proto.v1 import sealed_pb2, sealed_pb2_grpc
 from quorate_record.formats import signed_messages
 from quorate_record.formats.ballots import Receipt
 from quorate_record.voters.ballot_file import BallotFile
-from support.cluster import LocalCluster, eventually
+from support.nodes.cluster import LocalCluster, eventually
 from support.sealed.on_nodes import Announced, announce
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]

@@ -17,8 +17,8 @@ from quorate_office.sealed.freezes import abandon_freeze
 from quorate_office.sealed.setup_folder import SetupFolder
 from quorate_record.crypto.trustee_keys import derive_keys
 from quorate_record.trustees.files import PublicKeys
-from support.cluster import LocalCluster
-from support.killing import is_killed
+from support.nodes.cluster import LocalCluster
+from support.processes.killing import is_killed
 from support.sealed.on_nodes import enroll
 
 pytestmark = [pytest.mark.cluster, pytest.mark.extended]

@@ -12,7 +12,7 @@ from quorate_record.audit.audit import audit
 from quorate_record.formats import archive
 from quorate_record.voters.ballot_file import BallotFile
 from quorate_record.voters.verify import CheckState, check_abstention, verify
-from support.cluster import LocalCluster, eventually
+from support.nodes.cluster import LocalCluster, eventually
 from support.sealed.on_nodes import Announced, announce
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]

@@ -8,7 +8,7 @@ import pytest
 from quorate_cli.main import main
 from quorate_client import Client, VoteState
 from quorate_office.roll.credentials import CodeList
-from support.cluster import LocalCluster
+from support.nodes.cluster import LocalCluster
 from support.pages.scriptless_officer import officer_at_desk
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]

@@ -5,7 +5,7 @@ import pytest
 from quorate_client import Client, VoteState
 from quorate_office.meetings import secret, votes
 from quorate_web.desk.meetings import secret_count
-from support.cluster import LocalCluster, eventually
+from support.nodes.cluster import LocalCluster, eventually
 from support.pages.scriptless_officer import officer_at_desk
 from support.sealed.hall import Hall, enroll
 

@@ -13,7 +13,7 @@ from quorate_office import sharing
 from quorate_office.accounts.store import AccountStore
 from quorate_operations import packaged
 from quorate_operations.deploy import bundle
-from support.cluster import LocalCluster, free_ports
+from support.nodes.cluster import LocalCluster, free_ports
 
 pytestmark = [
     pytest.mark.cluster,

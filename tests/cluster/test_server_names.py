@@ -7,7 +7,7 @@ import tomllib
 
 import pytest
 
-from support.role_files import render
+from support.hosts.role_files import render
 
 pytestmark = [
     pytest.mark.long,

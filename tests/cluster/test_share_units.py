@@ -10,9 +10,9 @@ from quorate_office.roll.credentials import open_codes
 from quorate_office.roll.csv_import import ListOptions
 from quorate_office.roll.shares import units
 from release.user import User
-from support.cluster import LocalCluster
+from support.nodes.cluster import LocalCluster
 from support.pages.scriptless_officer import officer_at_desk
-from support.workbooks import Percent, xlsx
+from support.samples.workbooks import Percent, xlsx
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 

@@ -8,9 +8,9 @@ import pytest
 from quorate_client import Client, ElectionState, NotDone
 from quorate_office.roll.credentials import CodeList
 from quorate_operations.chaos.run.cluster import clocks
-from support.cli_user import Desk
-from support.cluster import LocalCluster, eventually
+from support.nodes.cluster import LocalCluster, eventually
 from support.pages.scriptless_officer import officer_at_desk
+from support.processes.cli_user import Desk
 
 pytestmark = [
     pytest.mark.cluster,

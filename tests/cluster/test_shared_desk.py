@@ -25,7 +25,7 @@ from quorate_web.desk.state import DeskSite
 from quorate_web.server.cluster import ClusterClient
 from quorate_web.server.rendering import Renderer
 from quorate_web.server.settings import Settings
-from support.cluster import LocalCluster, eventually
+from support.nodes.cluster import LocalCluster, eventually
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 

@@ -35,10 +35,10 @@ from quorate_office.store.replication import connection, leases, rows
 from quorate_office.store.schema import TABLES
 from quorate_office.store.schema.table import Holds
 from quorate_proto.v1.store_pb2 import Branding
-from support import programs
-from support.cluster import LocalCluster, eventually
-from support.levels import first_in_gate
-from support.microsoft import APPLICATION, TENANT, Microsoft
+from support.nodes.cluster import LocalCluster, eventually
+from support.processes import programs
+from support.services.microsoft import APPLICATION, TENANT, Microsoft
+from support.suite.levels import first_in_gate
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 EDITED = "edited@club.example"

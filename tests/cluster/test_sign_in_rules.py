@@ -29,9 +29,16 @@ from quorate_web.desk.portal.app import close_portal, make_portal
 from quorate_web.desk.state import DeskSite
 from quorate_web.server.rendering import Renderer
 from quorate_web.server.settings import Settings
-from support.cluster import LocalCluster, eventually
-from support.electorates import HELD, PLAIN, USUAL, announce_file, import_members, write_election
-from support.sign_in_stand_in import StandIn
+from support.clubs.electorates import (
+    HELD,
+    PLAIN,
+    USUAL,
+    announce_file,
+    import_members,
+    write_election,
+)
+from support.nodes.cluster import LocalCluster, eventually
+from support.services.sign_in_stand_in import StandIn
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 

@@ -22,7 +22,7 @@ from quorate_client.keys import write_key_files
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.unfinished_import import import_warnings
 from quorate_proto.signing import merkle
-from support.cluster import LocalCluster
+from support.nodes.cluster import LocalCluster
 
 pytestmark = pytest.mark.cluster
 

@@ -14,7 +14,7 @@ from uv import find_uv_bin
 
 from quorate_client import Client, Profile, VoterKey
 from quorate_client.keys import write_key_files
-from support.cluster import LocalCluster
+from support.nodes.cluster import LocalCluster
 from support.sealed.on_nodes import announce
 
 ROOT = Path(__file__).parents[2]

@@ -19,9 +19,9 @@ from quorate_office.organisation.settings import Organisation, store_logo
 from quorate_operations.processes.process_table import running_nodes, running_web_servers
 from quorate_operations.supervisor import shut_down
 from quorate_operations.workspace import PORT_COUNT
-from support import programs
-from support.cluster import TIMEOUT_S, eventually, free_ports
-from support.off_site import PASSWORD, webdav_server
+from support.nodes.cluster import TIMEOUT_S, eventually, free_ports
+from support.processes import programs
+from support.services.off_site import PASSWORD, webdav_server
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 

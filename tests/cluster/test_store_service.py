@@ -17,8 +17,8 @@ from quorate_operations.recovery.recover import restore
 from quorate_proto.store_limits import MAX_PART_BYTES, MAX_RECORD_BYTES
 from quorate_proto.v1 import store_pb2 as pb
 from quorate_proto.v1.store_pb2_grpc import StoreServiceStub
-from support import programs
-from support.cluster import LocalCluster, eventually, free_ports
+from support.nodes.cluster import LocalCluster, eventually, free_ports
+from support.processes import programs
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 

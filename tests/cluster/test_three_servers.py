@@ -8,10 +8,19 @@ import re
 import pytest
 
 from quorate_operations.server.recovery_file import Recovery, parse
-from support.cluster import eventually
-from support.machines import network
-from support.rented import AT_DESK, DESK, NAMES, RECOVERY, TOOLS, Rented, days_left, invitation_in
-from support.servers import PATIENCE_S, SITE, HostedOfficer, commands, why_not
+from support.hosts.machines import network
+from support.hosts.rented import (
+    AT_DESK,
+    DESK,
+    NAMES,
+    RECOVERY,
+    TOOLS,
+    Rented,
+    days_left,
+    invitation_in,
+)
+from support.hosts.servers import PATIENCE_S, SITE, HostedOfficer, commands, why_not
+from support.nodes.cluster import eventually
 
 WHY_NOT = why_not(*TOOLS)
 pytestmark = [

@@ -7,8 +7,8 @@ from pathlib import Path
 import pytest
 
 from quorate_operations.processes.process_table import running_nodes
-from support.cluster import free_ports
-from support.quickstart import BY_HAND, Session, assert_counted
+from support.nodes.cluster import free_ports
+from support.processes.quickstart import BY_HAND, Session, assert_counted
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 

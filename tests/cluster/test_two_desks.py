@@ -26,9 +26,9 @@ from quorate_web.desk.state import DeskSite
 from quorate_web.server.cluster import ClusterClient
 from quorate_web.server.rendering import Renderer
 from quorate_web.server.settings import Settings
-from support.cli_user import Desk
-from support.cluster import LocalCluster, eventually
-from support.passkeys import OFFICERS, DeskBrowser, invite, signed_in_client
+from support.browsers.passkeys import OFFICERS, DeskBrowser, invite, signed_in_client
+from support.nodes.cluster import LocalCluster, eventually
+from support.processes.cli_user import Desk
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 

@@ -11,12 +11,12 @@ from quorate_client import ActionOutcome, Client
 from quorate_office.organisation.settings import Organisation
 from quorate_office.paper import printing
 from quorate_office.publishing import find_publication
-from support import paper_club as club
-from support.cli_user import Desk
-from support.cluster import LocalCluster, eventually
-from support.electorates import HELD, PLAIN
+from support.clubs import paper_club as club
+from support.clubs.electorates import HELD, PLAIN
+from support.clubs.paper_club import ADA, BEN, CYN, DEE, ELI, FAY, HERE
+from support.nodes.cluster import LocalCluster, eventually
 from support.pages.scriptless_officer import officer_at_desk
-from support.paper_club import ADA, BEN, CYN, DEE, ELI, FAY, HERE
+from support.processes.cli_user import Desk
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 

@@ -15,7 +15,7 @@ from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.csv_import import Entry
 from quorate_office.roll.plan import Plan
 from quorate_record.meetings import MeetingTerms
-from support.cluster import LocalCluster, eventually
+from support.nodes.cluster import LocalCluster, eventually
 from support.pages.scriptless_officer import officer_at_desk
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]

@@ -14,9 +14,9 @@ import pytest
 
 from quorate_operations.processes.process_table import running_nodes
 from quorate_operations.provision import plan_cluster, provision
-from support import programs
-from support.cluster import TIMEOUT_S, eventually, free_ports
-from support.signals import STOPPING
+from support.nodes.cluster import TIMEOUT_S, eventually, free_ports
+from support.processes import programs
+from support.processes.signals import STOPPING
 
 pytestmark = [pytest.mark.cluster, pytest.mark.extended]
 QUORATE = [

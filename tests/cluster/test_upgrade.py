@@ -13,9 +13,9 @@ import pytest
 
 from quorate_client import Client, NotDone
 from quorate_common.data_format import LATEST_FORMAT, DataFormat
-from support.ballots import CALLERS, Ballots
-from support.cluster import LocalCluster, eventually
-from support.former_program import FormerProgram, why_not
+from support.nodes.ballots import CALLERS, Ballots
+from support.nodes.cluster import LocalCluster, eventually
+from support.processes.former_program import FormerProgram, why_not
 
 pytestmark = [
     pytest.mark.cluster,

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from support.cluster import LocalCluster, eventually, free_ports
+from support.nodes.cluster import LocalCluster, eventually, free_ports
 from support.pages.web_server import vote_on_page, wait_ready
 
 pytestmark = [pytest.mark.cluster, pytest.mark.extended]

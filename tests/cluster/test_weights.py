@@ -8,8 +8,8 @@ import pytest
 from quorate_client import Client, Profile, Unsupported
 from quorate_common.data_format import LATEST_FORMAT
 from release.user import User
-from support.cluster import LocalCluster, eventually
-from support.former_program import FormerProgram, why_not
+from support.nodes.cluster import LocalCluster, eventually
+from support.processes.former_program import FormerProgram, why_not
 
 RELEASE = "dc8bcef"
 pytestmark = [

@@ -13,7 +13,7 @@ from pathlib import Path
 import pytest
 
 from compose.engine import host_address
-from support.cluster import eventually, free_ports
+from support.nodes.cluster import eventually, free_ports
 from support.pages.https import write_certificate
 
 HOST = "host.docker.internal"

@@ -23,7 +23,7 @@ from quorate_client import Profile
 from quorate_client.transport.tls import load_tls
 from quorate_operations.compose import override
 from quorate_proto.v1 import cluster_pb2, cluster_pb2_grpc
-from support.cluster import eventually, free_ports
+from support.nodes.cluster import eventually, free_ports
 
 LABEL = "com.docker.compose"
 WEB = ("w1", "w2", "w3")

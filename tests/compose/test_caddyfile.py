@@ -14,7 +14,7 @@ import pytest
 from compose.engine import ROOT
 from quorate_operations.compose.addresses import Addresses
 from quorate_web.site.server import KEEP_ALIVE_S
-from support.cluster import eventually, free_ports
+from support.nodes.cluster import eventually, free_ports
 
 CADDY = shutil.which("caddy")
 VOTER = "127.0.0.77"

@@ -8,9 +8,9 @@ import pytest
 
 from compose.engine import needs_engine
 from compose.project import TIMEOUT_S, Project
-from support import programs
-from support.cluster import eventually
-from support.firewall import needs_iptables
+from support.hosts.firewall import needs_iptables
+from support.nodes.cluster import eventually
+from support.processes import programs
 
 pytestmark = [*needs_engine, pytest.mark.extended]
 BRIDGES = Path("/proc/sys/net/bridge/bridge-nf-call-iptables")

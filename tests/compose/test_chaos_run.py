@@ -10,7 +10,7 @@ import pytest
 
 from compose.engine import ROOT, can_wait, docker, needs_engine
 from compose.image import IMAGE
-from support import programs
+from support.processes import programs
 
 pytestmark = needs_engine
 SEED = 0  # its first fault kills the leader

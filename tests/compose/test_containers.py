@@ -10,7 +10,7 @@ from compose.engine import ROOT, docker, needs_engine, run
 from compose.image import IMAGE
 from compose.project import TIMEOUT_S, Project
 from quorate_operations.compose import override
-from support.cluster import eventually
+from support.nodes.cluster import eventually
 
 pytestmark = [*needs_engine, pytest.mark.extended]
 

@@ -9,7 +9,7 @@ import pytest
 from compose.engine import docker, needs_engine
 from compose.image import IMAGE
 from compose.project import LABEL, Project
-from support.cluster import eventually
+from support.nodes.cluster import eventually
 
 pytestmark = [*needs_engine, pytest.mark.extended]
 

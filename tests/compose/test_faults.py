@@ -20,7 +20,7 @@ from compose.project import TIMEOUT_S, Project
 from quorate_client import AsyncClient
 from quorate_operations.chaos.run.records import Fault
 from quorate_operations.chaos.run.workload.load import Size
-from support.cluster import eventually
+from support.nodes.cluster import eventually
 
 pytestmark = [*needs_engine, pytest.mark.extended]
 

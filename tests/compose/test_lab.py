@@ -6,7 +6,7 @@ import sys
 import pytest
 
 from compose.engine import ROOT, needs_engine, run
-from support import programs
+from support.processes import programs
 
 pytestmark = [*needs_engine, pytest.mark.extended]
 

@@ -7,8 +7,8 @@ import pytest
 from compose.engine import docker, needs_engine
 from compose.project import TIMEOUT_S, Project
 from quorate_client import CastBallotOutcome
-from support.cluster import eventually
-from support.one_ballot import prepare_ballot
+from support.nodes.cluster import eventually
+from support.nodes.one_ballot import prepare_ballot
 
 pytestmark = [*needs_engine, pytest.mark.extended]
 

@@ -6,7 +6,7 @@ import shlex
 import pytest
 
 from compose.engine import can_wait, compose_command, needs_engine
-from support.quickstart import UNDER_COMPOSE, Session, assert_counted
+from support.processes.quickstart import UNDER_COMPOSE, Session, assert_counted
 
 pytestmark = [*needs_engine, pytest.mark.extended]
 

@@ -25,15 +25,15 @@ from compose.project import LABEL, TIMEOUT_S, WEB, Project
 from quorate_client import Client
 from quorate_office.accounts.store import AccountStore
 from quorate_office.troubles.backup_status import BackupStatus
-from support.booth_voter import Visitor
-from support.cluster import eventually
-from support.off_site import sftp_server
+from support.browsers.booth_voter import Visitor
+from support.nodes.cluster import eventually
 from support.pages.chromium import FULL_BROWSER, HEADLESS_SHELL, launch_options
 from support.pages.hosted_desk import enrol
 from support.pages.https import DOMAIN
 from support.pages.secret_ballot import NODES_MS, links_of_letters, start_secret_ballot
 from support.pages.web_server import vote_on_page
 from support.pages.window import DESKTOP, TIMEOUT_MS, Window
+from support.services.off_site import sftp_server
 
 pytestmark = [*needs_engine, pytest.mark.extended]
 

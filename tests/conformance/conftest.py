@@ -5,7 +5,7 @@ from contextlib import ExitStack
 
 import pytest
 
-from support.cluster import LocalCluster
+from support.nodes.cluster import LocalCluster
 
 from .course import Course
 from .course_client import CourseClient

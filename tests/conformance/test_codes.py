@@ -9,7 +9,7 @@ from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 from google.protobuf.timestamp_pb2 import Timestamp
 
 from quorate_proto.v1 import election_pb2, election_pb2_grpc
-from support.cluster import eventually
+from support.nodes.cluster import eventually
 
 from .course import Course, fresh, in_an_hour
 from .course_client import Student, message, parse

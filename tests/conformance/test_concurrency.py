@@ -8,7 +8,7 @@ from threading import Barrier
 
 import pytest
 
-from support.cluster import eventually
+from support.nodes.cluster import eventually
 
 from .course import Course, fresh, in_an_hour
 from .course_client import CourseClient, Student

@@ -10,7 +10,7 @@ import grpc
 import pytest
 from grpc_health.v1 import health_pb2
 
-from support.cluster import LocalCluster, eventually, outcome_of
+from support.nodes.cluster import LocalCluster, eventually, outcome_of
 
 from .course import Course, fresh
 from .course import held as hold

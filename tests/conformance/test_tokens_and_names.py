@@ -5,7 +5,7 @@ import time
 import grpc
 import pytest
 
-from support.cluster import eventually
+from support.nodes.cluster import eventually
 
 from .course import Course, fresh, in_an_hour
 from .course_client import Student, message

@@ -7,7 +7,7 @@ from collections.abc import Generator
 from contextlib import contextmanager, suppress
 from pathlib import Path
 
-from support.cluster import LocalCluster, eventually
+from support.nodes.cluster import LocalCluster, eventually
 
 MEMORY_BYTES = 512 << 20
 DESCRIPTORS = 1024  # what Debian and systemd give a process

@@ -10,8 +10,8 @@ from hostile.attacks import ATTACKS
 from hostile.nodes import MEMORY_BYTES, SmallNodes, attacked
 from hostile.voter import TIMEOUT_S, HonestVoter
 from quorate_proto.v1 import roll_pb2, roll_pb2_grpc
-from support.cluster import eventually
-from support.levels import first_in_gate
+from support.nodes.cluster import eventually
+from support.suite.levels import first_in_gate
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 

@@ -10,7 +10,7 @@ import re
 from typing import NamedTuple
 
 from lifecycle.model import MOTION
-from support.workbooks import Percent, xlsx
+from support.samples.workbooks import Percent, xlsx
 
 STYLES = ("whole", "percent", "tenths", "thousandths")
 """What the weight 7 is in a club's list: 7, a workbook's 7%, 0.7, or 7/1000."""

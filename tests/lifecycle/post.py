@@ -14,7 +14,7 @@ from quorate_office.i18n import keyed_form, translate_keyed, translations
 from quorate_office.jobs.paper import follow_up
 from quorate_office.letters.wording import TEXTS, Wording
 from quorate_office.mail import Mailer
-from support.mail_server import text_of
+from support.services.mail_server import text_of
 
 
 def _said_by(link):

@@ -11,7 +11,7 @@ from operator import eq
 
 from lifecycle.model import MOTION
 from lifecycle.notation import as_weights
-from support.mail_server import text_of
+from support.services.mail_server import text_of
 
 _OUTCOME = re.compile(
     r"(Adopted|Rejected|No decision)\b|([A-Z]\w+|nobody) is elected|[Cc]hosen: ([A-Z]\w+)"

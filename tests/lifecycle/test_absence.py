@@ -17,9 +17,9 @@ from lifecycle.story import Story, parse_steps, play
 from quorate_office.jobs import proxies
 from quorate_office.mail import Mailer
 from quorate_office.meetings.proxy_requests import change_requests, read_requests, settle
-from support.mail_server import text_of
 from support.pages.parsing import Reader
 from support.pages.scriptless_officer import Officer
+from support.services.mail_server import text_of
 
 pytestmark = pytest.mark.long
 ACCEPT = "Accept the ticked"

@@ -21,7 +21,7 @@ from lifecycle.steps.mail import catch_up, invite
 from lifecycle.steps.meetings import end_meeting, note_hands, welcome_guest
 from lifecycle.steps.members import admit, correct, import_people
 from lifecycle.world import World
-from support.levels import first_in_gate
+from support.suite.levels import first_in_gate
 
 pytestmark = pytest.mark.long
 

@@ -5,7 +5,7 @@ import re
 import pytest
 
 from lifecycle.story import parse_steps, play
-from support.levels import first_in_gate
+from support.suite.levels import first_in_gate
 
 pytestmark = pytest.mark.long
 

@@ -18,8 +18,8 @@ from lifecycle.notation import Notation
 from lifecycle.post import Post
 from quorate_client import ElectionState
 from quorate_proto.signing.encoding import to_base64
-from support import cheap_hashing
-from support.mail_server import MailServer
+from support.services.mail_server import MailServer
+from support.suite import cheap_hashing
 
 LEASE_S, CLAIMED_MAILS = 16, 20
 _SEALED_STAGES = {

@@ -16,7 +16,8 @@ from hypothesis import strategies as st
 
 from quorate_counting.answers import pack
 from quorate_replication.state.outcome import Outcome
-from support.actions import (
+from support.sealed.memory_cluster import Town
+from support.state.actions import (
     CHAIR,
     ORDER,
     act,
@@ -28,8 +29,7 @@ from support.actions import (
     result_in,
     vote,
 )
-from support.sealed.memory_cluster import Town
-from support.state_commands import NOON, register
+from support.state.state_commands import NOON, register
 
 WEIGHTS = {"ann": 1, "bob": 2, "cyn": 5}
 VOTERS = tuple(WEIGHTS)

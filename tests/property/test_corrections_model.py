@@ -7,8 +7,8 @@ from hypothesis import strategies as st
 from quorate_replication.state.commands.corrections import corrections_of
 from quorate_replication.state.outcome import Outcome
 from quorate_replication.state.snapshot import digest
-from support.actions import act
-from support.electorate_state import PEOPLE, Club, entry, rekey
+from support.state.actions import act
+from support.state.electorate_state import PEOPLE, Club, entry, rekey
 
 NUMBERS = PEOPLE | {"dan": 4, "eve": 5, "flo": 6}
 KINDS = ["admit", "rekey", "vote", "stale", "dispute", "restart"] * 3 + ["close"]

@@ -13,7 +13,7 @@ from quorate_counting.publishing.export import write_csv
 from quorate_counting.publishing.sections import sections
 from quorate_counting.registry import METHODS
 from quorate_office.i18n import translations
-from support.results import published
+from support.samples.results import published
 
 from .test_counting import OFTEN, as_answer
 

@@ -14,8 +14,8 @@ from quorate_replication.state.commands.erasure import opaque_id
 from quorate_replication.state.machine import Elections, FrozenElections
 from quorate_replication.state.outcome import Outcome
 from quorate_replication.state.snapshot import digest, dump, load
-from support.actions import erase
-from support.state_commands import unregister
+from support.state.actions import erase
+from support.state.state_commands import unregister
 
 from .model import Joined, Kept, Model
 from .strategies import (

@@ -13,9 +13,9 @@ from hypothesis import strategies as st
 from quorate_proto.signing.roll import Add, Change, Remove
 from quorate_replication.state.outcome import Outcome
 from quorate_replication.state.snapshot import digest, dump, load
-from support.actions import CHAIR, act, announce, define, draft, vote
-from support.registrar import Registrar, enter_signer, keys
-from support.state_commands import NOON, SECOND, Machine
+from support.clubs.registrar import Registrar, enter_signer, keys
+from support.state.actions import CHAIR, act, announce, define, draft, vote
+from support.state.state_commands import NOON, SECOND, Machine
 
 OPENS, ENDS = NOON + 4 * SECOND, NOON + 20 * SECOND
 GROUPS = ("board", "staff")

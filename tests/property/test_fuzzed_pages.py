@@ -12,8 +12,8 @@ from starlette.testclient import TestClient
 from quorate_proto.signing.codes import make_code
 from quorate_web.server.settings import Settings
 from quorate_web.site.app import make_app
-from support.fake_voter_cluster import StandIn
-from support.levels import first_in_gate
+from support.fakes.fake_voter_cluster import StandIn
+from support.suite.levels import first_in_gate
 
 HERE = "http://localhost"
 SITE = make_app(Settings(cluster=Path("cluster.toml")), StandIn(("a", "b", "c"), "?").client)

@@ -10,7 +10,7 @@ from hypothesis import strategies as st
 
 from quorate_replication.state.outcome import Outcome
 from quorate_replication.state.snapshot import digest, dump, load
-from support.meeting_state import Hall, ballot, check_in, motion
+from support.state.meeting_state import Hall, ballot, check_in, motion
 
 MEMBERS = range(1, 5)
 members = st.sampled_from(MEMBERS)

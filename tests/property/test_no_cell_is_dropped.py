@@ -13,8 +13,8 @@ from quorate_client import LocalError
 from quorate_counting.formats import BallotFileError, CountOptions, read
 from quorate_office.paper.sheet import read_sheet
 from quorate_office.roll.csv_import import ListOptions, read_member_list
-from support.paper_polls import asking, poll_of
-from support.workbooks import xlsx
+from support.samples.paper_polls import asking, poll_of
+from support.samples.workbooks import xlsx
 
 pytestmark = pytest.mark.long
 

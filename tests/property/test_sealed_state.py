@@ -23,7 +23,7 @@ from support import second_reader
 from support.sealed import SealedElection
 from support.sealed.memory_cluster import ENDS
 from support.sealed.people import signing_key
-from support.state_commands import HOUR
+from support.state.state_commands import HOUR
 
 
 class Twin:

@@ -11,8 +11,8 @@ from quorate_proto.internal import command_pb2 as pb
 from quorate_proto.signing.roll import Act, Add, Change, Reissue, Remove
 from quorate_replication.state.outcome import Outcome
 from quorate_replication.state.snapshot import digest
-from support.registrar import Registrar, enter_signer, public, replace_keys
-from support.state_commands import Machine
+from support.clubs.registrar import Registrar, enter_signer, public, replace_keys
+from support.state.state_commands import Machine
 
 NUMBERS, NAMES, GROUPS = (
     st.integers(1, 5),

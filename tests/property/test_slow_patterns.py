@@ -9,8 +9,8 @@ from quorate_client import LocalError
 from quorate_counting.formats import candidate_names
 from quorate_office.election_toml import read_election_file
 from quorate_office.roll import csv_import
-from support.slow_lines import CPU_LIMIT_S, LONG_LINE_CHARS, slow_line
-from support.source_patterns import find_uses
+from support.regexes.slow_lines import CPU_LIMIT_S, LONG_LINE_CHARS, slow_line
+from support.regexes.source_patterns import find_uses
 
 pytestmark = pytest.mark.long
 

@@ -14,8 +14,8 @@ from quorate_replication.state.limits import SnapshotError, is_name
 from quorate_replication.state.machine import Elections, decode_batch
 from quorate_replication.state.outcome import Outcome
 from quorate_replication.state.snapshot import digest, dump, load
-from support.actions import act, announce, define, draft, erase, written
-from support.registrar import Registrar, Written, add, enter_signer, keys, replace_keys
+from support.clubs.registrar import Registrar, Written, add, enter_signer, keys, replace_keys
+from support.state.actions import act, announce, define, draft, erase, written
 
 from .strategies import (
     CHOICES,

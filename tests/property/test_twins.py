@@ -14,7 +14,7 @@ from quorate_common.data_format import LATEST_FORMAT, DataFormat
 from quorate_proto.internal import command_pb2 as pb
 from quorate_replication.state.machine import Elections, decode_batch
 from quorate_replication.state.snapshot import digest, dump
-from support.former_program import FormerProgram, why_not
+from support.processes.former_program import FormerProgram, why_not
 
 from .strategies import MEMBERS, NOON, beginning, commands, drifts, memberships, with_tokens
 

@@ -20,7 +20,7 @@ from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
 from release.user import KEPT_PORT, User, kept_ports
-from support.former_program import FormerProgram
+from support.processes.former_program import FormerProgram
 
 KEPT = Path(__file__).with_name("kept")
 TRUSTEES = ("tess", "theo")

@@ -12,7 +12,7 @@ import sys
 
 from release.make_data import FAR_END, KEPT, define, keep
 from release.user import User
-from support.mail_server import MailServer
+from support.services.mail_server import MailServer
 
 KEPT_DESKS = KEPT / "desk"
 MEMBERS = ("Amir", "Bea", "Cleo", "Dora", "Xanthippe")

@@ -14,7 +14,7 @@ from typing import Any
 from release.make_data import FAR_END, KEPT, define, keep
 from release.make_desk_data import OWN_WORDS, type_in
 from release.user import User
-from support.mail_server import MailServer
+from support.services.mail_server import MailServer
 
 KEPT_OFFICES = KEPT / "office"
 GUEST, NOTICE = "Quentin Quay", "Vic is short for Victoria."

@@ -17,11 +17,11 @@ from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.members import add_member
 from release.archives import counts
 from release.user import NOT_PERMITTED, REJECTED, RELEASES, User, newest_in_gate
-from support.actions import CHAIR, FEE, define
-from support.cluster import LocalCluster, eventually
-from support.electorates import announce, import_members
-from support.former_program import FormerProgram, why_not
+from support.clubs.electorates import announce, import_members
+from support.nodes.cluster import LocalCluster, eventually
 from support.pages.web_server import WebServer, vote_on_page
+from support.processes.former_program import FormerProgram, why_not
+from support.state.actions import CHAIR, FEE, define
 
 FIRST, FORMAT_4, FORMAT_5 = "5283364", "bf226af", "dc8bcef"
 FORMER = (FIRST, *RELEASES)

@@ -19,8 +19,8 @@ from quorate_client import Client
 from quorate_office.roll.apply import RollUpdater
 from release.member_lists import CHANGES, LAYOUTS, Case
 from release.user import RELEASES, User
-from support.cluster import LocalCluster
-from support.former_program import REPOSITORY, FormerProgram, why_not
+from support.nodes.cluster import LocalCluster
+from support.processes.former_program import REPOSITORY, FormerProgram, why_not
 
 MISSING = next(filter(None, map(why_not, RELEASES)), "")
 pytestmark = [

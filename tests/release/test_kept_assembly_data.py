@@ -16,7 +16,7 @@ from release.make_data import FAR_END, define
 from release.make_desk_data import type_in
 from release.make_office_data import cast
 from release.user import KEPT_PORT, RELEASES, kept_ports
-from support import programs
+from support.processes import programs
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long, pytest.mark.extended]
 

@@ -13,7 +13,7 @@ from quorate_replication.state.snapshot import load
 from release.archives import check_reports, check_roll, counts, expected, unpack
 from release.make_data import KEPT, TRUSTEES
 from release.user import KEPT_PORT, REJECTED, RELEASES, kept_ports, skipping_0_4_in_gate
-from support.cluster import eventually
+from support.nodes.cluster import eventually
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 

@@ -12,7 +12,7 @@ from quorate_office.roll.credentials import CodeList
 from release.archives import check_reports, counts, expected, unpack
 from release.make_desk_data import KEPT_DESKS, MEMBERS, OWN_WORDS, type_in
 from release.user import KEPT_PORT, REJECTED, RELEASES, kept_ports, repetition, skipping_0_4_in_gate
-from support.mail_server import MailServer, text_of
+from support.services.mail_server import MailServer, text_of
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 

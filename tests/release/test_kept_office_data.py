@@ -18,7 +18,7 @@ from release.make_office_data import (
     codes,
 )
 from release.user import KEPT_PORT, NOT_PERMITTED, REJECTED, RELEASES, kept_ports, newest_in_gate
-from support.mail_server import MailServer, text_of
+from support.services.mail_server import MailServer, text_of
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 

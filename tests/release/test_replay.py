@@ -10,8 +10,8 @@ import pytest
 from quorate_client import Client
 from release.archives import losses
 from release.user import RELEASES, User, newest_in_gate
-from support.cluster import LocalCluster
-from support.former_program import FormerProgram, why_not
+from support.nodes.cluster import LocalCluster
+from support.processes.former_program import FormerProgram, why_not
 
 MISSING = next(filter(None, map(why_not, RELEASES)), "")
 pytestmark = [pytest.mark.long, pytest.mark.skipif(bool(MISSING), reason=MISSING)]

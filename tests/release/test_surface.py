@@ -9,8 +9,8 @@ import pytest
 
 from release.surface import commands, library, python_api, returns, servers, snapshot
 from release.user import RELEASES
-from support.cluster import LocalCluster, eventually
-from support.former_program import REPOSITORY, FormerProgram, why_not
+from support.nodes.cluster import LocalCluster, eventually
+from support.processes.former_program import REPOSITORY, FormerProgram, why_not
 
 RELEASED = snapshot.load()
 TODAY = {

@@ -16,10 +16,10 @@ from unittest.mock import patch
 
 import pytest
 
-from support import programs
-from support.cluster import eventually
-from support.former_program import FormerProgram
+from support.nodes.cluster import eventually
 from support.pages.scriptless_officer import Officer, officer_at_desk
+from support.processes import programs
+from support.processes.former_program import FormerProgram
 
 RELEASES = ("bf226af", "dc8bcef", "18a21604", "5f69ddb1")
 TIMEOUT_S = 120
@@ -28,7 +28,7 @@ REJECTED, NOT_PERMITTED = 3, 7
 KEPT_PORT = 19401
 """A cluster's data holds its nodes' addresses, so kept clusters have fixed ports.
 
-They are below the range of `support.cluster.free_ports`.
+They are below the range of `support.nodes.cluster.free_ports`.
 """
 
 

@@ -1,4 +1,4 @@
-"""The simulated cluster as `support.store_desks` needs it."""
+"""The simulated cluster as `support.clubs.store_desks` needs it."""
 
 from contextlib import suppress
 
@@ -11,7 +11,7 @@ from quorate_replication.state.outcome import Outcome
 from simulation import facts
 from simulation.client_requests import Requests
 from simulation.rpc import Lost
-from support.store_desks import CONFLICT, DONE, REFUSED, Request, StoreFinal
+from support.clubs.store_desks import CONFLICT, DONE, REFUSED, Request, StoreFinal
 
 _COMMANDS = {
     store_pb2.CommitRecordsRequest: "commit_records",

@@ -21,10 +21,10 @@ from simulation.client_requests import Requests
 from simulation.history import Fact, History
 from simulation.officer import QUESTIONS
 from simulation.rpc import Lost
-from support.actions import act, draft, result_in, vote
-from support.electorate_state import announcing, entry, rekey, with_login
-from support.paper_state import done, mark, stack
-from support.registrar import Registrar, enter_signer
+from support.clubs.registrar import Registrar, enter_signer
+from support.state.actions import act, draft, result_in, vote
+from support.state.electorate_state import announcing, entry, rekey, with_login
+from support.state.paper_state import done, mark, stack
 
 REKEYED, MARKED = range(2, 5), range(5, 8)
 """The latecomers whose ballots race with new keys, and with marks."""

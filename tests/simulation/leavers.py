@@ -17,7 +17,7 @@ from simulation import commands, facts
 from simulation.client_requests import Requests
 from simulation.history import History
 from simulation.rpc import Lost
-from support.actions import act
+from support.state.actions import act
 
 CREATOR = "creator-of-clubs"
 _NOT_YET = (Outcome.MALFORMED, Outcome.ELECTION_OPEN, Outcome.NOT_EXPIRED)

@@ -39,9 +39,9 @@ from simulation import commands, facts
 from simulation.client_requests import Requests
 from simulation.history import Fact, History
 from simulation.rpc import Lost
-from support.actions import act, result_in
-from support.meeting_votes import Counted, cast_twice, miscounted
-from support.registrar import add
+from support.clubs.registrar import add
+from support.nodes.meeting_votes import Counted, cast_twice, miscounted
+from support.state.actions import act, result_in
 
 NAME, GROUP = "meeting", "delegates"
 MEMBERS, CARDS = range(9001, 9007), range(9101, 9113)

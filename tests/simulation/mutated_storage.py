@@ -22,7 +22,7 @@ from quorate_replication.transport.messages import AppendReply, Message
 from simulation.disk import SimDisk
 from simulation.disk_files import SimAppendFile
 from simulation.mutation import always, mutation
-from support.crashing_disk import CrashingDisk
+from support.disks.crashing_disk import CrashingDisk
 
 
 @mutation("an acknowledgement waits for the sync")

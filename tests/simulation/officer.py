@@ -24,7 +24,7 @@ from simulation import commands, facts
 from simulation.client_requests import Requests
 from simulation.history import Fact, History
 from simulation.rpc import Lost
-from support.actions import act, announce, draft, result_in
+from support.state.actions import act, announce, draft, result_in
 
 QUESTIONS = (
     Question("1", "Shall we?", commands.CHOICES, "plurality"),

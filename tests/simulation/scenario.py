@@ -31,7 +31,7 @@ from simulation.mutation import always
 from simulation.nemesis import CALM_S, CHAOS_S, Nemesis
 from simulation.rng import seeded_rng, split
 from simulation.workload import Workload
-from support import store_desks
+from support.clubs import store_desks
 
 LOOK_S = 0.1
 MEETING_EVERY = 3  # seeds

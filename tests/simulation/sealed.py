@@ -31,7 +31,7 @@ from simulation import commands, facts
 from simulation.client_requests import Requests
 from simulation.history import History
 from simulation.rpc import Lost
-from support.registrar import CLUSTER, certificate, officer_key, private, public
+from support.clubs.registrar import CLUSTER, certificate, officer_key, private, public
 
 QUESTION = Question(
     "1", "Shall we?", commands.CHOICES, "plurality", quorum=Quorum(Threshold(1, 2)), weighted=False

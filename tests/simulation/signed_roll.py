@@ -17,7 +17,7 @@ from simulation.client_requests import Requests
 from simulation.history import Fact, History
 from simulation.meetings import SimMeeting, roll_entries
 from simulation.sealed import SealedElections
-from support.registrar import Registrar, add, enter_signer, keys, replace_keys
+from support.clubs.registrar import Registrar, add, enter_signer, keys, replace_keys
 
 EVERY = 4
 """After so many new voters there is a sealed election; the roll stands still for it."""

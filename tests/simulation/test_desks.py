@@ -3,7 +3,7 @@
 import pytest
 
 from simulation.run import judge
-from support.store_desks import DONE, StoreCall, StoreFinal, violations
+from support.clubs.store_desks import DONE, StoreCall, StoreFinal, violations
 
 COMMIT = StoreCall(kind="commit", start_s=1, end_s=2, outcome=DONE, request_id=b"a")
 EARLY_READ = StoreCall(kind="read", start_s=3, end_s=4, outcome=DONE)

@@ -4,8 +4,8 @@ from simulation.forgetting import remembered
 from simulation.leavers import erasure_id, erasure_of
 from simulation.platter import Platter
 from simulation.rng import seeded_rng
-from support.actions import act
-from support.state_commands import Machine, register
+from support.state.actions import act
+from support.state.state_commands import Machine, register
 
 NAME = "leaver-000007"
 

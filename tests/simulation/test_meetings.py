@@ -3,7 +3,7 @@
 import pytest
 
 from simulation.run import verdicts
-from support.meeting_votes import Counted, cast_twice, miscounted
+from support.nodes.meeting_votes import Counted, cast_twice, miscounted
 
 
 def test_a_ballot_in_person_and_one_by_proxy_are_two() -> None:

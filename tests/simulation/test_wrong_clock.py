@@ -3,7 +3,7 @@
 import pytest
 
 from simulation.run import judge
-from support.levels import first_in_gate
+from support.suite.levels import first_in_gate
 
 pytestmark = pytest.mark.long
 

@@ -22,7 +22,7 @@ from simulation.officer import SimOfficer
 from simulation.rpc import Lost, Server, ask
 from simulation.signed_roll import SignedRoll
 from simulation.wrong_clock import WrongClock
-from support.store_desks import Desks
+from support.clubs.store_desks import Desks
 
 
 class Workload:

@@ -17,9 +17,9 @@ from quorate_replication.state.outcome import Outcome
 from simulation import facts
 from simulation.checker import request_id_of
 from simulation.rpc import Lost
-from support.electorate_state import OwnElection
-from support.forging import judged
-from support.state_commands import HOUR
+from support.forgery.forging import judged
+from support.state.electorate_state import OwnElection
+from support.state.state_commands import HOUR
 
 VOTERS = {"ada": 1, "bob": 1, "cyd": 3}
 LEAP_US = 48 * HOUR

@@ -1,1 +1,1 @@
-"""What several floors of tests share."""
+"""Shared fixtures and stand-ins, in one package for each kind of thing that they stand in for."""

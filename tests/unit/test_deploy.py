@@ -15,7 +15,7 @@ from quorate_client.transport import channels
 from quorate_node.admission import limits
 from quorate_node.config import load_config
 from quorate_operations.provision import plan_cluster, provision
-from support.monitoring import DEPLOY, NEEDED, PROGRAMS, dashboard_expressions
+from support.services.monitoring import DEPLOY, NEEDED, PROGRAMS, dashboard_expressions
 
 RULES = DEPLOY / "prometheus/quorate.rules.yml"
 GUIDE = Path(__file__).parents[2] / "docs/operations/monitoring.md"

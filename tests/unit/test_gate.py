@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from soak import soak
-from support.skips import summary
+from support.suite.skips import summary
 
 ROOT = Path(__file__).parents[2]
 DRAWING = """
@@ -27,7 +27,7 @@ def run_pytest(folder, source, *flags, **variables):
     (folder / "conftest.py").write_text("from support import seeds; seeds.load_profile()")
     (folder / "test_passing.py").write_text("def test_it(): pass")
     (folder / "test_inner.py").write_text(f"import pytest\n{source}")
-    plugins = "xdist.plugin,_hypothesis_pytestplugin,support.skips,support.seeds"
+    plugins = "xdist.plugin,_hypothesis_pytestplugin,support.suite.skips,support.suite.seeds"
     variables |= {"PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1", "PYTEST_PLUGINS": plugins}
     return subprocess.run(
         [sys.executable, "-m", "pytest", "--assert=plain", *flags],
@@ -131,7 +131,7 @@ def test_an_unknown_suite_is_refused_with_the_known_ones(tmp_path):
 @pytest.mark.long
 def test_a_run_records_each_files_cost_once(tmp_path):
     costs, source = tmp_path / "costs", "def test_one(): pass\ndef test_two(): pass"
-    run_pytest(tmp_path, source, "-p", "support.costs", "-n", "1", QUORATE_COSTS=str(costs))
+    run_pytest(tmp_path, source, "-p", "support.suite.costs", "-n", "1", QUORATE_COSTS=str(costs))
     assert sorted(costs.read_text().split()[1::2]) == ["test_inner.py", "test_passing.py"]
 
 

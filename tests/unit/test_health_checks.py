@@ -22,7 +22,7 @@ from quorate_operations.backups.schedule import FILE_NAME, Schedule, save_schedu
 from quorate_operations.compose import override
 from quorate_operations.provision import plan_containers, provision
 from quorate_proto.v1.backup_pb2 import BackupHeader
-from support.cluster import eventually, free_ports
+from support.nodes.cluster import eventually, free_ports
 
 ROOT = Path(__file__).parents[2]
 CHECKS = ROOT / "deploy/compose"

@@ -7,7 +7,7 @@ import sys
 import pytest
 
 from quorate_record.trustees import keystore
-from support import programs
+from support.processes import programs
 
 # Linux frees a dying process's memory before it closes its files.
 HOLDER = """

@@ -13,7 +13,7 @@ TESTS = Path(__file__).parents[1]
 FAILING_ONCE = """
 import threading
 import pytest
-from support.waiting import NeverHappenedError
+from support.suite.waiting import NeverHappenedError
 
 seen = set()
 marked = pytest.mark.second_try
@@ -88,7 +88,13 @@ def run(tmp_path_factory):
     folder = tmp_path_factory.mktemp("second-try")
     (folder / "test_once.py").write_text(FAILING_ONCE)
     (folder / "pytest.ini").write_text("[pytest]\nmarkers = second_try\n")
-    plugins = ["-p", "support.second_try", "-p", "pytest_timeout", "--disable-plugin-autoload"]
+    plugins = [
+        "-p",
+        "support.suite.second_try",
+        "-p",
+        "pytest_timeout",
+        "--disable-plugin-autoload",
+    ]
     ran = subprocess.run(
         [sys.executable, "-m", "pytest", *plugins, "--junitxml=report.xml"],
         cwd=folder,

@@ -38,7 +38,7 @@ def test_folders_give_the_quick_tests_and_files_all_of_theirs(tmp_path, argument
     (tmp_path / "test_slow.py").write_text(SLOW)
     variables = {
         "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1",
-        "PYTEST_PLUGINS": "xdist.plugin,support.selection",
+        "PYTEST_PLUGINS": "xdist.plugin,support.suite.selection",
         "PYTHONPATH": str(ROOT / "tests"),
     }
     result = subprocess.run(

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from support.levels import first_in_gate
+from support.suite.levels import first_in_gate
 
 pytestmark = pytest.mark.long
 

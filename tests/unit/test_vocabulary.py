@@ -18,7 +18,7 @@ from quorate_office.i18n import LANGUAGES
 from quorate_office.paper import typed
 from quorate_office.roll.csv_import import ListOptions, read_member_list
 from quorate_office.roll.inspection import inspect_member_list
-from support.languages import SAMPLES
+from support.samples.languages import SAMPLES
 
 RANKINGS = ["Alder;Birch;Cedar"] * 3 + ["Birch;Cedar;Alder", "Cedar;Birch;Alder"]
 NUMBERS = [(1, 2, 3)] * 3 + [(3, 1, 2), (3, 2, 1)]

@@ -9,10 +9,10 @@ import pytest
 
 from quorate_client import CheckBallotOutcome, Client, Profile
 from quorate_counting import Question
-from support.cluster import eventually
-from support.levels import first_in_gate
+from support.nodes.cluster import eventually
 from support.pages import CAST, Council, Shown, Visitor
 from support.pages.faults import DEATHS
+from support.suite.levels import first_in_gate
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 

@@ -13,11 +13,11 @@ from quorate_office.meetings.votes import annul_vote, draft_of, motion
 from quorate_web.server.cluster import ClusterClient
 from quorate_web.server.live_meetings import MAX_PHONES
 from quorate_web.server.session import decode_session, decode_value
-from support.cluster import eventually
+from support.browsers.web_app import web_app
+from support.nodes.cluster import eventually
 from support.pages import CAST, Council
 from support.pages.council import KINDS
 from support.pages.meeting import ROOF, Assembly, Stream
-from support.web_app import web_app
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 

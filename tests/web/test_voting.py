@@ -9,7 +9,7 @@ from quorate_client import ActionOutcome
 from quorate_counting import Question
 from quorate_proto.signing.encoding import from_base64, to_base64
 from quorate_web.server.election_cache import MAX_AGE_S
-from support.cluster import eventually
+from support.nodes.cluster import eventually
 from support.pages import CAST, CHECK, Council, Shown, Visitor
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]

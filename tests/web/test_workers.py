@@ -8,9 +8,9 @@ from urllib.request import urlopen
 
 import pytest
 
-from support import programs
-from support.cluster import TIMEOUT_S, eventually, free_ports
-from support.levels import first_in_gate
+from support.nodes.cluster import TIMEOUT_S, eventually, free_ports
+from support.processes import programs
+from support.suite.levels import first_in_gate
 
 pytestmark = pytest.mark.long
 NO_CLUSTER = 'cluster_id = "ab"\nlab = true\n[[nodes]]\nname = "n1"\nclient = "127.0.0.1:1"\n'

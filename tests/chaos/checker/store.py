@@ -1,10 +1,10 @@
-"""The officers' store, in the cluster and in its restored copies; see `support.store_desks`."""
+"""The officers' store, in the cluster and in restored copies. See `support.clubs.store_desks`."""
 
 from collections.abc import Iterator
 
 from chaos.full_records import FullRun
 from quorate_operations.chaos.run.records import Violation
-from support.store_desks import violations
+from support.clubs.store_desks import violations
 
 
 def check_store(run: FullRun) -> Iterator[Violation]:

@@ -7,7 +7,7 @@ from chaos.stage import Stage
 from quorate_operations.chaos.run.cluster import disks
 from quorate_operations.chaos.run.faults.catalog import any_follower, any_node, process_kinds
 from quorate_operations.chaos.run.kinds import Kind, Pairing
-from support import former_program
+from support.processes import former_program
 
 BRIEF_S = (0.1, 1.0)
 

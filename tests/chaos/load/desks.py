@@ -1,4 +1,4 @@
-"""A real cluster as `support.store_desks` needs it."""
+"""A real cluster as `support.clubs.store_desks` needs it."""
 
 import asyncio
 from contextlib import suppress
@@ -6,7 +6,7 @@ from contextlib import suppress
 from quorate_client import AsyncClient, NotDone, Unknown, Unsupported
 from quorate_operations.chaos.run.workload.recorder import Recorder
 from quorate_proto.v1 import store_pb2 as pb
-from support.store_desks import CONFLICT, DONE, REFUSED, Request, StoreFinal
+from support.clubs.store_desks import CONFLICT, DONE, REFUSED, Request, StoreFinal
 
 _ANSWERS = {pb.COMMIT_OUTCOME_DONE: DONE, pb.COMMIT_OUTCOME_CONFLICT: CONFLICT}
 _BEYOND_ALL = 2**64 - 1

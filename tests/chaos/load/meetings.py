@@ -31,7 +31,7 @@ from quorate_counting.rules import Quorum, Threshold
 from quorate_operations.chaos.run.waiting import sleep_unless
 from quorate_operations.chaos.run.workload.recorder import RETRY_DELAY_S, Recorder
 from quorate_record.meetings import MeetingTerms, Proxy, VoteDraft
-from support.meeting_votes import Counted, cast_twice, miscounted
+from support.nodes.meeting_votes import Counted, cast_twice, miscounted
 
 NAME, GROUP = "meeting", "delegates"
 MEMBERS = range(2_000_001, 2_000_007)  # the importer's and the jurors' numbers are lower

@@ -19,7 +19,7 @@ from quorate_counting.definition import Definition
 from quorate_operations.chaos.run.waiting import sleep_unless
 from quorate_operations.chaos.run.workload.recorder import Recorder
 from quorate_record.formats.signed_messages import Head
-from support.entries import Entries
+from support.clubs.entries import Entries
 
 NAMES = ("una", "vic", "wes", "xia")
 RACE_S = 0.1

@@ -27,7 +27,7 @@ from quorate_operations.chaos.run.workload.load import (
     Size,
     Workload,
 )
-from support.store_desks import Desks, StoreCall, StoreFinal
+from support.clubs.store_desks import Desks, StoreCall, StoreFinal
 
 POLL_S = 0.3  # between two looks at the members
 CLOSE_S = 30.0  # for the last elections to be closed everywhere

@@ -39,7 +39,7 @@ from quorate_record.formats import signed_messages
 from quorate_record.formats.definition import Definition
 from quorate_record.trustees.session import RefusedError
 from quorate_record.voters.ballot_file import BallotFile
-from support.entries import Entries
+from support.clubs.entries import Entries
 from support.sealed.on_nodes import CHAIR, accepted, opened
 
 JURORS, FIRST_NUMBER = 8, 1_000_001  # the importer's are lower

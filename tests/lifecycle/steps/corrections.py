@@ -3,7 +3,7 @@
 from lifecycle.installation import until
 from lifecycle.model import LATECOMERS
 from lifecycle.officers.command_line import CommandLine
-from support.mail_server import text_of
+from support.services.mail_server import text_of
 
 
 def admit_latecomers(world, choose):

@@ -15,8 +15,8 @@ from lifecycle.steps.meetings import end_meeting
 from lifecycle.steps.paper import mark_again
 from quorate_office.i18n import format_time
 from quorate_operations.backups.target import ENVIRONMENT
-from support.mail_server import text_of
-from support.off_site import webdav_server
+from support.services.mail_server import text_of
+from support.services.off_site import webdav_server
 
 NOTICE = "The servers were restored to the state of"
 MORE_TIME = timedelta(days=2)

@@ -13,7 +13,7 @@ from quorate_web.desk.state import DeskSite
 from quorate_web.server.cluster import ClusterClient
 from quorate_web.server.rendering import Renderer
 from quorate_web.server.settings import Settings
-from support.sign_in_stand_in import StandIn
+from support.services.sign_in_stand_in import StandIn
 
 PORTAL = "https://members.club.test"
 

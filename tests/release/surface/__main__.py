@@ -5,8 +5,8 @@ import tempfile
 from pathlib import Path
 
 from release.surface import commands, library, python_api, returns, servers, snapshot
-from support.cluster import LocalCluster
-from support.former_program import REPOSITORY
+from support.nodes.cluster import LocalCluster
+from support.processes.former_program import REPOSITORY
 
 
 def main() -> None:

@@ -15,8 +15,8 @@ from quorate_web.server.settings import Settings
 from quorate_web.site.app import _ROUTES
 from release.surface.library import generated_modules
 from release.surface.snapshot import Items
-from support.cluster import LocalCluster
-from support.monitoring import get
+from support.nodes.cluster import LocalCluster
+from support.services.monitoring import get
 
 Found = Iterator[tuple[str, str]]
 

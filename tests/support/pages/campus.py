@@ -15,12 +15,12 @@ import httpx2
 import pytest
 
 from quorate_operations.backups.keys import ensure_backup_key
-from support import programs
-from support.cluster import LocalCluster, eventually, free_ports
-from support.glewlwyd import Glewlwyd
-from support.mail_server import MailServer
+from support.nodes.cluster import LocalCluster, eventually, free_ports
 from support.pages.https import write_certificate
 from support.pages.web_server import wait_ready
+from support.processes import programs
+from support.services.glewlwyd import Glewlwyd
+from support.services.mail_server import MailServer
 
 _HOSTS = ("vote.club.test", "desk.club.test", "members.club.test")
 _CADDYFILE = """\

@@ -20,10 +20,10 @@ from quorate_counting import Question, Result
 from quorate_counting.definition import Definition
 from quorate_proto.signing.codes import RANDOM_BYTES, derive_lookup, make_code
 from quorate_proto.v1.roll_pb2 import VoterDetails
-from support import programs
-from support.cluster import LocalCluster, eventually, free_ports
+from support.nodes.cluster import LocalCluster, eventually, free_ports
 from support.pages.https import connect, write_certificate
 from support.pages.scriptless_voter import Visitor
+from support.processes import programs
 from support.sealed.on_nodes import enroll
 
 T = TypeVar("T")

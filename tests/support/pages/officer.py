@@ -12,11 +12,11 @@ from quorate_office.organisation.microsoft_account import save_cloud
 from quorate_office.organisation.settings import Organisation
 from quorate_office.roll.credentials import open_codes
 from quorate_office.roll.electorates.announced import Electorate
-from support import programs
-from support.microsoft import APPLICATION, TENANT, USER, Microsoft
 from support.pages.council import Council
 from support.pages.tour import Elections
 from support.pages.window import Window
+from support.processes import programs
+from support.services.microsoft import APPLICATION, TENANT, USER, Microsoft
 
 SEALED = "The sealed one"
 _MISTAKES = "name,group\nSøren,\nJo,staff\nJo,staff\n"

@@ -17,9 +17,9 @@ from quorate_client import ActionOutcome, Client, Profile, VoterKey
 from quorate_counting import Question
 from quorate_counting.definition import Definition
 from quorate_proto.signing.codes import RANDOM_BYTES, make_code
-from support import programs
-from support.cluster import eventually, free_ports
+from support.nodes.cluster import eventually, free_ports
 from support.pages.scriptless_voter import Visitor
+from support.processes import programs
 from support.sealed.on_nodes import enroll
 
 QUESTION = Question("drink", "Which drink?", ("tea", "coffee"), "plurality")

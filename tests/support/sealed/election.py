@@ -30,7 +30,7 @@ from quorate_replication.state.commands.sealed_audit import history_of
 from quorate_replication.state.outcome import Outcome
 from support.sealed.memory_cluster import ENDS, VOTERS, Town
 from support.sealed.people import authority, officer, public, seed
-from support.state_commands import SECOND
+from support.state.state_commands import SECOND
 
 Cheat = Callable[[LayerOutput], LayerOutput]
 

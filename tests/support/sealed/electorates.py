@@ -34,7 +34,7 @@ from quorate_record.formats.definition import WeightClass, weight_classes
 from quorate_record.formats.meeting_vote import MeetingVote
 from quorate_record.formats.signed_messages import Head
 from quorate_record.meetings import EntitledSet, MeetingTerms, Proxy, card_group, card_name
-from support.forging import act, lines
+from support.forgery.forging import act, lines
 from support.sealed.insiders import (
     ANNULS,
     STEPS,

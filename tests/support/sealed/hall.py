@@ -13,7 +13,7 @@ from quorate_proto.signing.electorate import MEMBER
 from quorate_proto.signing.roll import Add, hash_name
 from quorate_proto.v1.roll_pb2 import VoterDetails
 from quorate_record.meetings import MeetingTerms, VoteDraft, card_name
-from support.cluster import eventually
+from support.nodes.cluster import eventually
 
 WEIGHTS = {"ada": 1, "bob": 1, "cyd": 1, "dan": 1, "eve": 1, "flo": 3, "gil": 1, "hal": 1}
 NUMBERS = {name: number for number, name in enumerate(WEIGHTS, 101)}

@@ -23,14 +23,14 @@ from quorate_record.formats.setup import Announcement, encode_accepts
 from quorate_record.formats.signed_messages import Head, Signed
 from quorate_record.formats.tally import Attestation
 from quorate_replication.state.commands import meetings
-from support.actions import CHAIR, FEE
-from support.forging import about, lines, own, record, row_for, sign_board, signed
+from support.forgery.forging import about, lines, own, record, row_for, sign_board, signed
 from support.sealed.election import SealedElection
 from support.sealed.memory_cluster import ELECTION_ID, ENDS, OPENS, VOTERS
 from support.sealed.people import authority, officer, public, seed
 from support.sealed.scenarios import differs
 from support.sealed.secret_vote import CARD, VOTES, SecretVote
-from support.state_commands import HOUR
+from support.state.actions import CHAIR, FEE
+from support.state.state_commands import HOUR
 
 LISTS = Question("lists", "Which list?", ("Red", "Green"), "dhondt", seats=3)
 STEPS = ("setup", "announcement", "close", "board", 1, 2, 3, "count", "publish", "confirm", "final")

@@ -24,9 +24,9 @@ from quorate_record.formats.setup import Accept, encode_accepts
 from quorate_record.formats.signed_messages import Head, Signed, Signer, signatures_json
 from quorate_replication.state.ballot_box import sealed as kept
 from quorate_replication.state.roll.signed import SignedRoll
-from support.registrar import SALT
+from support.clubs.registrar import SALT
 from support.sealed.people import authority, officer, public, seed, signing_key
-from support.state_commands import HOUR, NOON, Machine
+from support.state.state_commands import HOUR, NOON, Machine
 
 CLUSTER, ELECTION_ID = bytes(range(16)), bytes(range(16, 32))
 CHAIR = Question("chair", "Who shall chair?", ("Ann", "Ben", "Cyn"), "plurality")

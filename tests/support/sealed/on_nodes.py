@@ -39,7 +39,7 @@ from quorate_record.trustees.decrypt import (
     require_ready,
 )
 from quorate_record.trustees.session import DEFINITION, MADE, SigningLog, TrusteeSession
-from support.cluster import LocalCluster, eventually
+from support.nodes.cluster import LocalCluster, eventually
 
 CHAIR = Question("chair", "Who shall chair?", ("Ann", "Ben"), "plurality")
 TRUSTEES = ("tess", "tom", "tina")

@@ -35,7 +35,7 @@ from support.sealed.insiders import (
 )
 from support.sealed.memory_cluster import ENDS, OPENS
 from support.sealed.people import public, signing_key
-from support.state_commands import HOUR, SECOND
+from support.state.state_commands import HOUR, SECOND
 
 LATE, DONE, DEADLINE = ENDS + SECOND, ENDS + HOUR, ENDS + PAPER_S * SECOND
 GUEST_NUMBER, HALS_CARD = 77, card_name(98)

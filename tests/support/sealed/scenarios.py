@@ -6,11 +6,11 @@ from quorate_proto.internal import command_pb2 as pb
 from quorate_proto.signing.encoding import digest, to_base64, to_json
 from quorate_proto.signing.roll import signer_of
 from quorate_record.formats import signed_messages
-from support.actions import FEE
-from support.forging import receipt_for
+from support.forgery.forging import receipt_for
 from support.sealed.election import SealedElection
 from support.sealed.people import officer, seed, signing_key
-from support.state_commands import set_creators
+from support.state.actions import FEE
+from support.state.state_commands import set_creators
 
 
 def eventful(**changes: int) -> SealedElection:

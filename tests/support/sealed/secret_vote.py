@@ -12,11 +12,11 @@ from quorate_record.formats.charter import Charter, sign_as_chair
 from quorate_record.formats.signed_messages import Head, Signer
 from quorate_record.meetings import MeetingTerms, Proxy, VoteDraft, card_group, card_name
 from quorate_replication.state.commands import meetings, sealed
-from support.forging import record
+from support.forgery.forging import record
 from support.sealed.election import SealedElection
 from support.sealed.memory_cluster import CLUSTER
 from support.sealed.people import authority, public, seed, signing_key
-from support.state_commands import HOUR
+from support.state.state_commands import HOUR
 
 MEETING_ID, CARD = bytes(range(32, 48)), 99
 MOTION = Question.from_json(

@@ -23,7 +23,7 @@ from quorate_record.formats import archive
 from quorate_record.formats.charter import Charter
 from quorate_record.formats.definition import PADDED_STEP, WeightClass, max_ballot_bytes
 from support import trust
-from support.forging import record
+from support.forgery.forging import record
 from support.sealed import SealedElection, electorates, paper
 from support.sealed.insiders import forge, signs
 from support.sealed.memory_cluster import VOTERS

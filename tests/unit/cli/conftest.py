@@ -8,8 +8,8 @@ import pytest
 
 from quorate_client.api import voting
 from quorate_client.keys import write_key_files
-from support.client_fakes import FakeCluster
-from support.terminal import Terminal
+from support.fakes.client_fakes import FakeCluster
+from support.processes.terminal import Terminal
 
 
 @pytest.fixture

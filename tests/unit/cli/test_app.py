@@ -10,7 +10,7 @@ import pytest
 
 from quorate_cli import app
 from quorate_cli.app import COMMANDS, OLD_COMMANDS, OLD_OPTIONS, ROLES, build
-from support.quickstart import Session
+from support.processes.quickstart import Session
 
 
 def walk(path, command):

@@ -18,7 +18,7 @@ from quorate_office.letters.render import write_folder
 from quorate_office.roll.csv_import import find_entries
 from quorate_office.roll.csv_table import Row, read_rows
 from quorate_web.server.settings import load_settings
-from support.full_disk import room_for
+from support.disks.full_disk import room_for
 
 DEEP_TOML = ["a = " + "[" * 5000, "a." * 3000 + "a = 1"]
 

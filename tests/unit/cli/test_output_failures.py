@@ -6,8 +6,8 @@ from pathlib import Path
 
 import pytest
 
-from support.levels import first_in_gate
-from support.terminal import AS_ALICE, Terminal, shell, typed
+from support.processes.terminal import AS_ALICE, Terminal, shell, typed
+from support.suite.levels import first_in_gate
 
 pytestmark = pytest.mark.long
 

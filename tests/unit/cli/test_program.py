@@ -38,10 +38,10 @@ from quorate_proto.v1.roll_pb2 import (
     RegisterVoterRequest,
     UnregisterVoterOutcome,
 )
-from support.client_fakes import Fault
-from support.outcome_names import Outcomes, outcome_name
-from support.terminal import AS_ALICE, Terminal
-from support.views import cut_off_first, report_everywhere
+from support.fakes.client_fakes import Fault
+from support.fakes.views import cut_off_first, report_everywhere
+from support.processes.terminal import AS_ALICE, Terminal
+from support.samples.outcome_names import Outcomes, outcome_name
 
 NASTY = '[bold]it\'s "é" :smile: 100%[/bold]'
 

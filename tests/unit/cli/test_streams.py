@@ -7,9 +7,9 @@ from importlib.metadata import version
 
 import pytest
 
-from support.cluster import eventually
-from support.levels import first_in_gate
-from support.terminal import AS_ALICE, Terminal
+from support.nodes.cluster import eventually
+from support.processes.terminal import AS_ALICE, Terminal
+from support.suite.levels import first_in_gate
 
 pytestmark = pytest.mark.long
 

@@ -36,8 +36,8 @@ from quorate_proto.v1.ballot_pb2 import (
 from quorate_proto.v1.cluster_pb2 import GetClusterStatusRequest
 from quorate_proto.v1.election_pb2 import GetResultsOutcome, ListElectionsRequest
 from quorate_proto.v1.roll_pb2 import RegisterVoterOutcome, UnregisterVoterOutcome
-from support.client_fakes import FakeCluster, Fault
-from support.slow_proxy import slow_line
+from support.fakes.client_fakes import FakeCluster, Fault
+from support.services.slow_proxy import slow_line
 
 TOKEN = b"a token"
 COUNTED = CastBallotOutcome.CAST_BALLOT_OUTCOME_COUNTED

@@ -8,7 +8,7 @@ import pytest
 from grpc import aio
 
 from quorate_client import Client, Profile, QuorateError, event_loop
-from support.cluster import eventually
+from support.nodes.cluster import eventually
 
 NOBODY = "127.0.0.1:1"
 IDLE = grpc.ChannelConnectivity.IDLE

@@ -6,7 +6,7 @@ import sys
 import pytest
 
 from quorate_client import UsageError, fork
-from support.client_fakes import FakeCluster
+from support.fakes.client_fakes import FakeCluster
 
 PROGRAM = """
 import os, sys

@@ -46,9 +46,9 @@ from quorate_proto.v1.store_pb2 import CommitRecordsRequest
 from quorate_record.formats.definition import Definition as SealedDefinition
 from quorate_record.offline_votes import Hands, PaperStack
 from support import trust
-from support.client_fakes import FakeCluster, Fault
-from support.cluster import eventually
-from support.meeting_state import TERMS, motion
+from support.fakes.client_fakes import FakeCluster, Fault
+from support.nodes.cluster import eventually
+from support.state.meeting_state import TERMS, motion
 
 KEY = Ed25519PrivateKey.generate()
 BOTH = VoterKey("ada", KEY, Ed25519PrivateKey.generate())

@@ -21,7 +21,7 @@ from quorate_proto.v1.ballot_pb2 import Receipt
 from quorate_proto.v1.record_pb2 import GetSealedElectionResponse
 from quorate_record.formats.definition import Definition
 from support import trust
-from support.client_fakes import FakeCluster
+from support.fakes.client_fakes import FakeCluster
 
 CLASSES = {
     "Act": "ActionResult",

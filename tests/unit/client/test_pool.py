@@ -11,8 +11,8 @@ from quorate_client.pool import ConnectionPool
 from quorate_client.profile import Node
 from quorate_client.transport.channels import ChannelPool
 from quorate_proto.v1.election_pb2 import Election, GetElectionRequest
-from support.client_fakes import FakeCluster
-from support.cluster import eventually
+from support.fakes.client_fakes import FakeCluster
+from support.nodes.cluster import eventually
 
 
 @pytest.fixture

@@ -10,8 +10,8 @@ from quorate_client import AsyncClient
 from quorate_client.survey import merge_views
 from quorate_client.transport.trace import Trace, tracing
 from quorate_proto.v1.election_pb2 import ListElectionsRequest
-from support.client_fakes import FakeCluster, Fault
-from support.views import cut_off_first, view
+from support.fakes.client_fakes import FakeCluster, Fault
+from support.fakes.views import cut_off_first, view
 
 
 @pytest.fixture

@@ -9,7 +9,7 @@ from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
 from quorate_client import AsyncClient, Client, LocalError, Profile, VoterKey, validation
 from quorate_client.keys import write_key_files
-from support.client_fakes import FakeCluster
+from support.fakes.client_fakes import FakeCluster
 
 KEY = Ed25519PrivateKey.generate()
 SOON = datetime(2100, 1, 1, tzinfo=UTC)

@@ -19,7 +19,7 @@ from quorate_counting.publishing.sections import sections
 from quorate_counting.publishing.sentences import CountWording
 from quorate_counting.publishing.verdict import verdict
 from quorate_office.publishing import write_certificate
-from support.results import EXAMPLES, HALF, TWO_THIRDS, counted, published
+from support.samples.results import EXAMPLES, HALF, TWO_THIRDS, counted, published
 
 ENDS_US, DAY_US = 1_930_000_000_000_000, 86_400_000_000
 MADE = Corrections(

@@ -15,7 +15,7 @@ from quorate_counting.formats.rule_options import CountRules
 from quorate_counting.questions import QuestionError
 from quorate_counting.rules import Presence
 from quorate_counting.withheld import could_change, with_withheld
-from support.double_majority import (
+from support.samples.double_majority import (
     ABSTAIN,
     ANSWERS,
     BLANK,

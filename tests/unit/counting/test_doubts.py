@@ -18,10 +18,10 @@ from quorate_counting.publishing.sections import wording
 from quorate_counting.publishing.verdict import announcement
 from quorate_counting.registry import METHODS
 from quorate_office.publishing import write_certificate
-from support.results import EXAMPLES, counted, published
+from support.samples.results import EXAMPLES, counted, published
+from support.samples.uncounted import UncountedCase
 from support.second_reader.doubts import Doubt
 from support.second_reader.rules import People
-from support.uncounted import UncountedCase
 
 NO_DECISION = "No decision: uncounted paper ballots could change the outcome."
 NOT_EXACT = {"irv", "meek", "scottish-stv", "star", "star/2"}

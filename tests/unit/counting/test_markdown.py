@@ -6,7 +6,7 @@ from html import unescape
 import pytest
 
 from quorate_counting.publishing.markdown import to_html, to_text
-from support.informed import HOSTILE, ORDINARY, VERBATIM
+from support.samples.informed import HOSTILE, ORDINARY, VERBATIM
 
 ALLOWED = re.compile(
     r"</?(a|blockquote|br|code|em|li|p|strong|ul)>|<(p|ul) dir=\"auto\">"

@@ -18,8 +18,8 @@ from quorate_counting.publishing.turnout import describe_turnout
 from quorate_counting.publishing.verdict import announcement
 from quorate_office.i18n import translations
 from quorate_office.publishing import write_certificate
-from support.double_majority import ABSTAIN, HALF, NO, YES, count_both, motion
-from support.results import EXAMPLES, published
+from support.samples.double_majority import ABSTAIN, HALF, NO, YES, count_both, motion
+from support.samples.results import EXAMPLES, published
 
 OWNERS = Headcount(6, 100_000)
 BALLOTS = [(YES, 41_250), (NO, 10_000), (NO, 12_550), (ABSTAIN, 2_500), (SPOILT_PACKED, 5)]

@@ -25,7 +25,7 @@ from quorate_counting.publishing.turnout import describe_turnout
 from quorate_counting.publishing.verdict import announcement, caveats, verdict
 from quorate_office.i18n import translations
 from quorate_office.publishing import write_certificate
-from support.results import EXAMPLES, counted, published
+from support.samples.results import EXAMPLES, counted, published
 
 MORE_THAN_HALF = "More than half of yes and no votes were needed, that is 11."
 VERDICTS = {

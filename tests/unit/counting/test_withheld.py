@@ -13,8 +13,8 @@ from quorate_counting.decision import awaits_casting_vote, runoff_candidates
 from quorate_counting.publishing.export import write_csv, write_json, write_page
 from quorate_counting.withheld import could_change, with_withheld
 from quorate_office.publishing import write_certificate
-from support.results import EXAMPLES, counted, published
-from support.withheld import WithheldCase
+from support.samples.results import EXAMPLES, counted, published
+from support.samples.withheld import WithheldCase
 
 
 def outcome(question, result):

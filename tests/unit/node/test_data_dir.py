@@ -7,7 +7,7 @@ import pytest
 from quorate_node.auth.secrets import ClusterSecret, read_secrets
 from quorate_node.config import LOCK_FILE, lock_data_dir
 from quorate_node.errors import SetupError
-from support.users import NOBODY, folder_for, needs_root, rights_of
+from support.processes.users import NOBODY, folder_for, needs_root, rights_of
 
 
 def test_a_new_data_folder_is_private_and_holds_only_the_lock(

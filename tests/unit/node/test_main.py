@@ -15,7 +15,7 @@ from quorate_node import __main__ as command
 from quorate_node.config import NodeConfig, load_config
 from quorate_node.errors import DiskError, SetupError, TransientSetupError, setup_error
 from quorate_operations.provision import plan_cluster, provision
-from support.levels import first_in_gate
+from support.suite.levels import first_in_gate
 
 
 @pytest.fixture

@@ -7,7 +7,7 @@ import pytest
 from quorate_node import retention
 from quorate_proto.internal.command_pb2 import KeptResult
 from quorate_replication import EngineStatus, NotCommitted, Outcome
-from support.state_commands import END, HOUR, NOON, SECOND, Machine, create, register
+from support.state.state_commands import END, HOUR, NOON, SECOND, Machine, create, register
 
 DUE = END + HOUR
 

@@ -12,7 +12,7 @@ from quorate_node.timers import wait_for_change
 from quorate_replication import Elections, EngineStatus, Replica
 from quorate_replication.cluster_config import ClusterConfig
 from quorate_replication.engine import Engine
-from support.state_commands import HOUR, NOON
+from support.state.state_commands import HOUR, NOON
 
 
 def replica_and_its_news() -> tuple[Replica, Callable[[], None]]:

@@ -13,7 +13,7 @@ from quorate_client import LocalError
 from quorate_common.attachments import MAX_STATEMENT_FILE_BYTES, photo_type
 from quorate_office.election_toml import attachments
 from quorate_office.election_toml.attachments import Attachment, prepare_photo, prepare_statement
-from support.photos import encoded, portrait
+from support.samples.photos import encoded, portrait
 
 
 def shown(source: bytes) -> Image.Image:

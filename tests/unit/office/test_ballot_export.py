@@ -10,7 +10,7 @@ from quorate_counting.publishing.publication import Publication
 from quorate_office.publishing import write_ballots
 from quorate_proto.signing.encoding import to_json
 from quorate_proto.v1.election_pb2 import AnswerCount, Election
-from support.actions import ORDER, define
+from support.state.actions import ORDER, define
 
 ANSWERS = [([], 1), ([[0]], 2), ([[0], [2]], 4), ([[1], [0]], 3)]
 

@@ -21,7 +21,7 @@ from quorate_office.election_toml import (
     write_attachments,
 )
 from quorate_record.formats.signed_messages import Signer
-from support.photos import portrait
+from support.samples.photos import portrait
 
 EXAMPLE = example(datetime(2029, 1, 1, tzinfo=UTC))
 

@@ -12,7 +12,7 @@ from quorate_counting.questions import Question
 from quorate_office.election_toml import read_attachment, write_attachments
 from quorate_office.elections import deleting, drafting
 from quorate_office.elections.refusals import EndPassedError, Refused
-from support.fake_admin_cluster import OfficeStandIn
+from support.fakes.fake_admin_cluster import OfficeStandIn
 
 QUESTION = Question("q1", "What?", ("soup", "pie"), "plurality")
 LUNCH = Definition("Lunch", (QUESTION,), ("full",), 2_000_000_000_000_000)

@@ -17,7 +17,7 @@ from quorate_client.errors import NotDone
 from quorate_office.page_check import fetch_page
 from quorate_operations.pki.ca import CertificateAuthority
 from quorate_record.formats import booth_manifest
-from support.booth_server import FILES, Site, serving
+from support.browsers.booth_server import FILES, Site, serving
 
 NONE = dict[str, str]()  # no headers besides
 

@@ -13,9 +13,9 @@ from quorate_office.election_toml import format_election_file, read_election_fil
 from quorate_office.elections.runoff import default_name, plan_runoff, questions_to_repeat
 from quorate_office.organisation.settings import Organisation
 from quorate_proto.v1.record_pb2 import GetSealedElectionResponse
-from support.actions import CHAIR, define
-from support.results import counted, published
+from support.samples.results import counted, published
 from support.sealed import SealedElection as Town
+from support.state.actions import CHAIR, define
 
 ENDS = datetime(2090, 1, 1, tzinfo=UTC)
 NEEDS_HALF = replace(CHAIR, majority=Majority(), quorum=Quorum(Threshold(1, 3)), weighted=False)

@@ -21,7 +21,7 @@ from quorate_office.sign_in.relying_party import relying_party
 from quorate_office.sign_in.settings import DISCOVERY_PATH, SettingsReader
 from quorate_office.sign_in.trial import claim_problem
 from support.pages.https import write_certificate
-from support.sign_in_stand_in import CLIENT, SECRET, GitHubStandIn, StandIn
+from support.services.sign_in_stand_in import CLIENT, SECRET, GitHubStandIn, StandIn
 
 # ruff: noqa: S106 - wrong secrets
 

@@ -36,8 +36,8 @@ from quorate_office.troubles.rule import (
 from quorate_office.troubles.settings import AlertSettings, alerts_change, load_alerts
 from quorate_office.troubles.wording import compose_alert, notices
 from quorate_proto.v1.cluster_pb2 import DiskSpace, LastBackup, NodeStatus
+from support.fakes.views import view
 from support.pages.https import write_certificate
-from support.views import view
 
 NOW = datetime(2030, 1, 1, tzinfo=UTC)
 DAY, HOUR, GB = timedelta(days=1), timedelta(hours=1), 10**9

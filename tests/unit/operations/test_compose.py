@@ -40,8 +40,8 @@ from quorate_operations.provision.layout import generate_cluster
 from quorate_replication.storage.disk import OsDisk
 from quorate_replication.storage.identity import NodeIdentity
 from quorate_web.__main__ import main as web_main
-from support.cluster import eventually
-from support.levels import first_in_gate
+from support.nodes.cluster import eventually
+from support.suite.levels import first_in_gate
 
 pytestmark = pytest.mark.long
 

@@ -22,7 +22,7 @@ from quorate_operations.lan import Interface, LanOptions, LanSite, plan_site, ra
 from quorate_operations.processes.process_table import parse_web_address
 from quorate_operations.workspace import PORT_COUNT, Workspace
 from quorate_web.server.settings import load_settings
-from support.cluster import free_ports
+from support.nodes.cluster import free_ports
 from support.pages.https import write_certificate
 
 WIFI = Interface("wlp2s0", "192.168.1.20")

@@ -12,8 +12,8 @@ from quorate_operations import watch
 from quorate_operations.watch import Snapshot, Watcher, election_events, events_between
 from quorate_proto.v1.cluster_pb2 import GetClusterStatusResponse, NodeStatus, Role
 from quorate_proto.v1.election_pb2 import Election, Turnout
-from support.client_fakes import FakeCluster
-from support.views import cut_off_first, view
+from support.fakes.client_fakes import FakeCluster
+from support.fakes.views import cut_off_first, view
 
 AT = datetime(2030, 1, 31, 20, 0, tzinfo=UTC)
 

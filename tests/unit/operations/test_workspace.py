@@ -17,7 +17,7 @@ from quorate_operations.provision import plan_cluster, provision
 from quorate_operations.start import change_off_site
 from quorate_operations.workspace import PORT_COUNT, Workspace, parse_public_url
 from quorate_web.server.settings import load_settings
-from support.cluster import free_ports
+from support.nodes.cluster import free_ports
 
 
 @pytest.fixture

@@ -13,7 +13,7 @@ import pytest
 from quorate_common.files.parsing import MAX_DEPTH, ParseError, parse_json, parse_toml
 from quorate_common.files.reading import GIB, MIB, FileTooLargeError, read_bytes
 from quorate_common.files.writing import AtomicFile, atomic_write
-from support.full_disk import room_for
+from support.disks.full_disk import room_for
 
 
 def test_memory_follows_the_size_of_the_file_and_not_the_limit(tmp_path):

@@ -7,7 +7,7 @@ import pytest
 from quorate_record.audit.report import Finding
 from quorate_record.audit_request import AuditRequest, differing_files, run_audit
 from quorate_record.formats import archive
-from support.tampering import packed
+from support.forgery.tampering import packed
 from support.trust.stages import DEFINITION_READ, E, stage
 
 CLOSED = packed(stage(0), E)

@@ -14,10 +14,10 @@ from quorate_record.crypto.onion import LayerOutput, seal_ballot
 from quorate_record.formats import archive, signed_messages
 from quorate_record.formats.tally import Opening
 from support import second_reader
-from support.actions import FEE
-from support.forging import Files, closed_election, judged, receipt_for, record
+from support.forgery.forging import Files, closed_election, judged, receipt_for, record
 from support.sealed import SealedElection
 from support.sealed.people import public
+from support.state.actions import FEE
 
 
 @pytest.fixture(scope="module")

@@ -10,9 +10,9 @@ import pytest
 
 from quorate_record.voters.ballot_file import BallotFile
 from support import trust
+from support.forgery.tampering import packed
 from support.sealed import SealedElection
 from support.sealed.people import public, seed
-from support.tampering import packed
 
 ROOT = Path(__file__).parents[3]
 GUIDE = (ROOT / "docs/guides/terminal/audit.md").read_text()

@@ -9,7 +9,7 @@ from quorate_record.__main__ import main
 from quorate_record.formats.definition import Definition
 from quorate_record.voters.ballot_file import BallotFile
 from support import trust
-from support.tampering import packed
+from support.forgery.tampering import packed
 
 
 @pytest.fixture(autouse=True)

@@ -14,7 +14,7 @@ from quorate_counting.rules import Headcount, Majority, Presence, Quorum, Thresh
 from quorate_proto.signing.codes import derive_card_code, make_code, read_code
 from quorate_proto.signing.encoding import from_json, to_json
 from quorate_record.meetings import EntitledSet, Proxy
-from support.meeting_state import MOTION, TERMS, motion
+from support.state.meeting_state import MOTION, TERMS, motion
 
 QUORUM = Quorum(Threshold(1, 2), counts="represented")
 PRESENCE = Presence(*(Headcount(n, n) for n in (40, 17, 3, 0, 20)))

@@ -10,7 +10,7 @@ from quorate_counting.rules import Headcount, Quorum, Threshold
 from quorate_proto.signing.encoding import FieldReader, MemberError
 from quorate_record.meetings import VoteDraft
 from quorate_record.offline_votes import Hands, measures_of
-from support.meeting_state import TERMS
+from support.state.meeting_state import TERMS
 
 QUORUM_OF_HEADS = Quorum(Threshold(1, 2), by="heads")
 CHAIR = Question("chair", "Who?", ("Ann", "Ben"), "plurality", blank=False, quorum=QUORUM_OF_HEADS)

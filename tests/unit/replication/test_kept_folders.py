@@ -1,4 +1,4 @@
-"""Data folders that earlier versions left are read for ever; `support.keep_folder` keeps them."""
+"""Data folders of earlier versions still open. `support.nodes.keep_folder` makes them."""
 
 import json
 import random
@@ -23,8 +23,8 @@ from quorate_replication.state.snapshot import digest, dump, load
 from quorate_replication.storage.check import inspect_folder
 from quorate_replication.storage.disk import OsDisk
 from quorate_replication.storage.wal import SEGMENT_BYTES
-from support.actions import erase
-from support.peers import roster_of
+from support.raft.peers import roster_of
+from support.state.actions import erase
 
 KEPT = sorted(Path(__file__).with_name("kept").iterdir())
 FIRST_SNAPSHOT = 1

@@ -17,7 +17,7 @@ from quorate_replication.cluster_config import (
     ClusterMember,
 )
 from quorate_replication.state import limits
-from support.transport_messages import rosters as any_roster
+from support.raft.transport_messages import rosters as any_roster
 
 THREE = ClusterConfig(tuple(ClusterMember(name, f"{name}:1") for name in ("n1", "n2", "n3")), 4, 3)
 

@@ -13,7 +13,7 @@ from quorate_replication.errors import NotCommitted, OutcomeUnknown
 from quorate_replication.proposer import Proposer
 from quorate_replication.replica import Replica
 from quorate_replication.state.machine import Elections
-from support.peers import ALL, roster_of
+from support.raft.peers import ALL, roster_of
 
 TIMEOUT_S = 30.0
 CONFIG = roster_of(ALL).with_format(3)

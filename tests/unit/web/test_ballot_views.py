@@ -22,7 +22,7 @@ from quorate_web.server.middleware.rate_limit import LOGINS_PER_NAME
 from quorate_web.server.settings import Settings
 from quorate_web.site.app import make_app
 from quorate_web.site.branding import with_organisation
-from support.fake_voter_cluster import StandIn
+from support.fakes.fake_voter_cluster import StandIn
 
 HERE = "http://localhost"
 ADA = {"name": "Ada", "code": make_code(bytes(16))}

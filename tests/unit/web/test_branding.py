@@ -17,7 +17,7 @@ from quorate_office.organisation.settings import FILE_NAME, Organisation, store_
 from quorate_web.server.settings import Settings
 from quorate_web.site import branding
 from quorate_web.site.app import make_app
-from support.fake_voter_cluster import StandIn
+from support.fakes.fake_voter_cluster import StandIn
 
 
 def test_what_the_desk_sets_overrides_the_settings_and_a_broken_file_changes_nothing(

@@ -54,13 +54,13 @@ from quorate_web.desk.refusals import ACTION_ERRORS, ROLL_ERRORS
 from quorate_web.desk.state import MAX_RESPONSES
 from quorate_web.server.session import Cookies, Session, written
 from quorate_web.server.settings import Settings
-from support.actions import FEE
-from support.cluster import eventually
-from support.fake_admin_cluster import OfficeStandIn
-from support.mail_server import MailServer
+from support.fakes.fake_admin_cluster import OfficeStandIn
+from support.nodes.cluster import eventually
 from support.pages.election_form import shown
-from support.photos import portrait
+from support.samples.photos import portrait
 from support.sealed import SealedElection
+from support.services.mail_server import MailServer
+from support.state.actions import FEE
 from support.trust import member
 from support.trust.stages import DEFINITION_READ, E, desk_of, stage
 

@@ -31,10 +31,10 @@ from quorate_web.desk.app import make_desk
 from quorate_web.desk.auth import DeskSecret
 from quorate_web.desk.elections import home, progress, turnout_chart
 from quorate_web.desk.elections.election_form import QUESTION_TEMPLATES, fields_of, read_form
-from support.cluster import eventually
-from support.fake_admin_cluster import OfficeStandIn
+from support.fakes.fake_admin_cluster import OfficeStandIn
+from support.nodes.cluster import eventually
 from support.pages.election_form import shown
-from support.photos import portrait
+from support.samples.photos import portrait
 
 HERE = "http://127.0.0.1"
 NOON = datetime(2030, 1, 1, 12, tzinfo=UTC)

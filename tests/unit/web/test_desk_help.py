@@ -15,8 +15,8 @@ from quorate_web.desk.app import make_desk
 from quorate_web.desk.auth import DeskSecret
 from quorate_web.desk.hosted.app import make_hosted_desk
 from quorate_web.desk.manual import CONTENTS, GUIDES, guide_for, manual_files, render_markdown
-from support.fake_admin_cluster import OfficeStandIn
-from support.passkeys import DeskBrowser, signed_in_client
+from support.browsers.passkeys import DeskBrowser, signed_in_client
+from support.fakes.fake_admin_cluster import OfficeStandIn
 
 NOT_SCREENS = {
     *("/about", "/ballot", "/cast", "/check", "/review"),  # the preview of the voters' pages

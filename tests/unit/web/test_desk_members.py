@@ -19,10 +19,10 @@ from quorate_proto.v1.election_pb2 import Election, ElectionState
 from quorate_proto.v1.roll_pb2 import Voter
 from quorate_web.desk.app import make_desk
 from quorate_web.desk.auth import DeskSecret
-from support.cluster import eventually
-from support.fake_admin_cluster import OfficeStandIn
+from support.fakes.fake_admin_cluster import OfficeStandIn
+from support.nodes.cluster import eventually
+from support.samples.workbooks import xlsx
 from support.trust.stages import DEFINITION_READ
-from support.workbooks import xlsx
 
 HERE = "http://127.0.0.1"
 TENANT = "0f0f0f0f-1111-2222-3333-444444444444"
@@ -133,7 +133,7 @@ def test_a_name_that_may_be_a_correction_is_confirmed_during_an_election(
     assert "new-people" not in look(b"Name\nAnne Lee\nBob Ray\n").text
     lunch = Election(name="lunch", groups=["members"], state=ElectionState.ELECTION_STATE_OPEN)
     monkeypatch.setattr(
-        "support.fake_admin_cluster._Threaded.list_elections", lambda *_, **__: [lunch]
+        "support.fakes.fake_admin_cluster._Threaded.list_elections", lambda *_, **__: [lunch]
     )
     reworded = look(b"Name\nMrs Lee\nMr Ray\n")
     assert desk.post("/roll/begin", data=form(reworded, "/roll/begin")).status_code == 422

@@ -31,11 +31,11 @@ from quorate_web.desk.app import make_desk
 from quorate_web.desk.auth import DeskSecret
 from quorate_web.server.settings import Settings
 from quorate_web.site.app import make_app
-from support.cluster import free_ports
-from support.fake_admin_cluster import OfficeStandIn
-from support.fake_voter_cluster import StandIn
-from support.mail_server import MailServer
+from support.fakes.fake_admin_cluster import OfficeStandIn
+from support.fakes.fake_voter_cluster import StandIn
+from support.nodes.cluster import free_ports
 from support.pages.https import write_certificate
+from support.services.mail_server import MailServer
 
 pytestmark = pytest.mark.filterwarnings("ignore:Session.login_data is deprecated")
 

@@ -12,7 +12,7 @@ from quorate_office.organisation.settings import Organisation
 from quorate_web.desk.app import make_desk
 from quorate_web.desk.auth import DeskSecret
 from quorate_web.desk.mail.mail_state import site_for
-from support.fake_admin_cluster import OfficeStandIn
+from support.fakes.fake_admin_cluster import OfficeStandIn
 
 HERE = "http://127.0.0.1"
 

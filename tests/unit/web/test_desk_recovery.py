@@ -10,8 +10,8 @@ from quorate_office.accounts.store import AccountStore
 from quorate_operations.cluster_folder import RECOVERY_FILE
 from quorate_web.desk.hosted.app import make_hosted_desk
 from quorate_web.desk.settings.recovery import MAX_BYTES, PATH
-from support.fake_admin_cluster import OfficeStandIn
-from support.passkeys import OFFICERS, DeskBrowser, signed_in_client
+from support.browsers.passkeys import OFFICERS, DeskBrowser, signed_in_client
+from support.fakes.fake_admin_cluster import OfficeStandIn
 
 pytestmark = pytest.mark.long
 

@@ -18,8 +18,8 @@ from quorate_office.store.released import Documents
 from quorate_office.store.schema.documents import ACCOUNTS
 from quorate_web.desk.hosted.app import make_hosted_desk
 from quorate_web.desk.hosted.gate import is_public
-from support.fake_admin_cluster import OfficeStandIn
-from support.passkeys import OFFICERS, DeskBrowser, signed_in_client
+from support.browsers.passkeys import OFFICERS, DeskBrowser, signed_in_client
+from support.fakes.fake_admin_cluster import OfficeStandIn
 
 DESK = "https://desk.vote.example.org"
 REFUSED = "Your role does not allow this"

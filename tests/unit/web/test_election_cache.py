@@ -16,7 +16,7 @@ from quorate_web.server.election_cache import ElectionCache
 from quorate_web.server.settings import Settings
 from quorate_web.site.app import make_app
 from quorate_web.site.views import sealed_api
-from support.fake_voter_cluster import StandIn
+from support.fakes.fake_voter_cluster import StandIn
 
 HERE = "http://localhost"
 BALLOT = {"election": "Board", "q0": "1"}

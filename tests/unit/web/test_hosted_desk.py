@@ -21,8 +21,15 @@ from quorate_office.accounts.store import AccountStore
 from quorate_web.desk.hosted import gate, passkeys, sessions, sign_in
 from quorate_web.desk.hosted.app import make_hosted_desk
 from quorate_web.server.middleware.rate_limit import Rate
-from support.fake_admin_cluster import OfficeStandIn
-from support.passkeys import OFFICERS, PRESENT, DeskBrowser, SoftPasskey, invite, signed_in_client
+from support.browsers.passkeys import (
+    OFFICERS,
+    PRESENT,
+    DeskBrowser,
+    SoftPasskey,
+    invite,
+    signed_in_client,
+)
+from support.fakes.fake_admin_cluster import OfficeStandIn
 
 DESK, SITE = "https://desk.vote.example.org", "https://vote.example.org"
 POLL = {"Sec-Fetch-Mode": "cors"}

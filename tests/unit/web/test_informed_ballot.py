@@ -11,8 +11,8 @@ from starlette.testclient import TestClient
 from quorate_proto.signing.codes import make_code
 from quorate_web.server.settings import Settings
 from quorate_web.site.app import make_app
-from support import informed
-from support.fake_voter_cluster import StandIn
+from support.fakes.fake_voter_cluster import StandIn
+from support.samples import informed
 
 HERE = "http://localhost"
 BALLOT = "/ballot?name=Board"

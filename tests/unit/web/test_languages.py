@@ -18,7 +18,7 @@ from quorate_office.letters.wording import Wording
 from quorate_office.paper import typed
 from quorate_web.server.i18n import lazy
 from quorate_web.server.i18n.locales import Localizer, negotiate_language
-from support.results import counted
+from support.samples.results import counted
 
 
 def placeholders(text):

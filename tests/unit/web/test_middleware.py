@@ -20,7 +20,7 @@ from quorate_web.server.middleware.rate_limit import Rate
 from quorate_web.server.settings import Settings
 from quorate_web.site.app import make_app
 from quorate_web.site.views import login
-from support.fake_voter_cluster import StandIn
+from support.fakes.fake_voter_cluster import StandIn
 
 HERE = "http://localhost"
 FORM = {"name": "Ada", "code": make_code(bytes(16))}

@@ -22,7 +22,7 @@ from quorate_proto.v1.election_pb2 import ElectionState
 from quorate_web.server.i18n import locales
 from quorate_web.server.settings import Settings
 from quorate_web.site.app import make_app
-from support.fake_voter_cluster import StandIn
+from support.fakes.fake_voter_cluster import StandIn
 
 GREEK = ("Αλφα", "Βητα", "Γαμμα")
 EVIL = ('"><script>alert(1)</script>', "\u202etxt.exe", "<b>" + 84 * "\N{BALLOT BOX}")

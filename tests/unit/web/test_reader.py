@@ -12,7 +12,7 @@ from quorate_web.server.attachments import AttachmentCache
 from quorate_web.server.reader import MAX_TOKENS, Reader, reading_as
 from quorate_web.server.settings import Settings
 from quorate_web.site.app import make_app
-from support.fake_voter_cluster import StandIn
+from support.fakes.fake_voter_cluster import StandIn
 
 TOKEN, OTHER = b"t" * 32, b"o" * 32
 HERE, THERE = "http://localhost", "http://localhost:7802"

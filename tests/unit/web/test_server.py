@@ -28,8 +28,8 @@ from quorate_web.server.live_meetings import LiveMeetings
 from quorate_web.server.middleware import security
 from quorate_web.server.settings import load_settings
 from quorate_web.site import server
-from support.cluster import TIMEOUT_S, free_ports
-from support.levels import first_in_gate
+from support.nodes.cluster import TIMEOUT_S, free_ports
+from support.suite.levels import first_in_gate
 
 GET = b"GET /about HTTP/1.1\r\nHost: localhost\r\n\r\n"
 UNFINISHED_FORM = (

@@ -12,7 +12,7 @@ from quorate_proto.v1.election_pb2 import ElectionState
 from quorate_web.server.session import MAX_COOKIE_CHARS, MAX_LOGINS, encode_value
 from quorate_web.server.settings import Settings
 from quorate_web.site.app import make_app
-from support.fake_voter_cluster import StandIn
+from support.fakes.fake_voter_cluster import StandIn
 from support.pages.parsing import Reader
 
 HERE = "http://localhost"

@@ -13,7 +13,7 @@ from quorate_proto.v1.auth_pb2 import GetChallengeResponse
 from quorate_record.formats.booth_manifest import PageFile, read_manifest
 from quorate_web.server.settings import Settings
 from quorate_web.site.app import make_app
-from support.fake_voter_cluster import StandIn
+from support.fakes.fake_voter_cluster import StandIn
 
 
 @pytest.fixture(scope="module")

@@ -10,8 +10,8 @@ import time_machine
 from quorate_client.files.backup import BackupWriter
 from quorate_proto.v1.backup_pb2 import BackupHeader
 from quorate_replication.state.snapshot import dump
-from support.state_commands import END, HOUR, NOON, Machine, cast, create, register
-from support.terminal import Terminal
+from support.processes.terminal import Terminal
+from support.state.state_commands import END, HOUR, NOON, Machine, cast, create, register
 
 pytestmark = pytest.mark.long
 

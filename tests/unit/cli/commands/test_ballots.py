@@ -9,8 +9,8 @@ import pytest
 from quorate_client.tokens import VoterKey
 from quorate_proto.signing.encoding import to_base64
 from quorate_proto.v1 import ballot_pb2 as pb
-from support.client_fakes import Fault
-from support.terminal import Terminal
+from support.fakes.client_fakes import Fault
+from support.processes.terminal import Terminal
 
 LOG = Path("station.jsonl.cast")
 

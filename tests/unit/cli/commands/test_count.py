@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 import rfc8785
 
-from support.terminal import Terminal, Typist
+from support.processes.terminal import Terminal, Typist
 
 PUBLISHED = Path(__file__).parents[3] / "unit/counting/formats/published"
 WARD = PUBLISHED / "name-and-party.blt"

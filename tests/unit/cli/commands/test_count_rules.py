@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from support.terminal import Terminal
+from support.processes.terminal import Terminal
 
 FILES = {
     "fee": "3 1\n15 1 0\n30 2 0\n15 3 0\n0\nNo\nYes\nAbstain\n",

@@ -12,8 +12,8 @@ from quorate_office.accounts.model import Accounts, Passkey, Rights, Role
 from quorate_office.accounts.store import AccountStore
 from quorate_office.store.replication.connection import connection_of
 from quorate_web.desk.hosted import __main__ as hosted
-from support.cluster import LocalCluster
-from support.terminal import Terminal
+from support.nodes.cluster import LocalCluster
+from support.processes.terminal import Terminal
 
 DESK = "https://desk.example.org"
 

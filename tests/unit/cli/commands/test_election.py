@@ -13,7 +13,7 @@ from quorate_cli.output.outcomes import Rejected
 from quorate_client import ActionOutcome, ActionResult, Client, NotFound
 from quorate_client.models import ElectionDetails
 from quorate_proto.v1 import ballot_pb2, election_pb2, roll_pb2
-from support.terminal import AS_ALICE, Terminal
+from support.processes.terminal import AS_ALICE, Terminal
 
 
 def test_an_annulled_election_is_reported_with_its_reason(terminal: Terminal) -> None:

@@ -8,7 +8,7 @@ import pytest
 from quorate_office.roll.credentials import CodeList
 from quorate_proto.v1.election_pb2 import Election, ElectionState
 from support import trust
-from support.terminal import Terminal
+from support.processes.terminal import Terminal
 
 OPEN = ElectionState.ELECTION_STATE_OPEN
 CLUB = ("--from", "Club", "--contact", "Ada, 030 1", "--entrance", "https://vote.example")

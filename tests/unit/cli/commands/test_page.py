@@ -7,8 +7,8 @@ from pathlib import Path
 import pytest
 
 from quorate_record.formats.booth_manifest import hash_of, write_manifest
-from support.booth_server import FILES, Site, serving
-from support.terminal import Terminal
+from support.browsers.booth_server import FILES, Site, serving
+from support.processes.terminal import Terminal
 
 HASH = hash_of(write_manifest(FILES)).hex()
 

@@ -15,9 +15,9 @@ from quorate_office.roll.credentials import CodeList
 from quorate_proto.signing.encoding import to_base64
 from quorate_proto.signing.roll import hash_name
 from quorate_proto.v1 import auth_pb2, roll_pb2
-from support.client_fakes import Fault
-from support.fake_roll import CLUSTER
-from support.terminal import AS_ALICE, Terminal
+from support.fakes.client_fakes import Fault
+from support.fakes.fake_roll import CLUSTER
+from support.processes.terminal import AS_ALICE, Terminal
 
 EXACT_DIGITS = 11
 """Of a number that spreadsheets show, and save, as it is."""

@@ -9,7 +9,7 @@ from quorate_office.roll.credentials import COLUMNS, CodeList
 from quorate_proto.signing.codes import derive_lookup
 from quorate_record.formats.signed_messages import Head
 from quorate_replication.state.roll.freezes import Freeze
-from support.terminal import Terminal
+from support.processes.terminal import Terminal
 
 FILE = Path("letters.csv")
 

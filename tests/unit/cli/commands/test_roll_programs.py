@@ -11,7 +11,7 @@ from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.electorates.announced import Replaced
 from quorate_office.roll.electorates.upkeep import Renewal, Renewals
 from quorate_office.roll.links import personal_link
-from support.terminal import AS_ALICE
+from support.processes.terminal import AS_ALICE
 
 SITE = "https://vote.example.org"
 FLAG = re.compile(r"--[a-z]")

@@ -10,7 +10,7 @@ import pytest
 from quorate_record.formats import archive
 from quorate_record.formats.setup import Announcement
 from quorate_record.trustees.files import AllAccepted, Draft, PublicKeys
-from support.terminal import Terminal, Typist
+from support.processes.terminal import Terminal, Typist
 from support.trust import member, record
 from support.trust.stages import AFTER_US, DEFINITION_READ, VECTORS, E, stage
 

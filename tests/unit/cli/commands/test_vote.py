@@ -19,8 +19,8 @@ from quorate_proto.v1.ballot_pb2 import (
     CheckBallotOutcome,
 )
 from quorate_proto.v1.election_pb2 import Election
-from support.client_fakes import Fault
-from support.terminal import AS_ALICE, Terminal
+from support.fakes.client_fakes import Fault
+from support.processes.terminal import AS_ALICE, Terminal
 
 VOTE = ("vote", "lunch", "soup", *AS_ALICE, "--timeout", "1", "--ballot", "b.json")
 NO_LEADER = [Fault.NO_LEADER] * 100

@@ -16,8 +16,9 @@ from quorate_proto.v1.record_pb2 import FetchRecordRequest
 from quorate_proto.v1.sealed_pb2 import CastSealedBallotRequest, CastSealedBallotResponse
 from quorate_record import evidence
 from quorate_record.voters.ballot_file import BallotFile
-from support import fake_sealed, trust
-from support.terminal import Terminal, Typist, command_in, typed
+from support import trust
+from support.fakes import fake_sealed
+from support.processes.terminal import Terminal, Typist, command_in, typed
 
 NAME = "Board 2027"
 LETTER = "UY75-BWHO-EULZ-E24J-TLXP-MWDF-QP4V-ALKM"

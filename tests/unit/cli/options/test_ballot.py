@@ -18,7 +18,7 @@ from quorate_counting.naming import read_vote
 from quorate_proto.signing.encoding import to_json
 from quorate_proto.v1.ballot_pb2 import CastBallotRequest
 from quorate_proto.v1.election_pb2 import Election, ElectionState, Turnout, WatchElectionResponse
-from support.terminal import AS_ALICE, Terminal, command_in
+from support.processes.terminal import AS_ALICE, Terminal, command_in
 
 NAMES = ("Ann", "Ben, jr", "Cyn")
 QUESTIONS = (

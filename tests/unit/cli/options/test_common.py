@@ -4,7 +4,7 @@ import pytest
 
 from quorate_cli.options import common
 from quorate_replication.state import limits
-from support.terminal import AS_ALICE, Terminal
+from support.processes.terminal import AS_ALICE, Terminal
 
 CREATE = ("election", "create", "e", "--group", "g", "--choice", "a", "--for", "1h", *AS_ALICE)
 

@@ -15,8 +15,8 @@ from quorate_counting.paper import display_order
 from quorate_proto.signing.encoding import to_json
 from quorate_proto.v1.ballot_pb2 import CastBallotOutcome, CastBallotRequest
 from quorate_proto.v1.election_pb2 import Election, ElectionState
-from support import informed
-from support.terminal import AS_ALICE, Terminal, Typist, command_in, shell, typed
+from support.processes.terminal import AS_ALICE, Terminal, Typist, command_in, shell, typed
+from support.samples import informed
 
 MENU = ("pizza", "soup, é", "2")
 VOTE = ("vote", "lunch", *AS_ALICE)

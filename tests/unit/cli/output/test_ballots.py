@@ -8,7 +8,7 @@ import pytest
 from quorate_cli.output.ballots import introduction
 from quorate_record.formats.definition import Definition
 from support import trust
-from support.actions import FEE
+from support.state.actions import FEE
 
 
 @pytest.mark.parametrize(

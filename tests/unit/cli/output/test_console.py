@@ -7,8 +7,8 @@ import pytest
 from quorate_cli.output.console import MAX_PADDING, format_table
 from quorate_client import Client
 from quorate_proto.v1.cluster_pb2 import GetClusterStatusResponse, NodeStatus, Role
-from support.terminal import AS_ALICE, Terminal
-from support.views import report_everywhere
+from support.fakes.views import report_everywhere
+from support.processes.terminal import AS_ALICE, Terminal
 
 COLUMNS = 80
 

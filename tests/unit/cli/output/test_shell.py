@@ -5,8 +5,8 @@ import os
 import pytest
 
 from quorate_cli.output.console import command_line
-from support.levels import first_in_gate
-from support.terminal import AS_ALICE, Terminal, Typist, command_in, shell
+from support.processes.terminal import AS_ALICE, Terminal, Typist, command_in, shell
+from support.suite.levels import first_in_gate
 
 pytestmark = pytest.mark.long
 

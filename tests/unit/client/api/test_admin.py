@@ -21,7 +21,7 @@ from quorate_proto.v1.office_pb2 import (
     GetDraftResponse,
 )
 from quorate_proto.v1.roll_pb2 import ListVotersRequest, ListVotersResponse, Voter
-from support.meeting_state import MOTION
+from support.state.meeting_state import MOTION
 
 ACTION_ID = b"a" * 16
 ELECTION_HASH = b"e" * 32

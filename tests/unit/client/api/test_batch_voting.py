@@ -10,7 +10,7 @@ from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 from quorate_client import AsyncClient, Ballot, CastBallotOutcome, Unknown, VoterKey
 from quorate_client.transport import streams
 from quorate_proto.v1 import ballot_pb2 as pb
-from support.client_fakes import FakeCluster, FakeNode, Fault
+from support.fakes.client_fakes import FakeCluster, FakeNode, Fault
 
 MANY = 50
 

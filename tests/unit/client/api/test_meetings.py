@@ -30,7 +30,7 @@ from quorate_proto.v1.roll_pb2 import (
     PutRollBatchRequest,
     PutRollBatchResponse,
 )
-from support.meeting_state import TERMS, motion
+from support.state.meeting_state import TERMS, motion
 
 ACTION_ID = b"a" * 16
 CLUSTER_ID = b"c" * 16

@@ -11,7 +11,7 @@ from quorate_proto.signing.electorate import hash_read_token
 from quorate_proto.v1 import auth_pb2
 from quorate_proto.v1.record_pb2 import GetSealedElectionResponse
 from quorate_proto.v1.sealed_pb2 import CastSealedBallotResponse
-from support import fake_sealed
+from support.fakes import fake_sealed
 
 DEFINITION = fake_sealed.definition()
 ADA = fake_sealed.voter("ada")

@@ -28,7 +28,7 @@ from quorate_proto.v1.office_pb2 import ListActionsRequest, ListActionsResponse
 from quorate_proto.v1.record_pb2 import PutOpeningResponse
 from quorate_proto.v1.roll_pb2 import GetRollHeadRequest, GetRollHeadResponse
 from quorate_record.formats.charter import Charter
-from support import fake_sealed
+from support.fakes import fake_sealed
 
 OTHER_CA = CertificateAuthority("d" * 32, datetime.now(UTC))
 BOARD = Definition("Board", (Question("1", "Who?", ("Ann",), "plurality"),), ("g",), ends_us=1)

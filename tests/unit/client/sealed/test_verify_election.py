@@ -9,7 +9,8 @@ from quorate_client.sealed.verify_election import check_ballot_key, check_read_t
 from quorate_proto.signing.electorate import hash_read_token
 from quorate_proto.v1.record_pb2 import GetSealedElectionResponse
 from quorate_record.formats.setup import Announcement
-from support import fake_sealed, trust
+from support import trust
+from support.fakes import fake_sealed
 
 DEFINITION = fake_sealed.definition()
 ANNOUNCEMENT = Announcement.read(trust.member("announcement.json"))

@@ -30,8 +30,9 @@ from quorate_proto.v1.sealed_pb2 import CastSealedBallotRequest, CastSealedBallo
 from quorate_record.formats import archive
 from quorate_record.formats.definition import parse_fingerprint
 from quorate_record.voters.ballot_file import BallotFile
-from support import fake_sealed, trust
-from support.client_fakes import FakeCluster, Fault
+from support import trust
+from support.fakes import fake_sealed
+from support.fakes.client_fakes import FakeCluster, Fault
 
 NAME = "Board 2027"
 LETTER = "UY75-BWHO-EULZ-E24J-TLXP-MWDF-QP4V-ALKM"

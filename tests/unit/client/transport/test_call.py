@@ -13,7 +13,7 @@ from quorate_client import AsyncClient, InvalidRequest, LocalError, Unknown, Uns
 from quorate_client.transport.call import Call, Failure, classify_error, trailing_metadata
 from quorate_client.transport.retry_policy import EndpointHealth
 from quorate_client.transport.routes import Route
-from support.client_fakes import FakeCluster, Fault
+from support.fakes.client_fakes import FakeCluster, Fault
 
 TOKEN, REQUEST_ID = b"a token", b"i" * 16
 

@@ -28,7 +28,7 @@ from quorate_client.transport.diagnosis import (
     diagnose,
 )
 from quorate_operations.pki.ca import CertificateAuthority, Identity
-from support.client_fakes import FakeCluster, FakeNode, State
+from support.fakes.client_fakes import FakeCluster, FakeNode, State
 
 NOW = datetime.now(UTC)
 AUTHORITY = CertificateAuthority("00", NOW)

@@ -12,8 +12,8 @@ from quorate_client import AsyncClient, LocalError, Node, NotDone, Profile
 from quorate_node.commands import health
 from quorate_node.services.server import _bind
 from quorate_operations.pki.ca import CertificateAuthority
-from support.client_fakes import FakeCluster, FakeNode, State
-from support.cluster import free_ports
+from support.fakes.client_fakes import FakeCluster, FakeNode, State
+from support.nodes.cluster import free_ports
 
 
 @pytest.fixture

@@ -11,7 +11,7 @@ from quorate_client.transport.retry_policy import EndpointHealth
 from quorate_client.transport.routes import Route
 from quorate_client.transport.streams import Items, exchange, watch
 from quorate_proto.v1 import election_pb2
-from support.client_fakes import FakeCluster, Fault
+from support.fakes.client_fakes import FakeCluster, Fault
 
 
 @pytest.fixture

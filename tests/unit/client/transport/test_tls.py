@@ -17,7 +17,7 @@ from quorate_client.transport.tls import load_tls, profiles_by_ca
 from quorate_operations.pki.ca import CertificateAuthority
 from quorate_proto.signing.login import login_message
 from quorate_proto.v1.auth_pb2 import AuthenticateRequest
-from support.client_fakes import FakeNode, Fault, State
+from support.fakes.client_fakes import FakeNode, Fault, State
 
 KEY = Ed25519PrivateKey.generate().public_key()
 NOW = datetime.now(UTC)

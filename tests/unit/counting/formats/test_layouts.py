@@ -15,7 +15,7 @@ from quorate_counting.formats import (
 )
 from quorate_counting.formats.rule_options import CountRules
 from quorate_counting.formats.workbook import LIMITS
-from support.workbooks import ERROR, edited, ods, xls, xlsx
+from support.samples.workbooks import ERROR, edited, ods, xls, xlsx
 
 CLEAN = "Alder,Birch,Cedar\n1,2,3\n2,1,3\n3,1,2\n"
 MICROSOFT = "ID,Start time,Completion time,Email,Name"

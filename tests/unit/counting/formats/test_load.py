@@ -3,7 +3,7 @@
 import pytest
 
 from quorate_counting.formats import BallotFileError, CountOptions, ReadOptions, read
-from support.workbooks import xlsx
+from support.samples.workbooks import xlsx
 
 NAMES = '0\n"A"\n"B"\n"C"\n'
 

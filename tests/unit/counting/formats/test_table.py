@@ -13,7 +13,7 @@ import xlwt
 from quorate_counting.formats import workbook
 from quorate_counting.formats.table import SPREADSHEET_ERROR, Row, is_remark, read_tables
 from quorate_counting.formats.text import InputError
-from support.workbooks import ERROR, Sheets, archive, edited, ods, xls, xlsx
+from support.samples.workbooks import ERROR, Sheets, archive, edited, ods, xls, xlsx
 
 WRITERS = pytest.mark.parametrize("write", [xlsx, xls, ods])
 TEXT = 'Zoë,"Birch; Ben"\n1,2\n'

@@ -7,7 +7,7 @@ from quorate_common.batching import MAX_BATCH_BYTES, MAX_UNANSWERED_CALLS
 from quorate_node.admission.batching import BatchService
 from quorate_node.admission.concurrency import AdmissionControl
 from quorate_proto.v1 import batch_pb2 as pb
-from support.lone_node import Caller, expect_status
+from support.fakes.lone_node import Caller, expect_status
 
 TOO_MANY_CALLS = pb.BatchRequest(calls=[pb.BatchedCall()] * (MAX_UNANSWERED_CALLS + 1))
 

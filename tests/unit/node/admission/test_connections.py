@@ -25,7 +25,7 @@ from quorate_node.admission.connections import (
     select_evictions,
 )
 from quorate_node.errors import Context
-from support.cluster import TIMEOUT_S
+from support.nodes.cluster import TIMEOUT_S
 
 
 class Silent:

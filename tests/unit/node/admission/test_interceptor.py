@@ -24,7 +24,7 @@ from quorate_proto import voting_pb2_grpc
 from quorate_proto.v1 import auth_pb2, auth_pb2_grpc, election_pb2, record_pb2, record_pb2_grpc
 from quorate_replication import Outcome
 from quorate_replication.state.ballot_box.simple import check_ballot_paper
-from support.lone_node import Caller, expect_status
+from support.fakes.lone_node import Caller, expect_status
 
 CHALLENGE, LOGIN = (f"/quorate.v1.AuthService/{name}" for name in ("GetChallenge", "Authenticate"))
 PRE_AUTH = "/voting.eVoting/PreAuth"

@@ -18,13 +18,13 @@ from quorate_record.offline_votes import Hands, Papers
 from quorate_replication import NotCommitted, Outcome
 from quorate_replication.state import limits
 from quorate_replication.state.ballot_box.sealed import Restored
-from support import actions, paper_state
-from support.electorate_state import ID, READ_TOKEN, Club, announcing
-from support.lone_node import REQUEST_ID, TIMEOUT_S, LoneNode, board_election
-from support.meeting_state import MOTION, TERMS, Hall, motion, put_meeting
+from support.fakes.lone_node import REQUEST_ID, TIMEOUT_S, LoneNode, board_election
 from support.sealed import SealedElection
 from support.sealed.people import officer
-from support.state_commands import NOON, Machine, register
+from support.state import actions, paper_state
+from support.state.electorate_state import ID, READ_TOKEN, Club, announcing
+from support.state.meeting_state import MOTION, TERMS, Hall, motion, put_meeting
+from support.state.state_commands import NOON, Machine, register
 
 
 async def carry_out(node: LoneNode, command: pb.Command) -> Outcome:

@@ -6,8 +6,8 @@ from typing import Any, cast
 from quorate_node.application.voting import BallotFormCache
 from quorate_proto.internal import command_pb2 as pb
 from quorate_replication import Elections, EngineStatus, Replica
-from support.actions import CHAIR, ORDER, announce, define, draft
-from support.state_commands import NOON, Machine
+from support.state.actions import CHAIR, ORDER, announce, define, draft
+from support.state.state_commands import NOON, Machine
 
 
 class Counted:

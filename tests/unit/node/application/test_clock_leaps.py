@@ -4,7 +4,7 @@ import pytest
 
 from quorate_node.application.voting import Ballot
 from quorate_replication import NotCommitted
-from support.lone_node import LoneNode
+from support.fakes.lone_node import LoneNode
 from support.sealed import SealedElection
 
 

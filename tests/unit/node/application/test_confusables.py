@@ -8,7 +8,7 @@ import pytest
 from quorate_node.application.validation import ConfusableChecker, NewVoter
 from quorate_node.errors import Refusal
 from quorate_replication import Elections, Replica
-from support.state_commands import KEY, OTHER_KEY, Machine, create, register
+from support.state.state_commands import KEY, OTHER_KEY, Machine, create, register
 
 T = TypeVar("T")
 

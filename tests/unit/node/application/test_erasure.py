@@ -8,16 +8,16 @@ from quorate_node.application.voting import Ballot
 from quorate_proto.internal import command_pb2 as commands
 from quorate_proto.v1.roll_pb2 import Mention, PlanErasureRequest
 from quorate_replication import NotCommitted, Outcome
-from support import actions
-from support.lone_node import (
+from support.fakes.lone_node import (
     REQUEST_ID,
     TIMEOUT_S,
     LoneNode,
     board_election,
     finish_board,
 )
-from support.meeting_state import Hall
-from support.state_commands import END, NOON, OTHER_KEY, Machine, register
+from support.state import actions
+from support.state.meeting_state import Hall
+from support.state.state_commands import END, NOON, OTHER_KEY, Machine, register
 
 
 async def test_erasure_is_not_planned_before_data_format_5():

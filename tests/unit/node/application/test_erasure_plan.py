@@ -2,8 +2,8 @@
 
 from quorate_node.application.erasure import _make_plan
 from quorate_proto.v1.roll_pb2 import Obstacle, PlanErasureRequest
-from support.electorate_state import OwnElection
 from support.sealed.memory_cluster import ENDS
+from support.state.electorate_state import OwnElection
 
 
 def plans(town):

@@ -14,9 +14,9 @@ from quorate_node.errors import Refusal
 from quorate_proto.internal import command_pb2 as pb
 from quorate_replication import Elections, Replica
 from quorate_replication.state.ballot_box.contest import CountFacts
-from support.actions import announce, define, draft, vote
-from support.lone_node import board_election, delete_board, finish_board
-from support.state_commands import END, NOON, Machine, register, withdraw
+from support.fakes.lone_node import board_election, delete_board, finish_board
+from support.state.actions import announce, define, draft, vote
+from support.state.state_commands import END, NOON, Machine, register, withdraw
 
 
 def annul_after_publication(machine: Machine) -> None:

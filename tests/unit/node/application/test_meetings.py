@@ -11,17 +11,17 @@ from quorate_proto.internal import command_pb2 as commands
 from quorate_proto.v1 import meeting_pb2 as pb
 from quorate_record.meetings import EntitledSet
 from quorate_replication import NotCommitted, Outcome
-from support import actions
-from support.electorate_state import READ_TOKEN
-from support.lone_node import (
+from support.fakes.lone_node import (
     FORGED_TOKEN,
     REQUEST_ID,
     TIMEOUT_S,
     LoneNode,
     hall_with_hidden_meeting,
 )
-from support.meeting_state import Hall, ballot, motion
-from support.state_commands import END, NOON, SECOND
+from support.state import actions
+from support.state.electorate_state import READ_TOKEN
+from support.state.meeting_state import Hall, ballot, motion
+from support.state.state_commands import END, NOON, SECOND
 
 LOG_IN_AGAIN = "the token is invalid or has expired"
 UNKNOWN_MEETING = "there is no meeting of that name, or it is for members only"

@@ -8,7 +8,7 @@ from quorate_node.errors import Refusal
 from quorate_proto.store_limits import REQUEST_ID_BYTES
 from quorate_proto.v1 import store_pb2 as pb
 from quorate_replication import NotCommitted
-from support.lone_node import TIMEOUT_S, LoneNode
+from support.fakes.lone_node import TIMEOUT_S, LoneNode
 
 REQUEST_ID = bytes(REQUEST_ID_BYTES)
 PART = pb.PutCommitPartRequest(request_id=REQUEST_ID, content=b"part")

@@ -5,7 +5,7 @@ from typing import TypeVar, cast
 
 from quorate_node.application.voting import BallotFormCache
 from quorate_replication import Elections, EngineStatus, Replica
-from support.replay import Replay
+from support.state.replay import Replay
 
 T = TypeVar("T")
 

@@ -22,9 +22,7 @@ from quorate_replication import NotCommitted, Outcome
 from quorate_replication.state import limits
 from quorate_replication.state.ballot_box.simple import SimpleBox, pack_ballot_paper
 from quorate_replication.state.clock import NEVER_US
-from support import actions
-from support.electorate_state import READ_TOKEN, OwnElection, with_login
-from support.lone_node import (
+from support.fakes.lone_node import (
     TIMEOUT_S,
     LoneNode,
     board_election,
@@ -32,9 +30,11 @@ from support.lone_node import (
     finish_board,
     hidden_board,
 )
-from support.meeting_state import Hall
 from support.sealed import SealedElection
-from support.state_commands import END, OTHER_KEY, register
+from support.state import actions
+from support.state.electorate_state import READ_TOKEN, OwnElection, with_login
+from support.state.meeting_state import Hall
+from support.state.state_commands import END, OTHER_KEY, register
 
 TWO_VOTERS = {"ada": 1, "bob": 1}
 

@@ -10,7 +10,7 @@ from quorate_record.trustees.files import Draft, PublicKeys
 from quorate_record.trustees.relay import link_hash
 from quorate_replication import NotCommitted
 from quorate_replication.state import relays
-from support.lone_node import TIMEOUT_S, LoneNode
+from support.fakes.lone_node import TIMEOUT_S, LoneNode
 from support.sealed import SealedElection
 
 ELECTION_ID = b"e" * 16

@@ -3,9 +3,9 @@
 import pytest
 
 from quorate_node.application.secrecy import closing_warnings, vote_warnings
-from support.lone_node import LoneReplica
-from support.meeting_state import Hall, motion
+from support.fakes.lone_node import LoneReplica
 from support.sealed import SealedElection
+from support.state.meeting_state import Hall, motion
 
 
 @pytest.mark.parametrize(

@@ -21,8 +21,8 @@ from quorate_proto.internal import command_pb2 as pb
 from quorate_replication import Elections, NotCommitted, Outcome, Replica
 from quorate_replication.cluster_config import ClusterConfig
 from quorate_replication.engine import EngineStatus
-from support.lone_node import LoneNode, hidden_board
-from support.registrar import Registrar, add, certificate, enter_signer, replace_keys
+from support.clubs.registrar import Registrar, add, certificate, enter_signer, replace_keys
+from support.fakes.lone_node import LoneNode, hidden_board
 from support.sealed import SealedElection
 
 T = TypeVar("T")

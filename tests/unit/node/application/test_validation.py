@@ -8,8 +8,8 @@ from quorate_node.application.validation import ConfusableChecker, NewVoter
 from quorate_node.auth.audience import ANYBODY, INSIDER
 from quorate_node.errors import Refusal
 from quorate_replication.state import limits
-from support.lone_node import TIMEOUT_S, LoneReplica, hidden_board
-from support.state_commands import KEY, OTHER_KEY, Machine, register, unregister
+from support.fakes.lone_node import TIMEOUT_S, LoneReplica, hidden_board
+from support.state.state_commands import KEY, OTHER_KEY, Machine, register, unregister
 
 COMPOSED = "Zo\N{LATIN SMALL LETTER E WITH DIAERESIS}"
 DECOMPOSED = "Zoe\N{COMBINING DIAERESIS}"

@@ -23,8 +23,8 @@ from quorate_replication import (
     Replica,
 )
 from quorate_replication.state import limits
-from support.lone_node import FORGED_TOKEN, LoneNode, board_election, hidden_board
-from support.node_clock import LoneMachine, believing
+from support.fakes.lone_node import FORGED_TOKEN, LoneNode, board_election, hidden_board
+from support.fakes.node_clock import LoneMachine, believing
 
 NOON = 1_800_000_000_000_000
 LONG = "x" * (limits.MAX_NAME_BYTES + 1)

@@ -17,9 +17,9 @@ from quorate_node.auth.tokens import EXPIRED, Bearer
 from quorate_node.errors import Refusal
 from quorate_proto.signing.encoding import to_base64, to_json
 from quorate_replication import Outcome
-from support.electorate_state import ID, READ_TOKEN, OwnElection
-from support.lone_node import board_election, hidden_board
+from support.fakes.lone_node import board_election, hidden_board
 from support.sealed.people import public, signing_key
+from support.state.electorate_state import ID, READ_TOKEN, OwnElection
 
 MEMBER = Bearer("ada", 1)
 OUTSIDER = Bearer("zed", 1)

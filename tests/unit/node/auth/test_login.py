@@ -16,9 +16,9 @@ from quorate_node.errors import Refusal
 from quorate_proto.internal import command_pb2 as pb
 from quorate_proto.signing.login import login_message
 from quorate_replication import Elections, NotCommitted, Replica
-from support.electorate_state import ID, Club, lookup_of
-from support.lone_node import LoneNode, hidden_board
-from support.registrar import private
+from support.clubs.registrar import private
+from support.fakes.lone_node import LoneNode, hidden_board
+from support.state.electorate_state import ID, Club, lookup_of
 
 NOON = 1_800_000_000_000_000
 KEY = Ed25519PrivateKey.from_private_bytes(bytes(32))

@@ -13,8 +13,8 @@ from quorate_node.auth.officers import check_signature, officer_key
 from quorate_node.errors import Refusal
 from quorate_proto.internal.command_pb2 import Act
 from quorate_proto.signing.actions import action_message
-from support import registrar
-from support.lone_node import Caller
+from support.clubs import registrar
+from support.fakes.lone_node import Caller
 
 
 def certificate_for(public_key) -> bytes:

@@ -9,9 +9,9 @@ from quorate_node.application.clock_leaps import ClockChecks
 from quorate_node.cluster import node_clock as clock_module
 from quorate_node.cluster.node_clock import NodeClock
 from quorate_replication import NotCommitted
-from support.actions import CHAIR, announce, define, draft
-from support.node_clock import LoneMachine
-from support.state_commands import END, HOUR, NOON, SECOND, Machine, create, register
+from support.fakes.node_clock import LoneMachine
+from support.state.actions import CHAIR, announce, define, draft
+from support.state.state_commands import END, HOUR, NOON, SECOND, Machine, create, register
 
 MINUTE = 60 * SECOND
 MONTH = 30 * 24 * HOUR

@@ -6,7 +6,7 @@ import pytest
 
 from quorate_node.cluster.peer_rpc import COMPARE_SIGNED, MAX_PAYLOAD_BYTES, SIGN_BALLOTS, PeerRpc
 from quorate_proto.v1.cluster_pb2 import GetNodeStatusRequest
-from support.peer_stub import AskingLine
+from support.raft.peer_stub import AskingLine
 
 
 class Wire(AskingLine):

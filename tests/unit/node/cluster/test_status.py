@@ -16,7 +16,7 @@ from quorate_node.cluster.status import StatusReporter
 from quorate_node.config import load_config
 from quorate_replication import EngineStatus, Replica
 from quorate_replication.cluster_config import ClusterConfig, ClusterMember
-from support.node_clock import believing
+from support.fakes.node_clock import believing
 
 CLIENT, PEER = "127.0.0.1:7401", "127.0.0.1:7601"
 SETTINGS: dict[str, Any] = {

@@ -13,8 +13,8 @@ from quorate_replication.storage.disk import OsDisk
 from quorate_replication.storage.identity import NodeIdentity
 from quorate_replication.storage.wal import WriteAheadLog
 from quorate_replication.transport.messages import Entry
-from support.levels import first_in_gate
-from support.peers import roster_of
+from support.raft.peers import roster_of
+from support.suite.levels import first_in_gate
 
 CLUSTER = "0" * 32
 WAL = "journal-00000000000000000001"

@@ -14,9 +14,9 @@ from quorate_replication.state import snapshot
 from quorate_replication.storage.disk import OsDisk
 from quorate_replication.storage.identity import NodeIdentity
 from quorate_replication.storage.wal import WriteAheadLog
-from support.peers import found, roster_of
-from support.single_raft_node import batch
-from support.state_commands import Machine, create, register
+from support.raft.peers import found, roster_of
+from support.raft.single_raft_node import batch
+from support.state.state_commands import Machine, create, register
 
 
 @pytest.fixture

@@ -8,8 +8,8 @@ import pytest
 from quorate_node.__main__ import main
 from quorate_node.config import load_config, lock_data_dir
 from quorate_operations.provision import plan_cluster, provision
-from support.peers import found
-from support.stopped_cluster import kept
+from support.nodes.stopped_cluster import kept
+from support.raft.peers import found
 
 
 @pytest.fixture

@@ -21,9 +21,9 @@ from quorate_proto.internal import command_pb2 as pb
 from quorate_replication import Elections, Outcome, Replica
 from quorate_replication.errors import FailStop, NotCommitted
 from quorate_replication.state.election import Deletion
-from support.actions import announce, define, draft, result_in, vote
-from support.started import record_started
-from support.state_commands import END, NOON, Machine, register
+from support.processes.started import record_started
+from support.state.actions import announce, define, draft, result_in, vote
+from support.state.state_commands import END, NOON, Machine, register
 
 
 class Ended(Exception):  # noqa: N818 - in place of the process

@@ -10,7 +10,7 @@ from prometheus_client import CollectorRegistry
 
 from quorate_node.monitoring import http
 from quorate_node.monitoring.http import HttpServer, MonitoringEndpoints, Response, text_response
-from support.cluster import eventually, free_ports
+from support.nodes.cluster import eventually, free_ports
 
 
 async def page(path: str) -> Response:

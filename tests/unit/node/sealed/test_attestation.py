@@ -29,8 +29,8 @@ from quorate_replication import Elections, Outcome, Replica
 from quorate_replication.state.ballot_box.sealed import Restored, SealedBox
 from quorate_replication.state.commands.sealed_audit import history_of
 from support import trust
-from support.replay import Replay
-from support.signing_nodes import E, Node, OneState, among_three, ballots
+from support.fakes.signing_nodes import E, Node, OneState, among_three, ballots
+from support.state.replay import Replay
 
 DEFINITION = Replay().definition
 

@@ -13,9 +13,9 @@ from quorate_proto.signing.encoding import to_base64
 from quorate_record.formats import signed_messages
 from quorate_record.formats.signed_messages import Signer
 from quorate_replication.state.ballot_box.sealed import AcceptedBallot
-from support.replay import Replay
+from support.fakes.signing_nodes import E, Node, among_three
 from support.sealed.people import public, signing_key
-from support.signing_nodes import E, Node, among_three
+from support.state.replay import Replay
 
 VOTER = signing_key("any voter")
 

@@ -12,8 +12,8 @@ from quorate_node.sealed.receipts import signing_order
 from quorate_record.formats.signed_messages import Signer
 from quorate_replication import Elections
 from quorate_replication.state.ballot_box.sealed import AcceptedBallot
-from support.replay import Replay
-from support.signing_nodes import VECTORS, E, Node, Talk, among_three, ballots
+from support.fakes.signing_nodes import VECTORS, E, Node, Talk, among_three, ballots
+from support.state.replay import Replay
 
 DEFINITION = Replay().definition
 FOR_EVER_S = 3600.0

@@ -27,9 +27,9 @@ from quorate_replication import Elections
 from quorate_replication.errors import DiskFailure
 from quorate_replication.state.ballot_box.sealed import AcceptedBallot
 from quorate_replication.state.election import Deletion
-from support.cluster import eventually
-from support.replay import Replay
-from support.signing_nodes import VECTORS, E, Node, among_three, ballots
+from support.fakes.signing_nodes import VECTORS, E, Node, among_three, ballots
+from support.nodes.cluster import eventually
+from support.state.replay import Replay
 
 
 @pytest.fixture(autouse=True)

@@ -8,7 +8,7 @@ import pytest
 from quorate_node.sealed import signed_log
 from quorate_node.sealed.signed_log import LOST, SignedLog
 from quorate_replication.state.ballot_box.sealed import AcceptedBallot
-from support.crashing_disk import Crash, CrashingDisk
+from support.disks.crashing_disk import Crash, CrashingDisk
 
 E, OTHER = b"E" * 32, b"F" * 32
 BOARD = 2

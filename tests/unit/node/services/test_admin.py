@@ -15,8 +15,9 @@ from quorate_proto.internal.command_pb2 import Command
 from quorate_proto.signing.actions import action_message
 from quorate_proto.v1 import office_pb2 as pb
 from quorate_replication import Outcome
-from support import actions, registrar
-from support.lone_node import OFFICERS, Caller, LoneNode, expect_status
+from support.clubs import registrar
+from support.fakes.lone_node import OFFICERS, Caller, LoneNode, expect_status
+from support.state import actions
 
 
 async def accept_files(*_):

@@ -6,7 +6,7 @@ import pytest
 
 from quorate_node.services.attachments import AttachmentService
 from quorate_proto.v1.attachment_pb2 import GetAttachmentRequest
-from support.lone_node import OFFICERS, expect_status
+from support.fakes.lone_node import OFFICERS, expect_status
 
 
 @pytest.mark.parametrize(

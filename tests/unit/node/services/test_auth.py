@@ -7,9 +7,9 @@ from quorate_node.auth.officers import REGISTRAR
 from quorate_node.services.auth import CLIENT_TOO_OLD, AuthService
 from quorate_proto.signing.electorate import read_request_message
 from quorate_proto.v1 import auth_pb2 as pb
-from support.electorate_state import ID, READ_TOKEN, lookup_of
-from support.lone_node import OFFICERS, Caller, LoneNode, expect_status, hidden_board
-from support.registrar import private, public
+from support.clubs.registrar import private, public
+from support.fakes.lone_node import OFFICERS, Caller, LoneNode, expect_status, hidden_board
+from support.state.electorate_state import ID, READ_TOKEN, lookup_of
 
 
 @pytest.fixture(scope="module")

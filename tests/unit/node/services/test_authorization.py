@@ -15,7 +15,7 @@ from quorate_node.services.meetings import MeetingService
 from quorate_node.services.relay import RelayService
 from quorate_node.services.roll import RollService
 from quorate_node.services.store import StoreService
-from support.lone_node import OFFICERS, Caller, expect_status
+from support.fakes.lone_node import OFFICERS, Caller, expect_status
 
 # The services get nothing to work with, so a call that passes the check fails as INTERNAL.
 NOTHING = SimpleNamespace(attachments=None, adopter=None, meetings=None)

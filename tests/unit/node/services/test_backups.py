@@ -17,7 +17,7 @@ from quorate_node.services.cluster import BackupService
 from quorate_node.services.common import Context, OfficerAuthorizer
 from quorate_proto.v1.backup_pb2 import GetBackupRequest, GetBackupResponse
 from quorate_replication.state.snapshot import digest, load
-from support.state_commands import MEMBERS, NOON, Machine, register
+from support.state.state_commands import MEMBERS, NOON, Machine, register
 
 
 class Node:

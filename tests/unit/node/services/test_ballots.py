@@ -19,11 +19,11 @@ from quorate_record.formats import signed_messages
 from quorate_record.formats.ballots import Receipt
 from quorate_replication import NotCommitted, Replica
 from quorate_replication import Outcome as StateOutcome
-from support.lone_node import Caller, expect_status
-from support.node_clock import LoneMachine, believing
+from support.fakes.lone_node import Caller, expect_status
+from support.fakes.node_clock import LoneMachine, believing
+from support.fakes.signing_nodes import Node, among_three
 from support.sealed import SealedElection
 from support.sealed.people import public, signing_key
-from support.signing_nodes import Node, among_three
 
 Send = Callable[[commands.Command], Awaitable[pb.CastSealedBallotResponse]]
 Outcome = pb.CastSealedBallotOutcome

@@ -17,7 +17,7 @@ from quorate_node.services.cluster import (
     MemberService,
 )
 from quorate_proto.v1 import backup_pb2, cluster_pb2, members_pb2
-from support.lone_node import OFFICERS, Caller, expect_status
+from support.fakes.lone_node import OFFICERS, Caller, expect_status
 
 FULL_STATUS = cluster_pb2.NodeStatus(name="n1", ready=True, secret_fingerprint=b"fingerprint")
 PUBLIC_STATUS = cluster_pb2.NodeStatus(name="n1", ready=True)

@@ -4,8 +4,8 @@ import pytest
 
 from quorate_node.services.course import RESULT_NO_ELECTION, RESULT_ONGOING, CourseService
 from quorate_proto import voting_pb2 as course
-from support.lone_node import OFFICERS, Caller, LoneNode, expect_status
-from support.state_commands import END, Machine, cast, create, register, withdraw
+from support.fakes.lone_node import OFFICERS, Caller, LoneNode, expect_status
+from support.state.state_commands import END, Machine, cast, create, register, withdraw
 
 
 async def test_name_that_is_not_utf_8_is_refused():

@@ -6,9 +6,7 @@ import pytest
 from quorate_node.auth.officers import OPERATOR, REGISTRAR
 from quorate_node.services.elections import ElectionService
 from quorate_proto.v1 import election_pb2 as pb
-from support import actions
-from support.electorate_state import ID, READ_TOKEN
-from support.lone_node import (
+from support.fakes.lone_node import (
     FORGED_TOKEN,
     OFFICERS,
     REQUEST_ID,
@@ -19,6 +17,8 @@ from support.lone_node import (
     finish_board,
     hidden_board,
 )
+from support.state import actions
+from support.state.electorate_state import ID, READ_TOKEN
 
 
 def service_of(node: LoneNode) -> ElectionService:

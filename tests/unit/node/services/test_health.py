@@ -6,7 +6,7 @@ from grpc_health.v1.health_pb2 import HealthCheckRequest
 
 from quorate_node.errors import Refusal
 from quorate_node.services.health import Health, HealthService
-from support.lone_node import Caller
+from support.fakes.lone_node import Caller
 
 
 async def test_check_of_an_unknown_service_is_not_found():

@@ -8,8 +8,7 @@ from quorate_node.errors import DELETED, INDEFINITE
 from quorate_node.services.ballots import BallotService
 from quorate_proto.v1 import ballot_pb2 as pb
 from quorate_replication import NotCommitted
-from support import actions
-from support.lone_node import (
+from support.fakes.lone_node import (
     OFFICERS,
     REQUEST_ID,
     Caller,
@@ -18,7 +17,8 @@ from support.lone_node import (
     delete_board,
     expect_status,
 )
-from support.state_commands import END, withdraw
+from support.state import actions
+from support.state.state_commands import END, withdraw
 
 OTHER_ID = b"o" * 16
 

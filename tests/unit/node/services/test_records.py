@@ -10,7 +10,7 @@ from quorate_node.errors import invalid
 from quorate_node.services import records
 from quorate_node.services.records import RecordService
 from quorate_proto.v1 import record_pb2 as pb
-from support.lone_node import OFFICERS, expect_status
+from support.fakes.lone_node import OFFICERS, expect_status
 
 
 def returning(value):

@@ -8,9 +8,8 @@ from quorate_node.services.roll import RollService
 from quorate_proto.signing.erasure import MAX_SPELLINGS
 from quorate_proto.signing.roll import MAX_LISTED_NUMBERS
 from quorate_proto.v1 import roll_pb2 as pb
-from support import actions
-from support.electorate_state import Club
-from support.lone_node import (
+from support.clubs.registrar import CLUSTER, public
+from support.fakes.lone_node import (
     OFFICERS,
     REQUEST_ID,
     Caller,
@@ -18,7 +17,8 @@ from support.lone_node import (
     board_election,
     expect_status,
 )
-from support.registrar import CLUSTER, public
+from support.state import actions
+from support.state.electorate_state import Club
 
 TOO_MANY = MAX_LISTED_NUMBERS + 1
 SHORT_ELECTORATE = "electorate: must have 16 bytes, not 1"

@@ -27,9 +27,9 @@ from quorate_office.roll.apply import public_keys_of
 from quorate_office.roll.credentials import Letter
 from quorate_proto.v1.roll_pb2 import Voter
 from quorate_record.formats.definition import WeightClass, format_fingerprint
-from support import fake_sealed
-from support.actions import FEE, define
-from support.qr_codes import seen_in
+from support.browsers.qr_codes import seen_in
+from support.fakes import fake_sealed
+from support.state.actions import FEE, define
 
 SEALED = fake_sealed.definition()
 CODE = "1TCHBGTBYNXBF8EV18KCMYP96A"

@@ -20,9 +20,9 @@ from quorate_office.organisation.settings import Organisation
 from quorate_office.relay.turn_mail import compose_turn
 from quorate_office.relay.turns import Task, Turn
 from quorate_office.roll.credentials import Letter
-from support import fake_sealed
-from support.mail_server import text_of
-from support.results import counted, published
+from support.fakes import fake_sealed
+from support.samples.results import counted, published
+from support.services.mail_server import text_of
 
 CODE = "1TCHBGTBYNXBF8EV18KCMYP96A"
 ADA = Letter(123456789012, "ada", "members", 3, CODE, "00ff" * 8, shown_as="Ada Lovelace")

@@ -31,8 +31,8 @@ from quorate_office.organisation.microsoft_account import (
     save_cloud,
 )
 from quorate_office.organisation.settings import Organisation, change_settings, load_password
-from support.full_disk import room_for
-from support.microsoft import APPLICATION, SMTP_OFF, TENANT, USER, Microsoft, refusal
+from support.disks.full_disk import room_for
+from support.services.microsoft import APPLICATION, SMTP_OFF, TENANT, USER, Microsoft, refusal
 
 pytestmark = pytest.mark.filterwarnings("ignore:Attempted too soon")  # msal, of `Impatient`
 

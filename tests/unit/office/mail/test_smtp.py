@@ -16,8 +16,8 @@ from quorate_office.mail.replies import Outcome, Step, classify, clean_reply
 from quorate_office.mail.smtp import SmtpTransport
 from quorate_office.organisation.mail_account import MailAccount, Server
 from quorate_office.organisation.settings import Organisation
-from support.cluster import free_ports
-from support.mail_server import MailServer
+from support.nodes.cluster import free_ports
+from support.services.mail_server import MailServer
 
 # aiosmtpd uses a field that it has deprecated itself.
 pytestmark = pytest.mark.filterwarnings("ignore:Session.login_data:DeprecationWarning")

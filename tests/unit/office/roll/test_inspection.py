@@ -9,7 +9,7 @@ from quorate_client import LocalError
 from quorate_office.roll.csv_import import ListOptions, read_member_list
 from quorate_office.roll.eligibility import former_test
 from quorate_office.roll.inspection import inspect_member_list
-from support.workbooks import xlsx
+from support.samples.workbooks import xlsx
 
 PATH = Path("members.xlsx")
 ROWS = [

@@ -11,7 +11,7 @@ from quorate_office.roll.eligibility import Filter
 from quorate_office.roll.findings import summarize
 from quorate_office.roll.plan import compare
 from quorate_proto.v1.roll_pb2 import Voter
-from support.workbooks import ERROR, ods, xls, xlsx
+from support.samples.workbooks import ERROR, ods, xls, xlsx
 
 STATUS = "Name,Status,Paid\nAnn,Active,TRUE\nBen,Lapsed,yes\nCy,Life,Yes\nDee,Active,no\n"
 

@@ -15,7 +15,7 @@ from quorate_office.roll.shares.reading import (
     parse_unit,
     read_share,
 )
-from support.workbooks import Percent, ods, xls, xlsx
+from support.samples.workbooks import Percent, ods, xls, xlsx
 
 
 def read(text: str, **options):

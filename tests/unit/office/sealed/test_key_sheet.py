@@ -7,7 +7,7 @@ from quorate_office.sealed.election_key import WantedKey, parse_backup, unlock_b
 from quorate_office.sealed.key_sheet import KeySheet, write_sheet
 from quorate_proto.signing.codes import ALPHABET
 from quorate_record.trustees import keystore
-from support.qr_codes import seen_in
+from support.browsers.qr_codes import seen_in
 
 WORDS, SEED = "acid acorn acre acts afar affix", bytes(range(32))
 SHEET = KeySheet(b"\x00\x01", bytes(range(7, 247, 5)))

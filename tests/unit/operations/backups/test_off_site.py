@@ -25,8 +25,8 @@ from quorate_operations.backups.source import open_backup, with_desk
 from quorate_operations.backups.target import ENVIRONMENT, Target
 from quorate_operations.start import change_off_site
 from quorate_proto.v1.backup_pb2 import BackupHeader
-from support.off_site import sftp_server, webdav_server
-from support.storage_stand_in import Bucket
+from support.services.off_site import sftp_server, webdav_server
+from support.services.storage_stand_in import Bucket
 
 pytestmark = pytest.mark.long
 

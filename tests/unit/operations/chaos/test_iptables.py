@@ -9,7 +9,7 @@ import pytest
 from quorate_client.errors import LocalError
 from quorate_operations.chaos.iptables import Chain, has_iptables
 from quorate_operations.chaos.local import Peer, drop_rules
-from support.firewall import lines_about, needs_iptables
+from support.hosts.firewall import lines_about, needs_iptables
 
 NAME = f"QUORATE-TEST-{os.getpid()}"
 ONE, TWO = "127.99.0.1", "127.99.0.2"

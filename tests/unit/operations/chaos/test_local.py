@@ -25,9 +25,9 @@ from quorate_operations.chaos.model import Fault, Repair
 from quorate_operations.processes.process_table import running_nodes
 from quorate_operations.processes.spawn import RunEntry, RunFile
 from quorate_operations.provision import plan_cluster, provision
-from support.cluster import eventually, free_ports
-from support.fake_processes import like_a_node
-from support.firewall import lines_about, needs_iptables
+from support.hosts.firewall import lines_about, needs_iptables
+from support.nodes.cluster import eventually, free_ports
+from support.processes.fake_processes import like_a_node
 
 NAMES = ("n1", "n2", "n3")
 

@@ -5,7 +5,7 @@ import pytest
 from quorate_operations.demo.sealed import Attempt, Tampering
 from quorate_record.formats import archive
 from quorate_record.voters.ballot_file import BallotFile
-from support.forging import receipt_of
+from support.forgery.forging import receipt_of
 from support.sealed import SealedElection
 from support.sealed.people import seed
 

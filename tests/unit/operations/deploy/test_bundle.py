@@ -15,7 +15,7 @@ from quorate_operations.deploy.bundle import BACKUP, DESK, NODE, WEB, pack, unpa
 from quorate_operations.pki.ca import LEAF_LIFETIME
 from quorate_operations.pki.issue import renew
 from quorate_operations.provision import Ports, plan_machines, provision
-from support.cluster import free_ports
+from support.nodes.cluster import free_ports
 
 NOBODY = 65534
 

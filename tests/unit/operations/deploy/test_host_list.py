@@ -4,7 +4,7 @@ import pytest
 
 from quorate_cli.main import main
 from quorate_operations.provision import Ports, plan_machines, provision
-from support.cluster import free_ports
+from support.nodes.cluster import free_ports
 
 PORT = free_ports(1)
 N1, N2, N3, N4 = (f"--node=n{number}=127.0.0.{number}:{PORT}" for number in (1, 2, 3, 4))

@@ -32,8 +32,8 @@ from quorate_operations.provision import (
 )
 from quorate_operations.provision.layout import generate_cluster
 from quorate_proto.v1.members_pb2 import Member
-from support.cluster import free_ports
-from support.terminal import shell
+from support.nodes.cluster import free_ports
+from support.processes.terminal import shell
 
 pytestmark = pytest.mark.long
 

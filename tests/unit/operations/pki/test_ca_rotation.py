@@ -21,7 +21,7 @@ from quorate_operations.pki.store import read_certificates
 from quorate_operations.provision import plan_cluster, provision
 from quorate_replication.runtime import PeerTls
 from quorate_replication.transport.tls import client_context, server_context
-from support.levels import first_in_gate
+from support.suite.levels import first_in_gate
 
 NOW = dt.datetime.now(dt.UTC)
 NODES = ("n1", "n2", "n3")

@@ -25,7 +25,7 @@ from quorate_operations.provision import plan_cluster, write_cluster
 from quorate_operations.provision.layout import generate_cluster
 from quorate_proto.signing.x509 import has_issued
 from quorate_web.server.cluster import ClusterClient, reload_profile
-from support.levels import first_in_gate
+from support.suite.levels import first_in_gate
 
 NOW = dt.datetime.now(dt.UTC)
 NODES = ("n1", "n2", "n3")

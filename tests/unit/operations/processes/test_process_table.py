@@ -18,8 +18,8 @@ from quorate_operations.processes.process_table import (
     replace_command,
     running_nodes,
 )
-from support.cluster import eventually
-from support.fake_processes import SLEEPS, left_over, like_a_node, sleeper
+from support.nodes.cluster import eventually
+from support.processes.fake_processes import SLEEPS, left_over, like_a_node, sleeper
 
 
 @pytest.fixture

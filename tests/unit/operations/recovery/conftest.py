@@ -6,7 +6,7 @@ from types import SimpleNamespace
 import pytest
 
 from quorate_operations.recovery import inspect
-from support import programs
+from support.processes import programs
 
 
 class ForkedCommand:

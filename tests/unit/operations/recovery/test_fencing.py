@@ -18,7 +18,7 @@ from quorate_operations.pki.ca_rotation import rotate_ca
 from quorate_operations.pki.inventory import check_not_stale
 from quorate_operations.pki.issue import renew
 from quorate_operations.recovery.inspect import survey
-from support.stopped_cluster import cluster, kept
+from support.nodes.stopped_cluster import cluster, kept
 
 pytestmark = pytest.mark.long
 

@@ -28,8 +28,8 @@ from quorate_replication.errors import EngineStartError
 from quorate_replication.storage import data_dir
 from quorate_replication.storage.disk import OsDisk
 from quorate_replication.storage.identity import NodeIdentity
-from support.peers import roster_of
-from support.stopped_cluster import cluster, kept
+from support.nodes.stopped_cluster import cluster, kept
+from support.raft.peers import roster_of
 
 pytestmark = pytest.mark.long
 

@@ -13,7 +13,7 @@ from quorate_operations.pki.store import CertificateStore, read_certificates, re
 from quorate_operations.provision import Ports, plan_machines, provision
 from quorate_operations.server.gathering import HOME, ISSUED, Host, gather, issued_certificates
 from quorate_operations.server.settings import merged, parse_changes
-from support.cluster import free_ports
+from support.nodes.cluster import free_ports
 
 
 @pytest.fixture

@@ -14,16 +14,16 @@ from quorate_client.errors import LocalError
 from quorate_operations.processes.process_table import running_nodes
 from quorate_operations.provision import plan_cluster, provision
 from quorate_operations.supervisor import Shutdown, shut_down
-from support.cluster import eventually
-from support.fake_processes import left_over
-from support.users import NOBODY, folder_for, needs_root, rights_of
+from support.nodes.cluster import eventually
+from support.processes.fake_processes import left_over
+from support.processes.users import NOBODY, folder_for, needs_root, rights_of
 
 STUBBORN = "import signal, time; signal.signal(15, signal.SIG_IGN); time.sleep(600)"
 UP = """
 import asyncio, sys
 from pathlib import Path
 from quorate_operations.supervisor import run_up
-from support.fake_processes import like_a_node
+from support.processes.fake_processes import like_a_node
 
 folder = Path(sys.argv[1])
 command = lambda node: like_a_node(folder / "nodes" / node.name / "node.toml")

@@ -21,8 +21,8 @@ from quorate_operations.provision import plan_cluster, provision
 from quorate_operations.supervisor import run
 from quorate_operations.supervisor.events import Died, Event, Left, Started, Stopped, Unfit
 from quorate_operations.supervisor.run import Backoff, Supervisor, supervise_web_servers
-from support.cluster import eventually
-from support.fake_processes import SLEEPS, sleeper
+from support.nodes.cluster import eventually
+from support.processes.fake_processes import SLEEPS, sleeper
 
 PROFILE = Profile((Node("n1", "127.0.0.1:1"), Node("n2", "127.0.0.1:2")), lab=True, cluster_id="ab")
 THREE = Profile((*PROFILE.nodes, Node("n3", "127.0.0.1:3")), lab=True, cluster_id="ab")

@@ -34,9 +34,9 @@ from quorate_operations.supervisor.events import (
     wait_until_ready,
 )
 from quorate_operations.supervisor.preflight import exclusive_run
-from support.client_fakes import FakeCluster
-from support.fake_processes import left_over
-from support.users import NOBODY, folder_for, needs_root, rights_of
+from support.fakes.client_fakes import FakeCluster
+from support.processes.fake_processes import left_over
+from support.processes.users import NOBODY, folder_for, needs_root, rights_of
 
 
 def sleeping(_: Node) -> Sequence[str]:

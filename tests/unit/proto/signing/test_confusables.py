@@ -10,7 +10,7 @@ from quorate_proto.signing.confusables import (
     lookalikes,
     skeleton,
 )
-from support.confusables import TYPED_AND_ENROLLED
+from support.samples.confusables import TYPED_AND_ENROLLED
 
 
 @pytest.mark.parametrize(("typed", "enrolled"), TYPED_AND_ENROLLED)

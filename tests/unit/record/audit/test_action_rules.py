@@ -16,7 +16,7 @@ from quorate_record.formats.audit_log import Action
 from quorate_record.formats.ballots import Proof, head_json, receipt_tree
 from quorate_record.formats.definition import Definition
 from quorate_record.formats.signed_messages import Head
-from support.forging import signed
+from support.forgery.forging import signed
 from support.sealed import SealedElection
 from support.sealed.memory_cluster import CHAIR, ELECTION_ID, ENDS, OPENS
 from support.sealed.people import public, seed, signing_key

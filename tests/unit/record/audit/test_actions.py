@@ -11,7 +11,8 @@ from quorate_record.audit_request import AuditRequest, run_audit
 from quorate_record.formats import archive
 from quorate_record.formats.ballots import head_json
 from quorate_record.formats.signed_messages import Head
-from support.forging import (
+from support.clubs.registrar import SALT
+from support.forgery.forging import (
     about,
     act,
     closed_election,
@@ -22,7 +23,6 @@ from support.forging import (
     row_for,
     sign_board,
 )
-from support.registrar import SALT
 from support.sealed import SealedElection
 from support.sealed.memory_cluster import ELECTION_ID, ENDS
 from support.sealed.scenarios import differs

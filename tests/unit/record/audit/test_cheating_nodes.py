@@ -16,7 +16,7 @@ from quorate_record.formats import archive, signed_messages
 from quorate_record.formats.ballots import BoardRow
 from quorate_record.formats.signed_messages import Head
 from quorate_record.formats.tally import Attestation, Outcome
-from support.forging import (
+from support.forgery.forging import (
     Files,
     about,
     closed_election,

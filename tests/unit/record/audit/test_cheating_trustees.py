@@ -15,7 +15,7 @@ from quorate_record.crypto.onion import LayerOutput, open_layer
 from quorate_record.formats import archive, audit_log, signed_messages
 from quorate_record.formats.signed_messages import Head, Signed
 from quorate_record.formats.tally import Opening
-from support.forging import judged
+from support.forgery.forging import judged
 from support.sealed import SealedElection
 from support.sealed.scenarios import lost
 

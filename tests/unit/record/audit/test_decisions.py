@@ -12,10 +12,10 @@ from quorate_proto.signing.encoding import to_base64, to_json
 from quorate_record.audit.report import as_json
 from quorate_record.formats import archive, tally
 from quorate_record.formats.definition import Definition
-from support.actions import CHAIR, FEE
-from support.forging import about, judged, lines
+from support.forgery.forging import about, judged, lines
 from support.sealed import SealedElection
 from support.sealed.memory_cluster import ENDS
+from support.state.actions import CHAIR, FEE
 
 NODES = ["node n1", "node n2"]
 VOTERS = {"ada": 1, "bob": 1, "cyd": 1, "dan": 1, "eve": 1, "flo": 3, "gil": 3, "hal": 7, "ida": 7}

@@ -9,7 +9,7 @@ from quorate_record.audit_request import AuditRequest, run_audit
 from quorate_record.formats import archive
 from quorate_record.trustees.decrypt import AuditedRecord
 from quorate_record.voters.verify import CheckState, check_abstention
-from support.forging import receipt_for
+from support.forgery.forging import receipt_for
 from support.sealed import electorates
 from support.sealed.electorates import NOTICE, OWN, WRONG, honest_record, rekeys, salt_of
 from support.sealed.insiders import forge

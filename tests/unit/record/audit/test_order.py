@@ -4,7 +4,7 @@ import pytest
 
 from quorate_proto.signing.encoding import from_json, to_base64
 from quorate_record.formats import archive, signed_messages
-from support.forging import closed_election, judged, lines, own, row_for
+from support.forgery.forging import closed_election, judged, lines, own, row_for
 from support.sealed import SealedElection
 from support.sealed.memory_cluster import ENDS
 from support.sealed.scenarios import differs, lost

@@ -11,7 +11,7 @@ from quorate_record.audit_request import AuditRequest, run_audit
 from quorate_record.formats import archive, audit_log
 from quorate_record.trustees.decrypt import AuditedRecord
 from quorate_record.voters.verify import describe_mark
-from support.forging import receipt_for
+from support.forgery.forging import receipt_for
 from support.sealed.electorates import each_of
 from support.sealed.insiders import forge, signs
 from support.sealed.paper import (

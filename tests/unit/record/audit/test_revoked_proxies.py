@@ -7,8 +7,8 @@ from quorate_record.audit.audit import audit
 from quorate_record.formats import archive
 from quorate_replication.state.outcome import Outcome
 from support import second_reader
-from support.meeting_state import Hall, motion
 from support.sealed.insiders import REVOCATIONS, with_revoked_proxy
+from support.state.meeting_state import Hall, motion
 
 
 @pytest.mark.parametrize(("how", "is_valid"), REVOCATIONS.items())

@@ -20,12 +20,13 @@ from quorate_record.audit import officers
 from quorate_record.audit.audit import audit
 from quorate_record.formats import archive
 from quorate_record.formats.definition import Definition
-from support import second_reader, tampering, trust
-from support.forging import closed_election, judged
-from support.mutating import Mutator
+from support import second_reader, trust
+from support.forgery import tampering
+from support.forgery.forging import closed_election, judged
+from support.forgery.mutating import Mutator
+from support.forgery.tampering import Altered
 from support.sealed import SealedElection
 from support.sealed.scenarios import annulled, eventful
-from support.tampering import Altered
 from support.trust.stages import stage
 
 pytestmark = pytest.mark.long

@@ -14,10 +14,10 @@ from quorate_record.formats import archive
 from quorate_record.formats.charter import sign_as_chair
 from quorate_record.formats.definition import Definition, WeightClass
 from quorate_replication.state.outcome import Outcome
-from support.actions import FEE
-from support.forging import judged
+from support.forgery.forging import judged
 from support.sealed.scenarios import by_heads
 from support.sealed.secret_vote import CARD, MEETING_ID, SecretVote
+from support.state.actions import FEE
 
 
 def audited_outcome(election):

@@ -18,7 +18,8 @@ from quorate_proto.signing.encoding import from_json, to_json
 from quorate_record.crypto import hpke
 from quorate_record.crypto.onion import derive
 from quorate_record.formats.x25519 import is_low_order, is_public_key
-from support import edwards, trust
+from support import trust
+from support.forgery import edwards
 from support.vectors import wycheproof
 
 unhex = bytes.fromhex

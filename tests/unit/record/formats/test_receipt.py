@@ -5,7 +5,7 @@ from dataclasses import replace
 from quorate_proto.v1.sealed_pb2 import CastSealedBallotRequest
 from quorate_record.formats import signed_messages
 from quorate_record.formats.signed_messages import Signed
-from support import fake_sealed
+from support.fakes import fake_sealed
 
 DEFINITION = fake_sealed.definition()
 

@@ -25,8 +25,8 @@ from quorate_record.trustees.decrypt import (
     require_ready,
 )
 from quorate_record.trustees.session import RefusedError, TooEarlyError, TrusteeSession
-from support import forging
-from support.forging import closed_election, receipt_for
+from support.forgery import forging
+from support.forgery.forging import closed_election, receipt_for
 from support.trust import member
 from support.trust.stages import (
     AFTER_US,

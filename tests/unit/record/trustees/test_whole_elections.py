@@ -32,10 +32,10 @@ from quorate_record.trustees.session import (
     accept,
     check,
 )
-from support.levels import first_in_gate
 from support.sealed import SealedElection
 from support.sealed.memory_cluster import ELECTION_ID
 from support.sealed.people import public, signing_key
+from support.suite.levels import first_in_gate
 
 
 class Company:

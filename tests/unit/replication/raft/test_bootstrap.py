@@ -15,7 +15,7 @@ from quorate_replication.runtime import PeerTls, RaftOptions
 from quorate_replication.storage.disk import OsDisk
 from quorate_replication.storage.wal import WriteAheadLog
 from quorate_replication.transport.messages import Standing
-from support.peers import ALL, CLUSTER_ID, found, roster_of
+from support.raft.peers import ALL, CLUSTER_ID, found, roster_of
 
 
 def opened(folder: Path) -> OpenedStorage:

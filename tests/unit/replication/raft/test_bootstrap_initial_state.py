@@ -15,10 +15,10 @@ from quorate_replication.runtime import PeerTls, RaftOptions
 from quorate_replication.state.machine import Elections
 from quorate_replication.state.snapshot import digest, dump
 from quorate_replication.storage.data_dir import BOOTSTRAP_MARKER
-from support import state_commands
-from support.crashing_disk import Crash, CrashingDisk, Inode
-from support.peers import roster_of
-from support.state_commands import MEMBERS, NOON, cast, create, register
+from support.disks.crashing_disk import Crash, CrashingDisk, Inode
+from support.raft.peers import roster_of
+from support.state import state_commands
+from support.state.state_commands import MEMBERS, NOON, cast, create, register
 
 CLUSTER = "c" * 32
 INDEX, TERM = 4711, 7

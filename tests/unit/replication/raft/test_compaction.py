@@ -22,7 +22,7 @@ from quorate_replication.transport.messages import (
     SnapshotChunk,
     SnapshotReply,
 )
-from support.single_raft_node import Lone, MakeLone, applied, batch, entry, registration
+from support.raft.single_raft_node import Lone, MakeLone, applied, batch, entry, registration
 
 PIECE = 100
 

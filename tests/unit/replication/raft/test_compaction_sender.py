@@ -17,7 +17,7 @@ from quorate_replication.transport.messages import (
     SnapshotChunk,
     SnapshotReply,
 )
-from support.single_raft_node import Lone, MakeLone, applied, batch, registration
+from support.raft.single_raft_node import Lone, MakeLone, applied, batch, registration
 
 PIECE = 100
 

@@ -23,8 +23,8 @@ from quorate_replication.transport.messages import (
     Standing,
     Welcome,
 )
-from support.peers import ALL, CLUSTER_ID, found, roster_of
-from support.single_raft_node import Inbox, Later
+from support.raft.peers import ALL, CLUSTER_ID, found, roster_of
+from support.raft.single_raft_node import Inbox, Later
 
 RESPONSE = RpcResponse(1, b"content")
 FIRST_VERSION_HELLO = Hello(CLUSTER_ID, "n2", bytes(16), Standing.VOTER)

@@ -6,7 +6,7 @@ from quorate_replication.engine import Dropped, ProposalResult
 from quorate_replication.raft.handover import TRANSFER_PAUSE_S
 from quorate_replication.raft.timeouts import RECENT_SYNCS
 from quorate_replication.transport.messages import AppendReply, TimeoutNow, Vote
-from support.single_raft_node import Lone, MakeLone, batch
+from support.raft.single_raft_node import Lone, MakeLone, batch
 
 
 @pytest.fixture

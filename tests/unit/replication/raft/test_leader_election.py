@@ -12,7 +12,7 @@ from quorate_replication.transport.messages import (
     TimeoutNow,
     Vote,
 )
-from support.single_raft_node import Lone, MakeLone
+from support.raft.single_raft_node import Lone, MakeLone
 
 
 def test_a_partitioned_member_sends_pre_votes_and_keeps_its_term(lone: MakeLone) -> None:

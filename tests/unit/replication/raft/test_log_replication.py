@@ -16,7 +16,7 @@ from quorate_replication.transport.messages import (
     Standing,
     Vote,
 )
-from support.single_raft_node import MakeLone, batch, entry
+from support.raft.single_raft_node import MakeLone, batch, entry
 
 
 def test_entries_are_acknowledged_after_they_are_synced(lone: MakeLone) -> None:

@@ -28,7 +28,7 @@ from quorate_replication.transport.messages import (
     Vote,
     Welcome,
 )
-from support.single_raft_node import Lone, MakeLone, batch, registration
+from support.raft.single_raft_node import Lone, MakeLone, batch, registration
 
 
 def greets(

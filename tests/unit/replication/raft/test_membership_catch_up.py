@@ -10,7 +10,7 @@ from quorate_replication.transport.messages import (
     Standing,
     Vote,
 )
-from support.single_raft_node import Lone, MakeLone, entry
+from support.raft.single_raft_node import Lone, MakeLone, entry
 
 
 def hear(member: Lone, *indexes: int, committed: int) -> None:

@@ -12,8 +12,8 @@ from quorate_replication.transport.messages import (
     RpcRequest,
     RpcResponse,
 )
+from support.raft.single_raft_node import Lone, MakeLone
 from support.sealed import SealedElection
-from support.single_raft_node import Lone, MakeLone
 
 
 def _member(lone: MakeLone, on_cast: Mock) -> tuple[Lone, list[bytes]]:

@@ -14,7 +14,7 @@ from quorate_replication.transport.messages import (
     Propose,
     Proposed,
 )
-from support.single_raft_node import Lone, MakeLone, batch, entry, registration
+from support.raft.single_raft_node import Lone, MakeLone, batch, entry, registration
 
 ANN = batch(registration("ann"))
 

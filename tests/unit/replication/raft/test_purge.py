@@ -10,8 +10,8 @@ from quorate_replication.raft.membership import CONFIG_ENTRY
 from quorate_replication.state.snapshot import digest
 from quorate_replication.storage.snapshots import INCOMING
 from quorate_replication.transport.messages import AppendEntries, AppendReply, Entry, SnapshotChunk
-from support.single_raft_node import Lone, MakeLone, batch
-from support.state_commands import cast, create, register, withdraw
+from support.raft.single_raft_node import Lone, MakeLone, batch
+from support.state.state_commands import cast, create, register, withdraw
 
 CHOICE = "no"
 LINK = pb.CastBallot(election_name="budget", choice=CHOICE).SerializeToString()

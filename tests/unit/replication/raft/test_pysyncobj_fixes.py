@@ -7,7 +7,7 @@ import pytest
 
 from quorate_replication.errors import FailStop
 from quorate_replication.transport.messages import AppendEntries, AppendReply, Entry
-from support.single_raft_node import MakeLone, entry
+from support.raft.single_raft_node import MakeLone, entry
 
 
 def append(

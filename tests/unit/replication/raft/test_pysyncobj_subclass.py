@@ -5,7 +5,7 @@ import pytest
 from quorate_replication.errors import EngineStartError
 from quorate_replication.raft.pysyncobj import subclass
 from quorate_replication.transport.messages import PreVote
-from support.single_raft_node import MakeLone
+from support.raft.single_raft_node import MakeLone
 
 
 def test_another_version_of_pysyncobj_is_refused(

@@ -13,7 +13,7 @@ from quorate_replication.transport.messages import (
     RequestReadIndex,
     Standing,
 )
-from support.single_raft_node import Lone, MakeLone, entry
+from support.raft.single_raft_node import Lone, MakeLone, entry
 
 
 def leading(lone: MakeLone) -> Lone:

@@ -13,7 +13,7 @@ from quorate_replication.raft.membership import CONFIG_ENTRY
 from quorate_replication.state.snapshot import digest
 from quorate_replication.storage.disk import OsDisk
 from quorate_replication.transport.messages import AppendEntries, Entry, RejectReason
-from support.single_raft_node import Lone, MakeLone, applied, batch, registration
+from support.raft.single_raft_node import Lone, MakeLone, applied, batch, registration
 
 
 def state_in(member: Lone):

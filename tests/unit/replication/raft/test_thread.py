@@ -27,10 +27,10 @@ from quorate_replication.state.outcome import Outcome
 from quorate_replication.storage.disk import OsDisk
 from quorate_replication.storage.snapshots import SnapshotStore
 from quorate_replication.transport.messages import Hello, Rejected, Standing
-from support.cluster import TIMEOUT_S, free_ports
-from support.peers import CLUSTER_ID, found, peer_certificates, roster_of
-from support.single_raft_node import Inbox as Silence
-from support.single_raft_node import Later, batch, registration
+from support.nodes.cluster import TIMEOUT_S, free_ports
+from support.raft.peers import CLUSTER_ID, found, peer_certificates, roster_of
+from support.raft.single_raft_node import Inbox as Silence
+from support.raft.single_raft_node import Later, batch, registration
 
 NEVER = 10_000
 

@@ -15,7 +15,7 @@ from quorate_replication.transport.messages import (
     Standing,
     Vote,
 )
-from support.single_raft_node import Time
+from support.raft.single_raft_node import Time
 
 FIVE = ("n1", "n2", "n3", "n4", "n5")
 

@@ -5,7 +5,7 @@ from quorate_proto.internal import command_pb2 as pb
 from quorate_replication.state.commands.sealed import explain_refusal
 from quorate_replication.state.outcome import Outcome
 from quorate_replication.state.snapshot import digest
-from support.state_commands import NOON, Machine
+from support.state.state_commands import NOON, Machine
 
 
 def rejection_of(machine: Machine, command: pb.Command, version: int = LATEST_FORMAT) -> Outcome:

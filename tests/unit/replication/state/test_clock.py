@@ -6,7 +6,7 @@ from quorate_proto.internal import command_pb2 as pb
 from quorate_replication.state import limits
 from quorate_replication.state.clock import NEVER_US, ClusterClock
 from quorate_replication.state.outcome import Outcome
-from support.state_commands import (
+from support.state.state_commands import (
     END,
     HOUR,
     NOON,

@@ -11,7 +11,7 @@ from quorate_replication.state.ballot_box.simple import (
 from quorate_replication.state.clock import NEVER_US
 from quorate_replication.state.election import Election
 from quorate_replication.state.outcome import Outcome
-from support.state_commands import END, HOUR, NOON
+from support.state.state_commands import END, HOUR, NOON
 
 
 @pytest.fixture

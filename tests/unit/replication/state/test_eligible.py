@@ -8,7 +8,7 @@ from quorate_proto.signing.roll import Remove
 from quorate_replication.cluster_config import ClusterConfig, ClusterMember
 from quorate_replication.state.snapshot import digest
 from support.sealed import SealedElection
-from support.state_commands import END, MEMBERS, Machine, cast, create, register, unregister
+from support.state.state_commands import END, MEMBERS, Machine, cast, create, register, unregister
 
 
 def size(machine, name="budget"):

@@ -3,7 +3,7 @@
 import pytest
 
 from quorate_replication.state.snapshot import digest
-from support.state_commands import (
+from support.state.state_commands import (
     END,
     MEMBERS,
     Machine,

@@ -10,7 +10,7 @@ from quorate_replication.state import limits
 from quorate_replication.state.machine import decode_batch
 from quorate_replication.state.outcome import Outcome
 from quorate_replication.state.snapshot import digest, dump, load
-from support.state_commands import (
+from support.state.state_commands import (
     END,
     HOUR,
     NOON,

@@ -9,7 +9,16 @@ import pytest
 from quorate_replication.state import limits
 from quorate_replication.state.outcome import Outcome
 from quorate_replication.state.quotas import Quotas
-from support.state_commands import END, NOON, Machine, cast, create, extend, register, withdraw
+from support.state.state_commands import (
+    END,
+    NOON,
+    Machine,
+    cast,
+    create,
+    extend,
+    register,
+    withdraw,
+)
 
 WIDE = "\U0001f600"  # makes Python keep four bytes for every character of a text
 

@@ -27,9 +27,9 @@ from quorate_replication.state.snapshot import (
     load,
     load_steps,
 )
-from support.actions import CHAIR, define, written
-from support.meeting_state import TERMS, motion
-from support.state_commands import (
+from support.state.actions import CHAIR, define, written
+from support.state.meeting_state import TERMS, motion
+from support.state.state_commands import (
     END,
     HOUR,
     KEY,

@@ -7,9 +7,9 @@ import pytest
 
 from quorate_replication.state.outcome import Outcome
 from quorate_replication.state.snapshot import digest, dump, load
-from support.actions import announce, define, draft
 from support.sealed import SealedElection
-from support.state_commands import (
+from support.state.actions import announce, define, draft
+from support.state.state_commands import (
     END,
     NOON,
     SECOND,

@@ -17,7 +17,7 @@ from quorate_replication.storage.wal import WriteAheadLog
 from quorate_replication.storage.wal_format import crc_seed
 from quorate_replication.storage.wal_recovery import recover
 from quorate_replication.transport.messages import Entry, Hello, Standing
-from support.peers import found, greet, roster_of
+from support.raft.peers import found, greet, roster_of
 
 WAL = f"journal-{1:020}"
 

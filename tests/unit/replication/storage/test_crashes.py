@@ -15,8 +15,8 @@ from quorate_replication.storage.identity import NodeIdentity
 from quorate_replication.storage.snapshots import SnapshotStore, reconcile
 from quorate_replication.storage.wal import WriteAheadLog
 from quorate_replication.transport.messages import Entry, Hello, Standing, Welcome
-from support.crashing_disk import Crash, CrashingDisk
-from support.peers import catch_up, greet, roster_of, welcomed
+from support.disks.crashing_disk import Crash, CrashingDisk
+from support.raft.peers import catch_up, greet, roster_of, welcomed
 
 pytestmark = pytest.mark.long
 

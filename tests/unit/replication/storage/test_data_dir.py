@@ -12,7 +12,7 @@ from quorate_replication.errors import EngineStartError
 from quorate_replication.storage import data_dir
 from quorate_replication.storage.data_dir import MemberFileError
 from quorate_replication.storage.disk import OsDisk
-from support.peers import ALL, roster_of
+from support.raft.peers import ALL, roster_of
 
 SEAT = {"name": "n1", "peer": "", "client": "", "officer": "", "votes": True, "since": 0}
 CONFIG = {"seats": [SEAT], "number": 1, "format": 3}

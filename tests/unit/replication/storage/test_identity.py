@@ -19,7 +19,7 @@ from quorate_replication.storage.identity import NodeIdentity
 from quorate_replication.storage.wal import WriteAheadLog
 from quorate_replication.transport.codec import decode, encode
 from quorate_replication.transport.messages import Hello, Rejected, RejectReason, Standing, Welcome
-from support.peers import ALL, catch_up, greet, roster_of, welcomed
+from support.raft.peers import ALL, catch_up, greet, roster_of, welcomed
 
 OWN, NEW, OTHER, THIRD = b"o" * 16, b"n" * 16, b"p" * 16, b"t" * 16
 

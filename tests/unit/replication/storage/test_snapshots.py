@@ -23,7 +23,7 @@ from quorate_replication.storage.snapshots import (
 from quorate_replication.storage.wal import WriteAheadLog
 from quorate_replication.storage.wal_format import WalError
 from quorate_replication.transport.messages import MAX_SNAPSHOT_BYTES, Entry
-from support.crashing_disk import CrashingDisk, Inode
+from support.disks.crashing_disk import CrashingDisk, Inode
 
 
 def finish(job: Job[T]) -> T:

@@ -8,7 +8,7 @@ from quorate_replication.errors import DiskFailure, FailStop
 from quorate_replication.storage.wal import WriteAheadLog
 from quorate_replication.storage.wal_format import WalError
 from quorate_replication.transport.messages import Entry
-from support.crashing_disk import CrashingDisk
+from support.disks.crashing_disk import CrashingDisk
 
 
 @pytest.fixture

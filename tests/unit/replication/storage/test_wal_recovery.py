@@ -22,7 +22,7 @@ from quorate_replication.storage.wal_format import (
 )
 from quorate_replication.storage.wal_recovery import recover, salvage
 from quorate_replication.transport.messages import Entry
-from support.crashing_disk import CrashingDisk, Inode
+from support.disks.crashing_disk import CrashingDisk, Inode
 
 FIRST = f"journal-{1:020}"
 

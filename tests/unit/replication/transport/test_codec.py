@@ -32,7 +32,7 @@ from quorate_replication.transport.messages import (
     Welcome,
     WireError,
 )
-from support.transport_messages import ALL, ONE_OF_EACH
+from support.raft.transport_messages import ALL, ONE_OF_EACH
 
 HELLO = Hello("c1", "n1", bytes(16), Standing.VOTER)
 CHUNK = SnapshotChunk(9, 4, 3, 0, 1 << 30, b"")

@@ -18,7 +18,7 @@ from quorate_replication.transport.messages import (
     Message,
     WireError,
 )
-from support.transport_messages import anything
+from support.raft.transport_messages import anything
 
 KINDS = range(0x50)  # all that there are, and more
 UNPICKLED: list[str] = []

@@ -25,7 +25,7 @@ from quorate_replication.transport.connection import Timeouts
 from quorate_replication.transport.dialer import DIALER_DESCRIPTORS
 from quorate_replication.transport.listener import MAX_UNAUTHENTICATED, InboundConnection
 from quorate_replication.transport.messages import MAX_FRAME_BYTES, Standing, Vote
-from support.transport_peers import (
+from support.raft.transport_peers import (
     AUTHORITY,
     OTHER_AUTHORITY,
     Directory,

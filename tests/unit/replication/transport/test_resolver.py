@@ -11,7 +11,7 @@ import pytest
 
 from quorate_common.resolver import MAX_LOOKUPS, PeerName, resolve
 from quorate_replication.transport.connection import Timeouts
-from support.transport_peers import Directory, Member, connected, until
+from support.raft.transport_peers import Directory, Member, connected, until
 
 HASTY = Timeouts(resolve_s=0.002, redial_s=(0.001, 0.002))
 

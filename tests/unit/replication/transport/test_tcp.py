@@ -31,8 +31,8 @@ from quorate_replication.transport.messages import (
     Welcome,
 )
 from quorate_replication.transport.tls import server_context
-from support.transport_messages import ONE_OF_EACH
-from support.transport_peers import (
+from support.raft.transport_messages import ONE_OF_EACH
+from support.raft.transport_peers import (
     IDENTITIES,
     Directory,
     Member,

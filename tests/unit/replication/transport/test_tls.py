@@ -22,7 +22,7 @@ from quorate_replication.transport.tls import (
     peer_name,
     server_context,
 )
-from support.transport_peers import AUTHORITY, IDENTITIES, OTHER_AUTHORITY, files
+from support.raft.transport_peers import AUTHORITY, IDENTITIES, OTHER_AUTHORITY, files
 
 
 def names(*uris: str) -> dict[str, object]:

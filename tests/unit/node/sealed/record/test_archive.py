@@ -17,8 +17,8 @@ from quorate_proto.v1.record_pb2 import GetSealedElectionRequest
 from quorate_record.audit.audit import audit
 from quorate_record.formats import archive
 from support import trust
-from support.record_node import keeper, record
-from support.replay import Replay
+from support.fakes.record_node import keeper, record
+from support.state.replay import Replay
 
 
 def hand_in(node: RecordStore) -> None:

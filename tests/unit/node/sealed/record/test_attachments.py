@@ -9,8 +9,8 @@ from quorate_node.sealed.record import attachments
 from quorate_node.sealed.record.blobs import GC_GRACE_S
 from quorate_record.formats.signed_messages import Head
 from quorate_replication.state.roll.freezes import Freeze
-from support.record_node import keeper
-from support.replay import Replay
+from support.fakes.record_node import keeper
+from support.state.replay import Replay
 
 
 async def test_the_total_is_limited(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

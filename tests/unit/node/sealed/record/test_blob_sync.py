@@ -12,7 +12,7 @@ from quorate_node.sealed.record.blob_sync import CHUNK_BYTES, BlobSync
 from quorate_node.sealed.record.blobs import BlobStore
 from quorate_replication.cluster_config import ClusterConfig, ClusterMember
 from quorate_replication.storage.disk import OsDisk
-from support.peer_stub import AskingLine
+from support.raft.peer_stub import AskingLine
 
 NAMES = ("n1", "n2", "n3")
 CONFIG = ClusterConfig(tuple(ClusterMember(name) for name in NAMES))

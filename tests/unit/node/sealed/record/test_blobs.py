@@ -9,7 +9,7 @@ import pytest
 
 from quorate_node.sealed.record.blobs import GC_GRACE_S, BlobStore, StoreError
 from quorate_replication.storage.disk import OsDisk
-from support.crashing_disk import Crash, CrashingDisk
+from support.disks.crashing_disk import Crash, CrashingDisk
 
 CONTENT = bytes(range(256)) * 3
 NAMED = sha256(CONTENT).digest()

@@ -10,9 +10,9 @@ from quorate_node.sealed.record.blobs import StoreError
 from quorate_node.sealed.record.uploads import Opened
 from quorate_record.formats import archive
 from support import trust
-from support.record_node import keeper, record
-from support.replay import Replay
-from support.started import record_started
+from support.fakes.record_node import keeper, record
+from support.processes.started import record_started
+from support.state.replay import Replay
 
 
 @pytest.mark.long

@@ -13,8 +13,8 @@ from quorate_node.sealed.record.uploads import Opened
 from quorate_proto.signing.encoding import to_json
 from quorate_record.formats import archive
 from support import trust
-from support.record_node import keeper
-from support.replay import Replay
+from support.fakes.record_node import keeper
+from support.state.replay import Replay
 
 
 class Closed:

@@ -13,7 +13,7 @@ from quorate_record.formats import archive
 from quorate_replication.state.ballot_box.sealed import SealedBox
 from quorate_replication.storage.disk import OsDisk
 from support import trust
-from support.replay import Replay
+from support.state.replay import Replay
 
 
 @pytest.fixture(scope="module")

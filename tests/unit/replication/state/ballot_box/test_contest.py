@@ -16,8 +16,8 @@ from quorate_replication.state.ballot_box.contest import ContestBox, parse_defin
 from quorate_replication.state.outcome import Outcome
 from quorate_replication.state.roll.voters import Voter
 from quorate_replication.state.snapshot import digest, dump, load
-from support.actions import CHAIR, ORDER, act, announce, define, draft, vote
-from support.state_commands import (
+from support.state.actions import CHAIR, ORDER, act, announce, define, draft, vote
+from support.state.state_commands import (
     END,
     HOUR,
     KEY,

@@ -14,12 +14,12 @@ from quorate_proto.v1.store_pb2 import PutLeaseRequest, StoreLease
 from quorate_record.formats import audit_log
 from quorate_replication.state.limits import LATEST_US
 from quorate_replication.state.outcome import Outcome
-from support.actions import CHAIR, act, announce, define, delete, draft, record_result, vote
-from support.forging import judged
-from support.meeting_state import Hall, check_in
+from support.forgery.forging import judged
 from support.sealed import SealedElection
 from support.sealed.memory_cluster import ENDS, OPENS
-from support.state_commands import END, HOUR, NOON, SECOND, Machine, cast, create, register
+from support.state.actions import CHAIR, act, announce, define, delete, draft, record_result, vote
+from support.state.meeting_state import Hall, check_in
+from support.state.state_commands import END, HOUR, NOON, SECOND, Machine, cast, create, register
 
 WRONG = NOON + 30 * 24 * HOUR
 NOW = NOON + 10 * SECOND

@@ -3,11 +3,11 @@
 from quorate_proto.signing.roll import Remove
 from quorate_replication.state.commands import corrections
 from quorate_replication.state.outcome import Outcome
-from support.actions import CHAIR, act, announce, define, delete, draft, record_result
-from support.electorate_state import Club, OwnElection, entry, with_login
-from support.meeting_state import Hall, ballot, check_in
-from support.paper_state import PaperHall
-from support.state_commands import Machine
+from support.state.actions import CHAIR, act, announce, define, delete, draft, record_result
+from support.state.electorate_state import Club, OwnElection, entry, with_login
+from support.state.meeting_state import Hall, ballot, check_in
+from support.state.paper_state import PaperHall
+from support.state.state_commands import Machine
 from unit.replication.state.rejections import rejection_of, why_refused
 
 

@@ -13,7 +13,9 @@ from quorate_proto.internal import command_pb2 as pb
 from quorate_proto.signing.encoding import to_base64
 from quorate_replication.state.outcome import Outcome
 from quorate_replication.state.snapshot import digest
-from support.actions import (
+from support.sealed import SealedElection
+from support.sealed.memory_cluster import ENDS
+from support.state.actions import (
     CHAIR,
     FEE,
     ORDER,
@@ -25,11 +27,18 @@ from support.actions import (
     result_in,
     vote,
 )
-from support.electorate_state import ID, Club, announcing
-from support.paper_state import WAIT_S, mark
-from support.sealed import SealedElection
-from support.sealed.memory_cluster import ENDS
-from support.state_commands import END, NOON, SECOND, Machine, cast, create, register, unregister
+from support.state.electorate_state import ID, Club, announcing
+from support.state.paper_state import WAIT_S, mark
+from support.state.state_commands import (
+    END,
+    NOON,
+    SECOND,
+    Machine,
+    cast,
+    create,
+    register,
+    unregister,
+)
 
 HALF = Quorum(Threshold(1, 2))
 YES, NO = [0], [1]

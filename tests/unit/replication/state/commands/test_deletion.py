@@ -12,8 +12,10 @@ from quorate_replication.state.commands.deletion import expire_us
 from quorate_replication.state.commands.voting import rejection_after_deletion
 from quorate_replication.state.outcome import Outcome
 from quorate_replication.state.snapshot import dump
-from support import meeting_state
-from support.actions import (
+from support.sealed.election import SealedElection
+from support.sealed.scenarios import annulled, differs
+from support.state import meeting_state
+from support.state.actions import (
     CHAIR,
     FEE,
     act,
@@ -26,9 +28,16 @@ from support.actions import (
     result_in,
     vote,
 )
-from support.sealed.election import SealedElection
-from support.sealed.scenarios import annulled, differs
-from support.state_commands import END, HOUR, SECOND, Machine, cast, create, register, withdraw
+from support.state.state_commands import (
+    END,
+    HOUR,
+    SECOND,
+    Machine,
+    cast,
+    create,
+    register,
+    withdraw,
+)
 
 RECEIPT = b"the id on Ann's receipt"
 

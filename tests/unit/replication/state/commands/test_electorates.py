@@ -20,8 +20,19 @@ from quorate_replication.state.commands.electorates import check_batch, find_cod
 from quorate_replication.state.commands.erasure import Reason, find_person, obstacles
 from quorate_replication.state.outcome import Outcome
 from quorate_replication.state.snapshot import digest, dump
-from support.actions import CHAIR, act, announce, define, delete, draft, erase, record_result, vote
-from support.electorate_state import (
+from support.clubs.registrar import SALT, Registrar, add, keys
+from support.state.actions import (
+    CHAIR,
+    act,
+    announce,
+    define,
+    delete,
+    draft,
+    erase,
+    record_result,
+    vote,
+)
+from support.state.electorate_state import (
     ID,
     READ_TOKEN,
     Club,
@@ -31,9 +42,8 @@ from support.electorate_state import (
     rekey,
     with_login,
 )
-from support.meeting_state import TERMS, Hall, ballot, check_in, put_meeting
-from support.registrar import SALT, Registrar, add, keys
-from support.state_commands import END, HOUR, NOON, cast, create, register, withdraw
+from support.state.meeting_state import TERMS, Hall, ballot, check_in, put_meeting
+from support.state.state_commands import END, HOUR, NOON, cast, create, register, withdraw
 
 BY = b"b" * 16
 

@@ -8,10 +8,10 @@ from quorate_record.meetings import card_name
 from quorate_replication.state.commands.erasure import Reason, find_person, obstacles, opaque_id
 from quorate_replication.state.outcome import Outcome
 from quorate_replication.state.snapshot import digest, dump
-from support.actions import CHAIR, act, announce, define, draft, erase, result_in, vote
-from support.meeting_state import Hall, ballot
-from support.registrar import add, keys
-from support.state_commands import (
+from support.clubs.registrar import add, keys
+from support.state.actions import CHAIR, act, announce, define, draft, erase, result_in, vote
+from support.state.meeting_state import Hall, ballot
+from support.state.state_commands import (
     END,
     HOUR,
     NOON,

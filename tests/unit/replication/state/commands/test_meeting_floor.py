@@ -22,12 +22,21 @@ from quorate_replication.state.commands import hands
 from quorate_replication.state.commands.meetings import entitled_set
 from quorate_replication.state.commands.officers import needs_newer_format
 from quorate_replication.state.outcome import Outcome
-from support import actions
-from support.actions import act, delete, record_result, result_in
-from support.electorate_state import Club, entry, rekey, with_login
-from support.meeting_state import MOTION, NO, TERMS, Hall, ballot, check_in, motion, put_meeting
-from support.paper_state import PaperHall, done, mark, stack
-from support.state_commands import HOUR, NOON, SECOND
+from support.state import actions
+from support.state.actions import act, delete, record_result, result_in
+from support.state.electorate_state import Club, entry, rekey, with_login
+from support.state.meeting_state import (
+    MOTION,
+    NO,
+    TERMS,
+    Hall,
+    ballot,
+    check_in,
+    motion,
+    put_meeting,
+)
+from support.state.paper_state import PaperHall, done, mark, stack
+from support.state.state_commands import HOUR, NOON, SECOND
 
 BOTH = {"weighted": True, "heads_majority": Majority()}
 ROLL_CALL = replace(motion(), roll_call=True)

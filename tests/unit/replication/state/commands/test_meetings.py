@@ -15,8 +15,9 @@ from quorate_replication.state.ballot_box.contest import ContestBox
 from quorate_replication.state.commands.meetings import check_announcement, check_proxy
 from quorate_replication.state.outcome import Outcome
 from quorate_replication.state.snapshot import digest
-from support.actions import act, announce, define, draft
-from support.meeting_state import (
+from support.clubs.registrar import add
+from support.state.actions import act, announce, define, draft
+from support.state.meeting_state import (
     ABSTAIN,
     MOTION,
     NO,
@@ -28,8 +29,7 @@ from support.meeting_state import (
     motion,
     put_meeting,
 )
-from support.registrar import add
-from support.state_commands import NOON, SECOND, Machine, create
+from support.state.state_commands import NOON, SECOND, Machine, create
 from unit.replication.state.rejections import rejection_of
 
 ACCEPTED, NOT_ENTITLED = Outcome.ACCEPTED, Outcome.NOT_ENTITLED

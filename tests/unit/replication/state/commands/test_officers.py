@@ -12,9 +12,9 @@ from quorate_record.formats.audit_log import read
 from quorate_record.formats.signed_messages import Head
 from quorate_replication.state import limits
 from quorate_replication.state.outcome import Outcome
-from support.actions import BY, CHAIR, act, announce, define, draft, hash_of, vote, written
-from support.electorate_state import announcing
-from support.state_commands import (
+from support.state.actions import BY, CHAIR, act, announce, define, draft, hash_of, vote, written
+from support.state.electorate_state import announcing
+from support.state.state_commands import (
     END,
     HOUR,
     NOON,

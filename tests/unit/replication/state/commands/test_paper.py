@@ -24,12 +24,12 @@ from quorate_replication.state.commands import paper
 from quorate_replication.state.commands.deletion import finish_us
 from quorate_replication.state.commands.erasure import Reason, find_person, obstacles
 from quorate_replication.state.outcome import Outcome
-from support import actions
-from support.actions import act, delete, record_result, result_in
-from support.electorate_state import ID, Club, announcing, entry, rekey, with_login
-from support.meeting_state import NO, ballot, check_in, motion, put_meeting
-from support.paper_state import WAIT_S, PaperHall, done, mark, stack
-from support.state_commands import END, HOUR, NOON, SECOND
+from support.state import actions
+from support.state.actions import act, delete, record_result, result_in
+from support.state.electorate_state import ID, Club, announcing, entry, rekey, with_login
+from support.state.meeting_state import NO, ballot, check_in, motion, put_meeting
+from support.state.paper_state import WAIT_S, PaperHall, done, mark, stack
+from support.state.state_commands import END, HOUR, NOON, SECOND
 
 ANN, BEN, SPOILT = b"[[0]]", b"[[1]]", b"[0]"
 DEADLINE = END + WAIT_S * SECOND

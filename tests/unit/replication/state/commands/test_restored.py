@@ -6,7 +6,7 @@ from quorate_replication.state.commands.restored import awaits_statement
 from quorate_replication.state.commands.sealed_audit import HELD
 from quorate_replication.state.outcome import Outcome
 from support.sealed import SealedElection
-from support.state_commands import create, register
+from support.state.state_commands import create, register
 from unit.replication.state.rejections import rejection_of, why_refused
 
 

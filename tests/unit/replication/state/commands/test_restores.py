@@ -4,10 +4,10 @@ from quorate_proto.internal import command_pb2 as pb
 from quorate_replication.state.commands.restores import MAX_RESTORES
 from quorate_replication.state.election import Restore
 from quorate_replication.state.outcome import Outcome
-from support.actions import act, announce, define, draft
-from support.meeting_state import Hall
 from support.sealed import SealedElection
-from support.state_commands import END, HOUR, NOON, Machine, cast, create, register, withdraw
+from support.state.actions import act, announce, define, draft
+from support.state.meeting_state import Hall
+from support.state.state_commands import END, HOUR, NOON, Machine, cast, create, register, withdraw
 
 LATE = END + HOUR
 

@@ -10,11 +10,11 @@ from quorate_record.formats import archive, signed_messages
 from quorate_replication.state import snapshot
 from quorate_replication.state.outcome import Outcome
 from quorate_replication.state.roll import freezes
-from support.forging import receipt_for
+from support.forgery.forging import receipt_for
 from support.sealed import SealedElection
 from support.sealed.memory_cluster import ENDS
 from support.sealed.people import public, seed, signing_key
-from support.state_commands import HOUR
+from support.state.state_commands import HOUR
 
 
 @pytest.fixture

@@ -13,13 +13,13 @@ from quorate_replication.state import limits
 from quorate_replication.state.commands.sealed import explain_refusal
 from quorate_replication.state.outcome import Outcome
 from quorate_replication.state.roll import freezes
-from support import actions
-from support.electorate_state import OwnElection, OwnVote
-from support.registrar import keys
+from support.clubs.registrar import keys
 from support.sealed import SealedElection
 from support.sealed.memory_cluster import ELECTION_ID, ENDS
 from support.sealed.secret_vote import CARD, SecretVote
-from support.state_commands import NOON, create, register
+from support.state import actions
+from support.state.electorate_state import OwnElection, OwnVote
+from support.state.state_commands import NOON, create, register
 from unit.replication.state.rejections import rejection_of, why_refused
 
 OTHER_ID = b"o" * 16

@@ -10,7 +10,7 @@ from quorate_replication.state.commands.sealed_audit import check_note, has_vali
 from quorate_replication.state.outcome import Outcome
 from support.sealed import SealedElection
 from support.sealed.memory_cluster import ENDS
-from support.state_commands import HOUR
+from support.state.state_commands import HOUR
 from unit.replication.state.rejections import rejection_of, why_refused
 
 UNKNOWN = to_base64(bytes(32))

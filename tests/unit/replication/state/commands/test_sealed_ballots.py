@@ -11,10 +11,10 @@ from quorate_replication.state.commands.sealed_ballots import (
     stored_ballot,
 )
 from quorate_replication.state.outcome import Outcome
-from support.actions import vote
 from support.sealed import SealedElection
 from support.sealed.memory_cluster import ENDS, OPENS
-from support.state_commands import cast, register
+from support.state.actions import vote
+from support.state.state_commands import cast, register
 from unit.replication.state.rejections import rejection_of
 
 

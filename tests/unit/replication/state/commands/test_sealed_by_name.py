@@ -7,7 +7,7 @@ from quorate_proto.internal import command_pb2 as pb
 from quorate_proto.signing.encoding import to_json
 from quorate_replication.state.outcome import Outcome
 from quorate_replication.state.snapshot import digest
-from support.replay import Replay
+from support.state.replay import Replay
 
 
 @pytest.fixture(scope="module")

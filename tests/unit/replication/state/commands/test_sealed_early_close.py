@@ -7,7 +7,7 @@ from quorate_proto.signing.encoding import from_json, to_json
 from quorate_record.formats import archive
 from quorate_record.formats.definition import Definition
 from quorate_replication.state.outcome import Outcome
-from support.forging import about, judged, lines, own
+from support.forgery.forging import about, judged, lines, own
 from support.sealed import SealedElection
 from support.sealed.memory_cluster import ENDS, OPENS
 

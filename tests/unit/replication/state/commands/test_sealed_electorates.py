@@ -17,16 +17,16 @@ from quorate_replication.state.commands.corrections import corrections_of
 from quorate_replication.state.commands.erasure import Reason, find_person, obstacles
 from quorate_replication.state.commands.sealed import explain_refusal
 from quorate_replication.state.outcome import Outcome
-from support import actions
-from support.electorate_state import ID, READ_TOKEN, OwnElection, OwnVote, announcing, entry
-from support.forging import judged
-from support.registrar import Registrar, enter_signer
+from support.clubs.registrar import Registrar, enter_signer
+from support.forgery.forging import judged
 from support.sealed import SealedElection
 from support.sealed.memory_cluster import ENDS
 from support.sealed.people import public
 from support.sealed.scenarios import differs
 from support.sealed.secret_vote import VOTES
-from support.state_commands import HOUR, NOON, register
+from support.state import actions
+from support.state.electorate_state import ID, READ_TOKEN, OwnElection, OwnVote, announcing, entry
+from support.state.state_commands import HOUR, NOON, register
 
 
 def whats(files):

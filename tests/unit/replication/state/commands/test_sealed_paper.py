@@ -19,15 +19,15 @@ from quorate_replication.state.ballot_box.sealed import is_signed_by_voter
 from quorate_replication.state.commands.sealed import explain_refusal
 from quorate_replication.state.commands.sealed_ballots import precheck_ballot, stored_ballot
 from quorate_replication.state.outcome import Outcome
-from support.electorate_state import OwnElection, OwnVote
-from support.forging import record
-from support.paper_state import WAIT_S, done, mark, stack
+from support.forgery.forging import record
 from support.sealed import SealedElection
 from support.sealed.memory_cluster import ENDS
 from support.sealed.people import public, signing_key
 from support.sealed.scenarios import differs
 from support.sealed.secret_vote import CARD
-from support.state_commands import SECOND
+from support.state.electorate_state import OwnElection, OwnVote
+from support.state.paper_state import WAIT_S, done, mark, stack
+from support.state.state_commands import SECOND
 
 DEADLINE = ENDS + WAIT_S * SECOND
 

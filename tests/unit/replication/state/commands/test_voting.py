@@ -8,10 +8,19 @@ from quorate_record.meetings import card_group
 from quorate_replication.state import limits
 from quorate_replication.state.commands.voting import rejection_after_deletion
 from quorate_replication.state.outcome import Outcome
-from support.actions import act, delete, record_result, vote
-from support.electorate_state import ID, Club, with_login
-from support.paper_state import WAIT_S, mark
-from support.state_commands import END, HOUR, Machine, cast, create, extend, register, withdraw
+from support.state.actions import act, delete, record_result, vote
+from support.state.electorate_state import ID, Club, with_login
+from support.state.paper_state import WAIT_S, mark
+from support.state.state_commands import (
+    END,
+    HOUR,
+    Machine,
+    cast,
+    create,
+    extend,
+    register,
+    withdraw,
+)
 from unit.replication.state.rejections import rejection_of
 
 

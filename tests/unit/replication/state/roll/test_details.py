@@ -6,8 +6,8 @@ from quorate_common.data_format import DataFormat
 from quorate_proto.internal import command_pb2 as pb
 from quorate_replication.state import limits, snapshot
 from quorate_replication.state.outcome import Outcome
-from support.registrar import SALT, Registrar, add, enter_signer, replace_keys
-from support.state_commands import Machine
+from support.clubs.registrar import SALT, Registrar, add, enter_signer, replace_keys
+from support.state.state_commands import Machine
 
 LOOKUP = b"l" * 16
 

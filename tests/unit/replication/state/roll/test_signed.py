@@ -14,7 +14,7 @@ from quorate_replication.state.roll.freezes import Freeze
 from quorate_replication.state.roll.signed import CompactKeySet
 from quorate_replication.state.roll.voters import Voter
 from quorate_replication.state.snapshot import digest
-from support.registrar import (
+from support.clubs.registrar import (
     Registrar,
     Written,
     add,
@@ -24,7 +24,7 @@ from support.registrar import (
     public,
     replace_keys,
 )
-from support.state_commands import Machine, cast, create, register, unregister
+from support.state.state_commands import Machine, cast, create, register, unregister
 
 SMALL_ORDER = bytes(32)
 

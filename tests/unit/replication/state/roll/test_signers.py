@@ -6,7 +6,7 @@ from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
 from quorate_replication.state import limits
 from quorate_replication.state.outcome import Outcome
 from quorate_replication.state.roll.signers import Signer, Signers
-from support.registrar import enter_signer, officer_key
+from support.clubs.registrar import enter_signer, officer_key
 
 
 @pytest.fixture

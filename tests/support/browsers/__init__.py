@@ -1,0 +1,1 @@
+"""Browsers, their passkeys and cameras, and servers that give them a page."""

@@ -1,0 +1,1 @@
+"""Organisations with officers and members, on real nodes."""

@@ -1,0 +1,1 @@
+"""Stand-ins for disks that crash, fill up or lose power."""

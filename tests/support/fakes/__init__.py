@@ -1,0 +1,1 @@
+"""Stand-ins for a cluster or a node, for tests of the code that talks to one."""

@@ -1,0 +1,1 @@
+"""Altered records and signatures, which an audit must refuse."""

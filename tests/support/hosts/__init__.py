@@ -1,0 +1,1 @@
+"""Stand-ins for rented servers, made of Linux namespaces."""

@@ -1,0 +1,94 @@
+"""Keep a small data folder as a version leaves it, for `test_kept_folders.py` to read for ever.
+
+Before the format is raised, keep one of the format before:
+
+    PYTHONPATH=tests .venv/bin/python -m support.nodes.keep_folder COMMIT \\
+        tests/unit/replication/kept/NAME
+"""
+
+import json
+import os
+import sys
+import tempfile
+from pathlib import Path
+from shutil import copyfile
+
+from conformance.course_client import CourseClient, Student
+from quorate_client import CastBallotOutcome, Client
+from quorate_common.data_format import DataFormat
+from quorate_office import sharing
+from quorate_office.elections import corrections
+from quorate_office.roll.members import remove_members
+from support.clubs.electorates import announce, import_members
+from support.nodes.cluster import LocalCluster, eventually
+from support.processes.former_program import FormerProgram
+
+VOTERS, CHOICES = 5, ("yes", "no")
+END_S = 4_102_444_800  # 2100
+SNAPSHOT_ENTRIES = 12  # so that there is one, and a log behind it
+
+
+def vote(cluster: LocalCluster) -> dict[str, dict[str, int]]:
+    """Hold two elections, by the course's contract, which never changes; return their results."""
+    results: dict[str, dict[str, int]] = {}
+    with CourseClient(*cluster.endpoints.values()) as client:
+        students = [Student(f"voter {number}") for number in range(VOTERS)]
+        assert {client.register(student) for student in students} == {0}
+        tokens = [client.login(student) for student in students]
+        for number, name in enumerate(("budget", "選挙")):
+            assert client.create(tokens[0], name, ["students"], CHOICES, END_S) == 0
+            cast = [CHOICES[place < 2 + number] for place in range(VOTERS)]
+            told = [
+                client.vote(token, name, choice) for token, choice in zip(tokens, cast, strict=True)
+            ]
+            assert told == [0] * VOTERS
+            results[name] = {choice: cast.count(choice) for choice in CHOICES}
+    return results
+
+
+def use_office(cluster: LocalCluster, office: Path) -> dict[str, dict[str, int]]:
+    """Share an office, and hold an election with an electorate and corrections. Needs format 6."""
+    office.mkdir()
+    eventually(lambda: cluster.status("n1").format >= DataFormat.V6, "it is enabled")
+    sharing.share(office, cluster.folder)
+    with Client(cluster.folder) as client:
+        members = import_members(client, office, ("Ada Adler", "Ben Berg", "Cyn Cole"))
+        codes = announce(client, office, "chair")
+        corrections.replace_code(client, members, "chair", "Ben Berg")
+        corrections.post_notice(client, "chair", "Ben is spelt Benn.")
+        cast = client.cast_vote("chair", [[0]], by=client.voter_by_code(code=codes["Ada Adler"]))
+        assert cast.outcome == CastBallotOutcome.COUNTED
+        corrections.record_dispute(client, members, "chair", "Ada Adler")
+        remove_members(client, codes)  # so that they can be erased
+    return {"chair": {"Ann": 1, "Ben": 0}}
+
+
+def keep(commit: str, target: Path) -> None:
+    """Run a cluster of that commit, and keep what one node has when it is stopped."""
+    os.environ["QUORATE_NODE_RAFT__SNAPSHOT_ENTRIES"] = str(SNAPSHOT_ENTRIES)
+    with tempfile.TemporaryDirectory() as scratch:
+        former = FormerProgram(Path(scratch) / "former", commit)
+        cluster = LocalCluster(Path(scratch) / "cluster", lab=True, make=former.make_cluster)
+        try:
+            for name in cluster.names:
+                cluster.start(name, prefix=former.prefix)
+            cluster.wait_ready()
+            results = vote(cluster)
+            if cluster.status("n1").reads_format >= DataFormat.V6:
+                results |= use_office(cluster, Path(scratch) / "office")
+            digest = cluster.same_digest().hex()
+            follower = next(name for name in cluster.names if name != cluster.leader())
+            assert cluster.stop(follower) == 0
+        finally:
+            for name in list(cluster.processes):
+                cluster.kill(name)
+        target.mkdir(parents=True)
+        for path in cluster.data(follower).iterdir():
+            if path.is_file() and path.name != "lock":
+                copyfile(path, target / path.name)
+    kept = {"commit": commit, "digest": digest, "results": results}
+    (target / "kept.json").write_text(json.dumps(kept, indent=2) + "\n")
+
+
+if __name__ == "__main__":
+    keep(sys.argv[1], Path(sys.argv[2]))

@@ -1,0 +1,1 @@
+"""Quorate's programs as processes, and the terminals and users that run them."""

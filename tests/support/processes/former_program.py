@@ -1,0 +1,75 @@
+"""The program as it was at an earlier commit, out of the repository's history: run, never imported.
+
+It uses the libraries that are installed for the tests, and says the version that it had.
+"""
+
+import os
+import subprocess
+import sys
+import tomllib
+from functools import cache
+from pathlib import Path
+
+from quorate_operations.provision import Plan
+
+REPOSITORY = Path(__file__).parents[3]
+BEFORE_ROSTERS = "1430a251789300e7ccdfda09a2c8e41b045c91e2"
+"""The last one whose settings said who the members are: version 0.1.0."""
+_NOT_PROGRAM = (":!tests", ":!docs", ":!benchmarks")
+_GIT = ("git", "-C", str(REPOSITORY))
+
+
+@cache
+def why_not(commit: str = BEFORE_ROSTERS) -> str:
+    """Return why an earlier version can't be had here; empty if it can."""
+    try:
+        subprocess.run([*_GIT, "cat-file", "-e", commit], capture_output=True, check=True)
+    except (OSError, subprocess.CalledProcessError):
+        return f"no commit {commit[:7]} here: a shallow clone, or an export"
+    return ""
+
+
+class FormerProgram:
+    """An earlier version, unpacked into `folder`; see `why_not`."""
+
+    def __init__(self, folder: Path, commit: str = BEFORE_ROSTERS) -> None:
+        archive = [*_GIT, "archive", commit, "--", *_NOT_PROGRAM]
+        packed = subprocess.run(archive, capture_output=True, check=True)
+        folder.mkdir()
+        subprocess.run(["tar", "x", "-C", str(folder)], input=packed.stdout, check=True)
+        settings = tomllib.loads((folder / "pyproject.toml").read_text())
+        self.version: str = settings["project"]["version"]
+        _write_metadata(folder, self.version, settings["project"]["scripts"])
+        roots = settings["tool"]["hatch"]["build"]["dev-mode-dirs"]
+        paths = [folder, *(folder / root for root in roots)]
+        self._path = os.pathsep.join(map(str, paths))
+        self.environment = {"PYTHONPATH": self._path}
+        """With these variables, `support.processes.programs` runs the earlier program."""
+        self.prefix = ("env", f"PYTHONPATH={self._path}")
+        """Before a command that begins with this Python: it then runs the earlier program."""
+        self.python = (*self.prefix, sys.executable)
+        """The command that starts a Python with the earlier packages."""
+        module, function = settings["project"]["scripts"]["quorate"].split(":")
+        self.main = f"from {module} import {function}; raise SystemExit({function}())"
+        """The Python code of the earlier `quorate` command."""
+        self.quorate = (*self.python, "-c", self.main)
+
+    def run(self, *arguments: str) -> None:
+        """Run `quorate` with these arguments."""
+        subprocess.run([*self.quorate, *arguments], check=True, stdout=subprocess.DEVNULL)
+
+    def make_cluster(self, folder: Path, plan: Plan) -> None:
+        """Lay out a cluster's folder as that version did."""
+        first = plan.nodes[0]
+        flags = [f"--client-port={first.client_port}", f"--peer-port={first.peer_port}"]
+        flags += ["--lab"] if plan.lab else [f"--officer-port={first.officer_port}"]
+        self.run("init", str(folder), f"--nodes={len(plan.nodes)}", *flags)
+
+
+def _write_metadata(folder: Path, version: str, scripts: dict[str, str]) -> None:
+    """Lay the package's metadata beside it: without, it would say today's version."""
+    metadata = folder / f"quorate-{version}.dist-info" / "METADATA"
+    metadata.parent.mkdir()
+    metadata.write_text(f"Metadata-Version: 2.1\nName: quorate\nVersion: {version}\n")
+    lines = ["[console_scripts]", *map(" = ".join, scripts.items())]
+    metadata.with_name("entry_points.txt").write_text("\n".join(lines))

@@ -1,0 +1,150 @@
+"""`quorate`, typed by a voter: what it prints, and its exit code.
+
+Terminal calls it in this process, which is quick; `shell` and `Typist` have it run by a real shell.
+"""
+
+import os
+import pty
+import re
+import select
+import shlex
+import subprocess
+import sys
+import termios
+from codecs import getincrementaldecoder
+from collections.abc import Mapping
+from types import TracebackType
+from typing import Self
+
+import pytest
+
+from quorate_cli.main import main
+from support.fakes.client_fakes import FakeCluster
+
+AS_ALICE = ("--as", "alice", "--key", "alice.pem")
+
+
+class Terminal:
+    """Runs `quorate` against a cluster, in a folder with the key alice.pem."""
+
+    def __init__(self, cluster: FakeCluster, capsys: pytest.CaptureFixture[str]) -> None:
+        self.cluster = cluster
+        self._capsys = capsys
+
+    def run(self, *arguments: str, exit_code: int = 0) -> tuple[str, str]:
+        """Return standard output and error."""
+        code = main(arguments)
+        captured = self._capsys.readouterr()
+        assert code == exit_code, captured
+        return captured.out, captured.err
+
+    def ask(self, *arguments: str, exit_code: int = 0) -> tuple[str, str]:
+        """Do it with the flags that lead to the cluster."""
+        return self.run(*arguments, *self.cluster.flags, exit_code=exit_code)
+
+
+_AGAIN_S = 1.0
+_MAIN = "import sys; from quorate_cli.main import main; sys.exit(main())"
+QUORATE = f"quorate() {{ '{sys.executable}' -c '{_MAIN}' \"$@\"; }}"
+
+
+def typed(terminal: Terminal, *words: str) -> str:
+    """Return the line that somebody types to ask the cluster."""
+    return shlex.join(["quorate", *words, *terminal.cluster.flags])
+
+
+def shell(
+    line: str, environment: Mapping[str, str] | None = None
+) -> subprocess.CompletedProcess[bytes]:
+    """Run a line as bash does; `quorate` in it is the one under test."""
+    return subprocess.run(
+        ["bash", "-o", "pipefail", "-c", f"{QUORATE}\n{line}"],
+        env=os.environ | dict(environment or {}),
+        stdin=subprocess.DEVNULL,
+        capture_output=True,
+        check=False,
+    )
+
+
+class Typist:
+    """Somebody before a terminal of 80 columns in which a line runs, for `with`."""
+
+    def __init__(self, line: str) -> None:
+        self._seen = ""
+        self._typed_at = 0
+        self._decoder = getincrementaldecoder("utf-8")("replace")
+        ours, theirs = pty.openpty()
+        termios.tcsetwinsize(theirs, (24, 80))
+        self._terminal = ours
+        self._process = subprocess.Popen(
+            # The terminal is its own, and so is a Ctrl-C that is typed there.
+            ["setsid", "--ctty", "bash", "-c", f"{QUORATE}\n{line}"],
+            stdin=theirs,
+            stdout=theirs,
+            stderr=theirs,
+        )
+        os.close(theirs)
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(
+        self,
+        kind: type[BaseException] | None,
+        error: BaseException | None,
+        traceback: TracebackType | None,
+    ) -> None:
+        self._process.kill()
+        self._process.wait()
+        os.close(self._terminal)
+
+    @property
+    def screen(self) -> str:
+        """All that was ever on it."""
+        return self._seen.replace("\r\n", "\n")
+
+    def until(self, *texts: str) -> str:
+        """Read until one of `texts` comes after what was typed last, and return it."""
+        while True:
+            for text in texts:
+                if text in self._seen[self._typed_at :]:
+                    return text
+            assert self._read(), self.screen
+
+    def type(self, line: str) -> None:
+        """Type a line, and Enter."""
+        self._typed_at = len(self._seen)
+        os.write(self._terminal, f"{line}\n".encode(errors="surrogateescape"))
+
+    def interrupt(self) -> int:
+        """Type Ctrl-C, and return the exit status.
+
+        Python looks for signals just before it begins to read; one that comes between the two waits
+        for the next key. So this presses again, as people do.
+        """
+        while True:
+            os.write(self._terminal, b"\x03")
+            while select.select([self._terminal], [], [], _AGAIN_S)[0]:
+                if not self._read():
+                    return self._process.wait()
+
+    def end(self) -> int:
+        """Read the rest, and return the exit status."""
+        while self._read():
+            pass
+        return self._process.wait()
+
+    def _read(self) -> bool:
+        try:
+            new = os.read(self._terminal, 4096)
+        except OSError:  # nobody has it open any more
+            return False
+        self._seen += self._decoder.decode(new)
+        return bool(new)
+
+
+def command_in(screen: str, behind: str) -> str:
+    """Return the command that is printed behind some words, as a mouse would copy it."""
+    found = re.search(rf"{re.escape(behind)}(quorate .*)", screen)
+    assert found is not None, screen
+    return found[1]

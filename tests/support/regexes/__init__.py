@@ -1,0 +1,1 @@
+"""Tools that find slow regular expressions in the source."""

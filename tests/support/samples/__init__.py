@@ -1,0 +1,1 @@
+"""Sample questions, results, names and files."""

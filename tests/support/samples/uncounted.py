@@ -1,0 +1,99 @@
+"""Small random questions of every method, with marks for paper that have no ballot."""
+
+from collections import Counter
+from contextlib import suppress
+
+from quorate_counting import Context, Headcount, Question, QuestionError, count, pack
+from quorate_counting.answers import SPOILT_PACKED
+from quorate_counting.doubts import Doubts, assess
+from quorate_counting.registry import METHODS
+from quorate_counting.rules import Presence
+from support.samples.withheld import BASES, HALF
+
+
+def random_question(rng):
+    method = rng.choice(list(METHODS.values()))
+    choices = list("ABC" if method.is_motion else "ABCD"[: rng.choice([1, 2, 3, 3, 4, 4])])
+    fields = {"id": "q", "text": "?", "choices": choices, "method": method.short_name}
+    fields |= {"grades": ["bad", "fair", "good"]} if method.scale == "grades" else {}
+    share = rng.choice([HALF, HALF, {"at_least": "2/3"}])
+    options = {
+        "seats": rng.choice([2, 2, 3]),
+        "majority": share | {"of": rng.choice(BASES)},
+        "heads_majority": share | {"of": rng.choice(BASES)},
+        "casting_vote": True,
+        "default_option": choices[-1],
+        "ratios": {"A": "2:1"},
+        "threshold": {"at_least": "1/5"},
+        "ties": rng.choice(["none", "ballot-order"]),
+        "runoff": 0,
+    }
+    rare = {
+        "none_of_the_above": choices[-1],
+        "quorum": {"at_least": "3/4", "by": rng.choice(["heads", "weight", "both"])},
+    }
+    for chance, group in ((0.45, options), (0.2, rare)):
+        for name, value in group.items():
+            with suppress(QuestionError):
+                if rng.random() < chance and Question.from_json(fields | {name: value}):
+                    fields[name] = value
+    try:
+        return Question.from_json(fields)
+    except QuestionError:  # too few choices for the method
+        return random_question(rng)
+
+
+def random_answer(rng, question):
+    if rng.random() < 0.1:
+        return rng.choice([b"", SPOILT_PACKED])
+    choices = range(len(question.choices))
+    named = rng.sample(choices, rng.choice([1, question.max, rng.randint(1, question.max)]))
+    if question.kind == "scoring":
+        scores = [0, question.best, rng.randint(0, question.best)]
+        return pack(question, [rng.choice(scores) if each in named else -1 for each in choices])
+    return pack(question, [[it] for it in named] if question.kind == "ranking" else sorted(named))
+
+
+class UncountedCase:
+    """`result` lacks the papers of the weights `papers`, and has those of `withheld` as void."""
+
+    def __init__(self, rng):
+        self.question = question = random_question(rng)
+        self.ballots = [
+            (random_answer(rng, question), rng.randint(1, rng.choice([3, 9, 30])))
+            for _ in range(rng.choice([0, 2, 3, 4, 4, 6, 6]))
+        ]
+        self.papers = [rng.randint(1, 2) for _ in range(rng.randint(1, 2))]
+        self.withheld = [1] * (rng.random() < 0.15)
+        self.withdrawn = [0] if question.candidates[1:] and rng.random() < 0.15 else []
+        weights = [weight for _, weight in self.ballots] + self.papers + self.withheld
+        self.entitled = headcount(weights + [2] * rng.randint(0, 2))
+        self.result = self._count(self.ballots, self.withheld, b"")
+        self.doubts = Doubts(withheld=headcount(self.withheld), papers=headcount(self.papers))
+        self.shown = assess(question, self.result, self.doubts, weighted=True).result
+
+    def completion(self, rng):
+        """Return the result with every withheld ballot, and with some or all of the papers."""
+        weights = self.withheld + [each for each in self.papers if rng.random() < 0.9]
+        usual = random_answer(rng, self.question)
+        more = [(rng.choice([usual, usual, random_answer(rng, self.question)]), w) for w in weights]
+        return self._count(self.ballots + more, [], rng.randbytes(1))
+
+    def _count(self, ballots, withheld, seed):
+        profile = Counter()
+        for answer, weight in ballots:
+            profile[answer] += weight
+        context = Context(
+            voted=headcount([weight for _, weight in ballots] + withheld),
+            weighted=True,
+            invalid=sum(withheld),
+            withdrawn=self.withdrawn,
+            presence=Presence(members=self.entitled, voting=self.entitled),
+            heads=Counter(answer for answer, _ in ballots),
+            invalid_heads=len(withheld),
+        )
+        return count(self.question, profile, seed, context)
+
+
+def headcount(weights):
+    return Headcount(len(weights), sum(weights))

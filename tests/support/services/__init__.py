@@ -1,0 +1,1 @@
+"""Outside services on loopback: mail, sign-in, storage, monitoring and a public CA."""

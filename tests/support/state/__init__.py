@@ -1,0 +1,1 @@
+"""State machines in memory, and commands to apply to them."""

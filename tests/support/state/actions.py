@@ -1,0 +1,133 @@
+"""Officers' acts as commands, and definitions of elections with sensible defaults."""
+
+import zlib
+from collections.abc import Sequence
+from hashlib import sha256
+from itertools import count
+from typing import Any
+
+from quorate_counting.definition import Definition
+from quorate_counting.questions import Question
+from quorate_node.counting.child import result_of
+from quorate_proto.internal import command_pb2 as pb
+from quorate_proto.signing.encoding import to_base64, to_json
+from quorate_proto.signing.erasure import SALT_BYTES, hash_voter
+from quorate_replication.state.ballot_box.contest import ContestBox
+from quorate_replication.state.election import holds
+from quorate_replication.state.machine import Elections
+from support.state.state_commands import END, KEY, fresh_id
+
+BY, SIGNATURE = b"b" * 16, b"s" * 70
+CHAIR = Question("chair", "Who shall chair?", ("Ann", "Ben", "Cyn"), "plurality")
+ORDER = Question("order", "In which order?", ("roof", "garden", "bell"), "irv", max=3)
+FEE = Question("fee", "Raise the fee?", ("Yes", "No", "Abstain"), "motion", casting_vote=True)
+
+_serial = count(1)
+
+
+def define(*questions: Question, **more: Any) -> Definition:
+    """Return a definition for the staff, from now until the usual end."""
+    members: dict[str, Any] = {"groups": ("staff",), "ends_us": END, "title": "Board"} | more
+    return Definition(questions=questions or (CHAIR, ORDER), **members)
+
+
+def written(definition: Definition) -> bytes:
+    return to_json(definition.as_json())
+
+
+def hash_of(definition: Definition | None) -> str:
+    return "" if definition is None else to_base64(sha256(written(definition)).digest())
+
+
+def act(
+    what: str, attachment: bytes = b"", *, act_id: bytes | None = None, **members: object
+) -> pb.Command:
+    """Return an act whose object has these members."""
+    wish = pb.Act(
+        id=act_id or next(_serial).to_bytes(16),
+        what=what,
+        object=to_json(members),
+        signature=SIGNATURE,
+        attachment=attachment,
+        by=BY,
+    )
+    return pb.Command(act=wish)
+
+
+def draft(
+    definition: Definition,
+    name: str = "board",
+    *,
+    replaces: Definition | None = None,
+    act_id: bytes | None = None,
+) -> pb.Command:
+    return act(
+        "draft",
+        written(definition),
+        act_id=act_id,
+        definition=hash_of(definition),
+        name=name,
+        replaces=hash_of(replaces),
+    )
+
+
+def announce(
+    definition: Definition, name: str = "board", *, act_id: bytes | None = None
+) -> pb.Command:
+    return act("announce", act_id=act_id, definition=hash_of(definition), name=name)
+
+
+def erase(voter: str, key: bytes = KEY, *, act_id: bytes | None = None) -> pb.Command:
+    """Return the act that erases the voter who has this login key."""
+    attachment = bytes(SALT_BYTES) + key
+    return act("erase", attachment, act_id=act_id, voter=to_base64(hash_voter(voter, attachment)))
+
+
+def vote(
+    voter: str,
+    *answers: Sequence[object],
+    election: str = "board",
+    version: int = 1,
+    request_id: bytes | None = None,
+    packed: bytes | None = None,
+) -> pb.Command:
+    """Return a ballot with these answers, or these bytes in their place."""
+    return pb.Command(
+        cast_ballot=pb.CastBallot(
+            request_id=request_id or fresh_id(),
+            bearer=pb.Bearer(voter_name=voter, key_version=version),
+            election_name=election,
+            vote=to_json(list(answers)) if packed is None else packed,
+        )
+    )
+
+
+def record_result(state: Elections, name: str = "board") -> pb.Command:
+    """Return the command with which a node commits the hash of a closed election's result."""
+    digest = sha256(result_in(state, name)).digest()
+    return pb.Command(record_result=pb.RecordResult(name=name, digest=digest))
+
+
+def delete(state: Elections, name: str = "board", *, act_id: bytes | None = None) -> pb.Command:
+    """Return the deletion of an election's ballots, with what a node adds to it."""
+    command = act("delete", act_id=act_id, name=name)
+    command.act.kept.result = zlib.compress(result_in(state, name))
+    return command
+
+
+def expire(state: Elections, name: str = "board") -> pb.Command:
+    """Return the deletion that a node proposes after the retention period."""
+    kept = delete(state, name).act.kept
+    return pb.Command(expire_election=pb.ExpireElection(name=name, kept=kept))
+
+
+def result_in(state: Elections, name: str = "board") -> bytes:
+    """Return a closed election's result as a node counts it; else b""."""
+    election = state.elections.get(name)
+    if not holds(election, ContestBox) or not election.box.closed:
+        return b""
+    if election.deletion is not None:
+        return election.deletion.result and zlib.decompress(election.deletion.result)
+    box = election.box
+    profiles = [{k.encode("latin-1"): n for k, n in each.in_order()} for each in box.profiles]
+    return result_of(box.definition, box.terms, profiles, state.count_facts(election))

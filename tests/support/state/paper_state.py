@@ -1,0 +1,37 @@
+"""Officers' acts on paper ballots, and state machines whose elections take them."""
+
+from quorate_proto.internal import command_pb2 as pb
+from quorate_proto.signing.electorate import MEMBER
+from quorate_proto.signing.encoding import to_base64
+from quorate_record.offline_votes import Papers, PaperStack
+from support.clubs.registrar import Registrar, add
+from support.state import actions
+from support.state.meeting_state import TERMS, Hall
+
+WAIT_S = 600
+
+
+def mark(number: int, name: str = "board", act_id: bytes | None = None) -> pb.Command:
+    return actions.act("paper", act_id=act_id, name=name, number=number)
+
+
+def stack(*papers: Papers, before=0, name="board", act_id=None) -> pb.Command:
+    made = PaperStack(papers, bytes(16))
+    fields = {"before": before, "name": name, "stack": to_base64(made.digest)}
+    return actions.act("paper-ballots", made.written, act_id=act_id, **fields)
+
+
+def done(marks: int, papers: int, name: str = "board", act_id=None) -> pb.Command:
+    return actions.act("paper-done", act_id=act_id, marks=marks, name=name, papers=papers)
+
+
+class PaperHall(Hall):
+    """An open meeting that takes paper. Its electorate has the members 1 to 5, with roll's keys."""
+
+    def __init__(self, weights=None, **terms):
+        settings = {"codes": "lasting", "paper": True} | terms
+        super().__init__(weights=weights, **settings)
+        self.registrar = Registrar(electorate=TERMS.meeting_id)
+        names = {n: f"m{n}" for n in range(1, 6)}
+        entries = (add(name, n, MEMBER, (weights or {}).get(n, 1)) for n, name in names.items())
+        self.sign(*entries, names=list(names.values()))

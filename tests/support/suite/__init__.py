@@ -1,0 +1,1 @@
+"""Plugins and helpers that decide how the test suite itself runs."""
