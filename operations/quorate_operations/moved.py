@@ -8,7 +8,7 @@ from typing import Self
 from quorate_client import LocalError
 from quorate_client.files.io import read_toml, write_file
 from quorate_operations.cluster_folder import to_toml
-from quorate_operations.supervisor.preflight import LockHeld, file_lock
+from quorate_operations.supervisor.before_start import LockHeld, file_lock
 
 MARK = "cluster.moved"
 LOCK = ".move.lock"

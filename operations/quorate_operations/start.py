@@ -40,7 +40,7 @@ from quorate_operations.supervisor.events import (
     Ready,
     Unfit,
 )
-from quorate_operations.supervisor.preflight import LockHeld, check_owner, file_lock
+from quorate_operations.supervisor.before_start import LockHeld, check_owner, file_lock
 from quorate_operations.workspace import Workspace
 
 POLL_S = 0.2

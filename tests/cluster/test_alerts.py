@@ -19,17 +19,17 @@ from quorate_client import Client, LocalError, Profile
 from quorate_client.pool import POOL
 from quorate_node.cluster import peers
 from quorate_office import sharing
-from quorate_office.jobs import troubles
+from quorate_office.jobs import continuous_checks
 from quorate_office.organisation.mail_account import MailAccount
 from quorate_office.organisation.settings import Organisation
-from quorate_office.troubles import probes, rule
-from quorate_office.troubles.debounce import LOOKS
-from quorate_office.troubles.settings import alerts_change
+from quorate_office.checks.continuous import probes, rule
+from quorate_office.checks.continuous.debounce import LOOKS
+from quorate_office.checks.continuous.settings import alerts_change
 from quorate_web.desk.app import make_desk
 from quorate_web.desk.auth import DeskSecret
 from quorate_web.desk.mail.mail_state import mailer_for
 from quorate_web.desk.state import DeskSite
-from quorate_web.desk.troubles import watch_of
+from quorate_web.desk.continuous_checks import watch_of
 from quorate_web.server.cluster import ClusterClient
 from quorate_web.server.rendering import Renderer
 from quorate_web.server.settings import Settings
@@ -58,7 +58,7 @@ def server():
 @pytest.fixture(autouse=True)
 def beats(monkeypatch):
     """Retry mail at once, and return the heartbeat's calls."""
-    monkeypatch.setattr(troubles, "RETRY_S", 0)
+    monkeypatch.setattr(continuous_checks, "RETRY_S", 0)
     monkeypatch.setattr(probes, "call_heartbeat", (calls := []).append)
     return calls
 
@@ -71,7 +71,7 @@ def outage(cluster, monkeypatch):
         stack = ExitStack()
         stack.callback(cluster.wait_ready)
         stack.callback(cluster.start, "n1")
-        stack.enter_context(monkeypatch.context()).setattr(troubles, "STATUS_TIMEOUT_S", 0.05)
+        stack.enter_context(monkeypatch.context()).setattr(continuous_checks, "STATUS_TIMEOUT_S", 0.05)
         cluster.kill("n1")
         return stack
 
@@ -179,7 +179,7 @@ def site_that_answers(status: int, port: int):
 
 @pytest.mark.extended
 def test_the_full_disk_of_a_node_that_has_stopped_is_named(server, monkeypatch, tmp_path):
-    monkeypatch.setattr(troubles, "STATUS_TIMEOUT_S", 10)
+    monkeypatch.setattr(continuous_checks, "STATUS_TIMEOUT_S", 10)
     made = LocalCluster(tmp_path / "cluster")
     newborn = {path.name: path.read_bytes() for path in made.data("n3").iterdir()}
     with small_disk(made.data("n3"), "32m") as disk:
@@ -215,7 +215,7 @@ def test_a_full_disk_reaches_the_inbox_and_the_first_page(cluster, server, tmp_p
 def test_failing_mail_stops_the_heartbeat_and_is_told_afterwards(
     cluster, outage, beats, monkeypatch, tmp_path
 ):
-    monkeypatch.setattr(troubles, "PROBE_S", 0)
+    monkeypatch.setattr(continuous_checks, "PROBE_S", 0)
     desk = desk_at(set_up(tmp_path, f"smtp://127.0.0.1:{(port := free_ports(1))}"), cluster)
     with outage():
         watch(desk)
@@ -277,7 +277,7 @@ def test_an_open_trouble_is_repeated_weekly_by_one_desk(cluster, server, monkeyp
     sharing.share(first, cluster.folder, replace=True)
     sharing.join(second, cluster.folder, sharing.handover(first))
     monkeypatch.setattr(rule, "CERTIFICATE_WARNING", timedelta(days=1000))
-    monkeypatch.setattr(troubles, "datetime", clock := Mock())
+    monkeypatch.setattr(continuous_checks, "datetime", clock := Mock())
     with sharing.following(first, cluster.folder), sharing.following(second, cluster.folder):
         for day, count in ((0, 1), (6, 1), (7, 2), (13, 2), (30, 3)):
             clock.now.return_value = datetime.now(UTC) + timedelta(days=day)

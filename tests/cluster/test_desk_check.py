@@ -7,7 +7,7 @@ import httpx2
 import pytest
 
 from quorate_client import Client
-from quorate_office.checkup import check_folder
+from quorate_office.checks.on_demand import check_folder
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.members import add_member
 from support.nodes.cluster import LocalCluster, free_ports

@@ -12,7 +12,7 @@ from quorate_client.pool import POOL
 from quorate_client.transport.channels import ChannelPool
 from quorate_operations.pki.issue import issue_officer, renew
 from quorate_web.desk import __main__ as desk
-from quorate_web.desk.troubles import watch_of
+from quorate_web.desk.continuous_checks import watch_of
 from support.clubs.paper_club import announce, import_club
 from support.nodes.cluster import LocalCluster
 

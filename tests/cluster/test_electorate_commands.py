@@ -19,7 +19,9 @@ from quorate_client import (
     Unauthenticated,
     VoterKey,
 )
-from quorate_office import checkup, folder_backup, sharing
+from quorate_office.checks import on_demand
+from quorate_office import folder_backup
+from quorate_office import sharing
 from quorate_office.election_toml import read_election_file
 from quorate_office.elections import drafting, manage
 from quorate_office.jobs.keys import KeySweeper
@@ -225,7 +227,7 @@ def test_a_backup_has_the_codes_and_a_former_officer_can_be_shut_out(cluster, cl
 
     for each in restored.glob("office.sqlite*"):
         each.unlink()
-    found = checkup.check_folder(restored, lambda: Client(cluster.folder))
+    found = on_demand.check_folder(restored, lambda: Client(cluster.folder))
     assert any("lacks the codes of backup" in each for each in found.problems)
     client.close_election("backup")
 
@@ -297,11 +299,11 @@ def test_codes_that_a_restore_brings_back_are_replaced_again(cluster, client, tm
     for _ in range(2):
         Electorate.of(client, codes_in(HERE), "restored").replace_code(ben)
     latest = codes_of(client, HERE, "restored")
-    assert not checkup.check_folder(HERE, lambda: Client(cluster.folder)).repairable
+    assert not on_demand.check_folder(HERE, lambda: Client(cluster.folder)).repairable
     copy_while_stopped(tmp_path / "saved", cluster.data("n1"))
     assert codes_of(client, HERE, "restored") == first
 
-    found = checkup.check_folder(HERE, lambda: Client(cluster.folder), repair=True)
+    found = on_demand.check_folder(HERE, lambda: Client(cluster.folder), repair=True)
     assert [each.endswith("a restore: 2") for each in found.repaired] == [True]
     assert codes_of(client, HERE, "restored") == latest
     client.close_election("restored")

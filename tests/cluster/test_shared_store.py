@@ -16,7 +16,7 @@ from quorate_client import AsyncClient, Client, LocalError, Unknown
 from quorate_client.purging import wait_for_purge
 from quorate_common import age
 from quorate_office import sharing
-from quorate_office.checkup import check_folder
+from quorate_office.checks.on_demand import check_folder
 from quorate_office.erasure import Eraser
 from quorate_office.folder_backup import backup_files
 from quorate_office.mail import Mailer

@@ -6,7 +6,7 @@ import pytest
 
 from quorate_client import Client
 from quorate_office.accounts.store import AccountStore
-from quorate_office.checkup import Checkup, check_folder
+from quorate_office.checks.on_demand import Checkup, check_folder
 from quorate_office.mail.queue import MailQueue, State
 from quorate_office.roll.credentials import CodeList
 from release.archives import check_reports, counts, expected, unpack

@@ -22,7 +22,7 @@ from quorate_cli.options.common import (
 from quorate_cli.options.on_server import as_owner_of, is_servers_desk, uses_server
 from quorate_cli.output import console
 from quorate_client import Client, LocalError, QuorateError
-from quorate_office.checkup import Checkup, check_folder, is_officers_folder
+from quorate_office.checks.on_demand import Checkup, check_folder, is_officers_folder
 from quorate_operations import packaged
 from quorate_operations.doctor import (
     DoctorReport,

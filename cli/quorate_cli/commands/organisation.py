@@ -19,7 +19,7 @@ from quorate_office.mail.providers import keeps_sent_mail
 from quorate_office.organisation.mail_account import check_line
 from quorate_office.organisation.microsoft_account import Cloud, load_cloud, save_cloud
 from quorate_office.organisation.settings import MAX_LOGO_BYTES, Organisation, load_password
-from quorate_office.troubles.settings import alerts_change, load_alerts
+from quorate_office.checks.continuous.settings import alerts_change, load_alerts
 
 app = typer.Typer(help="Set your organisation's name, voting site and mail account once.")
 

@@ -12,7 +12,7 @@ from datetime import datetime
 from pathlib import Path
 
 from quorate_client import Client, NotDone, Profile
-from quorate_office.troubles.backup_status import BackupStatus
+from quorate_office.checks.continuous.backup_status import BackupStatus
 from quorate_operations.pki.inventory import POLL_INTERVAL_S, STATUS_TIMEOUT_S, officer_profile
 from quorate_operations.pki.store import CertificateStore
 from quorate_proto.v1.cluster_pb2 import NodeStatus, Role

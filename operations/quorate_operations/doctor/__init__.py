@@ -10,7 +10,7 @@ from dataclasses import dataclass, replace
 from functools import partial
 from pathlib import Path
 
-from quorate_office.checkup import Checkup
+from quorate_office.checks.on_demand import Checkup
 from quorate_operations.doctor import server_checks
 from quorate_operations.doctor.backup_checks import check_backups
 from quorate_operations.doctor.cluster_checks import check_cluster, check_sealed, check_web_servers

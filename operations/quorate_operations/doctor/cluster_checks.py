@@ -42,8 +42,8 @@ from quorate_client.transport.diagnosis import (
 from quorate_client.transport.tls import load_tls
 from quorate_common.address import parse_address
 from quorate_common.files.parsing import parse_toml
-from quorate_office.troubles.clocks import CURE, ClockAhead, clock_waits
-from quorate_office.troubles.disk_space import FULL_DISK_BYTES, describe_space, is_low
+from quorate_office.checks.continuous.clocks import CURE, ClockAhead, clock_waits
+from quorate_office.checks.continuous.disk_space import FULL_DISK_BYTES, describe_space, is_low
 from quorate_operations.cluster_folder import WEB_SETTINGS
 from quorate_operations.doctor import config_checks
 from quorate_operations.doctor.config_checks import rejected_officers, revoked_node, revoked_nodes

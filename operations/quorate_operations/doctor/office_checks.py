@@ -3,7 +3,7 @@
 from collections.abc import Iterator
 from pathlib import Path
 
-from quorate_office.checkup import Checkup
+from quorate_office.checks.on_demand import Checkup
 from quorate_operations.doctor.model import Finding, command, note, problem, warning
 
 _MAX_NAMED = 5

@@ -4,7 +4,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 from quorate_client import LocalError, Profile
-from quorate_office.preflight.checks import site_problem
+from quorate_office.checks.before_opening.checks import site_problem
 from quorate_operations import packaged
 from quorate_operations.cluster_folder import SETTINGS, read_web_settings
 from quorate_operations.doctor.config_checks import check_certificates

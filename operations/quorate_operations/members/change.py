@@ -48,7 +48,7 @@ from quorate_operations.pki.issue import issue_node, load_signing_keys
 from quorate_operations.pki.store import NODE_CERTIFICATE, CertificateStore
 from quorate_operations.processes.process_table import lock_holder
 from quorate_operations.provision.plan import METRICS, NodePlan
-from quorate_operations.supervisor.preflight import LOCK_FILE
+from quorate_operations.supervisor.before_start import LOCK_FILE
 from quorate_proto.v1.cluster_pb2 import NodeStatus
 from quorate_proto.v1.members_pb2 import Member
 from quorate_record.formats.definition import Definition

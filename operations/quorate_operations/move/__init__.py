@@ -43,7 +43,7 @@ from quorate_operations.move import new_desk, old_folder
 from quorate_operations.moved import LOCK, Moved
 from quorate_operations.provision import Ports, plan_machines
 from quorate_operations.recovery.recover import Restored, restore
-from quorate_operations.supervisor.preflight import LockHeld, check_owner, file_lock
+from quorate_operations.supervisor.before_start import LockHeld, check_owner, file_lock
 from quorate_operations.workspace import Workspace
 
 SERVER_FOLDER, HOST_LIST, LOG = "server", "hosts.yml", "move.log"

@@ -71,7 +71,7 @@ from quorate_operations.recovery.inspect import (
     summarize_backup,
 )
 from quorate_operations.recovery.sealed import SealedRestore
-from quorate_operations.supervisor.preflight import exclusive_run
+from quorate_operations.supervisor.before_start import exclusive_run
 from quorate_operations.workspace import restored_web_settings
 
 

@@ -31,7 +31,7 @@ from quorate_operations.processes.process_table import (
 )
 from quorate_operations.processes.spawn import GRACE_S, RunFile, handle_signals, wait_first
 from quorate_operations.supervisor.events import Event, Stopping, watch_leader
-from quorate_operations.supervisor.preflight import (
+from quorate_operations.supervisor.before_start import (
     LOCK_FILE,
     check_all_local,
     check_owner,

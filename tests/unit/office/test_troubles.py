@@ -17,12 +17,12 @@ from quorate_client import LocalError
 from quorate_client.survey import merge_views
 from quorate_office.organisation.mail_account import MailAccount, SettingError
 from quorate_office.organisation.settings import FILE_NAME, Organisation
-from quorate_office.troubles import probes
-from quorate_office.troubles.commands import commands_for
-from quorate_office.troubles.debounce import LOOKS, Sightings
-from quorate_office.troubles.disk_space import LOW_DISK_BYTES
-from quorate_office.troubles.history import OWN_FILE, Entry, History
-from quorate_office.troubles.rule import (
+from quorate_office.checks.continuous import probes
+from quorate_office.checks.continuous.commands import commands_for
+from quorate_office.checks.continuous.debounce import LOOKS, Sightings
+from quorate_office.checks.continuous.disk_space import LOW_DISK_BYTES
+from quorate_office.checks.continuous.history import OWN_FILE, Entry, History
+from quorate_office.checks.continuous.rule import (
     CERTIFICATE_ALARM,
     CERTIFICATE_WARNING,
     Facts,
@@ -33,8 +33,8 @@ from quorate_office.troubles.rule import (
     find_troubles,
     is_visible,
 )
-from quorate_office.troubles.settings import AlertSettings, alerts_change, load_alerts
-from quorate_office.troubles.wording import compose_alert, notices
+from quorate_office.checks.continuous.settings import AlertSettings, alerts_change, load_alerts
+from quorate_office.checks.continuous.wording import compose_alert, notices
 from quorate_proto.v1.cluster_pb2 import DiskSpace, LastBackup, NodeStatus
 from support.fakes.views import view
 from support.pages.https import write_certificate

@@ -2,7 +2,7 @@
 
 from quorate_counting import Question
 from quorate_counting.answers import Answer, check
-from quorate_web.server.forms import read_ballot
+from quorate_web.server.ballot_form import read_ballot
 
 ROOF = ("roof", "boats", "jetty")
 

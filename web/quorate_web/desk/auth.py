@@ -22,7 +22,7 @@ from starlette.types import ASGIApp, Receive, Scope, Send
 from quorate_common.system import LINUX
 from quorate_web.desk.manual import manual_files
 from quorate_web.desk.request import LOGIN_PATH, DeskContext, offline_page
-from quorate_web.server.forms import form_value
+from quorate_web.server.ballot_form import form_value
 from quorate_web.server.i18n import lazy
 from quorate_web.server.middleware.rate_limit import Rate
 from quorate_web.server.request import rate_limited, redirect

@@ -11,7 +11,7 @@ from quorate_web.desk.elections import relay_state, turnout
 from quorate_web.desk.mail.mail_state import mailer_for, sender_of
 from quorate_web.desk.meetings import secret_count
 from quorate_web.desk.state import DeskSite
-from quorate_web.desk.troubles import watch_of
+from quorate_web.desk.continuous_checks import watch_of
 
 _HOUR_S = 3600
 

@@ -36,7 +36,7 @@ from quorate_proto.signing.actions import ID_BYTES
 from quorate_web.desk.manual import guide_for
 from quorate_web.desk.refusals import NO_MAJORITY, RETRYABLE, UNKNOWN, action_error, describe_error
 from quorate_web.desk.state import DeskSite, OfficerState, StoredResponse, keep_recent
-from quorate_web.server.forms import FormFields, form_value
+from quorate_web.server.ballot_form import FormFields, form_value
 from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.messages import http_error_text
 from quorate_web.server.request import (

@@ -17,7 +17,7 @@ from quorate_office.organisation.settings import Organisation
 from quorate_office.roll.credentials import CODES_FILE, CodeList, open_codes
 from quorate_office.roll.directory import Directory
 from quorate_office.sharing import State
-from quorate_web.server.forms import FormFields
+from quorate_web.server.ballot_form import FormFields
 from quorate_web.server.rendering import Renderer
 from quorate_web.server.request import Site
 from quorate_web.server.settings import Language, Settings

@@ -5,7 +5,7 @@ from babel.numbers import get_decimal_symbol
 from quorate_client import Client
 from quorate_office.roll import members
 from quorate_web.desk.request import DeskContext
-from quorate_web.server.forms import form_value
+from quorate_web.server.ballot_form import form_value
 
 
 def typed_weight(ctx: DeskContext, client: Client, login: str = "") -> int:

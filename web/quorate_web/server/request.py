@@ -19,7 +19,7 @@ from quorate_office.i18n import LANGUAGES
 from quorate_web.server.attachments import AttachmentCache
 from quorate_web.server.cluster import ClusterClient
 from quorate_web.server.election_cache import ElectionCache
-from quorate_web.server.forms import FormFields, carried, form_value
+from quorate_web.server.ballot_form import FormFields, carried, form_value
 from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.i18n.locales import negotiate_language
 from quorate_web.server.live_meetings import LiveMeetings

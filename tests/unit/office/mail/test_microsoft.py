@@ -14,7 +14,7 @@ import pytest
 from quorate_cli.main import main
 from quorate_client.errors import LocalError
 from quorate_office.folder_backup import backup_files
-from quorate_office.jobs.troubles import Installation, Watch
+from quorate_office.jobs.continuous_checks import Installation, Watch
 from quorate_office.mail import Mailer
 from quorate_office.mail.account import save_account
 from quorate_office.mail.health import MailHealth

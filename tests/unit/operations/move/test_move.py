@@ -18,7 +18,7 @@ from quorate_operations.deploy.machine import Machine
 from quorate_operations.deploy.ssh import Login, login_error
 from quorate_operations.move import lost_backups, new_desk
 from quorate_operations.moved import LOCK, MARK, Moved, check_not_moved
-from quorate_operations.supervisor.preflight import file_lock
+from quorate_operations.supervisor.before_start import file_lock
 from quorate_operations.workspace import Workspace
 
 BARE = Machine("3.11", "amd64", frozenset(), has_desk=False, busy_ports=frozenset({22}))

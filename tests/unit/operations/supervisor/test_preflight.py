@@ -11,7 +11,7 @@ from quorate_client.errors import LocalError
 from quorate_client.profile import Profile
 from quorate_operations.provision import Ports, plan_cluster, plan_machines, provision
 from quorate_operations.supervisor import run_up
-from quorate_operations.supervisor.preflight import check_all_local, check_owner, user_name
+from quorate_operations.supervisor.before_start import check_all_local, check_owner, user_name
 from support.processes.users import NOBODY, folder_for, give, needs_root, rights_of
 
 ELSEWHERE = "198.51.100.1"  # nobody's: RFC 5737

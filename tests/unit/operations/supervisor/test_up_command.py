@@ -33,7 +33,7 @@ from quorate_operations.supervisor.events import (
     Unfit,
     wait_until_ready,
 )
-from quorate_operations.supervisor.preflight import exclusive_run
+from quorate_operations.supervisor.before_start import exclusive_run
 from support.fakes.client_fakes import FakeCluster
 from support.processes.fake_processes import left_over
 from support.processes.users import NOBODY, folder_for, needs_root, rights_of

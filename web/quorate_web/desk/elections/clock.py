@@ -2,7 +2,7 @@
 
 from starlette.responses import Response
 
-from quorate_office.troubles.clocks import ClockAhead, describe_span, ended_early
+from quorate_office.checks.continuous.clocks import ClockAhead, describe_span, ended_early
 from quorate_web.desk.request import DeskContext, desk_page
 from quorate_web.server.request import redirect
 

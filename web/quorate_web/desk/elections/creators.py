@@ -4,7 +4,7 @@ from starlette.responses import Response
 
 from quorate_web.desk.elections.drafts import count_groups
 from quorate_web.desk.request import DeskContext, desk_page
-from quorate_web.server.forms import form_value
+from quorate_web.server.ballot_form import form_value
 from quorate_web.server.request import redirect
 
 

@@ -15,7 +15,7 @@ from quorate_web.desk.elections.elections import ask_to_confirm, show_error, sub
 from quorate_web.desk.fields import FormError, moment_of
 from quorate_web.desk.refusals import describe_error
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
-from quorate_web.server.forms import form_value
+from quorate_web.server.ballot_form import form_value
 from quorate_web.server.i18n import lazy
 from quorate_web.server.request import redirect
 

@@ -16,7 +16,7 @@ from quorate_web.desk.elections.status import read_status
 from quorate_web.desk.fields import FieldError
 from quorate_web.desk.mail.mail_state import mailer_for
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
-from quorate_web.server.forms import form_value
+from quorate_web.server.ballot_form import form_value
 from quorate_web.server.i18n import lazy
 from quorate_web.server.request import redirect
 

@@ -50,13 +50,13 @@ from quorate_web.desk.elections.question_form import details_in
 from quorate_web.desk.elections.stated_rules import stated_rules
 from quorate_web.desk.elections.status import read_status
 from quorate_web.desk.fields import LABELS, FieldError, FormError
-from quorate_web.desk.hosting.preflight import preflight_for
+from quorate_web.desk.hosting.before_opening import preflight_for
 from quorate_web.desk.mail.mail_state import uses_lasting_codes
 from quorate_web.desk.paging import PAGE_SIZE
 from quorate_web.desk.refusals import action_error, describe_error
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
 from quorate_web.desk.settings.organisation import zone_options
-from quorate_web.server.forms import (
+from quorate_web.server.ballot_form import (
     FormFields,
     carried,
     form_value,

@@ -53,7 +53,7 @@ from quorate_web.desk.fields import (
     read_paragraphs,
     written,
 )
-from quorate_web.server.forms import FormFields, form_value
+from quorate_web.server.ballot_form import FormFields, form_value
 from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.i18n.errors import error_text
 

@@ -45,12 +45,12 @@ from quorate_web.desk.elections.relay_state import progress_of, relay_of, truste
 from quorate_web.desk.elections.status import ElectionStatus, read_status
 from quorate_web.desk.elections.turnout_chart import turnout_chart
 from quorate_web.desk.fields import FieldError, FormError, moment_of, written
-from quorate_web.desk.hosting.preflight import preflight_for
+from quorate_web.desk.hosting.before_opening import preflight_for
 from quorate_web.desk.mail.mail_state import sender_of, site_for
 from quorate_web.desk.refusals import describe_error
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
 from quorate_web.desk.sign_in.offer import count_attempts, public_link
-from quorate_web.server.forms import form_value
+from quorate_web.server.ballot_form import form_value
 from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.i18n.errors import error_text
 from quorate_web.server.request import redirect

@@ -7,7 +7,7 @@ from starlette.responses import Response
 from quorate_office.sealed import freezes
 from quorate_proto.v1.office_pb2 import RollFreeze
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
-from quorate_web.server.forms import form_value
+from quorate_web.server.ballot_form import form_value
 from quorate_web.server.request import redirect
 
 

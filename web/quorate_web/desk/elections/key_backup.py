@@ -20,7 +20,7 @@ from quorate_record.trustees.keystore import KeyFile
 from quorate_web.desk.documents import document_response
 from quorate_web.desk.refusals import DeskError
 from quorate_web.desk.request import DeskContext
-from quorate_web.server.forms import form_value
+from quorate_web.server.ballot_form import form_value
 from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.i18n.errors import error_text
 

@@ -30,10 +30,10 @@ from quorate_web.desk.elections.key_backup import (
 )
 from quorate_web.desk.elections.stated_rules import stated_rules
 from quorate_web.desk.fields import FieldError
-from quorate_web.desk.hosting.preflight import preflight_for
+from quorate_web.desk.hosting.before_opening import preflight_for
 from quorate_web.desk.refusals import ACTION_ERRORS, DeskError, describe_error
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
-from quorate_web.server.forms import form_value
+from quorate_web.server.ballot_form import form_value
 from quorate_web.server.i18n import lazy
 from quorate_web.server.i18n.errors import error_text
 from quorate_web.server.request import redirect

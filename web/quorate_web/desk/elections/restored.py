@@ -13,7 +13,7 @@ from quorate_office.elections import repeating, restores
 from quorate_office.sealed import restored
 from quorate_web.desk.fields import FieldError, written
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
-from quorate_web.server.forms import form_value
+from quorate_web.server.ballot_form import form_value
 from quorate_web.server.i18n import lazy
 from quorate_web.server.request import redirect
 

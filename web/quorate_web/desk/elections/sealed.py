@@ -42,11 +42,11 @@ from quorate_web.desk.elections import progress
 from quorate_web.desk.elections.relay_state import progress_of, trustee_page_hash
 from quorate_web.desk.elections.stated_rules import stated_rules
 from quorate_web.desk.fields import FieldError
-from quorate_web.desk.hosting.preflight import preflight_for
+from quorate_web.desk.hosting.before_opening import preflight_for
 from quorate_web.desk.mail.mail_state import site_for
 from quorate_web.desk.refusals import NO_FILE, DeskError
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
-from quorate_web.server.forms import form_value
+from quorate_web.server.ballot_form import form_value
 from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.i18n.errors import error_text
 from quorate_web.server.request import Upload, redirect

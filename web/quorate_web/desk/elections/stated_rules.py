@@ -16,7 +16,7 @@ from quorate_counting.registry import PLURALITY
 from quorate_counting.rules import Headcount
 from quorate_office.election_toml import common_quorum
 from quorate_web.desk.request import DeskContext
-from quorate_web.server.forms import instructions
+from quorate_web.server.ballot_form import instructions
 
 
 class StatedRules(NamedTuple):

@@ -32,7 +32,7 @@ from quorate_web.desk.hosted.passkeys import REFUSED
 from quorate_web.desk.hosted.sign_in import json_text
 from quorate_web.desk.refusals import DeskError, describe_error
 from quorate_web.desk.request import DeskContext, desk_page, offline_page
-from quorate_web.server.forms import form_value
+from quorate_web.server.ballot_form import form_value
 from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.request import redirect
 

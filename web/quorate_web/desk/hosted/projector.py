@@ -14,7 +14,7 @@ from quorate_web.desk.hosted.access import access_of, signed_in
 from quorate_web.desk.meetings.chair import projector_page
 from quorate_web.desk.meetings.meeting_request import back_to, read_meeting
 from quorate_web.desk.request import DeskContext, desk_page, offline_page
-from quorate_web.server.forms import form_value
+from quorate_web.server.ballot_form import form_value
 from quorate_web.server.i18n import lazy
 
 PATH = "/projector"

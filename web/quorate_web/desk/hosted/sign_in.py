@@ -26,7 +26,7 @@ from quorate_web.desk.hosted.passkeys import UNKNOWN, passkey_id
 from quorate_web.desk.manual import GUIDES
 from quorate_web.desk.refusals import NO_MAJORITY, DeskError, describe_error
 from quorate_web.desk.request import DeskContext
-from quorate_web.server.forms import form_value
+from quorate_web.server.ballot_form import form_value
 from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.messages import http_error_text
 from quorate_web.server.middleware.rate_limit import Rate

@@ -2,11 +2,12 @@
 
 from starlette.routing import Route
 
-from quorate_web.desk.hosting import guides, preflight
+from quorate_web.desk.hosting import guides
+from quorate_web.desk.hosting import before_opening
 
 ROUTES = [
-    Route(preflight.PATH, preflight.show),
-    Route(preflight.PATH, preflight.submit, methods=["POST"]),
+    Route(before_opening.PATH, before_opening.show),
+    Route(before_opening.PATH, before_opening.submit, methods=["POST"]),
     Route("/going-public", guides.going_public),
     Route("/off-site-backups", guides.off_site_backups),
 ]

@@ -32,7 +32,7 @@ from quorate_web.desk.mail.mail_state import (
 from quorate_web.desk.paging import CURRENT, PAGE_SIZE, fetch_page
 from quorate_web.desk.refusals import describe_error
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
-from quorate_web.server.forms import form_value
+from quorate_web.server.ballot_form import form_value
 from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.i18n.errors import error_text
 from quorate_web.server.request import redirect

@@ -34,7 +34,7 @@ from quorate_office.publishing import read_publication
 from quorate_office.qr_code import qr_svg
 from quorate_record.formats.charter import Charter
 from quorate_record.formats.meeting_vote import MIN_BALLOTS
-from quorate_web.desk.hosting.preflight import preflight_for
+from quorate_web.desk.hosting.before_opening import preflight_for
 from quorate_web.desk.mail.mail_state import meeting_mail, site_for
 from quorate_web.desk.meetings.meeting_request import (
     back_to,
@@ -53,7 +53,7 @@ from quorate_web.desk.meetings.voters import read_missing, read_paper_takers, re
 from quorate_web.desk.refusals import DeskError, describe_error
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
 from quorate_web.desk.sign_in.offer import count_attempts, public_link
-from quorate_web.server.forms import form_value
+from quorate_web.server.ballot_form import form_value
 from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.i18n.errors import error_text
 from quorate_web.server.request import redirect

@@ -42,7 +42,7 @@ from quorate_web.desk.meetings.meeting_request import (
     show,
 )
 from quorate_web.desk.request import DeskContext
-from quorate_web.server.forms import form_value
+from quorate_web.server.ballot_form import form_value
 from quorate_web.server.i18n.errors import error_text
 
 MAX_TICKED = 2000

@@ -36,7 +36,7 @@ from quorate_web.desk.meetings.meeting_request import (
 )
 from quorate_web.desk.refusals import DeskError, describe_error
 from quorate_web.desk.request import DeskContext, desk_page
-from quorate_web.server.forms import form_value
+from quorate_web.server.ballot_form import form_value
 from quorate_web.server.i18n import lazy
 
 PATH = "/meeting/secret"

@@ -52,7 +52,7 @@ from quorate_web.desk.meetings.meeting_request import (
 from quorate_web.desk.meetings.meetings import WEIGHTED, check_length, read_weighted
 from quorate_web.desk.refusals import describe_error
 from quorate_web.desk.request import DeskContext
-from quorate_web.server.forms import FormFields, form_value
+from quorate_web.server.ballot_form import FormFields, form_value
 from quorate_web.server.i18n import lazy
 from quorate_web.server.i18n.errors import error_text
 

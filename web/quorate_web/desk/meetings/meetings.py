@@ -46,7 +46,7 @@ from quorate_web.desk.meetings.meeting_request import (
     require_confirmed,
 )
 from quorate_web.desk.request import DeskContext, desk_page
-from quorate_web.server.forms import FormFields, form_value
+from quorate_web.server.ballot_form import FormFields, form_value
 from quorate_web.server.i18n import lazy
 from quorate_web.server.i18n.errors import error_text
 from quorate_web.server.request import redirect

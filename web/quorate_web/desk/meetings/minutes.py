@@ -18,7 +18,7 @@ from quorate_web.desk.fields import FieldError
 from quorate_web.desk.meetings.meeting_request import meeting_name, read_meeting, show
 from quorate_web.desk.refusals import describe_error
 from quorate_web.desk.request import DeskContext, desk_page
-from quorate_web.server.forms import form_value
+from quorate_web.server.ballot_form import form_value
 from quorate_web.server.request import redirect
 
 

@@ -27,7 +27,7 @@ from quorate_web.desk.meetings.meeting_request import (
 )
 from quorate_web.desk.portal.proxy_form import filled_from, form_items, read_request
 from quorate_web.desk.request import DeskContext, desk_page
-from quorate_web.server.forms import form_value
+from quorate_web.server.ballot_form import form_value
 from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.i18n.errors import error_text
 

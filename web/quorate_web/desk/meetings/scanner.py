@@ -11,7 +11,7 @@ from starlette.exceptions import HTTPException
 from starlette.responses import JSONResponse, Response
 
 from quorate_web.desk.request import DeskContext, desk_page
-from quorate_web.server.forms import form_value
+from quorate_web.server.ballot_form import form_value
 from quorate_web.server.middleware.security import PERMISSIONS
 
 MAX_FRAME_PIXELS = 1 << 21

@@ -17,7 +17,7 @@ from quorate_web.desk.refusals import describe_error, roll_error
 from quorate_web.desk.request import DeskContext, desk_page
 from quorate_web.desk.state import keep_recent
 from quorate_web.desk.weights import typed_weight
-from quorate_web.server.forms import form_value
+from quorate_web.server.ballot_form import form_value
 from quorate_web.server.i18n import lazy
 from quorate_web.server.request import redirect
 

@@ -12,7 +12,7 @@ from quorate_web.desk.paging import paginate
 from quorate_web.desk.refusals import describe_error, roll_error
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
 from quorate_web.desk.state import DeskSite
-from quorate_web.server.forms import form_value
+from quorate_web.server.ballot_form import form_value
 from quorate_web.server.i18n import lazy
 
 _UNKNOWN = FieldError(

@@ -30,7 +30,7 @@ from quorate_web.desk.refusals import describe_error, roll_error
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
 from quorate_web.desk.sign_in.attempts import link_to, record_link, time_of
 from quorate_web.desk.weights import typed_weight
-from quorate_web.server.forms import form_value
+from quorate_web.server.ballot_form import form_value
 from quorate_web.server.request import redirect
 
 T = TypeVar("T")

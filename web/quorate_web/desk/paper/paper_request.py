@@ -7,7 +7,7 @@ from starlette.responses import Response
 
 from quorate_office.paper import Poll
 from quorate_web.desk.request import DeskContext
-from quorate_web.server.forms import form_value
+from quorate_web.server.ballot_form import form_value
 
 T = TypeVar("T")
 

@@ -7,12 +7,12 @@ from starlette.responses import Response
 
 from quorate_client import LocalError
 from quorate_office.organisation.mail_account import SettingError
-from quorate_office.troubles.settings import AlertSettings, alerts_change, load_alerts
+from quorate_office.checks.continuous.settings import AlertSettings, alerts_change, load_alerts
 from quorate_web.desk.fields import FieldError
 from quorate_web.desk.refusals import describe_error
 from quorate_web.desk.request import DeskContext, desk_page, offline_page
-from quorate_web.desk.troubles import watch_of
-from quorate_web.server.forms import FormFields, form_value
+from quorate_web.desk.continuous_checks import watch_of
+from quorate_web.server.ballot_form import FormFields, form_value
 from quorate_web.server.i18n import Text
 from quorate_web.server.i18n.errors import error_text
 from quorate_web.server.request import redirect

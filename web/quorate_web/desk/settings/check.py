@@ -4,11 +4,11 @@ import asyncio
 
 from starlette.responses import Response
 
-from quorate_office.checkup import check_folder
+from quorate_office.checks.on_demand import check_folder
 from quorate_office.roll.members import RollRefused
 from quorate_web.desk.refusals import roll_error
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
-from quorate_web.server.forms import form_value
+from quorate_web.server.ballot_form import form_value
 from quorate_web.server.i18n.errors import error_text
 
 

@@ -16,7 +16,7 @@ from quorate_web.desk.fields import FieldError
 from quorate_web.desk.refusals import describe_error
 from quorate_web.desk.request import DeskContext, desk_page, offline_page
 from quorate_web.desk.settings import recovery
-from quorate_web.server.forms import FormFields, form_value
+from quorate_web.server.ballot_form import FormFields, form_value
 from quorate_web.server.i18n import lazy
 from quorate_web.server.request import redirect
 

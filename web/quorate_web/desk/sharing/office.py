@@ -10,7 +10,7 @@ from quorate_office.mail import Mailer
 from quorate_web.desk.hosting.guides import installation_of
 from quorate_web.desk.mail.mail_state import MailState
 from quorate_web.desk.request import DeskContext, confirmed, desk_page, offline_page
-from quorate_web.server.forms import form_value
+from quorate_web.server.ballot_form import form_value
 from quorate_web.server.request import redirect
 
 PATH = "/settings/sharing"

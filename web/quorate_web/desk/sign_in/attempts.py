@@ -18,7 +18,7 @@ from quorate_web.desk.account_log import record
 from quorate_web.desk.mail.new_codes import report_on_member
 from quorate_web.desk.paging import paginate
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
-from quorate_web.server.forms import form_value
+from quorate_web.server.ballot_form import form_value
 from quorate_web.server.request import redirect
 
 MAX_FOUND = 20

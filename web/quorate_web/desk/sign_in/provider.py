@@ -15,7 +15,7 @@ from quorate_web.desk.account_log import record
 from quorate_web.desk.fields import FieldError, FormError
 from quorate_web.desk.refusals import describe_error
 from quorate_web.desk.request import DeskContext, confirmed, desk_page, offline_page
-from quorate_web.server.forms import FormFields, form_value
+from quorate_web.server.ballot_form import FormFields, form_value
 from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.i18n.errors import error_text
 from quorate_web.server.request import redirect

@@ -42,7 +42,7 @@ from quorate_proto.signing.confusables import skeleton
 from quorate_proto.signing.encoding import to_base64
 from quorate_proto.v1.election_pb2 import MyElection
 from quorate_web.server import messages
-from quorate_web.server.forms import (
+from quorate_web.server.ballot_form import (
     AnswerError,
     carried,
     close_ranks,

@@ -18,7 +18,7 @@ from quorate_proto.signing.codes import LOOKUP_BYTES, derive_lookup, read_code
 from quorate_proto.signing.confusables import MAX_NAME_BYTES, code_spellings
 from quorate_proto.signing.electorate import ID_BYTES
 from quorate_proto.signing.encoding import from_base64, to_base64
-from quorate_web.server.forms import FormFields, form_value
+from quorate_web.server.ballot_form import FormFields, form_value
 from quorate_web.server.i18n import lazy
 from quorate_web.server.middleware.rate_limit import LOGINS_PER_NAME
 from quorate_web.server.reader import COOKIE as READ_COOKIE

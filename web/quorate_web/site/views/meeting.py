@@ -60,7 +60,7 @@ from quorate_proto.signing.encoding import to_base64
 from quorate_record.meetings import MAX_PROXIES_HELD, VoteDraft, card_name
 from quorate_web.server import messages
 from quorate_web.server.admission import connection_of
-from quorate_web.server.forms import AnswerError, form_value, lay_out
+from quorate_web.server.ballot_form import AnswerError, form_value, lay_out
 from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.live_meetings import Agenda, LiveMeeting, Snapshot
 from quorate_web.server.middleware.security import content_security_policy

@@ -53,7 +53,7 @@ from quorate_proto.v1.election_pb2 import Election, MyElection
 from quorate_proto.v1.sealed_pb2 import CastSealedBallotResponse
 from quorate_web.server import messages
 from quorate_web.server.cluster import ClusterClient
-from quorate_web.server.forms import form_value, is_outdated
+from quorate_web.server.ballot_form import form_value, is_outdated
 from quorate_web.server.reader import holds, read_token_for
 from quorate_web.server.request import RequestContext, cross_origin, page, rate_limited, redirect
 from quorate_web.server.static_files import StaticFile, static_files

@@ -28,13 +28,13 @@ from quorate_office.jobs.runner import Runner
 from quorate_office.mail import Mail, Mailer, describe_reason
 from quorate_office.mail.health import MailHealth
 from quorate_office.mail.replies import Outcome
-from quorate_office.preflight.checks import site_problem
-from quorate_office.troubles import probes
-from quorate_office.troubles.commands import Commands
-from quorate_office.troubles.debounce import LOOK_S, Sightings
-from quorate_office.troubles.disk_space import space_of
-from quorate_office.troubles.history import History, Stage
-from quorate_office.troubles.rule import (
+from quorate_office.checks.before_opening.checks import site_problem
+from quorate_office.checks.continuous import probes
+from quorate_office.checks.continuous.commands import Commands
+from quorate_office.checks.continuous.debounce import LOOK_S, Sightings
+from quorate_office.checks.continuous.disk_space import space_of
+from quorate_office.checks.continuous.history import History, Stage
+from quorate_office.checks.continuous.rule import (
     Facts,
     Key,
     Kind,
@@ -43,8 +43,8 @@ from quorate_office.troubles.rule import (
     find_troubles,
     is_visible,
 )
-from quorate_office.troubles.settings import load_alerts
-from quorate_office.troubles.wording import compose_alert, compose_test
+from quorate_office.checks.continuous.settings import load_alerts
+from quorate_office.checks.continuous.wording import compose_alert, compose_test
 from quorate_proto.v1.cluster_pb2 import NodeStatus
 
 LEASE = "alerts"

@@ -1,4 +1,4 @@
-"""Desk views of the check before opening. `quorate_office.preflight` has the tests."""
+"""Desk views of the check before opening. `quorate_office.checks.before_opening` has the tests."""
 
 import asyncio
 from collections.abc import Mapping, Sequence
@@ -13,14 +13,14 @@ from quorate_client import LocalError
 from quorate_office.elections import practice
 from quorate_office.lan import lan_url
 from quorate_office.organisation.settings import load_password
-from quorate_office.preflight.checks import check_backup, check_mail, check_sign_in, check_site
-from quorate_office.preflight.findings import Finding, Topic
-from quorate_office.preflight.runs import DEADLINE_S, Preflight, Probe
+from quorate_office.checks.before_opening.checks import check_backup, check_mail, check_sign_in, check_site
+from quorate_office.checks.before_opening.findings import Finding, Topic
+from quorate_office.checks.before_opening.runs import DEADLINE_S, Preflight, Probe
 from quorate_office.sign_in import load_provider
 from quorate_web.desk.mail.mail_state import mailer_for, site_for
 from quorate_web.desk.request import DeskContext, offline_page
 from quorate_web.desk.state import DeskSite
-from quorate_web.server.forms import form_value
+from quorate_web.server.ballot_form import form_value
 from quorate_web.server.i18n import Text
 from quorate_web.server.i18n.errors import error_text
 from quorate_web.server.request import redirect

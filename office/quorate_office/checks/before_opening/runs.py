@@ -13,7 +13,7 @@ from typing import NamedTuple
 
 from quorate_client import LocalError, QuorateError
 from quorate_common.messages import Message, message_of
-from quorate_office.preflight.findings import Finding, Topic, failed
+from quorate_office.checks.before_opening.findings import Finding, Topic, failed
 
 DEADLINE_S = 10.0
 MAX_RUNS = 16

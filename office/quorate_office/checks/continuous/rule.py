@@ -11,9 +11,9 @@ from datetime import UTC, datetime, timedelta
 from enum import StrEnum, auto
 from typing import NamedTuple
 
-from quorate_office.troubles.backup_status import BackupStatus
-from quorate_office.troubles.clocks import ClockAhead, clock_waits
-from quorate_office.troubles.disk_space import FULL_DISK_BYTES, is_low
+from quorate_office.checks.continuous.backup_status import BackupStatus
+from quorate_office.checks.continuous.clocks import ClockAhead, clock_waits
+from quorate_office.checks.continuous.disk_space import FULL_DISK_BYTES, is_low
 from quorate_proto.v1.cluster_pb2 import DiskSpace, NodeStatus
 
 CERTIFICATE_WARNING, CERTIFICATE_ALARM = timedelta(days=30), timedelta(days=3)
