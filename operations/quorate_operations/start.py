@@ -31,6 +31,7 @@ from quorate_operations.pki.due import renew_due
 from quorate_operations.processes.process_table import Desk, Service, WebServer
 from quorate_operations.processes.spawn import wait_first
 from quorate_operations.supervisor import run_up, stop_leftovers
+from quorate_operations.supervisor.before_start import LockHeld, check_owner, file_lock
 from quorate_operations.supervisor.events import (
     BackupCopied,
     BackupFailed,
@@ -40,7 +41,6 @@ from quorate_operations.supervisor.events import (
     Ready,
     Unfit,
 )
-from quorate_operations.supervisor.before_start import LockHeld, check_owner, file_lock
 from quorate_operations.workspace import Workspace
 
 POLL_S = 0.2

@@ -19,17 +19,17 @@ from quorate_client import Client, LocalError, Profile
 from quorate_client.pool import POOL
 from quorate_node.cluster import peers
 from quorate_office import sharing
-from quorate_office.jobs import continuous_checks
-from quorate_office.organisation.mail_account import MailAccount
-from quorate_office.organisation.settings import Organisation
 from quorate_office.checks.continuous import probes, rule
 from quorate_office.checks.continuous.debounce import LOOKS
 from quorate_office.checks.continuous.settings import alerts_change
+from quorate_office.jobs import continuous_checks
+from quorate_office.organisation.mail_account import MailAccount
+from quorate_office.organisation.settings import Organisation
 from quorate_web.desk.app import make_desk
 from quorate_web.desk.auth import DeskSecret
+from quorate_web.desk.continuous_checks import watch_of
 from quorate_web.desk.mail.mail_state import mailer_for
 from quorate_web.desk.state import DeskSite
-from quorate_web.desk.continuous_checks import watch_of
 from quorate_web.server.cluster import ClusterClient
 from quorate_web.server.rendering import Renderer
 from quorate_web.server.settings import Settings
@@ -71,7 +71,9 @@ def outage(cluster, monkeypatch):
         stack = ExitStack()
         stack.callback(cluster.wait_ready)
         stack.callback(cluster.start, "n1")
-        stack.enter_context(monkeypatch.context()).setattr(continuous_checks, "STATUS_TIMEOUT_S", 0.05)
+        stack.enter_context(monkeypatch.context()).setattr(
+            continuous_checks, "STATUS_TIMEOUT_S", 0.05
+        )
         cluster.kill("n1")
         return stack
 

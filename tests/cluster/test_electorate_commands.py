@@ -19,9 +19,8 @@ from quorate_client import (
     Unauthenticated,
     VoterKey,
 )
+from quorate_office import folder_backup, sharing
 from quorate_office.checks import on_demand
-from quorate_office import folder_backup
-from quorate_office import sharing
 from quorate_office.election_toml import read_election_file
 from quorate_office.elections import drafting, manage
 from quorate_office.jobs.keys import KeySweeper

@@ -79,7 +79,7 @@ def test_a_search_pages_through_those_who_are_present_or_absent(members):
 
 def test_a_scan_finds_its_member_also_through_another_keyboard_layout(directory, members):
     jo = members.find("30")
-    letter = directory.letters[jo.login_id]
+    letter = directory.codes[jo.login_id]
     link = personal_link("https://vote.example.org", letter)
     german = str.maketrans(":/=#&?-", "Ö-´§/_ß")  # noqa: RUF001 - what those keys type there
     for text in (link, door_code(jo.number)):
@@ -87,6 +87,6 @@ def test_a_scan_finds_its_member_also_through_another_keyboard_layout(directory,
             assert is_scanned(typed)
             assert members.scanned(typed) == jo
     assert members.scanned(format_code(letter.code).lower()) == jo
-    assert members.scanned(directory.letters["Gus"].code) is None
+    assert members.scanned(directory.codes["Gus"].code) is None
     assert members.scanned(door_code(10**19)) is None
     assert not is_scanned("Jö Park")

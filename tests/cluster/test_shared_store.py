@@ -486,7 +486,7 @@ def test_after_a_rollback_the_officer_chooses_once(cluster, client, a, b, own):
     assert sharing.choose_copy(a, own=own).state == sharing.State.CURRENT
     assert sharing.catch_up(b).state == sharing.State.CURRENT
     assert content(a) == content(b) == content(fresh)
-    assert Directory(client, open_codes(b / "letters.csv")).letters[login].code == valid
+    assert Directory(client, open_codes(b / "letters.csv")).codes[login].code == valid
     assert "openings" in dict(content(fresh)), "a key's recorded input outlives either choice"
     assert {
         each: require_secret(open_codes(b / "letters.csv"), each) for each in secrets

@@ -13,13 +13,13 @@ from quorate_cli.options.prompts import ask_secret, in_terminal, read_line
 from quorate_cli.output import console
 from quorate_client.files.io import read_file
 from quorate_common.commands import command_output
+from quorate_office.checks.continuous.settings import alerts_change, load_alerts
 from quorate_office.mail.account import save_account
 from quorate_office.mail.microsoft import sign_in_of
 from quorate_office.mail.providers import keeps_sent_mail
 from quorate_office.organisation.mail_account import check_line
 from quorate_office.organisation.microsoft_account import Cloud, load_cloud, save_cloud
 from quorate_office.organisation.settings import MAX_LOGO_BYTES, Organisation, load_password
-from quorate_office.checks.continuous.settings import alerts_change, load_alerts
 
 app = typer.Typer(help="Set your organisation's name, voting site and mail account once.")
 

@@ -27,9 +27,9 @@ from quorate_client import (
 )
 from quorate_client.validation import format_duration
 from quorate_common.system import WINDOWS
-from quorate_office.sealed.signers import SigningNodes
 from quorate_office.checks.continuous.backup_status import BackupStatus, OffSiteStatus
 from quorate_office.checks.continuous.disk_space import describe_space, is_low
+from quorate_office.sealed.signers import SigningNodes
 from quorate_operations import packaged
 from quorate_operations.members.change import signing_nodes
 from quorate_operations.pki.inventory import RENEWAL_WINDOW

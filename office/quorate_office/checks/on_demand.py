@@ -249,7 +249,7 @@ def _is_foreign(directory: Directory) -> bool:
         WHERE list = ? AND voter IS NOT NULL LIMIT 1"""
     tables = ("codes", "intents")
     is_shared = any(directory.store.query(sql.format(it), (directory.list,)) for it in tables)
-    return not is_shared and directory.letters.rows.has_rows() and directory.counts().total > 0
+    return not is_shared and directory.codes.rows.has_rows() and directory.counts().total > 0
 
 
 def _is_stale(directory: Directory) -> bool:

@@ -24,10 +24,6 @@ from quorate_client import LocalError, Profile, QuorateError
 from quorate_client.pool import POOL
 from quorate_common.messages import Message, message_of
 from quorate_office import sharing
-from quorate_office.jobs.runner import Runner
-from quorate_office.mail import Mail, Mailer, describe_reason
-from quorate_office.mail.health import MailHealth
-from quorate_office.mail.replies import Outcome
 from quorate_office.checks.before_opening.checks import site_problem
 from quorate_office.checks.continuous import probes
 from quorate_office.checks.continuous.commands import Commands
@@ -45,6 +41,10 @@ from quorate_office.checks.continuous.rule import (
 )
 from quorate_office.checks.continuous.settings import load_alerts
 from quorate_office.checks.continuous.wording import compose_alert, compose_test
+from quorate_office.jobs.runner import Runner
+from quorate_office.mail import Mail, Mailer, describe_reason
+from quorate_office.mail.health import MailHealth
+from quorate_office.mail.replies import Outcome
 from quorate_proto.v1.cluster_pb2 import NodeStatus
 
 LEASE = "alerts"

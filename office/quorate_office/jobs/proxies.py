@@ -55,7 +55,7 @@ def _tell(directory: Directory, mailer: Mailer, meeting: Meeting, request: Reque
     members, due = MeetingMembers(directory, meeting.terms, guests=True), float(NOT_SENT)
     member = members.get(request.member)
     if member and member.email and mailer.has_account(meeting.terms.groups):
-        language = language_of(directory.letters, request.login) or mailer.organisation.language
+        language = language_of(directory.codes, request.login) or mailer.organisation.language
         gettext, title = translations(language).gettext, one_line(meeting.terms.title)
         holders = (each.holder for each in meeting.proxies if each.member == request.member)
         holder = next((it.display_name for it in map(members.get, holders) if it), "")

@@ -64,7 +64,7 @@ class AddressBook:
 
     def language(self, letter: Letter) -> str:
         """Return a voter's own language, or ""."""
-        return language_of(self.directory.letters, letter.name)
+        return language_of(self.directory.codes, letter.name)
 
     def with_address(self, hashed: int | None) -> list[tuple[str, str]]:
         """Return the login ids and names of the present and former members, by `address_hash`."""

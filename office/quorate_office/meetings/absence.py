@@ -168,7 +168,7 @@ def accept(  # noqa: PLR0913 - a request, and the decision
             return now.accepted(given.card)
         return now._replace(state="waiting" if now.stands else now.state, card=given.card)
 
-    with directory.letters.locked():
+    with directory.codes.locked():
         if (member := members.get(number)) is None or (request := as_seen()) is None:
             raise _changed()
         replace = request.state == "waiting"

@@ -55,7 +55,7 @@ def set_attendance(directory: Directory, meeting: str, number: int, *, present: 
 def check_in_scanned(directory: Directory, meeting: str, text: str) -> Movement:
     """Check in the member whose QR code has this text. Raises LocalError if there is none."""
     found = directory.client.get_meeting(meeting)
-    follow_members(directory.client, directory.letters, found)
+    follow_members(directory.client, directory.codes, found)
     if (member := MeetingMembers(directory, found.terms, guests=True).scanned(text)) is None:
         raise local_error(
             "this code belongs to no member of the meeting, or is from another invitation; search "
@@ -97,7 +97,7 @@ def _on_leaving(before: Meeting, names: Mapping[int, str], number: int) -> Itera
 
 def valid_letter(directory: Directory, meeting: Meeting, member: Member) -> Letter:
     """Return the entry for a member's link. Raises LocalError unless its code is accepted."""
-    client, codes = directory.client, directory.letters
+    client, codes = directory.client, directory.codes
     require_entry(directory, meeting, member)
     if electorate := Electorate.of(client, codes, meeting.name):
         letters = electorate.letters([member.login_id])
@@ -171,8 +171,8 @@ def give_proxy_to_guest(
     """Like `give_proxy`, for the guest of this name. A new one stays only if the proxy is given."""
     _require_member(member)
     found = directory.client.get_meeting(meeting)
-    follow_members(directory.client, directory.letters, found)
-    with directory.letters.locked():
+    follow_members(directory.client, directory.codes, found)
+    with directory.codes.locked():
         is_new = find_guest(directory, found, name) is None
         guest = add_guest(directory, found, name)
         try:

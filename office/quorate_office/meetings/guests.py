@@ -37,7 +37,7 @@ def add_guest(directory: Directory, meeting: Meeting, name: str) -> Member:
     """Return the guest of this name, who is added if there is none. Raises LocalError."""
     name, electorate = tidy(name), meeting.terms.meeting_id
     _check(directory, meeting, name)
-    with directory.letters.locked():  # or a double click would add two
+    with directory.codes.locked():  # or a double click would add two
         if known := find_guest(directory, meeting, name):
             return known
         if len(guests_of(directory.client, electorate)) >= MAX_GUESTS:
@@ -45,7 +45,7 @@ def add_guest(directory: Directory, meeting: Meeting, name: str) -> Member:
             raise local_error(text, code="guests-full", most=MAX_GUESTS)
         number = FIRST_NUMBER + randbelow(END_OF_NUMBERS - FIRST_NUMBER)
         login, salt = guest_name(number), token_bytes(SALT_BYTES)
-        code = derive_code(require_secret(directory.letters, electorate, meeting.name), salt, 1)
+        code = derive_code(require_secret(directory.codes, electorate, meeting.name), salt, 1)
         keys = public_keys(login, code, directory.head.cluster)
         change = RollChange(Add(number, GUEST, 1, *keys, hash_name(login, number, salt)), login)
         details = VoterDetails(

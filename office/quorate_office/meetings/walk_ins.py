@@ -39,7 +39,7 @@ def look_alikes(directory: Directory, name: str, member_number: str = "") -> lis
 def _removed_look_alikes(directory: Directory, new: WalkIn) -> list[Member]:
     """Like `look_alikes`, for removed members. None if the walk-in is known to be one of them."""
     same = directory.similar(new.name, "", new.member_number)
-    removed = [directory.letters[each.login_id] for each in same if not each.voter]
+    removed = [directory.codes[each.login_id] for each in same if not each.voter]
     entry = Entry(0, tidy(new.name), new.group, new.weight, member_number=tidy(new.member_number))
     if Matcher([entry], known_people((), removed)).found:
         return []
@@ -75,7 +75,7 @@ def add_walk_in(
     if new.group not in meeting.terms.groups:
         text = "choose one of the meeting's groups"
         raise MemberError(Message(text, code="door-group"), "group")
-    client, letters = directory.client, directory.letters
+    client, letters = directory.client, directory.codes
     with letters.locked():
         now = Directory(client, letters, shows_addresses=directory.shows_addresses)
         alike = look_alikes(now, new.name, new.member_number) + _removed_look_alikes(now, new)

@@ -78,26 +78,26 @@ class Directory:
     shows_addresses = True
 
     def __init__(
-        self, client: Client, letters: CodeList | None, *, shows_addresses: bool = True
+        self, client: Client, codes: CodeList | None, *, shows_addresses: bool = True
     ) -> None:
         self.client, self.shows_addresses = client, shows_addresses
-        self.letters = CodeList(Path(os.devnull), live=True) if letters is None else letters
-        settle_if_idle(client, self.letters)
+        self.codes = CodeList(Path(os.devnull), live=True) if codes is None else codes
+        settle_if_idle(client, self.codes)
         self.head = client.get_roll_head()
-        self.store, self.list = self.letters.store, self.letters.rows.name
-        RollCopy(client, self.letters.rows, self.head).catch_up()
+        self.store, self.list = self.codes.store, self.codes.rows.name
+        RollCopy(client, self.codes.rows, self.head).catch_up()
 
     @classmethod
-    def offline(cls, client: Client, letters: CodeList) -> Self:
+    def offline(cls, client: Client, codes: CodeList) -> Self:
         """Return the members as the store last saw them, without asking the cluster."""
         directory = cls.__new__(cls)
-        directory.client, directory.letters, directory.head = client, letters, GetRollHeadResponse()
-        directory.store, directory.list = letters.store, letters.rows.name
+        directory.client, directory.codes, directory.head = client, codes, GetRollHeadResponse()
+        directory.store, directory.list = codes.store, codes.rows.name
         return directory
 
     def rebuild(self) -> None:
         """Make the copy of the roll again from nothing."""
-        RollCopy(self.client, self.letters.rows, self.client.get_roll_head()).rebuild()
+        RollCopy(self.client, self.codes.rows, self.client.get_roll_head()).rebuild()
 
     def counts(self, groups: Collection[str] | None = None) -> Counts:
         """Count the members of some groups, or of all."""
@@ -175,7 +175,7 @@ class Directory:
         sql = f"""SELECT login FROM members INDEXED BY members_former
             WHERE list = ? AND voter IS NULL{where} ORDER BY sort_key, login LIMIT ?"""
         rows = self.store.query(sql, (self.list, *values, limit))
-        return [letter for (login,) in rows if (letter := self.letters.rows.get(login))]
+        return [letter for (login,) in rows if (letter := self.codes.rows.get(login))]
 
     def near(self, name: str, *, limit: int = 200) -> tuple[list[Member], list[Letter]]:
         """Return present and former members who have a part of this name, to compare it with."""

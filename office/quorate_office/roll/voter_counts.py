@@ -33,4 +33,4 @@ def list_scale(directory: Directory) -> Scale:
     """Return the scale of the member list's shares, with their total as it is now."""
     counts = directory.count_signed(unsigned_too=True)
     groups = {group for group, _ in counts} - {sample_members.GROUP}
-    return share_settings(directory.letters).scale(weights_in(counts, groups))
+    return share_settings(directory.codes).scale(weights_in(counts, groups))

@@ -126,7 +126,7 @@ def dismiss_attempts(codes: CodeList, ids: Iterable[str] | None = None) -> None:
 
 def suggestions(directory: Directory, attempt: Attempt) -> list[Member]:
     """Return the members whose account this may be, the likeliest first."""
-    logins = [attempt.login, *logins_with(directory.letters, attempt.account, attempt.address)]
+    logins = [attempt.login, *logins_with(directory.codes, attempt.account, attempt.address)]
     similar = directory.similar(attempt.name or attempt.account, attempt.address, attempt.account)
     logins += [each.login_id for each in similar]
     found = {login: member for login in logins if (member := directory.get(login))}

@@ -30,7 +30,6 @@ from quorate_operations.processes.process_table import (
     web_servers,
 )
 from quorate_operations.processes.spawn import GRACE_S, RunFile, handle_signals, wait_first
-from quorate_operations.supervisor.events import Event, Stopping, watch_leader
 from quorate_operations.supervisor.before_start import (
     LOCK_FILE,
     check_all_local,
@@ -39,6 +38,7 @@ from quorate_operations.supervisor.before_start import (
     supervisor_lock,
     user_name,
 )
+from quorate_operations.supervisor.events import Event, Stopping, watch_leader
 from quorate_operations.supervisor.run import (
     Command,
     Supervisor,

@@ -25,9 +25,9 @@ from quorate_operations.processes.process_table import (
     running_nodes,
 )
 from quorate_operations.processes.spawn import last_line, open_log
+from quorate_operations.supervisor.before_start import LOCK_FILE, check_all_local, check_owner
 from quorate_operations.supervisor.detach import UP_LOG
 from quorate_operations.supervisor.events import Event, Unfit
-from quorate_operations.supervisor.before_start import LOCK_FILE, check_all_local, check_owner
 from quorate_operations.supervisor.run import LOGS, MAX_BACKOFF_S, Supervisor
 
 _REQUEST = "start-requested"

@@ -1,8 +1,8 @@
-"""Keep a small data folder as a version leaves it, for `test_kept_folders.py` to read for ever.
+r"""Keep a small data folder as a version leaves it, for `test_kept_folders.py` to read for ever.
 
 Before the format is raised, keep one of the format before:
 
-    PYTHONPATH=tests .venv/bin/python -m support.nodes.keep_folder COMMIT \\
+    PYTHONPATH=tests .venv/bin/python -m support.nodes.keep_folder COMMIT \
         tests/unit/replication/kept/NAME
 """
 

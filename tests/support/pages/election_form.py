@@ -2,7 +2,7 @@
 
 import re
 
-from quorate_web.server.ballot_form import FormFields
+from quorate_web.server.form import FormFields
 
 
 def shown(page: str) -> FormFields:

@@ -15,8 +15,6 @@ import pytest
 from quorate_cli.main import main
 from quorate_client import LocalError
 from quorate_client.survey import merge_views
-from quorate_office.organisation.mail_account import MailAccount, SettingError
-from quorate_office.organisation.settings import FILE_NAME, Organisation
 from quorate_office.checks.continuous import probes
 from quorate_office.checks.continuous.commands import commands_for
 from quorate_office.checks.continuous.debounce import LOOKS, Sightings
@@ -35,6 +33,8 @@ from quorate_office.checks.continuous.rule import (
 )
 from quorate_office.checks.continuous.settings import AlertSettings, alerts_change, load_alerts
 from quorate_office.checks.continuous.wording import compose_alert, notices
+from quorate_office.organisation.mail_account import MailAccount, SettingError
+from quorate_office.organisation.settings import FILE_NAME, Organisation
 from quorate_proto.v1.cluster_pb2 import DiskSpace, LastBackup, NodeStatus
 from support.fakes.views import view
 from support.pages.https import write_certificate

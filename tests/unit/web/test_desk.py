@@ -338,10 +338,12 @@ def test_a_new_question_gets_an_id_that_no_other_has() -> None:
 
 def test_a_time_that_daylight_saving_skips_is_refused() -> None:
     with pytest.raises(FormError):
-        election_form.moment_of("ends", "2030-03-31T02:30", "Europe/Berlin")
-    assert election_form.moment_of("ends", "2030-03-31T03:30", "Europe/Berlin").endswith("+02:00")
+        election_form.read_timestamp("ends", "2030-03-31T02:30", "Europe/Berlin")
+    assert election_form.read_timestamp("ends", "2030-03-31T03:30", "Europe/Berlin").endswith(
+        "+02:00"
+    )
     with pytest.raises(FormError):
-        election_form.moment_of("ends", "2030-03-31T03:30", "Europe/Nowhere")
+        election_form.read_timestamp("ends", "2030-03-31T03:30", "Europe/Nowhere")
 
 
 @pytest.mark.long

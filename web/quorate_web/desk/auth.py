@@ -22,7 +22,6 @@ from starlette.types import ASGIApp, Receive, Scope, Send
 from quorate_common.system import LINUX
 from quorate_web.desk.manual import manual_files
 from quorate_web.desk.request import LOGIN_PATH, DeskContext, offline_page
-from quorate_web.server.ballot_form import form_value
 from quorate_web.server.i18n import lazy
 from quorate_web.server.middleware.rate_limit import Rate
 from quorate_web.server.request import rate_limited, redirect
@@ -121,7 +120,7 @@ async def log_in(ctx: DeskContext) -> Response:
     key: DeskSecret = ctx.request.app.state.key
     if not ctx.allows(_LOGIN_RATE):
         return rate_limited(ctx)
-    if not key.matches_secret(form_value(ctx.filled, "secret")):
+    if not key.matches_secret(ctx.form.value("secret")):
         return ctx.render_desk(
             "login.html", 403, error=lazy("That is not the link in your terminal.")
         )

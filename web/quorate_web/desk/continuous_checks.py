@@ -7,12 +7,12 @@ from typing import NamedTuple
 from zoneinfo import ZoneInfo
 
 from quorate_client import LocalError, QuorateError
-from quorate_office.jobs.continuous_checks import Installation, Watch
-from quorate_office.mail.health import MailHealth
 from quorate_office.checks.continuous.commands import Commands, commands_for
 from quorate_office.checks.continuous.rule import Trouble
 from quorate_office.checks.continuous.settings import load_alerts
 from quorate_office.checks.continuous.wording import Notice, notices
+from quorate_office.jobs.continuous_checks import Installation, Watch
+from quorate_office.mail.health import MailHealth
 from quorate_web.desk.hosting.guides import installation_of, quoted_program
 from quorate_web.desk.mail.mail_state import mailer_for
 from quorate_web.desk.request import DeskContext

@@ -8,6 +8,7 @@ from zoneinfo import ZoneInfo
 
 from quorate_client.validation import from_microseconds
 from quorate_counting.definition import MAX_TIME_US
+from quorate_web.server.form import Form
 from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.i18n.locales import to_zone
 
@@ -91,6 +92,29 @@ class FormError(Exception):
         self.errors = errors
 
 
+class DeskForm(Form):
+    """A form of the desk. Its readers of numbers and times raise FormError for their field."""
+
+    def lines(self, name: str) -> list[str]:
+        """Return the entries of a text area that has one on each line."""
+        return read_lines(self.value(name))
+
+    def paragraphs(self, name: str) -> str:
+        """Return the text of a text area, with the line ends that a file would have."""
+        return read_paragraphs(self.value(name))
+
+    def number(self, name: str, default: int | None = None) -> int:
+        """Return a whole number. An empty field gives `default`, or an error if there is none."""
+        text = self.text(name)
+        if not text and default is not None:
+            return default
+        return read_number(name, text)
+
+    def timestamp(self, name: str, zone: str) -> datetime:
+        """Return the date and time of a field, read in a time zone."""
+        return datetime.fromisoformat(read_timestamp(name, self.value(name), zone))
+
+
 def read_lines(text: str) -> list[str]:
     """Return the entries of a list that has one on each line."""
     return [line.strip() for line in text.splitlines() if line.strip()]
@@ -108,7 +132,7 @@ def read_number(field: str, text: str) -> int:
     return int(text)
 
 
-def moment_of(field: str, text: str, zone: str) -> str:
+def read_timestamp(field: str, text: str, zone: str) -> str:
     """Return a time in ISO 8601. Raises FormError, also for a time that daylight saving skips."""
     try:
         there = datetime.fromisoformat(text).replace(tzinfo=ZoneInfo(zone))

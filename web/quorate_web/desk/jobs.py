@@ -7,11 +7,11 @@ from functools import partial
 from quorate_office import sharing
 from quorate_office.jobs import code_list, keys, paper, proxies
 from quorate_office.sign_in.attempts import forget_old_attempts
+from quorate_web.desk.continuous_checks import watch_of
 from quorate_web.desk.elections import relay_state, turnout
 from quorate_web.desk.mail.mail_state import mailer_for, sender_of
 from quorate_web.desk.meetings import secret_count
 from quorate_web.desk.state import DeskSite
-from quorate_web.desk.continuous_checks import watch_of
 
 _HOUR_S = 3600
 
@@ -23,7 +23,7 @@ def running(desk: DeskSite) -> Generator[None]:
     with sharing.following(desk.folder, desk.settings.cluster, site), closing(desk.state.jobs):
         desk.state.jobs.compete(desk.folder, lambda: not mailer_for(desk).lacks_login())
         sender_of(desk).schedule()
-        code_list.schedule(desk.state.jobs, desk.letters, desk.connect)
+        code_list.schedule(desk.state.jobs, desk.codes_file, desk.connect)
         relay_state.schedule(desk)
         keys.schedule(desk.state.jobs, desk.folder, desk.connect)
         turnout.schedule(desk)

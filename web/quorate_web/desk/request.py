@@ -33,12 +33,14 @@ from quorate_office.i18n import DESK_LANGUAGES, SOURCE_LANGUAGE, translations
 from quorate_office.lan import lan_url
 from quorate_office.roll.directory import Directory
 from quorate_proto.signing.actions import ID_BYTES
+from quorate_web.desk.fields import DeskForm
 from quorate_web.desk.manual import guide_for
 from quorate_web.desk.refusals import NO_MAJORITY, RETRYABLE, UNKNOWN, action_error, describe_error
 from quorate_web.desk.state import DeskSite, OfficerState, StoredResponse, keep_recent
-from quorate_web.server.ballot_form import FormFields, form_value
+from quorate_web.server.form import FormFields, form_value
 from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.messages import http_error_text
+from quorate_web.server.page import Page
 from quorate_web.server.request import (
     Endpoint,
     RequestContext,
@@ -47,6 +49,7 @@ from quorate_web.server.request import (
     redirect,
     service_unavailable,
 )
+from quorate_web.server.session import Session
 from quorate_web.server.settings import Language
 
 T = TypeVar("T")
@@ -97,6 +100,11 @@ class DeskContext(RequestContext):
     def desk(self) -> DeskSite:
         """The state that all desk requests share."""
         return cast("DeskSite", self.site)
+
+    @property
+    def form(self) -> DeskForm:
+        """The submitted form. It is empty for a GET."""
+        return DeskForm(self.filled)
 
     @property
     def officer(self) -> str:
@@ -168,6 +176,13 @@ class DeskContext(RequestContext):
         """The idempotency key of this form's action. The same form gives the same key."""
         written = repr([(name, self.filled[name]) for name in sorted(self.filled)])
         return sha256(f"{self.request.url.path}\0{written}".encode()).digest()[:ID_BYTES]
+
+    def render_page(
+        self, page: Page, status: int = 200, *, session: Session | None = None
+    ) -> Response:
+        """Respond with a page in the desk's layout."""
+        del session  # No voter logs in at the desk.
+        return self.render_desk(page.template.removeprefix("desk/"), status, **page.variables())
 
     def render_desk(self, template: str, status: int = 200, **variables: object) -> Response:
         """Respond with a desk template, whose forms get a new id.
@@ -333,4 +348,4 @@ async def http_error(request: Request, error: Exception) -> Response:
 
 def confirmed(ctx: DeskContext) -> bool:
     """Return whether the confirmation box is ticked."""
-    return bool(form_value(ctx.filled, "sure"))
+    return ctx.form.is_set("sure")

@@ -17,7 +17,7 @@ from quorate_office.organisation.settings import Organisation
 from quorate_office.roll.credentials import CODES_FILE, CodeList, open_codes
 from quorate_office.roll.directory import Directory
 from quorate_office.sharing import State
-from quorate_web.server.ballot_form import FormFields
+from quorate_web.server.form import FormFields
 from quorate_web.server.rendering import Renderer
 from quorate_web.server.request import Site
 from quorate_web.server.settings import Language, Settings
@@ -136,13 +136,13 @@ class DeskSite(Site):
         """Ignore voter sessions. Cookies have no port, so a local voting site's arrives too."""
 
     @property
-    def letters(self) -> Path:
+    def codes_file(self) -> Path:
         """The file with the voters' codes."""
         return self.folder / CODES_FILE
 
     def codes(self) -> CodeList:
         """Open the code list. Call it in a thread: it may have a changed file to take up."""
-        return open_codes(self.letters, background=True)
+        return open_codes(self.codes_file, background=True)
 
     async def members(self, work: Callable[[Directory], T]) -> T:
         """Like `run`, with the members as they are now."""

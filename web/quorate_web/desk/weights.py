@@ -5,10 +5,9 @@ from babel.numbers import get_decimal_symbol
 from quorate_client import Client
 from quorate_office.roll import members
 from quorate_web.desk.request import DeskContext
-from quorate_web.server.ballot_form import form_value
 
 
 def typed_weight(ctx: DeskContext, client: Client, login: str = "") -> int:
     """Return the weight in a form's `weight_field`, in a thread. Raises MemberError."""
-    text, mark = form_value(ctx.filled, "weight"), get_decimal_symbol(ctx.language)
+    text, mark = ctx.form.value("weight"), get_decimal_symbol(ctx.language)
     return members.read_weight(client, ctx.desk.codes(), text, page_mark=mark, login=login)

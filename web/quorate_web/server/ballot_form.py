@@ -16,16 +16,8 @@ from quorate_counting.answers import Answer, check
 from quorate_counting.definition import Definition
 from quorate_counting.paper import display_order, named_choices, offered
 from quorate_counting.questions import ABSTAIN, YES_NO_GRADES
+from quorate_web.server.form import FormFields, form_value
 from quorate_web.server.i18n import Text, lazy
-
-FormFields = Mapping[str, list[str]]
-"""The values of each form field, in the order of the page."""
-
-
-def form_value(filled: FormFields, name: str) -> str:
-    """Return a field's first value, or ""."""
-    return next(iter(filled.get(name, ())), "")
-
 
 Withdrawn = Mapping[str, Collection[int]]
 """By question id, the candidates who have withdrawn."""

@@ -63,15 +63,19 @@ class Renderer:
             of: Localizer(of, zone) for of in LANGUAGES
         }
         self._settings = settings
-        self._environment: dict[Language, jinja2.Environment] = {}
+        self._environments: dict[Language, jinja2.Environment] = {}
 
     def render(self, template: str, language: Language, variables: Mapping[str, object]) -> str:
         """Render a template with these variables."""
-        if language not in self._environment:
-            made = _environment(self.localizers[language], self._settings, self.hidden)
-            made.globals["logo_url"] = f"/looks/logo?{self.logo_query}"
-            self._environment[language] = made
-        return self._environment[language].get_template(template).render(variables)
+        return self.environment(language).get_template(template).render(variables)
+
+    def environment(self, language: Language) -> jinja2.Environment:
+        """Return the environment of a language. The first call makes it."""
+        if language not in self._environments:
+            environment = _environment(self.localizers[language], self._settings, self.hidden)
+            environment.globals["logo_url"] = f"/looks/logo?{self.logo_query}"
+            self._environments[language] = environment
+        return self._environments[language]
 
 
 class _Environment(jinja2.Environment):

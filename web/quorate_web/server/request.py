@@ -17,14 +17,16 @@ from quorate_client import InvalidRequest, NotFound, QuorateError, Unauthenticat
 from quorate_common.address import client_network
 from quorate_office.i18n import LANGUAGES
 from quorate_web.server.attachments import AttachmentCache
+from quorate_web.server.ballot_form import carried
 from quorate_web.server.cluster import ClusterClient
 from quorate_web.server.election_cache import ElectionCache
-from quorate_web.server.ballot_form import FormFields, carried, form_value
+from quorate_web.server.form import Form, FormFields
 from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.i18n.locales import negotiate_language
 from quorate_web.server.live_meetings import LiveMeetings
 from quorate_web.server.middleware.rate_limit import Rate, RateLimiter
 from quorate_web.server.middleware.security import MAX_BODY_BYTES, cors_headers
+from quorate_web.server.page import Page
 from quorate_web.server.reader import COOKIE as READ_COOKIE
 from quorate_web.server.reader import Reader, reading_as
 from quorate_web.server.rendering import Renderer
@@ -159,6 +161,11 @@ class RequestContext:
         self.language: Language = negotiate_language(*self._wanted_languages, offered)
 
     @property
+    def form(self) -> Form:
+        """The submitted form. It is empty for a GET."""
+        return Form(self.filled)
+
+    @property
     def client(self) -> ClusterClient:
         """The cluster client."""
         return self.site.client
@@ -204,6 +211,12 @@ class RequestContext:
         """Return a query parameter, or ""."""
         return self._query.get(name, "")
 
+    def render_page(
+        self, page: Page, status: int = 200, *, session: Session | None = None
+    ) -> Response:
+        """Respond with a page. Pass `session` if this response logs a voter in."""
+        return self.render(page.template, status, session=session, **page.variables())
+
     def render(
         self,
         template: str,
@@ -241,7 +254,7 @@ class RequestContext:
         if session is not None:
             self.store_session(response, session)
         if "code" in self.filled:
-            self.handover.mark_used(response, form_value(self.filled, "shown"))
+            self.handover.mark_used(response, self.form.value("shown"))
         return response
 
     def html_response(self, page: str, status: int) -> Response:
@@ -305,23 +318,21 @@ class RequestContext:
 
     def is_form_of(self, session: Session) -> bool:
         """Return whether the form may be used under this login."""
-        return form_value(self.filled, "owner") in {"", owner_tag(session.voter)}
+        return self.form.value("owner") in {"", owner_tag(session.voter)}
 
     def refuse_earlier_form(self) -> Response | None:
         """Answer a form that an earlier user of the browser has left behind; None for any other."""
-        shown, session = form_value(self.filled, "shown"), self.session
+        shown, session = self.form.value("shown"), self.session
         if "signature" in self.filled:
             return None
         if "code" in self.filled:
-            is_in = session is not None and session.voter == form_value(self.filled, "name")
+            is_in = session is not None and session.voter == self.form.value("name")
             return (
                 self._reset_login(_REPEATED)
                 if self.handover.was_used(shown) and not is_in
                 else None
             )
-        is_owner = session is not None and form_value(self.filled, "owner") == owner_tag(
-            session.voter
-        )
+        is_owner = session is not None and self.form.value("owner") == owner_tag(session.voter)
         if self.handover.came_after(shown) and not is_owner:
             return self._reset_login(_OUTDATED)
         if session is None or self.is_form_of(session):
@@ -378,12 +389,12 @@ class RequestContext:
             carried=carried(self.filled) if "election" in self.filled else {},
             error=error,
             errors=LOGIN_ERRORS,
-            meeting=self.query("meeting") or form_value(self.filled, "meeting"),
+            meeting=self.query("meeting") or self.form.value("meeting"),
             logins=[each.session for each in self.logins] if self.request.method == "GET" else (),
-            name=form_value(self.filled, "name"),
-            next=self.query("next") or form_value(self.filled, "next"),
+            name=self.form.value("name"),
+            next=self.query("next") or self.form.value("next"),
             is_form=bool(self.filled),
-            result=self.query("result") or form_value(self.filled, "result"),
+            result=self.query("result") or self.form.value("result"),
             path=self._path if self.filled else "/",
         )
 
@@ -413,11 +424,11 @@ class RequestContext:
         return self.site.rate_limiter.allow(rate, who or address, cost)
 
 
-Page = Callable[[RequestContext], Awaitable[Response]]
+View = Callable[[RequestContext], Awaitable[Response]]
 Endpoint = Callable[[Request], Awaitable[Response]]
 
 
-def page(function: Page) -> Endpoint:
+def page(function: View) -> Endpoint:
     """Make an endpoint of a view: apply rate limits, and render the cluster's errors as pages."""
 
     @wraps(function)
@@ -428,7 +439,7 @@ def page(function: Page) -> Endpoint:
         if not allowed and size > BYTES_PER_TOKEN:
             return rate_limited(ctx)  # do not read a large body
         ctx.filled, _ = await read_form(request, max_files=0)
-        named = form_value(ctx.filled, "meeting") or form_value(ctx.filled, "election")
+        named = ctx.form.value("meeting") or ctx.form.value("election")
         ctx.choose_login(named or ctx.query("name"))
         if (refusal := ctx.refuse_earlier_form()) is not None:
             return refusal

@@ -13,13 +13,13 @@ from urllib.parse import urlsplit
 from quorate_client import Client, LocalError
 from quorate_common.address import is_local_url
 from quorate_common.messages import Message, message_of
+from quorate_office.checks.before_opening.findings import CLUSTER_HEADER, Finding, Verdict, failed
+from quorate_office.checks.continuous.backup_status import BackupStatus
+from quorate_office.checks.continuous.probes import unverified_connection
 from quorate_office.mail.mailer import Mailer
 from quorate_office.mail.replies import clean_reply
 from quorate_office.page_check import connection_to, deadline
-from quorate_office.checks.before_opening.findings import CLUSTER_HEADER, Finding, Verdict, failed
 from quorate_office.sign_in import Provider, check_provider, redirect_address
-from quorate_office.checks.continuous.backup_status import BackupStatus
-from quorate_office.checks.continuous.probes import unverified_connection
 
 UNCHECKED_DOMAINS = "QUORATE_UNCHECKED_DOMAINS"
 """The environment variable with the domains that no test contacts, separated by commas."""

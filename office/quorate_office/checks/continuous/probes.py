@@ -12,8 +12,8 @@ from cryptography import x509
 from quorate_client import LocalError, Profile
 from quorate_client.errors import local_error
 from quorate_client.files.io import read_file
-from quorate_office.page_check import connection_to, deadline
 from quorate_office.checks.continuous.rule import Validity
+from quorate_office.page_check import connection_to, deadline
 
 TIMEOUT_S = 10.0
 _SUCCESS = range(200, 300)

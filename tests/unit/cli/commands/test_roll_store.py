@@ -178,7 +178,7 @@ def test_an_older_file_brings_back_no_address_that_was_corrected(client):
     FILE.write_bytes(older.replace(b"Ben@", b"Bob@"))
     found = directory(client)
     assert [m.email for m in found.search().members] == ["new@example.org", "Bob@example.org"]
-    found.letters.flush()
+    found.codes.flush()
     assert b"Ann@" not in FILE.read_bytes()
 
 

@@ -22,6 +22,7 @@ from quorate_client.errors import LocalError, NotDone
 from quorate_client.profile import Node
 from quorate_operations.provision import plan_cluster, provision
 from quorate_operations.supervisor import run_up
+from quorate_operations.supervisor.before_start import exclusive_run
 from quorate_operations.supervisor.events import (
     Died,
     Event,
@@ -33,7 +34,6 @@ from quorate_operations.supervisor.events import (
     Unfit,
     wait_until_ready,
 )
-from quorate_operations.supervisor.before_start import exclusive_run
 from support.fakes.client_fakes import FakeCluster
 from support.processes.fake_processes import left_over
 from support.processes.users import NOBODY, folder_for, needs_root, rights_of

@@ -7,7 +7,8 @@ from quorate_counting.questions import Question
 from quorate_web.desk.elections.election_form import questions_in, read_questions
 from quorate_web.desk.elections.question_form import Fields, details_in, method_of, without_details
 from quorate_web.desk.fields import FieldError, FormError, read_lines, read_paragraphs
-from quorate_web.server.ballot_form import FormFields, form_value, instructions
+from quorate_web.server.ballot_form import instructions
+from quorate_web.server.form import FormFields, form_value
 from quorate_web.server.i18n import Text
 
 

@@ -29,7 +29,6 @@ from quorate_web.desk.paging import paginate
 from quorate_web.desk.refusals import describe_error, roll_error
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
 from quorate_web.desk.weights import typed_weight
-from quorate_web.server.ballot_form import form_value
 from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.request import redirect
 
@@ -171,7 +170,7 @@ async def _show_member(
 
 async def _invite(ctx: DeskContext, login: str, done: str) -> Response:
     """Send a member their invitation if that is possible, and show their page."""
-    name = form_value(ctx.filled, "name")
+    name = ctx.form.value("name")
     is_mailed = await asyncio.to_thread(sender_of(ctx.desk).invite, name, [login])
     return _member_page(name, login, done, is_mailed=is_mailed)
 
@@ -187,15 +186,13 @@ def _member_page(
 @desk_page
 async def admit(ctx: DeskContext) -> Response:
     """Add a forgotten member, first to the member list if they are new, and invite them."""
-    name, login = form_value(ctx.filled, "name"), form_value(ctx.filled, "member")
+    name, login = ctx.form.value("name"), ctx.form.value("member")
     is_unwarned = bool(login) and "knows-ballots" not in ctx.filled
     if is_unwarned and await ctx.desk.run(lambda client: bool(kept_ballots(client, login))):
         return _member_page(name, login, "")  # which names them, and asks again
-    person, email, group = (
-        form_value(ctx.filled, it).strip() for it in ("display_name", "email", "group")
-    )
+    person, email, group = (ctx.form.text(it) for it in ("display_name", "email", "group"))
     try:
-        namesake = bool(form_value(ctx.filled, "namesake"))
+        namesake = ctx.form.is_set("namesake")
         weight = 1 if login else await ctx.desk.run(partial(typed_weight, ctx))
         new = corrections.NewMember(email, group, weight, namesake=namesake)
         work = partial(
@@ -220,13 +217,13 @@ async def admit(ctx: DeskContext) -> Response:
 @desk_page
 async def resend(ctx: DeskContext) -> Response:
     """Send a member their link again."""
-    return await _invite(ctx, form_value(ctx.filled, "member"), "resent")
+    return await _invite(ctx, ctx.form.value("member"), "resent")
 
 
 @desk_page
 async def replace(ctx: DeskContext) -> Response:
     """Replace a member's codes and send the new ones, to a corrected address if one is given."""
-    name, login = form_value(ctx.filled, "name"), form_value(ctx.filled, "member")
+    name, login = ctx.form.value("name"), ctx.form.value("member")
 
     def work(client: Client, codes: CodeList) -> corrections.NewCode:
         return corrections.replace_code(
@@ -234,8 +231,8 @@ async def replace(ctx: DeskContext) -> Response:
             codes,
             name,
             login,
-            email=form_value(ctx.filled, "email") if "email" in ctx.filled else None,
-            replaces=read_number("email", form_value(ctx.filled, "replaces") or "0"),
+            email=ctx.form.value("email") if "email" in ctx.filled else None,
+            replaces=read_number("email", ctx.form.value("replaces") or "0"),
             everywhere=True,
         )
 
@@ -265,7 +262,7 @@ async def replace(ctx: DeskContext) -> Response:
 @desk_page
 async def dispute(ctx: DeskContext) -> Response:
     """Record that a member did not cast the ballot under their name."""
-    name, login = form_value(ctx.filled, "name"), form_value(ctx.filled, "member")
+    name, login = ctx.form.value("name"), ctx.form.value("member")
     act = await ctx.desk.run(
         lambda client: corrections.record_dispute(client, ctx.desk.codes(), name, login)
     )
@@ -275,7 +272,7 @@ async def dispute(ctx: DeskContext) -> Response:
 @desk_page
 async def notice(ctx: DeskContext) -> Response:
     """Put a notice on the ballot."""
-    name, text = form_value(ctx.filled, "name"), form_value(ctx.filled, "notice")
+    name, text = ctx.form.value("name"), ctx.form.value("notice")
     work = partial(corrections.post_notice, election=name, text=text, act_id=ctx.action_id)
     try:
         act = await ctx.desk.run(work)

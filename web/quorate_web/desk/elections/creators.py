@@ -4,7 +4,6 @@ from starlette.responses import Response
 
 from quorate_web.desk.elections.drafts import count_groups
 from quorate_web.desk.request import DeskContext, desk_page
-from quorate_web.server.ballot_form import form_value
 from quorate_web.server.request import redirect
 
 
@@ -23,7 +22,7 @@ async def show(ctx: DeskContext) -> Response:
 @desk_page
 async def save(ctx: DeskContext) -> Response:
     """Set who may create elections."""
-    groups = None if form_value(ctx.filled, "everyone") else list(ctx.filled.get("groups", ()))
+    groups = None if ctx.form.value("everyone") else list(ctx.filled.get("groups", ()))
     act = await ctx.client.set_creator_groups(groups, act_id=ctx.action_id)
     return ctx.after_action(act, lambda: redirect("/settings/creators", saved="yes"))
 
@@ -31,6 +30,6 @@ async def save(ctx: DeskContext) -> Response:
 @desk_page
 async def take_over(ctx: DeskContext) -> Response:
     """Transfer a voter's election to another voter, or to the officers."""
-    name, to = form_value(ctx.filled, "name"), form_value(ctx.filled, "to").strip()
+    name, to = ctx.form.value("name"), ctx.form.text("to")
     act = await ctx.client.take_over_election(name, to=to, act_id=ctx.action_id)
     return ctx.after_action(act, lambda: redirect("/election", name=name))

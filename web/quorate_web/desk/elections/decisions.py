@@ -12,10 +12,9 @@ from quorate_office.elections import decisions, drafting
 from quorate_office.sealed.election_files import file_for
 from quorate_web.desk.elections import progress
 from quorate_web.desk.elections.elections import ask_to_confirm, show_error, submit
-from quorate_web.desk.fields import FormError, moment_of
+from quorate_web.desk.fields import FormError, read_timestamp
 from quorate_web.desk.refusals import describe_error
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
-from quorate_web.server.ballot_form import form_value
 from quorate_web.server.i18n import lazy
 from quorate_web.server.request import redirect
 
@@ -23,14 +22,14 @@ from quorate_web.server.request import redirect
 @desk_page
 async def withdraw(ctx: DeskContext) -> Response:
     """Record that a candidate has withdrawn."""
-    name = form_value(ctx.filled, "name")
+    name = ctx.form.value("name")
     questions = (await ctx.client.get_election_details(name)).definition.questions
     candidates = {
         f"{number}.{choice}": decisions.Candidacy(question, question.choices[choice])
         for number, question in enumerate(questions)
         for choice in question.candidates
     }
-    if (chosen := candidates.get(form_value(ctx.filled, "candidate"))) is None:
+    if (chosen := candidates.get(ctx.form.value("candidate"))) is None:
         return await show_error(ctx, lazy("Choose the candidate who has withdrawn."))
     if not confirmed(ctx):
         return await ask_to_confirm(ctx)
@@ -40,7 +39,7 @@ async def withdraw(ctx: DeskContext) -> Response:
 @desk_page
 async def casting_vote(ctx: DeskContext) -> Response:
     """Record the chair's casting vote."""
-    question, vote = form_value(ctx.filled, "question"), form_value(ctx.filled, "vote")
+    question, vote = ctx.form.value("question"), ctx.form.value("vote")
     if vote not in {"yes", "no"}:
         return await show_error(ctx, lazy("Choose how the chair has voted."))
     if not confirmed(ctx):
@@ -53,12 +52,12 @@ async def casting_vote(ctx: DeskContext) -> Response:
 async def runoff(ctx: DeskContext) -> Response:
     """Announce the run-off. A sealed one is written to a file, and its setup begins."""
     keys = ("runoff_name", "runoff_title", "runoff_ends", "zone")
-    name, title, ends, zone = (form_value(ctx.filled, key).strip() for key in keys)
+    name, title, ends, zone = (ctx.form.text(key) for key in keys)
     if not name:
         return await show_error(ctx, lazy("Enter a name for the run-off."))
-    plan = partial(decisions.plan_runoff, first=form_value(ctx.filled, "name"), name=name)
+    plan = partial(decisions.plan_runoff, first=ctx.form.value("name"), name=name)
     try:
-        end = parse_time(moment_of("runoff_ends", ends, zone))
+        end = parse_time(read_timestamp("runoff_ends", ends, zone))
         language = ctx.desk.organisation.document_language()
         planned = await ctx.desk.run(partial(plan, ends=end, title=title, language=language))
         if planned.sealed is not None:

@@ -16,7 +16,6 @@ from quorate_web.desk.elections.status import read_status
 from quorate_web.desk.fields import FieldError
 from quorate_web.desk.mail.mail_state import mailer_for
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
-from quorate_web.server.ballot_form import form_value
 from quorate_web.server.i18n import lazy
 from quorate_web.server.request import redirect
 
@@ -39,7 +38,7 @@ async def forget_mail(ctx: DeskContext) -> Response:
     """Delete a finished election's mail records."""
     if not confirmed(ctx):
         return await ask_to_confirm(ctx)
-    name = form_value(ctx.filled, "name")
+    name = ctx.form.value("name")
     if (await read_status(ctx, name)).may_forget_mail:
         await asyncio.to_thread(mailer_for(ctx.desk).forget, name)
     return redirect("/election", name=name)
@@ -55,8 +54,8 @@ async def retention(ctx: DeskContext) -> Response:
 async def set_retention(ctx: DeskContext) -> Response:
     """Switch the period off, or show what a new one deletes and set it once that is confirmed."""
     period = None
-    if not form_value(ctx.filled, "off"):
-        days = form_value(ctx.filled, "days").strip()
+    if not ctx.form.value("off"):
+        days = ctx.form.text("days")
         if not _DAYS.fullmatch(days) or not 1 <= int(days) <= MAX_DAYS:
             error = lazy("Enter a number of days from 1 to %(most)s.", most=MAX_DAYS)
             return await _form(ctx, [FieldError("days", error)])

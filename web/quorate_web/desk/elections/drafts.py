@@ -56,14 +56,8 @@ from quorate_web.desk.paging import PAGE_SIZE
 from quorate_web.desk.refusals import action_error, describe_error
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
 from quorate_web.desk.settings.organisation import zone_options
-from quorate_web.server.ballot_form import (
-    FormFields,
-    carried,
-    form_value,
-    lay_out,
-    read_ballot,
-    summarize_answer,
-)
+from quorate_web.server.ballot_form import carried, lay_out, read_ballot, summarize_answer
+from quorate_web.server.form import FormFields, form_value
 from quorate_web.server.i18n import lazy
 from quorate_web.server.i18n.errors import error_text
 from quorate_web.server.request import redirect
@@ -169,7 +163,7 @@ async def write(ctx: DeskContext) -> Response:
     """Handle the form: add or remove a question, or save the draft."""
     if errors := await take_photos(ctx):
         return await _form(ctx, ctx.filled, 422, errors=errors)
-    filled, command = ctx.filled, form_value(ctx.filled, "do")
+    filled, command = ctx.filled, ctx.form.value("do")
     if command != "save":
         filled, focus = apply_command(filled, command)
         return await _form(ctx, filled, focus=focus)
@@ -207,7 +201,7 @@ async def _save_draft(ctx: DeskContext, wanted: WrittenElection) -> Response:
         return redirect("/draft", name=wanted.name)
     if act.outcome != ActionOutcome.DRAFT_CHANGED:
         return await _form(ctx, ctx.filled, 409, errors=[FieldError("name", action_error(act)[1])])
-    field = "name" if form_value(ctx.filled, "name").strip() else "title"
+    field = "name" if ctx.form.text("name") else "title"
     seen = {**ctx.filled, "replaces": [to_base64(there.definition_hash)]}
     other = f"/draft?{urlencode({'name': wanted.name})}"
     return await _form(ctx, seen, 409, errors=[FieldError(field, _OTHER)], other=other)
@@ -215,7 +209,7 @@ async def _save_draft(ctx: DeskContext, wanted: WrittenElection) -> Response:
 
 async def _save_sealed(ctx: DeskContext, wanted: WrittenElection, table: Table) -> Response:
     """Write a sealed election into the officer's folder, where the trustees' files go too."""
-    save = partial(drafting.save_sealed, table=table, file=form_value(ctx.filled, "file"))
+    save = partial(drafting.save_sealed, table=table, file=ctx.form.value("file"))
     try:
         file = await ctx.desk.run(lambda client: save(client, ctx.desk.folder, wanted))
     except FileExistsError as error:
@@ -250,7 +244,7 @@ async def draft(ctx: DeskContext) -> Response:
 @desk_page
 async def announce(ctx: DeskContext) -> Response:
     """Announce exactly the definition that the officer has seen."""
-    name = form_value(ctx.filled, "name")
+    name = ctx.form.value("name")
     if not confirmed(ctx):
         return await _draft(ctx, await ctx.client.get_draft(name), 422)
     work = partial(drafting.announce, name=name, seen=_seen_hash(ctx.filled), act_id=ctx.action_id)
@@ -262,14 +256,14 @@ async def announce(ctx: DeskContext) -> Response:
     )
     if isinstance(act, Response):
         return act
-    then = form_value(ctx.filled, "then")
+    then = ctx.form.value("then")
     return ctx.after_action(act, lambda: redirect("/election", name=name, then=then))
 
 
 @desk_page
 async def discard(ctx: DeskContext) -> Response:
     """Delete a draft."""
-    name, seen = form_value(ctx.filled, "name"), _seen_hash(ctx.filled)
+    name, seen = ctx.form.value("name"), _seen_hash(ctx.filled)
     act = await ctx.desk.run(
         lambda client: drafting.discard(client, ctx.desk.codes(), name, seen, act_id=ctx.action_id)
     )
@@ -362,7 +356,7 @@ async def _form(
 @desk_page
 async def ballot(ctx: DeskContext) -> Response:
     """Preview the ballot."""
-    return await _show_preview(ctx, form_value(ctx.filled, "election") or ctx.query("name"))
+    return await _show_preview(ctx, ctx.form.value("election") or ctx.query("name"))
 
 
 async def _show_preview(ctx: DeskContext, name: str, status: int = 200) -> Response:
@@ -390,7 +384,7 @@ async def _show_preview(ctx: DeskContext, name: str, status: int = 200) -> Respo
 @desk_page
 async def review(ctx: DeskContext) -> Response:
     """Preview the review page."""
-    name = form_value(ctx.filled, "election")
+    name = ctx.form.value("election")
     definition, page = await find_definition(ctx, name)
     answers, errors = read_ballot(definition.questions, ctx.filled)
     if errors:

@@ -47,13 +47,13 @@ from quorate_web.desk.elections.question_form import (
 from quorate_web.desk.fields import (
     FieldError,
     FormError,
-    moment_of,
     read_lines,
     read_number,
     read_paragraphs,
+    read_timestamp,
     written,
 )
-from quorate_web.server.ballot_form import FormFields, form_value
+from quorate_web.server.form import FormFields, form_value
 from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.i18n.errors import error_text
 
@@ -336,7 +336,7 @@ def _table(filled: FormFields) -> Table:
     zone = form_value(filled, "zone")
     for name in ("opens", "ends"):
         if text := form_value(filled, name):
-            table[name] = moment_of(name, text, zone)
+            table[name] = read_timestamp(name, text, zone)
     if form_value(filled, "sealed") != "no":
         table["name"] = form_value(filled, "title").strip() or table["name"]  # it has no other
         table |= _sealed_table(filled)

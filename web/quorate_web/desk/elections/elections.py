@@ -44,13 +44,13 @@ from quorate_web.desk.elections.progress import progress_page
 from quorate_web.desk.elections.relay_state import progress_of, relay_of, trustee_page_hash
 from quorate_web.desk.elections.status import ElectionStatus, read_status
 from quorate_web.desk.elections.turnout_chart import turnout_chart
-from quorate_web.desk.fields import FieldError, FormError, moment_of, written
+from quorate_web.desk.fields import FieldError, FormError, read_timestamp, written
 from quorate_web.desk.hosting.before_opening import preflight_for
 from quorate_web.desk.mail.mail_state import sender_of, site_for
 from quorate_web.desk.refusals import describe_error
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
 from quorate_web.desk.sign_in.offer import count_attempts, public_link
-from quorate_web.server.ballot_form import form_value
+from quorate_web.server.form import form_value
 from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.i18n.errors import error_text
 from quorate_web.server.request import redirect
@@ -131,7 +131,7 @@ async def _show(
         title=await _title(ctx, now),
         unit=now.definition.weight_unit,
         voting_site=site,
-        zone=form_value(ctx.filled, "zone") or ctx.zone,
+        zone=ctx.form.value("zone") or ctx.zone,
     )
 
 
@@ -214,9 +214,7 @@ async def show_error(
 
     `is_stuck` offers to continue the count despite evidence.
     """
-    return await _show(
-        ctx, form_value(ctx.filled, "name") or ctx.query("name"), error, is_stuck=is_stuck
-    )
+    return await _show(ctx, ctx.form.value("name") or ctx.query("name"), error, is_stuck=is_stuck)
 
 
 def _quorums(now: ElectionDetails) -> dict[QuorumCheck, list[int]]:
@@ -262,7 +260,7 @@ async def extend(ctx: DeskContext) -> Response:
     """Extend the election. With `tell`, mail the members about it."""
     filled = ctx.filled
     try:
-        text = moment_of("ends", form_value(filled, "ends"), form_value(filled, "zone"))
+        text = read_timestamp("ends", form_value(filled, "ends"), form_value(filled, "zone"))
     except FormError as invalid:
         return await show_error(ctx, invalid.errors[0].message)
     tells = bool(form_value(filled, "tell"))
@@ -287,7 +285,7 @@ async def close(ctx: DeskContext) -> Response:
 @desk_page
 async def annul(ctx: DeskContext) -> Response:
     """Annul the election with a reason. One without ballots is deleted."""
-    name, reason = form_value(ctx.filled, "name"), form_value(ctx.filled, "reason").strip()
+    name, reason = ctx.form.value("name"), ctx.form.text("reason")
     work = partial(manage.annul, folder=ctx.desk.folder, reason=reason, act_id=ctx.action_id)
     try:
         manage.check_reason(reason)
@@ -322,7 +320,7 @@ async def submit(
     ctx: DeskContext, action: Callable[[Client, str], ActionResult], *, done: str = ""
 ) -> Response:
     """Do something with the election that the form names, and show it with the news `done`."""
-    name = form_value(ctx.filled, "name")
+    name = ctx.form.value("name")
     try:
         act = await ctx.desk.run(lambda client: action(client, name))
     except LocalError as error:

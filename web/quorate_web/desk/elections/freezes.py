@@ -7,7 +7,6 @@ from starlette.responses import Response
 from quorate_office.sealed import freezes
 from quorate_proto.v1.office_pb2 import RollFreeze
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
-from quorate_web.server.ballot_form import form_value
 from quorate_web.server.request import redirect
 
 
@@ -20,7 +19,7 @@ async def orphaned_freezes(ctx: DeskContext) -> list[RollFreeze]:
 async def unfreeze(ctx: DeskContext) -> Response:
     """Abandon an election that is not announced."""
     for each in await ctx.client.list_freezes() if confirmed(ctx) else ():
-        if each.election_id.hex() == form_value(ctx.filled, "freeze"):
+        if each.election_id.hex() == ctx.form.value("freeze"):
             act = await ctx.desk.run(partial(freezes.abandon_freeze, election_id=each.election_id))
             return ctx.after_action(act, lambda: redirect("/roll"))
     return redirect("/roll")

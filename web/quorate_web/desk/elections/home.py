@@ -13,13 +13,14 @@ from quorate_client import (
     NotFound,
     QuorateError,
 )
+from quorate_office.checks.continuous.rule import Kind, Trouble
 from quorate_office.elections import practice
 from quorate_office.elections.restores import open_restores
 from quorate_office.organisation.settings import Organisation
 from quorate_office.sealed.election_files import unannounced_elections
 from quorate_office.sealed.restored import held_elections
-from quorate_office.checks.continuous.rule import Kind, Trouble
 from quorate_proto.v1.election_pb2 import Election
+from quorate_web.desk.continuous_checks import current_troubles, report_of
 from quorate_web.desk.elections.freezes import orphaned_freezes
 from quorate_web.desk.elections.status import ElectionStatus, read_status
 from quorate_web.desk.paging import PAGE_SIZE
@@ -27,7 +28,6 @@ from quorate_web.desk.refusals import describe_error
 from quorate_web.desk.request import DeskContext, offline_page
 from quorate_web.desk.settings import recovery
 from quorate_web.desk.sign_in.offer import count_attempts
-from quorate_web.desk.continuous_checks import current_troubles, report_of
 from quorate_web.server.i18n.errors import error_text
 
 MAX_DETAILED = 12

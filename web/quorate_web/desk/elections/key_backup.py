@@ -20,7 +20,6 @@ from quorate_record.trustees.keystore import KeyFile
 from quorate_web.desk.documents import document_response
 from quorate_web.desk.refusals import DeskError
 from quorate_web.desk.request import DeskContext
-from quorate_web.server.ballot_form import form_value
 from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.i18n.errors import error_text
 
@@ -70,6 +69,6 @@ async def send_backup(  # noqa: PLR0913 - the key, and the page that asked for i
 def sent_backup(ctx: DeskContext) -> bytes:
     """Return the file or else the sheet's text that a form has. Raises DeskError for neither."""
     file = ctx.files.get("backup")
-    if content := (file and file.content) or form_value(ctx.filled, "sheet").strip().encode():
+    if content := (file and file.content) or ctx.form.text("sheet").encode():
         return content
     raise DeskError(lazy("Choose the backup's file, or type the lines of its printed sheet."))

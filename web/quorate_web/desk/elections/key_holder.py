@@ -33,7 +33,6 @@ from quorate_web.desk.fields import FieldError
 from quorate_web.desk.hosting.before_opening import preflight_for
 from quorate_web.desk.refusals import ACTION_ERRORS, DeskError, describe_error
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
-from quorate_web.server.ballot_form import form_value
 from quorate_web.server.i18n import lazy
 from quorate_web.server.i18n.errors import error_text
 from quorate_web.server.request import redirect
@@ -71,7 +70,7 @@ async def _show_draft(
         errors = [_UNSAVED]
     voters = sum(each.holders for each in found.definition.classes) if found else None
     shown = f"{found.seen}-{voters}-{len(found.warnings)}" if found else None
-    is_checked = bool(key) and shown in {ctx.query("saved"), form_value(ctx.filled, "saved")}
+    is_checked = bool(key) and shown in {ctx.query("saved"), ctx.form.value("saved")}
     here = f"/secret?{urlencode({'file': file})}"
     return ctx.render_desk(
         "elections/key_holder.html",
@@ -100,11 +99,11 @@ async def _show_draft(
 @desk_page
 async def save_backup(ctx: DeskContext) -> Response:
     """Send a key's backup. A draft's key is made under the passphrase that its page shows."""
-    if name := form_value(ctx.filled, "name"):
+    if name := ctx.form.value("name"):
         _, held = await _held(ctx, name)
         back = f"/secret/key?{urlencode({'name': name})}"
         return await send_backup(ctx, name, held.read, held, back=back)
-    file, passphrase = form_value(ctx.filled, "file"), form_value(ctx.filled, "suggested")
+    file, passphrase = ctx.form.value("file"), ctx.form.value("suggested")
     setup, written = load_setup(ctx.desk.folder, file)
     key = setups.key_of(setup)
 
@@ -123,7 +122,7 @@ async def save_backup(ctx: DeskContext) -> Response:
 @desk_page
 async def announce(ctx: DeskContext) -> Response:
     """Announce the election, or finish an attempt that was interrupted."""
-    file, passphrase, seen = (form_value(ctx.filled, it) for it in ("file", "passphrase", "seen"))
+    file, passphrase, seen = (ctx.form.value(it) for it in ("file", "passphrase", "seen"))
     setup, written = load_setup(ctx.desk.folder, file)
     if not confirmed(ctx):
         return await _show_draft(ctx, file, 422)
@@ -142,14 +141,14 @@ async def announce(ctx: DeskContext) -> Response:
     if act.outcome == ActionOutcome.DRAFT_CHANGED:
         return await _show_draft(ctx, file, 409, [FieldError("check", ACTION_ERRORS[act.outcome])])
     return ctx.after_action(
-        act, lambda: redirect("/election", name=written.name, then=form_value(ctx.filled, "then"))
+        act, lambda: redirect("/election", name=written.name, then=ctx.form.value("then"))
     )
 
 
 @desk_page
 async def start_again(ctx: DeskContext) -> Response:
     """Give up a draft's key, and unfreeze the roll. With `discard`, delete the draft too."""
-    file, discard = form_value(ctx.filled, "file"), bool(form_value(ctx.filled, "discard"))
+    file, discard = ctx.form.value("file"), ctx.form.is_set("discard")
     setup, _ = load_setup(ctx.desk.folder, file)
     sealed.check_confirmed(ctx)
     act = await ctx.desk.run(lambda client: setups.thaw(client, setup, discard=discard))
@@ -175,12 +174,12 @@ async def download_backup(ctx: DeskContext) -> Response:
 @desk_page
 async def key_page(ctx: DeskContext) -> Response:
     """Offer an announced election's backup, and test the passphrase if one is sent."""
-    name = form_value(ctx.filled, "name") or ctx.query("name")
+    name = ctx.form.value("name") or ctx.query("name")
     _, key = await _held(ctx, name)
     file, verdict, errors = key.read(), None, list[FieldError]()
     if ctx.request.method == "POST":
         try:
-            await asyncio.to_thread(unlock_file, file, form_value(ctx.filled, "passphrase"))
+            await asyncio.to_thread(unlock_file, file, ctx.form.value("passphrase"))
             verdict = RIGHT_PASSPHRASE
         except LocalError as error:
             errors = [FieldError("passphrase", describe_error(error))]
@@ -198,7 +197,7 @@ async def key_page(ctx: DeskContext) -> Response:
 @desk_page
 async def restore(ctx: DeskContext) -> Response:
     """Put the key back from its backup."""
-    name, passphrase = form_value(ctx.filled, "name"), form_value(ctx.filled, "passphrase")
+    name, passphrase = ctx.form.value("name"), ctx.form.value("passphrase")
     election, key = await _held(ctx, name)
     try:
         backup = parse_backup(sent_backup(ctx))
@@ -211,7 +210,7 @@ async def restore(ctx: DeskContext) -> Response:
 @desk_page
 async def restore_for_draft(ctx: DeskContext) -> Response:
     """Put the key that another desk has made for a draft here, from its backup."""
-    file, passphrase = form_value(ctx.filled, "file"), form_value(ctx.filled, "passphrase")
+    file, passphrase = ctx.form.value("file"), ctx.form.value("passphrase")
     setup, _ = load_setup(ctx.desk.folder, file)
     try:
         backup = parse_backup(sent_backup(ctx))
@@ -224,7 +223,7 @@ async def restore_for_draft(ctx: DeskContext) -> Response:
 @desk_page
 async def open_ballots(ctx: DeskContext) -> Response:
     """Open the ballots, check the count and publish it, or finish an interrupted attempt."""
-    name, passphrase = form_value(ctx.filled, "name"), form_value(ctx.filled, "passphrase")
+    name, passphrase = ctx.form.value("name"), ctx.form.value("passphrase")
     here = f"/election?{urlencode({'name': name})}"
     work = partial(key_holder.open_and_publish, never_opened=confirmed(ctx))
     respond = partial(_after_count, name)

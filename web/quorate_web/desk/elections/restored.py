@@ -13,7 +13,6 @@ from quorate_office.elections import repeating, restores
 from quorate_office.sealed import restored
 from quorate_web.desk.fields import FieldError, written
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
-from quorate_web.server.ballot_form import form_value
 from quorate_web.server.i18n import lazy
 from quorate_web.server.request import redirect
 
@@ -30,7 +29,7 @@ async def show(ctx: DeskContext) -> Response:
 @desk_page
 async def hold_again(ctx: DeskContext) -> Response:
     """Draft the repeat of an election, and go to the page that opens it."""
-    name = form_value(ctx.filled, "name")
+    name = ctx.form.value("name")
     repeat = await ctx.desk.run(lambda client: repeating.hold_again(client, ctx.desk.folder, name))
     if repeat.file and not repeat.is_announced:
         return redirect("/sealed", file=repeat.file)
@@ -42,7 +41,7 @@ async def settle(ctx: DeskContext) -> Response:
     """State that the restore which the page showed is dealt with."""
     found = await ctx.desk.run(restores.open_restores)
     times = (each.restore_time.ToMicroseconds() for each in found)
-    seen = next((each for each in times if str(each) == form_value(ctx.filled, "restored")), None)
+    seen = next((each for each in times if str(each) == ctx.form.value("restored")), None)
     if seen is None:  # another officer was first
         return redirect("/")
     act = await ctx.desk.run(lambda client: restores.settle(client, seen, act_id=ctx.action_id))
@@ -57,7 +56,7 @@ async def resume(ctx: DeskContext) -> Response:
     sent = (each for each in ctx.files.values() if each.name)
     files = [(each.name, each.content) for each in sent] if names else []
     records = await asyncio.to_thread(restored.records_by_election, files, names)
-    if len(records) < len(names) and not form_value(ctx.filled, "no_record"):
+    if len(records) < len(names) and not ctx.form.value("no_record"):
         error = lazy("Choose a record for each election, or state that there is no newer one.")
         return await _form(ctx, [FieldError("no_record", error)])
     if not confirmed(ctx):

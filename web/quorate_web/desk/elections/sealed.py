@@ -46,7 +46,6 @@ from quorate_web.desk.hosting.before_opening import preflight_for
 from quorate_web.desk.mail.mail_state import site_for
 from quorate_web.desk.refusals import NO_FILE, DeskError
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
-from quorate_web.server.ballot_form import form_value
 from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.i18n.errors import error_text
 from quorate_web.server.request import Upload, redirect
@@ -70,7 +69,7 @@ async def record(ctx: DeskContext) -> Response:
 @desk_page
 async def upload_opening(ctx: DeskContext) -> Response:
     """Submit a trustee's opening, or a trustee's statement that they still have their key."""
-    name, sent = form_value(ctx.filled, "name"), required_file(ctx, "opened")
+    name, sent = ctx.form.value("name"), required_file(ctx, "opened")
     try:
         taken = await asyncio.to_thread(read_trustee_file, sent.content)
     except ValueError:
@@ -84,7 +83,7 @@ async def upload_opening(ctx: DeskContext) -> Response:
 @desk_page
 async def approve_page(ctx: DeskContext) -> Response:
     """Sign the hash of this version's voting page."""
-    definition = await _definition(ctx, form_value(ctx.filled, "name"))
+    definition = await _definition(ctx, ctx.form.value("name"))
     page = hash_of(await asyncio.to_thread(installed_manifest))
     act = await ctx.desk.run(lambda client: actions.approve_page(client, definition, page))
     title = lazy("The voting page's fingerprint is published")
@@ -212,16 +211,16 @@ async def upload_trustee_file(ctx: DeskContext) -> Response:
     """Save a trustee's file in the officer's folder."""
     sent = required_file(ctx, "sent")
     save_trustee_file(ctx.desk.folder, sent.name, sent.content, hosted=ctx.desk.hosted)
-    return redirect("/sealed", file=form_value(ctx.filled, "file"))
+    return redirect("/sealed", file=ctx.form.value("file"))
 
 
 @desk_page
 async def next_step(ctx: DeskContext) -> Response:
     """Run the officer's next step. If it is already done, show the step after it."""
-    file = form_value(ctx.filled, "file")
+    file = ctx.form.value("file")
     setup, written = load_setup(ctx.desk.folder, file)
     step, _ = await asyncio.to_thread(setup_status, setup, await ctx.client.cluster_clock())
-    if step.name != form_value(ctx.filled, "step") or step not in BUTTONS:
+    if step.name != ctx.form.value("step") or step not in BUTTONS:
         return redirect("/sealed", file=file)
     if step in _NEED_CONFIRMATION and not confirmed(ctx):
         return await show_setup(ctx, file, 422)
@@ -231,7 +230,7 @@ async def next_step(ctx: DeskContext) -> Response:
             case Step.DRAFT:
                 return setups.draft(client, setup).act
             case Step.FREEZE:
-                seen = form_value(ctx.filled, "seen") or None
+                seen = ctx.form.value("seen") or None
                 return announcing.freeze(client, setup, seen=seen, progress=report)
             case Step.THAW:
                 return setups.thaw(client, setup)
@@ -252,7 +251,7 @@ async def next_step(ctx: DeskContext) -> Response:
 async def discard(ctx: DeskContext) -> Response:
     """Give up an election that is not announced, and delete its draft."""
     check_confirmed(ctx)
-    setup, _ = load_setup(ctx.desk.folder, form_value(ctx.filled, "file"))
+    setup, _ = load_setup(ctx.desk.folder, ctx.form.value("file"))
     act = await ctx.desk.run(lambda client: setups.thaw(client, setup, discard=True))
     return ctx.after_action(act, lambda: redirect("/"))
 
@@ -260,7 +259,7 @@ async def discard(ctx: DeskContext) -> Response:
 @desk_page
 async def extend_opening(ctx: DeskContext) -> Response:
     """Give the trustees more days."""
-    name, days = form_value(ctx.filled, "name"), form_value(ctx.filled, "days").strip()
+    name, days = ctx.form.value("name"), ctx.form.text("days")
     most = opening.MAX_OPENING_DAYS
     if not (days.isascii() and days.isdecimal() and 0 < int(days[:9]) <= most):
         raise DeskError(
@@ -273,14 +272,14 @@ async def extend_opening(ctx: DeskContext) -> Response:
 @desk_page
 async def declare_key_lost(ctx: DeskContext) -> Response:
     """Declare a trustee's key lost, so that another trustee can open instead."""
-    definition = await _definition(ctx, form_value(ctx.filled, "name"))
+    definition = await _definition(ctx, ctx.form.value("name"))
     check_confirmed(ctx)
     file = required_file(ctx, "takes")
     try:
         _, owner, opener = loss = read_loss(definition, file.content)
     except ValueError:
         raise DeskError(lazy("This is not a file from a trustee who will open instead.")) from None
-    if owner != form_value(ctx.filled, "owner"):
+    if owner != ctx.form.value("owner"):
         raise DeskError(lazy("This file is about the key of %(name)s.", name=owner))
     act = await ctx.desk.run(lambda client: opening.declare_lost(client, loss))
     return ctx.after_action(
@@ -303,7 +302,7 @@ async def declare_key_lost(ctx: DeskContext) -> Response:
 @desk_page
 async def override_evidence(ctx: DeskContext) -> Response:
     """Let the opening continue despite evidence. The record names the officer."""
-    name, file = form_value(ctx.filled, "name"), ctx.files.get("evidence")
+    name, file = ctx.form.value("name"), ctx.files.get("evidence")
     check_confirmed(ctx)
     try:
         known = [hash_of_evidence(file.content)] if file is not None and file.content else []

@@ -12,7 +12,6 @@ from quorate_web.desk.elections.sealed import check_confirmed, show_setup
 from quorate_web.desk.fields import FieldError
 from quorate_web.desk.refusals import describe_error
 from quorate_web.desk.request import DeskContext, desk_page
-from quorate_web.server.ballot_form import form_value
 from quorate_web.server.request import redirect
 
 
@@ -23,12 +22,12 @@ async def invite(ctx: DeskContext) -> Response:
     names = ctx.filled.get("trustee", ())
     fields = {f"email{number}": parse_email for number in range(len(names))}
     for field, parse in (fields | {"site": parse_root_url}).items():
-        typed[field] = form_value(ctx.filled, field).strip()
+        typed[field] = ctx.form.text(field)
         try:
             if typed[field] or field == "site":
                 parse(typed[field])
         except LocalError as error:
-            if form_value(ctx.filled, "name"):
+            if ctx.form.value("name"):
                 raise
             errors.append(FieldError(field, describe_error(error)))
     if errors:
@@ -49,7 +48,7 @@ async def remind(ctx: DeskContext) -> Response:
 @desk_page
 async def renew_link(ctx: DeskContext) -> Response:
     """Replace a trustee's link."""
-    relay, name = _relay(ctx), form_value(ctx.filled, "trustee")
+    relay, name = _relay(ctx), ctx.form.value("trustee")
     await ctx.desk.run(lambda client: relay.renew_link(client, name))
     return _back(ctx)
 
@@ -58,7 +57,7 @@ async def renew_link(ctx: DeskContext) -> Response:
 async def declare_lost(ctx: DeskContext) -> Response:
     """Accept an offer to stand in. If it is no longer waiting, show the election."""
     check_confirmed(ctx)
-    relay, chosen = _relay(ctx), form_value(ctx.filled, "offer")
+    relay, chosen = _relay(ctx), ctx.form.value("offer")
     offers = (await ctx.desk.run(relay.progress)).offers
     offer = next((each for each in offers if each.takes.action_id.hex() == chosen), None)
     if offer is None:
@@ -68,9 +67,9 @@ async def declare_lost(ctx: DeskContext) -> Response:
 
 
 def _relay(ctx: DeskContext) -> TrusteeRelay:
-    return TrusteeRelay(load_setup(ctx.desk.folder, form_value(ctx.filled, "file"))[0].file)
+    return TrusteeRelay(load_setup(ctx.desk.folder, ctx.form.value("file"))[0].file)
 
 
 def _back(ctx: DeskContext) -> Response:
     """Return to the setup's page, which leads on to the election once it is announced."""
-    return redirect("/sealed", file=form_value(ctx.filled, "file"))
+    return redirect("/sealed", file=ctx.form.value("file"))

@@ -32,7 +32,6 @@ from quorate_web.desk.hosted.passkeys import REFUSED
 from quorate_web.desk.hosted.sign_in import json_text
 from quorate_web.desk.refusals import DeskError, describe_error
 from quorate_web.desk.request import DeskContext, desk_page, offline_page
-from quorate_web.server.ballot_form import form_value
 from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.request import redirect
 
@@ -101,7 +100,7 @@ async def officers(ctx: DeskContext) -> Response:
 async def confirmation_options(ctx: DeskContext) -> Response:
     """Issue the challenge for the form that will be sent to the route in `path`."""
     party, me = access_of(ctx).party, signed_in(ctx).officer
-    purpose = f"confirm {me.id} {form_value(ctx.filled, 'path')}"
+    purpose = f"confirm {me.id} {ctx.form.value('path')}"
     return json_text(party.request_options(purpose, me.passkeys_at(party.host)))
 
 
@@ -109,7 +108,7 @@ async def _confirmed(ctx: DeskContext, change: Callable[[Accounts, Officer], T])
     """Apply a change as the signed-in officer, if their passkey has confirmed this form."""
     access, me = access_of(ctx), signed_in(ctx).officer
     purpose = f"confirm {me.id} {ctx.request.scope['path']}"
-    if not (credential := form_value(ctx.filled, "credential")):
+    if not (credential := ctx.form.value("credential")):
         raise DeskError(REFUSED)
 
     def apply(accounts: Accounts) -> T:
@@ -140,7 +139,7 @@ def _show_link(ctx: DeskContext, invitation: Invitation, token: str) -> Response
 def _read_rights(ctx: DeskContext) -> Rights:
     """Return the form's role. The form of earlier releases has none, and means an administrator."""
     try:
-        role = Role(form_value(ctx.filled, "role") or Role.ADMINISTRATOR)
+        role = Role(ctx.form.value("role") or Role.ADMINISTRATOR)
     except ValueError:
         raise HTTPException(400) from None
     if role is not Role.DOOR:
@@ -151,8 +150,8 @@ def _read_rights(ctx: DeskContext) -> Rights:
 @desk_page
 async def change_role(ctx: DeskContext) -> Response:
     """Change an officer's role."""
-    other, host = form_value(ctx.filled, "officer"), access_of(ctx).party.host
-    if not form_value(ctx.filled, "role"):
+    other, host = ctx.form.value("officer"), access_of(ctx).party.host
+    if not ctx.form.value("role"):
         raise HTTPException(400)
     rights = _read_rights(ctx)
     await _confirmed(ctx, lambda it, me: it.set_rights(it.officer(other), rights, me, host))
@@ -162,7 +161,7 @@ async def change_role(ctx: DeskContext) -> Response:
 @desk_page
 async def invite(ctx: DeskContext) -> Response:
     """Invite a new officer, and show the link."""
-    name, rights = form_value(ctx.filled, "invitee"), _read_rights(ctx)
+    name, rights = ctx.form.value("invitee"), _read_rights(ctx)
     try:
         issued = await _confirmed(ctx, lambda accounts, me: accounts.invite(name, me, rights))
     except LocalError as error:
@@ -174,7 +173,7 @@ async def invite(ctx: DeskContext) -> Response:
 @desk_page
 async def reset(ctx: DeskContext) -> Response:
     """Revoke a colleague's passkeys, and show the link with which they make a new one."""
-    other = form_value(ctx.filled, "officer")
+    other = ctx.form.value("officer")
     issued = await _confirmed(ctx, lambda accounts, me: accounts.reset(accounts.officer(other), me))
     return _show_link(ctx, *issued)
 
@@ -182,9 +181,9 @@ async def reset(ctx: DeskContext) -> Response:
 @desk_page
 async def remove(ctx: DeskContext) -> Response:
     """Remove an officer."""
-    other, host = form_value(ctx.filled, "officer"), access_of(ctx).party.host
+    other, host = ctx.form.value("officer"), access_of(ctx).party.host
     await _confirmed(ctx, lambda accounts, me: accounts.remove(accounts.officer(other), me, host))
-    if form_value(ctx.filled, "shut-out"):
+    if ctx.form.value("shut-out"):
         return redirect("/settings/shut-out", done="removed")
     return redirect(PATH, removed="yes")
 
@@ -192,7 +191,7 @@ async def remove(ctx: DeskContext) -> Response:
 @desk_page
 async def cancel(ctx: DeskContext) -> Response:
     """End an invitation. That needs no confirmation, since it is easily made again."""
-    digest, me = form_value(ctx.filled, "invitation"), signed_in(ctx).officer
+    digest, me = ctx.form.value("invitation"), signed_in(ctx).officer
     await access_of(ctx).change(lambda accounts: accounts.cancel(digest, me))
     return redirect(PATH)
 
@@ -214,9 +213,9 @@ async def add_passkey(ctx: DeskContext) -> Response:
     def add(accounts: Accounts) -> None:
         if accounts.owner_of(signed_in(ctx).passkey.id) is None:  # revoked just now
             raise DeskError(REFUSED)
-        credential = form_value(ctx.filled, "credential")
+        credential = ctx.form.value("credential")
         passkey = access.party.register(f"add {me.id}", credential, accounts)
-        label = "".join(filter(str.isprintable, tidy(form_value(ctx.filled, "label"))))
+        label = "".join(filter(str.isprintable, tidy(ctx.form.value("label"))))
         passkey.label = label[:MAX_NAME_CHARS]
         accounts.add_passkey(accounts.officer(me.id), passkey)
 
@@ -227,7 +226,7 @@ async def add_passkey(ctx: DeskContext) -> Response:
 @desk_page
 async def remove_passkey(ctx: DeskContext) -> Response:
     """Remove one of the officer's own passkeys, which ends its sessions."""
-    passkey, host = form_value(ctx.filled, "passkey"), access_of(ctx).party.host
+    passkey, host = ctx.form.value("passkey"), access_of(ctx).party.host
     await _confirmed(ctx, lambda accounts, me: accounts.remove_passkey(me, passkey, host))
     return redirect(PATH)
 

@@ -14,7 +14,6 @@ from quorate_web.desk.hosted.access import access_of, signed_in
 from quorate_web.desk.meetings.chair import projector_page
 from quorate_web.desk.meetings.meeting_request import back_to, read_meeting
 from quorate_web.desk.request import DeskContext, desk_page, offline_page
-from quorate_web.server.ballot_form import form_value
 from quorate_web.server.i18n import lazy
 
 PATH = "/projector"
@@ -47,7 +46,7 @@ async def open_link(ctx: DeskContext) -> Response:
 @offline_page
 async def keep_token(ctx: DeskContext) -> Response:
     """Put a token that works into the cookie."""
-    access, token = access_of(ctx), form_value(ctx.filled, "token")
+    access, token = access_of(ctx), ctx.form.value("token")
     if not (await access.accounts()).projected(token):
         return Response(status_code=403)
     response, secure = Response(status_code=204), access.party.origin.startswith("https:")

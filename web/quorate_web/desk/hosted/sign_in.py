@@ -26,7 +26,6 @@ from quorate_web.desk.hosted.passkeys import UNKNOWN, passkey_id
 from quorate_web.desk.manual import GUIDES
 from quorate_web.desk.refusals import NO_MAJORITY, DeskError, describe_error
 from quorate_web.desk.request import DeskContext
-from quorate_web.server.ballot_form import form_value
 from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.messages import http_error_text
 from quorate_web.server.middleware.rate_limit import Rate
@@ -120,7 +119,7 @@ async def sign_in_options(ctx: DeskContext) -> Response:
 @_public
 async def sign_in(ctx: DeskContext) -> Response:
     """Start a session for the passkey that has answered."""
-    access, credential = access_of(ctx), form_value(ctx.filled, "credential")
+    access, credential = access_of(ctx), ctx.form.value("credential")
     known = (await access.accounts()).owner_of(passkey_id(credential))
     _count_attempt(ctx, known[1].id if known else "")
     if known is None:
@@ -140,7 +139,7 @@ async def _invitation(ctx: DeskContext) -> tuple[Accounts, Invitation]:
     if ctx.is_unreachable:  # a passkey that is made now could not be saved
         raise DeskError(NO_MAJORITY)
     accounts = await access_of(ctx).accounts()
-    invitation = accounts.invitation(form_value(ctx.filled, "token"))
+    invitation = accounts.invitation(ctx.form.value("token"))
     _count_attempt(ctx, invitation.digest if invitation else "")
     if invitation is None:
         raise DeskError(_INVALID_LINK)
@@ -157,7 +156,7 @@ async def check_invitation(ctx: DeskContext) -> Response:
 async def invitation_options(ctx: DeskContext) -> Response:
     """Check the name, and issue the challenge for the invited officer's passkey."""
     accounts, invitation = await _invitation(ctx)
-    officer = accounts.invitee(invitation, form_value(ctx.filled, "name"))
+    officer = accounts.invitee(invitation, ctx.form.value("name"))
     purpose, organisation = f"enrol {invitation.digest}", ctx.site.settings.organisation
     return json_text(access_of(ctx).party.creation_options(purpose, officer, organisation))
 
@@ -166,7 +165,7 @@ async def invitation_options(ctx: DeskContext) -> Response:
 async def accept_invitation(ctx: DeskContext) -> Response:
     """Use the invitation up for a new passkey, and start a session."""
     access = access_of(ctx)
-    token, name, credential = (form_value(ctx.filled, f) for f in ("token", "name", "credential"))
+    token, name, credential = (ctx.form.value(f) for f in ("token", "name", "credential"))
     await _invitation(ctx)
 
     def enrol(accounts: Accounts) -> Passkey:

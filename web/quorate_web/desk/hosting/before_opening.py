@@ -10,17 +10,21 @@ from urllib.parse import parse_qsl
 from starlette.responses import Response
 
 from quorate_client import LocalError
+from quorate_office.checks.before_opening.checks import (
+    check_backup,
+    check_mail,
+    check_sign_in,
+    check_site,
+)
+from quorate_office.checks.before_opening.findings import Finding, Topic
+from quorate_office.checks.before_opening.runs import DEADLINE_S, Preflight, Probe
 from quorate_office.elections import practice
 from quorate_office.lan import lan_url
 from quorate_office.organisation.settings import load_password
-from quorate_office.checks.before_opening.checks import check_backup, check_mail, check_sign_in, check_site
-from quorate_office.checks.before_opening.findings import Finding, Topic
-from quorate_office.checks.before_opening.runs import DEADLINE_S, Preflight, Probe
 from quorate_office.sign_in import load_provider
 from quorate_web.desk.mail.mail_state import mailer_for, site_for
 from quorate_web.desk.request import DeskContext, offline_page
 from quorate_web.desk.state import DeskSite
-from quorate_web.server.ballot_form import form_value
 from quorate_web.server.i18n import Text
 from quorate_web.server.i18n.errors import error_text
 from quorate_web.server.request import redirect
@@ -69,10 +73,10 @@ async def show(ctx: DeskContext) -> Response:
 @offline_page
 async def submit(ctx: DeskContext) -> Response:
     """Wait for the findings, with `again` for new ones. A script polls instead of waiting."""
-    is_secret, again = (bool(form_value(ctx.filled, name)) for name in ("secret", "again"))
+    is_secret, again = (ctx.form.is_set(name) for name in ("secret", "again"))
     wait_s = 0 if ctx.is_refresh else DEADLINE_S
     await asyncio.to_thread(_rows, ctx.desk, wait_s, is_secret=is_secret, again=again)
-    path, _, query = form_value(ctx.filled, "page").partition("?")
+    path, _, query = ctx.form.value("page").partition("?")
     asked = {key: value for key, value in parse_qsl(query) if key in {"name", "file", "secret"}}
     response = redirect(path if path in _PAGES else PATH, **asked)
     response.headers["Location"] += "#preflight"

@@ -2,8 +2,7 @@
 
 from starlette.routing import Route
 
-from quorate_web.desk.hosting import guides
-from quorate_web.desk.hosting import before_opening
+from quorate_web.desk.hosting import before_opening, guides
 
 ROUTES = [
     Route(before_opening.PATH, before_opening.show),

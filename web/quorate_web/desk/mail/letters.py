@@ -29,7 +29,7 @@ from quorate_web.desk.paging import current_elections
 from quorate_web.desk.refusals import describe_error
 from quorate_web.desk.request import DeskContext, desk_page
 from quorate_web.desk.state import DeskSite, keep_recent
-from quorate_web.server.ballot_form import FormFields, form_value
+from quorate_web.server.form import FormFields, form_value
 from quorate_web.server.i18n import lazy
 from quorate_web.server.i18n.errors import error_text
 

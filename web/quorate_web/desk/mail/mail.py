@@ -18,7 +18,7 @@ from quorate_office.mail.link_requests import usage
 from quorate_office.mail.queue import by_category
 from quorate_office.organisation.mail_account import SettingError
 from quorate_proto.v1.election_pb2 import Election
-from quorate_web.desk.fields import FieldError, FormError, moment_of, read_paragraphs
+from quorate_web.desk.fields import FieldError, FormError, read_paragraphs, read_timestamp
 from quorate_web.desk.mail.mail_state import (
     SAMPLE_SITE,
     mail_state,
@@ -32,7 +32,6 @@ from quorate_web.desk.mail.mail_state import (
 from quorate_web.desk.paging import CURRENT, PAGE_SIZE, fetch_page
 from quorate_web.desk.refusals import describe_error
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
-from quorate_web.server.ballot_form import form_value
 from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.i18n.errors import error_text
 from quorate_web.server.request import redirect
@@ -77,7 +76,7 @@ class Topic(NamedTuple):
 
 
 def _parameter(ctx: DeskContext, name: str) -> str:
-    return form_value(ctx.filled, name) or ctx.query(name)
+    return ctx.form.value(name) or ctx.query(name)
 
 
 async def _topic(ctx: DeskContext) -> Topic:
@@ -188,11 +187,11 @@ async def _plan(ctx: DeskContext, topic: Topic, *, again: bool) -> tuple[Plan | 
 @desk_page
 async def write(ctx: DeskContext) -> Response:
     """Store the organisation's words. Then `do` a preview, a test, or the sending."""
-    topic, do = await _topic(ctx), form_value(ctx.filled, "do")
+    topic, do = await _topic(ctx), ctx.form.value("do")
     election, kind, mailer, _ = topic
     try:
         if "text" in ctx.filled:
-            subject, text = (form_value(ctx.filled, name) for name in ("subject", "text"))
+            subject, text = (ctx.form.value(name) for name in ("subject", "text"))
             words = Words(subject.strip(), read_paragraphs(text))
             await asyncio.to_thread(mailer.set_words, election.name, kind, words)
     except SettingError as error:
@@ -202,13 +201,13 @@ async def write(ctx: DeskContext) -> Response:
     if do == "test":
         return await _test(ctx, topic)
     if do != "send" or not topic.is_ready:
-        return topic.page(edit="yes", again=form_value(ctx.filled, "again"))
+        return topic.page(edit="yes", again=ctx.form.value("again"))
     if not (confirmed(ctx) or topic.is_practice):
         unsure = FieldError("sure", lazy("Tick the box to confirm that you want to send it."))
         return await _show(ctx, topic, unsure, editing="text" in ctx.filled)
     latest = (await mail_state(ctx, election)).latest(kind)
-    is_fresh_form = form_value(ctx.filled, "after") == str(latest.id if latest else 0)
-    again = kind == Kind.REMINDER and is_fresh_form and bool(form_value(ctx.filled, "again"))
+    is_fresh_form = ctx.form.value("after") == str(latest.id if latest else 0)
+    again = kind == Kind.REMINDER and is_fresh_form and ctx.form.is_set("again")
     await _start(ctx, Request(election.name, kind, again=again))
     return redirect("/mail/outbox", election=election.name) if topic.is_practice else topic.page()
 
@@ -220,7 +219,7 @@ async def _start(ctx: DeskContext, request: Request) -> Run:
 
 
 async def _test(ctx: DeskContext, topic: Topic) -> Response:
-    address = form_value(ctx.filled, "test").strip()
+    address = ctx.form.text("test")
     request = Request(topic.election.name, topic.kind)
     try:
         await ctx.desk.run(lambda client: topic.mailer.send_preview(client, request, address))
@@ -241,7 +240,7 @@ async def pause(ctx: DeskContext) -> Response:
 @desk_page
 async def resend(ctx: DeskContext) -> Response:
     """Send one member their mail once more, with the code that they have now."""
-    topic, login = await _topic(ctx), form_value(ctx.filled, "name")
+    topic, login = await _topic(ctx), ctx.form.value("name")
     if not topic.is_ready:
         return topic.page()
     if topic.is_local and not confirmed(ctx):
@@ -258,14 +257,14 @@ async def resend(ctx: DeskContext) -> Response:
 async def schedule(ctx: DeskContext) -> Response:
     """Schedule a reminder for the time `at`, or take the one at `drop` off the schedule."""
     topic = await _topic(ctx)
-    name, mailer, dropped = topic.election.name, topic.mailer, form_value(ctx.filled, "drop")
+    name, mailer, dropped = topic.election.name, topic.mailer, ctx.form.value("drop")
     try:
         if dropped:
             for at in await asyncio.to_thread(mailer.reminders, name):
                 if at.isoformat() == dropped:
                     await asyncio.to_thread(mailer.drop_reminder, name, at)
         else:
-            at = datetime.fromisoformat(moment_of("at", form_value(ctx.filled, "at"), ctx.zone))
+            at = datetime.fromisoformat(read_timestamp("at", ctx.form.value("at"), ctx.zone))
             await ctx.desk.run(lambda client: mailer.add_reminders(client, name, [at]))
     except FormError as failure:
         return await _show(ctx, topic, *failure.errors)

@@ -17,7 +17,7 @@ from quorate_web.desk.fields import FieldError, FormError, read_number
 from quorate_web.desk.mail.mail_state import mailbox_failure, mailer_for
 from quorate_web.desk.refusals import describe_error
 from quorate_web.desk.request import DeskContext, desk_page, offline_page
-from quorate_web.server.ballot_form import FormFields, form_value
+from quorate_web.server.form import FormFields, form_value
 from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.i18n.errors import error_text
 from quorate_web.server.request import redirect
@@ -73,7 +73,7 @@ def _form(
 @desk_page
 async def save(ctx: DeskContext) -> Response:
     """Store the account. With `do=test`, also send a mail to its own address."""
-    password = form_value(ctx.filled, "password")
+    password = ctx.form.value("password")
     filled = ctx.filled = {name: value for name, value in ctx.filled.items() if name != "password"}
     keeps_sign_in = form_value(filled, "provider") == MICROSOFT and not password
     sign_in = mailer_for(ctx.desk).sign_in() if keeps_sign_in else None

@@ -16,7 +16,7 @@ from quorate_office.organisation.microsoft_account import Application, load_sign
 from quorate_web.desk.fields import FieldError
 from quorate_web.desk.refusals import describe_error
 from quorate_web.desk.request import DeskContext, desk_page, offline_page
-from quorate_web.server.ballot_form import FormFields, form_value
+from quorate_web.server.form import FormFields
 from quorate_web.server.i18n import Text
 from quorate_web.server.request import redirect
 
@@ -90,7 +90,7 @@ async def begin(ctx: DeskContext) -> Response:
     """Get a code from Microsoft, and start the job that waits for it to be entered."""
     desk = ctx.desk
     try:
-        ids = (form_value(ctx.filled, name).strip() for name in ("application", "tenant"))
+        ids = (ctx.form.text(name) for name in ("application", "tenant"))
         pending = await asyncio.to_thread(
             signing_in.PendingSignIn, desk.folder, Application(*ids), is_hosted=desk.hosted
         )
@@ -119,4 +119,4 @@ async def sign_out(ctx: DeskContext) -> Response:
 
 
 def _origin(ctx: DeskContext) -> dict[str, str]:
-    return {name: form_value(ctx.filled, name) for name in _ORIGIN}
+    return {name: ctx.form.value(name) for name in _ORIGIN}

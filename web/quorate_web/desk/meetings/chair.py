@@ -53,7 +53,6 @@ from quorate_web.desk.meetings.voters import read_missing, read_paper_takers, re
 from quorate_web.desk.refusals import DeskError, describe_error
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
 from quorate_web.desk.sign_in.offer import count_attempts, public_link
-from quorate_web.server.ballot_form import form_value
 from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.i18n.errors import error_text
 from quorate_web.server.request import redirect
@@ -221,7 +220,7 @@ def _stage(vote: MeetingVote) -> tuple[str, VoteState]:
 async def begin(ctx: DeskContext) -> Response | None:
     """Begin the meeting, so that members can check in."""
     await ctx.desk.run(lambda it: chairing.begin_meeting(it, meeting_name(ctx), letters_of(ctx)))
-    return back_to(ctx, "/meeting/door") if form_value(ctx.filled, "at_door") else None
+    return back_to(ctx, "/meeting/door") if ctx.form.value("at_door") else None
 
 
 @meeting_action("/meeting")
@@ -237,7 +236,7 @@ async def show_vote(ctx: DeskContext) -> None:
     """Put a vote on the projector and the phones for the debate, or the result, or the agenda."""
     await ctx.desk.run(lambda it: agenda.show_vote(it, meeting_name(ctx), _vote_name(ctx)))
     put_away = ctx.desk.state.of(_PutAway)
-    if form_value(ctx.filled, "result"):
+    if ctx.form.value("result"):
         put_away.pop(meeting_name(ctx), None)
     elif not _vote_name(ctx) and (current := votes.current_vote(await read_meeting(ctx))):
         put_away[meeting_name(ctx)] = _stage(current)
@@ -255,7 +254,7 @@ async def allow_paper(ctx: DeskContext) -> Response:
 @meeting_action("/meeting")
 async def open_vote(ctx: DeskContext) -> None:
     """Open a vote, if its wording is still the one that the chair saw."""
-    await _on_vote(ctx, partial(votes.open_vote, seen=form_value(ctx.filled, "seen")))
+    await _on_vote(ctx, partial(votes.open_vote, seen=ctx.form.value("seen")))
 
 
 @meeting_action("/meeting")
@@ -297,15 +296,15 @@ async def annul(ctx: DeskContext) -> None:
     """Annul a vote, with a reason."""
     require_confirmed(ctx)
     name = votes.opened_vote(await read_meeting(ctx), _vote_name(ctx)).name
-    reason = form_value(ctx.filled, "reason")
+    reason = ctx.form.value("reason")
     await ctx.desk.run(lambda client: votes.annul_vote(client, ctx.desk.folder, name, reason))
 
 
 @meeting_action("/meeting")
 async def casting_vote(ctx: DeskContext) -> None:
     """Record the chair's casting vote."""
-    name, question = form_value(ctx.filled, "vote"), form_value(ctx.filled, "question")
-    answer = form_value(ctx.filled, "answer")
+    name, question = ctx.form.value("vote"), ctx.form.value("question")
+    answer = ctx.form.value("answer")
     if answer not in {"yes", "no"}:
         raise DeskError(lazy("Choose how the chair has voted."))
     give = partial(decisions.give_casting_vote, yes=answer == "yes", act_id=ctx.action_id)
@@ -321,14 +320,14 @@ async def runoff(ctx: DeskContext) -> None:
 @meeting_action("/meeting")
 async def repeat(ctx: DeskContext) -> None:
     """Add a vote once more, and open it for those who are present now."""
-    every = bool(form_value(ctx.filled, "count_all"))
+    every = ctx.form.is_set("count_all")
     await _on_vote(
         ctx, partial(votes.open_repeat, gettext=ctx.for_members, count_every_ballot=every)
     )
 
 
 def _vote_name(ctx: DeskContext) -> str:
-    return form_value(ctx.filled, "vote")
+    return ctx.form.value("vote")
 
 
 async def _on_vote(ctx: DeskContext, step: Callable[..., object]) -> None:

@@ -33,7 +33,6 @@ from quorate_web.desk.meetings.meeting_request import (
 )
 from quorate_web.desk.refusals import describe_error
 from quorate_web.desk.request import DeskContext, desk_page
-from quorate_web.server.ballot_form import form_value
 from quorate_web.server.i18n import Text, lazy
 
 PATH = "/meeting/codes"
@@ -67,7 +66,7 @@ def _show(ctx: DeskContext, meeting: Meeting, errors: Sequence[FieldError] = ())
 def _find(ctx: DeskContext, directory: Directory, meeting: Meeting, field: str) -> Member:
     try:
         members = MeetingMembers(directory, meeting.terms, guests=True)
-        return members.find(form_value(ctx.filled, field).strip())
+        return members.find(ctx.form.text(field))
     except LocalError as error:
         raise FormError(FieldError(field, describe_error(error))) from None
 
@@ -85,11 +84,11 @@ async def _send_others(ctx: DeskContext, done: NewCode) -> list[Text]:
 async def act(ctx: DeskContext) -> Response:
     """Send a member their invitation, with new codes if the officer asks."""
     meeting = await read_meeting(ctx, numbers=True)
-    is_replacing = form_value(ctx.filled, "do") == "replace"
+    is_replacing = ctx.form.value("do") == "replace"
     field = "misdirected" if is_replacing else "member"
 
     def replace(client: Client, letters: CodeList) -> NewCode:
-        email = "" if is_guest(member) else form_value(ctx.filled, "email").strip()
+        email = "" if is_guest(member) else ctx.form.text("email")
         directory = Directory(client, letters)
         return steps.replace_code(directory, meeting, member, email=email, everywhere=True)
 
@@ -138,7 +137,7 @@ async def dispute(ctx: DeskContext) -> Response:
 
     def record(directory: Directory) -> Member:
         member = _find(ctx, directory, meeting, "disputant")
-        vote = opened_vote(meeting, form_value(ctx.filled, "vote"))
+        vote = opened_vote(meeting, ctx.form.value("vote"))
         steps.dispute(directory.client, meeting, vote, member)
         return member
 

@@ -42,7 +42,6 @@ from quorate_web.desk.meetings.meeting_request import (
 from quorate_web.desk.paging import fetch_page
 from quorate_web.desk.refusals import DeskError, describe_error
 from quorate_web.desk.request import DeskContext, desk_page
-from quorate_web.server.ballot_form import form_value
 from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.i18n.errors import error_text
 from quorate_web.server.request import redirect
@@ -87,7 +86,7 @@ async def door(ctx: DeskContext) -> Response:
             "names": members.names({n for pair in pairs if shown.intersection(pair) for n in pair}),
             "page": page,
             "scale": list_scale(directory) if added else None,
-            "unit": weight_unit(directory.letters).text,
+            "unit": weight_unit(directory.codes).text,
             "voted": who_has_voted(directory.client, meeting, page.rows),
         }
 
@@ -105,7 +104,7 @@ async def quorum(ctx: DeskContext) -> Response:
 @meeting_action(DOOR)
 async def find(ctx: DeskContext) -> Response:
     """Check in the member whose code was scanned. Any other text is searched for."""
-    text = form_value(ctx.filled, "q").strip()[:MAX_SEARCH_CHARS]
+    text = ctx.form.text("q")[:MAX_SEARCH_CHARS]
     if not is_scanned(text):
         return redirect(DOOR, name=meeting_name(ctx), q=text)
     moved = await ctx.members(lambda it: steps.check_in_scanned(it, meeting_name(ctx), text))
@@ -150,7 +149,7 @@ async def show_code(ctx: DeskContext) -> Response:
 
 def _number(ctx: DeskContext, field: str) -> int:
     try:
-        return read_number(field, form_value(ctx.filled, field))
+        return read_number(field, ctx.form.value(field))
     except FormError:
         raise DeskError(_UNKNOWN) from None
 
@@ -218,8 +217,8 @@ async def give_proxy(ctx: DeskContext) -> Response:
 
 def _give_proxy(ctx: DeskContext, meeting: Meeting, directory: Directory) -> tuple[str, list[Text]]:
     members, warnings = MeetingMembers(directory, meeting.terms, guests=True), list[Text]()
-    if form_value(ctx.filled, "guest"):
-        [member], name = _find_each(ctx, members, "member"), form_value(ctx.filled, "holder")
+    if ctx.form.value("guest"):
+        [member], name = _find_each(ctx, members, "member"), ctx.form.value("holder")
         try:
             holder, given = steps.give_proxy_to_guest(directory, meeting.name, member, name)
         except (NotDone, Unknown):
@@ -251,7 +250,7 @@ def _find_each(ctx: DeskContext, members: MeetingMembers, *fields: str) -> list[
     found, errors = list[Member](), list[FieldError]()
     for field in fields:
         try:
-            found.append(members.find(form_value(ctx.filled, field).strip()))
+            found.append(members.find(ctx.form.text(field)))
         except LocalError as error:
             errors.append(FieldError(field, describe_error(error)))
     if errors:

@@ -31,7 +31,7 @@ from quorate_office.meetings.hands import (
 from quorate_office.meetings.overview import describe_vote
 from quorate_office.meetings.refusals import MeetingRefused
 from quorate_record.offline_votes import Hands
-from quorate_web.desk.fields import FieldError, FormError, moment_of
+from quorate_web.desk.fields import FieldError, FormError, read_timestamp
 from quorate_web.desk.meetings.meeting_request import (
     letters_of,
     meeting_action,
@@ -42,7 +42,6 @@ from quorate_web.desk.meetings.meeting_request import (
     show,
 )
 from quorate_web.desk.request import DeskContext
-from quorate_web.server.ballot_form import form_value
 from quorate_web.server.i18n.errors import error_text
 
 MAX_TICKED = 2000
@@ -70,7 +69,7 @@ async def enter(ctx: DeskContext) -> Response | None:
         hands = await (_add_up if _is_by_members(ctx, plan) else _read_hands)(ctx, plan)
         preview = preview_hands(plan, hands)
         checked = _fingerprint(ctx, plan, hands, preview)
-        if form_value(ctx.filled, "checked") != checked:
+        if ctx.form.value("checked") != checked:
             return await _show(ctx, plan, preview=preview, checked=checked, hands=hands)
         await ctx.desk.run(
             lambda client: enter_hands(
@@ -93,7 +92,7 @@ async def enter(ctx: DeskContext) -> Response | None:
 
 
 def _vote_name(ctx: DeskContext) -> str:
-    return form_value(ctx.filled, "vote") or ctx.query("vote")
+    return ctx.form.value("vote") or ctx.query("vote")
 
 
 async def _plan(ctx: DeskContext, held_us: int) -> HandsPlan:
@@ -108,14 +107,14 @@ async def _latest_plan(ctx: DeskContext) -> HandsPlan:
 
 
 def _read_time(ctx: DeskContext) -> int:
-    if not (text := form_value(ctx.filled, "held").strip()):
+    if not (text := ctx.form.text("held")):
         return 0
-    moment = datetime.fromisoformat(moment_of("held", text, ctx.zone))
+    moment = datetime.fromisoformat(read_timestamp("held", text, ctx.zone))
     return validation.timestamp(moment, "held").ToMicroseconds()
 
 
 def _is_by_members(ctx: DeskContext, plan: HandsPlan) -> bool:
-    return bool(form_value(ctx.filled, "by") or ctx.query("by")) and len(plan.weights) <= MAX_TICKED
+    return bool(ctx.form.value("by") or ctx.query("by")) and len(plan.weights) <= MAX_TICKED
 
 
 def _numbers(ctx: DeskContext, field: str) -> list[int]:
@@ -138,7 +137,7 @@ async def _read_hands(ctx: DeskContext, plan: HandsPlan) -> Hands:
     mark = get_decimal_symbol(ctx.language)
     for measure in plan.measures:
         for at in range(len(plan.question.choices) + 1):
-            text = form_value(ctx.filled, f"{measure}{at}").strip() or "0"
+            text = ctx.form.text(f"{measure}{at}") or "0"
             try:
                 totals[measure].append(read_total(text, measure, scale, mark))
             except LocalError as error:
@@ -150,7 +149,7 @@ async def _read_hands(ctx: DeskContext, plan: HandsPlan) -> Hands:
 
 def _fingerprint(ctx: DeskContext, plan: HandsPlan, hands: Hands, preview: Publication) -> str:
     """Return a hash of what the chair confirms. It differs if the outcome or the wording does."""
-    seen = (hands, form_value(ctx.filled, "held"), plan.vote.draft.digest, verdict_of(preview))
+    seen = (hands, ctx.form.value("held"), plan.vote.draft.digest, verdict_of(preview))
     return sha256(repr(seen).encode()).hexdigest()
 
 

@@ -36,7 +36,6 @@ from quorate_web.desk.meetings.meeting_request import (
 )
 from quorate_web.desk.refusals import DeskError, describe_error
 from quorate_web.desk.request import DeskContext, desk_page
-from quorate_web.server.ballot_form import form_value
 from quorate_web.server.i18n import lazy
 
 PATH = "/meeting/secret"
@@ -94,8 +93,8 @@ async def set_up(ctx: DeskContext) -> None:
 @meeting_action(PATH)
 async def invite_tellers(ctx: DeskContext) -> None:
     """Make a link for each teller. Without names, do without tellers."""
-    names = [line for line in form_value(ctx.filled, "tellers").splitlines() if line.strip()]
-    site = parse_root_url(form_value(ctx.filled, "site").strip()) if names else ""
+    names = [line for line in ctx.form.value("tellers").splitlines() if line.strip()]
+    site = parse_root_url(ctx.form.text("site")) if names else ""
     name, folder = meeting_name(ctx), ctx.desk.folder
     await ctx.desk.run(lambda it: secret.invite_tellers(it, folder, name, names, site, renew=True))
 
@@ -103,7 +102,7 @@ async def invite_tellers(ctx: DeskContext) -> None:
 @meeting_action(PATH)
 async def save_backup(ctx: DeskContext) -> Response:
     """Send the key, encrypted under the words that the page shows or once showed."""
-    meeting, words = await read_meeting(ctx), form_value(ctx.filled, "words")
+    meeting, words = await read_meeting(ctx), ctx.form.value("words")
     folder, terms = ctx.desk.folder, meeting.terms
     if secret.needs_key(folder, terms) or not terms.charter:
         raise DeskError(lazy("The key is not at this desk"))
@@ -120,7 +119,7 @@ async def try_passphrase(ctx: DeskContext) -> Response:
     """Say whether the typed words unlock the backup."""
     kept = _kept(ctx, (await read_meeting(ctx)).terms)
     try:
-        await asyncio.to_thread(unlock_file, kept, form_value(ctx.filled, "passphrase"))
+        await asyncio.to_thread(unlock_file, kept, ctx.form.value("passphrase"))
     except LocalError as error:
         return back_to(ctx, PATH, "bad", [describe_error(error)])
     return back_to(ctx, PATH, "good", [RIGHT_PASSPHRASE])
@@ -138,7 +137,7 @@ async def renew_passphrase(ctx: DeskContext) -> None:
 @meeting_action("/meeting")
 async def restore(ctx: DeskContext) -> Response:
     """Put the key on this machine, from its backup."""
-    terms, words = (await read_meeting(ctx)).terms, form_value(ctx.filled, "passphrase")
+    terms, words = (await read_meeting(ctx)).terms, ctx.form.value("passphrase")
     backup = sent_backup(ctx)
     await asyncio.to_thread(secret.restore_key, ctx.desk.folder, terms, backup, words)
     return back_to(ctx, "/meeting", "good", [lazy("This desk can now hold secret votes")])

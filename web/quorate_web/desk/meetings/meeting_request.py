@@ -20,7 +20,6 @@ from quorate_office.roll.credentials import CodeList
 from quorate_web.desk.refusals import ACTION_ERRORS, DeskError, describe_error
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
 from quorate_web.desk.state import keep_recent
-from quorate_web.server.ballot_form import form_value
 from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.i18n.errors import error_text
 from quorate_web.server.request import Endpoint, redirect
@@ -63,7 +62,7 @@ def refusal_text(error: MeetingRefused | LocalError) -> Text:
 
 def meeting_name(ctx: DeskContext) -> str:
     """Return the name of the meeting that the form or the address is about."""
-    return form_value(ctx.filled, "name") or ctx.query("name")
+    return ctx.form.value("name") or ctx.query("name")
 
 
 async def read_meeting(ctx: DeskContext, *, numbers: bool = False) -> Meeting:
@@ -104,7 +103,7 @@ def review_of(ctx: DeskContext) -> Review:
     """Return the check that the form's page has named everybody whose proxy is excluded."""
 
     def review(lost: Mapping[int, str]) -> None:
-        if not set(map(str, lost)) <= set(form_value(ctx.filled, "lost").split()):
+        if not set(map(str, lost)) <= set(ctx.form.value("lost").split()):
             raise _UnseenProxiesError(lost.values())
 
     return review
@@ -135,7 +134,7 @@ def back_to(
     ctx: DeskContext, path: str, tone: str = "", texts: Sequence[Text] = (), *, name: str = ""
 ) -> Response:
     """Lead to a page of a meeting, by default the request's. It shows the texts in a notice."""
-    notice = Notice(tone, texts, form_value(ctx.filled, "sheet") * (tone == "bad"))
+    notice = Notice(tone, texts, ctx.form.value("sheet") * (tone == "bad"))
     return with_notice(ctx, path, notice, name=name)
 
 

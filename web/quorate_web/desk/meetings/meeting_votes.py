@@ -52,7 +52,7 @@ from quorate_web.desk.meetings.meeting_request import (
 from quorate_web.desk.meetings.meetings import WEIGHTED, check_length, read_weighted
 from quorate_web.desk.refusals import describe_error
 from quorate_web.desk.request import DeskContext
-from quorate_web.server.ballot_form import FormFields, form_value
+from quorate_web.server.form import FormFields, form_value
 from quorate_web.server.i18n import lazy
 from quorate_web.server.i18n.errors import error_text
 
@@ -187,14 +187,14 @@ async def _put(
     ctx: DeskContext, meeting: Meeting, draft: VoteDraft, old: MeetingVote | None
 ) -> VoteResult:
     """Store the vote. A form that is sent twice makes one vote."""
-    position = read_number("position", form_value(ctx.filled, "position") or "0")
+    position = read_number("position", ctx.form.value("position") or "0")
     if old is None:
         mail = None if meeting.began_us else await meeting_mail(ctx, meeting.name)
         is_announced = mail is None or mail.invited or mail.letters_printed
         name = new_vote_name(meeting, act := ctx.action_id, position if is_announced else 0)
         add = partial(agenda.add_vote, name=name, position=position, act_id=act)
         return await ctx.desk.run(lambda client: add(client, meeting, draft))
-    reword = partial(agenda.reword_vote, position=position, seen=form_value(ctx.filled, "replaces"))
+    reword = partial(agenda.reword_vote, position=position, seen=ctx.form.value("replaces"))
     return await ctx.desk.run(lambda client: reword(client, ctx.desk.folder, meeting, old, draft))
 
 
@@ -246,5 +246,5 @@ def _read_weighting(filled: FormFields, meeting: Meeting, draft: VoteDraft) -> V
 async def delete(ctx: DeskContext) -> None:
     """Delete a vote that has not been opened."""
     require_confirmed(ctx)
-    meeting, vote = await read_meeting(ctx), form_value(ctx.filled, "vote")
+    meeting, vote = await read_meeting(ctx), ctx.form.value("vote")
     await ctx.desk.run(lambda client: agenda.remove_vote(client, meeting, vote, ctx.desk.folder))

@@ -30,9 +30,9 @@ from quorate_web.desk.elections.question_form import rule_fields, rule_table
 from quorate_web.desk.fields import (
     FieldError,
     FormError,
-    moment_of,
     read_number,
     read_paragraphs,
+    read_timestamp,
     written,
 )
 from quorate_web.desk.mail.mail_state import site_for
@@ -46,7 +46,7 @@ from quorate_web.desk.meetings.meeting_request import (
     require_confirmed,
 )
 from quorate_web.desk.request import DeskContext, desk_page
-from quorate_web.server.ballot_form import FormFields, form_value
+from quorate_web.server.form import FormFields, form_value
 from quorate_web.server.i18n import lazy
 from quorate_web.server.i18n.errors import error_text
 from quorate_web.server.request import redirect
@@ -201,7 +201,7 @@ def _read_terms(ctx: DeskContext) -> MeetingTerms:
         raise FormError(FieldError("max_proxies", error))
     starts_us, codes = 0, form_value(filled, "codes")
     if starts := form_value(filled, "starts"):
-        moment = parse_time(moment_of("starts", starts, ctx.zone))
+        moment = parse_time(read_timestamp("starts", starts, ctx.zone))
         starts_us = timestamp(moment, "starts").ToMicroseconds()
     terms = MeetingTerms(
         meeting_id=sha256(ctx.action_id).digest()[:ID_BYTES],

@@ -18,7 +18,6 @@ from quorate_web.desk.fields import FieldError
 from quorate_web.desk.meetings.meeting_request import meeting_name, read_meeting, show
 from quorate_web.desk.refusals import describe_error
 from quorate_web.desk.request import DeskContext, desk_page
-from quorate_web.server.ballot_form import form_value
 from quorate_web.server.request import redirect
 
 
@@ -59,8 +58,8 @@ async def save_notes(ctx: DeskContext) -> Response:
     """Save the fields that this officer has changed, so that another's changes stay."""
     meeting, changed, errors = await read_meeting(ctx), dict[str, str](), list[FieldError]()
     for field in filter(ctx.filled.__contains__, minutes_notes.max_lengths(meeting)):
-        text = minutes_notes.tidy_note(field, form_value(ctx.filled, field))
-        if _digest(text) != form_value(ctx.filled, f"seen-{field}"):
+        text = minutes_notes.tidy_note(field, ctx.form.value(field))
+        if _digest(text) != ctx.form.value(f"seen-{field}"):
             changed[field] = text
         try:
             minutes_notes.check_note(meeting, field, text)
@@ -69,7 +68,7 @@ async def save_notes(ctx: DeskContext) -> Response:
     if errors:
         return await _show_form(ctx, meeting, errors)
     await ctx.desk.run(lambda it: minutes_notes.save_notes(it, ctx.desk.folder, meeting, changed))
-    is_chairing = form_value(ctx.filled, "then") == "meeting"
+    is_chairing = ctx.form.value("then") == "meeting"
     return redirect("/meeting" if is_chairing else "/meeting/minutes", name=meeting.name)
 
 
@@ -96,7 +95,7 @@ async def _show_form(
         numbers=vote_numbers(meeting),
         officers=officers,
         saved=saved,
-        seen={field: form_value(ctx.filled, f"seen-{field}") or it for field, it in seen.items()},
+        seen={field: ctx.form.value(f"seen-{field}") or it for field, it in seen.items()},
         vote_field=minutes_notes.vote_field,
     )
 

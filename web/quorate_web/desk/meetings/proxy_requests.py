@@ -27,7 +27,7 @@ from quorate_web.desk.meetings.meeting_request import (
 )
 from quorate_web.desk.portal.proxy_form import filled_from, form_items, read_request
 from quorate_web.desk.request import DeskContext, desk_page
-from quorate_web.server.ballot_form import form_value
+from quorate_web.server.form import form_value
 from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.i18n.errors import error_text
 
@@ -155,13 +155,13 @@ async def paper_form(ctx: DeskContext) -> Response:
 
     def save(directory: Directory) -> None:
         nonlocal request
-        member = MeetingMembers(directory, meeting.terms).find(form_value(ctx.filled, "member"))
+        member = MeetingMembers(directory, meeting.terms).find(ctx.form.value("member"))
         require_entry(directory, meeting, member)
         request = requests.get(member.number, request)
-        wanted, seen = read_request(meeting, ctx.filled), form_value(ctx.filled, "seen")
+        wanted, seen = read_request(meeting, ctx.filled), ctx.form.value("seen")
         sender = absence.Sender(member.number, member.login_id)
         submit = partial(absence.submit, directory.client, ctx.desk.folder, meeting.name)
-        submit(sender, seen, *wanted, is_edit=form_value(ctx.filled, "edits") == str(member.number))
+        submit(sender, seen, *wanted, is_edit=ctx.form.value("edits") == str(member.number))
 
     try:
         if ctx.filled:

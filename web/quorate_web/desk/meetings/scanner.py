@@ -11,7 +11,6 @@ from starlette.exceptions import HTTPException
 from starlette.responses import JSONResponse, Response
 
 from quorate_web.desk.request import DeskContext, desk_page
-from quorate_web.server.ballot_form import form_value
 from quorate_web.server.middleware.security import PERMISSIONS
 
 MAX_FRAME_PIXELS = 1 << 21
@@ -30,7 +29,7 @@ async def read_frame(ctx: DeskContext) -> Response:
     if (frame := ctx.files.get("frame")) is None:
         raise HTTPException(400)
     try:
-        text = await asyncio.to_thread(_read, frame.content, form_value(ctx.filled, "width"))
+        text = await asyncio.to_thread(_read, frame.content, ctx.form.value("width"))
     except (OSError, SyntaxError, ValueError):  # Pillow raises each of them
         raise HTTPException(400) from None
     return JSONResponse({"text": text})

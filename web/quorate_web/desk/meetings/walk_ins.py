@@ -17,7 +17,6 @@ from quorate_web.desk.refusals import describe_error, roll_error
 from quorate_web.desk.request import DeskContext, desk_page
 from quorate_web.desk.state import keep_recent
 from quorate_web.desk.weights import typed_weight
-from quorate_web.server.ballot_form import form_value
 from quorate_web.server.i18n import lazy
 from quorate_web.server.request import redirect
 
@@ -38,7 +37,7 @@ async def _show(
     ctx: DeskContext, meeting: Meeting, *errors: FieldError, alike: Sequence[Member] = ()
 ) -> Response:
     is_weighted, unit = await ctx.members(
-        lambda it: (it.counts(meeting.terms.groups).is_weighted, weight_unit(it.letters).text)
+        lambda it: (it.counts(meeting.terms.groups).is_weighted, weight_unit(it.codes).text)
     )
     return show(
         ctx,
@@ -79,14 +78,14 @@ async def add(ctx: DeskContext) -> Response:
 def _add(ctx: DeskContext, directory: Directory, meeting: Meeting) -> int | list[Member]:
     """Return the new member's number, or their look-alikes."""
     name, group, number = (
-        form_value(ctx.filled, field) for field in ("display_name", "group", "member_number")
+        ctx.form.value(field) for field in ("display_name", "group", "member_number")
     )
     groups, weight = meeting.terms.groups, typed_weight(ctx, directory.client)
     new = WalkIn(name, groups[0] if len(groups) == 1 else group, number, weight)
     seen = ctx.filled.get("none_of", ())
     ruled_out = {int(each[:18]) for each in seen if each.isdecimal()}
     added, key = ctx.desk.state.of(_Added), ctx.action_id.hex()
-    with directory.letters.locked():
+    with directory.codes.locked():
         if key not in added:
             found = add_walk_in(directory, meeting, new, is_none_of=ruled_out)
             if isinstance(found, list):

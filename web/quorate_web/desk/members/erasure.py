@@ -12,7 +12,6 @@ from quorate_web.desk.paging import paginate
 from quorate_web.desk.refusals import describe_error, roll_error
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
 from quorate_web.desk.state import DeskSite
-from quorate_web.server.ballot_form import form_value
 from quorate_web.server.i18n import lazy
 
 _UNKNOWN = FieldError(
@@ -21,7 +20,7 @@ _UNKNOWN = FieldError(
 
 
 def _eraser(desk: DeskSite, client: Client) -> Eraser:
-    return Eraser(client, [desk.folder], [desk.letters])
+    return Eraser(client, [desk.folder], [desk.codes_file])
 
 
 @desk_page
@@ -63,7 +62,7 @@ async def _ask(ctx: DeskContext, login: str) -> Response:
 @desk_page
 async def erase(ctx: DeskContext) -> Response:
     """Erase a person, and list what remains."""
-    desk, login = ctx.desk, form_value(ctx.filled, "name")
+    desk, login = ctx.desk, ctx.form.value("name")
     if not confirmed(ctx):
         return await _ask(ctx, login)
     try:

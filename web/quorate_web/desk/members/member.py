@@ -1,7 +1,8 @@
 """Desk views of one member: add, edit, remove, and make a new code."""
 
 import re
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass
 from functools import partial
 from typing import Any, TypeVar
 
@@ -30,12 +31,23 @@ from quorate_web.desk.refusals import describe_error, roll_error
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
 from quorate_web.desk.sign_in.attempts import link_to, record_link, time_of
 from quorate_web.desk.weights import typed_weight
-from quorate_web.server.ballot_form import form_value
+from quorate_web.server.page import Page
 from quorate_web.server.request import redirect
 
 T = TypeVar("T")
 
 _NUMBER = re.compile("[0-9]{1,9}")
+
+
+@dataclass(frozen=True, kw_only=True)
+class RemovedPage(Page):
+    """The confirmation that a member was removed."""
+
+    template = "desk/members/removed.html"
+
+    member: Member
+    kept_in: Sequence[Election]
+    """The elections in which the member's ballot still counts."""
 
 
 async def _with_codes(ctx: DeskContext, work: Callable[[Client, CodeList], T]) -> T:
@@ -56,16 +68,16 @@ async def _form(
 ) -> Response:
     """Show a member's page, or with None the form for a new one."""
     logins = [member.login_id] if member else []
-    attempt_id = form_value(ctx.filled, "attempt") or ctx.query("attempt")
+    attempt_id = ctx.form.value("attempt") or ctx.query("attempt")
     counts, uses_accounts, late, unit, account, pin, attempt = await ctx.desk.members(
         lambda it: (
             it.counts(),
-            has_accounts(it.letters),
+            has_accounts(it.codes),
             find_latecomers(it.client, logins),
-            weight_unit(it.letters),
-            account_of(it.letters, member.login_id) if member else "",
-            member and sign_in.pin_of(it.letters, member.login_id),
-            sign_in.get_attempt(it.letters, attempt_id) if attempt_id and not member else None,
+            weight_unit(it.codes),
+            account_of(it.codes, member.login_id) if member else "",
+            member and sign_in.pin_of(it.codes, member.login_id),
+            sign_in.get_attempt(it.codes, attempt_id) if attempt_id and not member else None,
         )
     )
     uses_languages, spoken = await _with_codes(
@@ -124,7 +136,7 @@ async def new(ctx: DeskContext) -> Response:
 @desk_page
 async def save(ctx: DeskContext) -> Response:
     """Add a member, or edit the one whose login id is `name`."""
-    login = form_value(ctx.filled, "name")
+    login = ctx.form.value("name")
     try:
         edited = await _with_codes(ctx, lambda client, letters: _save(ctx, client, letters))
     except RollRefused as refusal:
@@ -137,11 +149,11 @@ async def save(ctx: DeskContext) -> Response:
         errors = (FieldError("namesake" if is_namesake else field, describe_error(failure)),)
     else:
         login, affected = edited.member.login_id, "\n".join(edited.elections)
-        is_new, spoken = not form_value(ctx.filled, "name"), form_value(ctx.filled, "spoken")
+        is_new, spoken = not ctx.form.value("name"), ctx.form.value("spoken")
         if spoken or ("spoken" in ctx.filled and not is_new):  # a returning member keeps theirs
             await _with_codes(ctx, lambda _, codes: set_language(codes, login, spoken))
         unlinked = await _save_account(ctx, edited.member)
-        if is_new and (attempt := form_value(ctx.filled, "attempt")):
+        if is_new and (attempt := ctx.form.value("attempt")):
             return await link_to(ctx, attempt, edited.member)
         if edited.renewed:
             return await report_on_member(
@@ -158,7 +170,7 @@ async def save(ctx: DeskContext) -> Response:
 
 async def _save_account(ctx: DeskContext, member: Member) -> Renewals:
     """Store a changed account. The former one loses its link to the member, and their codes."""
-    account, login = form_value(ctx.filled, "account").strip(), member.login_id
+    account, login = ctx.form.text("account"), member.login_id
     former = await _with_codes(ctx, lambda _, codes: account_of(codes, login))
     if "account" not in ctx.filled or account == former:
         return Renewals()
@@ -175,23 +187,23 @@ async def _save_account(ctx: DeskContext, member: Member) -> Renewals:
 
 def _save(ctx: DeskContext, client: Client, letters: CodeList) -> members.Edited:
     name, email, number, account, group = (
-        form_value(ctx.filled, field).strip()
+        ctx.form.text(field)
         for field in ("display_name", "email", "member_number", "account", "group")
     )
-    members.check_account(client, letters, form_value(ctx.filled, "name"), account)
-    weight = typed_weight(ctx, client, form_value(ctx.filled, "name"))
+    members.check_account(client, letters, ctx.form.value("name"), account)
+    weight = typed_weight(ctx, client, ctx.form.value("name"))
     details: dict[str, Any] = {
         "email": email,
         "member_number": number,
         "group": group,
         "weight": weight,
     }
-    if login := form_value(ctx.filled, "name"):
-        details["keeps_codes"] = not form_value(ctx.filled, "replace-code")
+    if login := ctx.form.value("name"):
+        details["keeps_codes"] = not ctx.form.value("replace-code")
         return members.correct_member(
             client, letters, login, lasting_too=True, display_name=name, **details
         )
-    namesake = bool(form_value(ctx.filled, "namesake"))
+    namesake = ctx.form.is_set("namesake")
     added = members.add_member(client, letters, name, namesake=namesake, **details)
     return members.Edited(added, is_code_exposed=False, elections=[], renewed=Renewals())
 
@@ -199,7 +211,7 @@ def _save(ctx: DeskContext, client: Client, letters: CodeList) -> members.Edited
 @desk_page
 async def reissue(ctx: DeskContext) -> Response:
     """Replace every unused code of a member. Submitting the form again makes no others."""
-    login, seen = form_value(ctx.filled, "name"), form_value(ctx.filled, "replaces")
+    login, seen = ctx.form.value("name"), ctx.form.value("replaces")
     replaces = int(seen) if _NUMBER.fullmatch(seen) else 0
     work = partial(members.reissue_code, login=login, replaces=replaces)
     try:
@@ -216,7 +228,7 @@ async def reissue(ctx: DeskContext) -> Response:
 @desk_page
 async def remove(ctx: DeskContext) -> Response:
     """Remove a member from the signed roll."""
-    login = form_value(ctx.filled, "name")
+    login = ctx.form.value("name")
     await ctx.desk.run(lambda client: members.find_for_removal(client, login))
     member = await _get(ctx, login)
     if not confirmed(ctx):
@@ -226,4 +238,4 @@ async def remove(ctx: DeskContext) -> Response:
         await ctx.desk.run(lambda client: members.remove_member(client, member.login_id))
     except RollRefused as refusal:
         return ctx.show_message(*roll_error(refusal.result), status=409)
-    return ctx.render_desk("members/removed.html", member=member, kept_in=kept)
+    return ctx.render_page(RemovedPage(member=member, kept_in=kept))

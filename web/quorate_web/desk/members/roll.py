@@ -65,13 +65,13 @@ async def roll(ctx: DeskContext) -> Response:
             directory.search, wanted, group=group, without_email=ctx.query("email") == "none"
         )
         page = fetch_page(ctx, lambda at, most: search(offset=at, limit=most))
-        unit = weight_unit(directory.letters).text
+        unit = weight_unit(directory.codes).text
         weights = directory.count_signed().items() if unit else ()
         total = sum(
             weight * n for (of, weight), n in weights if of != practice.GROUP and group in {"", of}
         )
-        accounts = {it.login_id: account_of(directory.letters, it.login_id) for it in page.rows}
-        spoken = {it.login_id: language_of(directory.letters, it.login_id) for it in page.rows}
+        accounts = {it.login_id: account_of(directory.codes, it.login_id) for it in page.rows}
+        spoken = {it.login_id: language_of(directory.codes, it.login_id) for it in page.rows}
         return _Listing(accounts, directory.counts(), page, unit, total, spoken)
 
     if ctx.is_unreachable:

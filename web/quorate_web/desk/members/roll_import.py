@@ -46,7 +46,7 @@ from quorate_web.desk.paging import current_elections
 from quorate_web.desk.refusals import describe_error, roll_error
 from quorate_web.desk.request import DeskContext, desk_page
 from quorate_web.desk.state import DeskSite
-from quorate_web.server.ballot_form import FormFields, form_value
+from quorate_web.server.form import FormFields, form_value
 from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.i18n.errors import error_text
 from quorate_web.server.request import redirect
@@ -375,9 +375,9 @@ def _named(filled: FormFields) -> dict[str, str]:
 @desk_page
 async def start_import(ctx: DeskContext) -> Response:
     """Start the import that was previewed. A second click finds it started."""
-    own, key = ctx.own.of(_Importing), form_value(ctx.filled, "plan")
+    own, key = ctx.own.of(_Importing), ctx.form.value("plan")
     seen = own.previews.get(key)
-    if seen and seen.risks_second_ballot and not form_value(ctx.filled, "new-people"):
+    if seen and seen.risks_second_ballot and not ctx.form.value("new-people"):
         return ctx.show_message(
             lazy("Somebody could get a second ballot"),
             lazy("Nothing was done. Go back, and confirm that the new members are new people."),
@@ -405,7 +405,7 @@ async def start_import(ctx: DeskContext) -> Response:
 
 async def _add_removals(ctx: DeskContext, key: str) -> Response | None:
     """Add the chosen removals to a preview. If anything else would differ, show the new one."""
-    own, answer = ctx.own.of(_Importing), _REMOVALS.get(form_value(ctx.filled, "absent"))
+    own, answer = ctx.own.of(_Importing), _REMOVALS.get(ctx.form.value("absent"))
     if not (answer and (seen := own.previews.get(key)) and (file := own.file)):
         return None
     file.filled = {**file.filled, **answer}
@@ -426,7 +426,7 @@ def _start(desk: DeskSite, preview: importing.Preview, filled: FormFields) -> Im
 
     def work(progress: Callable[[int], None]) -> importing.Imported:
         is_update = len(preview.plan.new) < len(preview.plan.known)  # need not hold every entry
-        letters = CodeList(desk.letters, live=is_update, background=True)
+        letters = CodeList(desk.codes_file, live=is_update, background=True)
         with desk.connect() as client:
             done = importing.apply_import(
                 client, letters, preview, recoded, new_people=new_people, progress=progress

@@ -20,7 +20,7 @@ from quorate_web.desk.paging import paginate
 from quorate_web.desk.paper.paper_request import poll_name, show, with_poll
 from quorate_web.desk.refusals import describe_error
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
-from quorate_web.server.ballot_form import form_value
+from quorate_web.server.form import form_value
 from quorate_web.server.i18n import lazy
 from quorate_web.server.i18n.errors import error_text
 from quorate_web.server.request import redirect
@@ -102,7 +102,7 @@ def _read_paper(ctx: DeskContext, poll: Poll) -> list[Papers]:
     fields, vote = _Fields(ctx), list[typed.Given]()
     weight = member = 0
     if poll.definition.roll_call:
-        marks = [it for it in poll.marks if str(it.member) == form_value(ctx.filled, "member")]
+        marks = [it for it in poll.marks if str(it.member) == ctx.form.value("member")]
         if not marks:
             raise FormError(FieldError("member", lazy("Choose the member named on the paper.")))
         weight, member = marks[0].weight, marks[0].member
@@ -153,7 +153,7 @@ async def _add(
         raise
     except LocalError as error:
         return await _show_count(ctx, [FieldError(first, describe_error(error))])
-    totals = form_value(ctx.filled, "totals")
+    totals = ctx.form.value("totals")
     return redirect("/paper/count", name=poll_name(ctx), totals=totals, done=ctx.action_id.hex())
 
 
@@ -163,11 +163,11 @@ async def remove(ctx: DeskContext) -> Response:
 
     def delete(poll: Poll) -> None:
         for each in counting.summarize(poll).entries:
-            if each.id.hex() == form_value(ctx.filled, "entry"):
+            if each.id.hex() == ctx.form.value("entry"):
                 counting.remove(poll, each.id)
 
     await with_poll(ctx, delete)
-    totals = form_value(ctx.filled, "totals")
+    totals = ctx.form.value("totals")
     return redirect("/paper/count", name=poll_name(ctx), totals=totals, done="removed")
 
 
@@ -230,7 +230,7 @@ async def finish(ctx: DeskContext) -> Response:
 def _confirm(ctx: DeskContext, poll: Poll) -> None:
     summary = counting.summarize(poll)
     if summary.marks and not summary.is_confirmed:
-        if summary.seen != form_value(ctx.filled, "seen"):
+        if summary.seen != ctx.form.value("seen"):
             raise counting.changed()
         if not confirmed(ctx):
             unsure = lazy("Tick the box to confirm. This cannot be undone.")
@@ -238,7 +238,7 @@ def _confirm(ctx: DeskContext, poll: Poll) -> None:
     counting.confirm(
         poll,
         summary,
-        tellers=[form_value(ctx.filled, key) for key in ("teller1", "teller2")],
-        accepts_missing=bool(form_value(ctx.filled, "missing")),
-        has_compared=bool(form_value(ctx.filled, "compared")),
+        tellers=[ctx.form.value(key) for key in ("teller1", "teller2")],
+        accepts_missing=ctx.form.is_set("missing"),
+        has_compared=ctx.form.is_set("compared"),
     )

@@ -16,7 +16,6 @@ from quorate_web.desk.paper.paper_request import poll_name, show, with_poll
 from quorate_web.desk.refusals import describe_error
 from quorate_web.desk.request import DeskContext, desk_page, offline_page
 from quorate_web.desk.state import keep_recent
-from quorate_web.server.ballot_form import form_value
 from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.i18n.errors import error_text
 from quorate_web.server.request import redirect
@@ -75,7 +74,7 @@ async def page(ctx: DeskContext) -> Response:
 @offline_page
 async def find(ctx: DeskContext) -> Response:
     """Mark the member whose code was scanned. Any other text is searched for."""
-    text = form_value(ctx.filled, "q").strip()[:MAX_SEARCH_CHARS]
+    text = ctx.form.text("q")[:MAX_SEARCH_CHARS]
     if not marking.is_scanned(text):
         return redirect("/paper", name=poll_name(ctx), q=text)
     return await _mark(ctx, lambda poll: [marking.scanned(poll, text)])
@@ -94,8 +93,8 @@ def _marked_in(answers: list[Answer]) -> list[Person]:
 
 async def _mark(ctx: DeskContext, identify: Callable[[Poll], list[Person]]) -> Response:
     name, attempts, people = poll_name(ctx), ctx.own.of(_OpenAttempts), list[Person]()
-    form_id, answers = form_value(ctx.filled, "id") or secrets.token_hex(), list[Answer]()
-    from_chair = form_value(ctx.filled, "then") == "meeting"
+    form_id, answers = ctx.form.value("id") or secrets.token_hex(), list[Answer]()
+    from_chair = ctx.form.value("then") == "meeting"
 
     def work(poll: Poll) -> tuple[Poll, str | None]:
         people.extend(identify(poll))

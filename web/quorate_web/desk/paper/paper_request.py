@@ -7,14 +7,13 @@ from starlette.responses import Response
 
 from quorate_office.paper import Poll
 from quorate_web.desk.request import DeskContext
-from quorate_web.server.ballot_form import form_value
 
 T = TypeVar("T")
 
 
 def poll_name(ctx: DeskContext) -> str:
     """Return the name of the election or the vote that the form or the address is about."""
-    return form_value(ctx.filled, "name") or ctx.query("name")
+    return ctx.form.value("name") or ctx.query("name")
 
 
 async def with_poll(ctx: DeskContext, work: Callable[[Poll], T]) -> T:

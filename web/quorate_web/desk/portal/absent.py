@@ -21,7 +21,7 @@ from quorate_proto.signing.codes import read_code
 from quorate_web.desk.fields import FieldError, FormError
 from quorate_web.desk.portal.proxy_form import ballot_fields, filled_from, form_items, read_request
 from quorate_web.desk.portal.request import BUSY, Visit, portal_page
-from quorate_web.server.ballot_form import FormFields, form_value
+from quorate_web.server.form import FormFields, form_value
 from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.middleware.rate_limit import Rate
 from quorate_web.server.request import LOGIN_ERRORS, read_form

@@ -16,7 +16,8 @@ from quorate_office.meetings.absence import MAX_TEXT_CHARS, describe, instruct, 
 from quorate_office.meetings.proxy_requests import Instruction, Request
 from quorate_office.meetings.votes import is_unopened
 from quorate_web.desk.fields import FieldError, FormError
-from quorate_web.server.ballot_form import BallotQuestion, FormFields, form_value, lay_out, read_ballot
+from quorate_web.server.ballot_form import BallotQuestion, lay_out, read_ballot
+from quorate_web.server.form import FormFields, form_value
 from quorate_web.server.i18n import lazy
 
 _NONE = "none"

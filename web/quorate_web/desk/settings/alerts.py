@@ -6,13 +6,13 @@ from contextlib import suppress
 from starlette.responses import Response
 
 from quorate_client import LocalError
-from quorate_office.organisation.mail_account import SettingError
 from quorate_office.checks.continuous.settings import AlertSettings, alerts_change, load_alerts
+from quorate_office.organisation.mail_account import SettingError
+from quorate_web.desk.continuous_checks import watch_of
 from quorate_web.desk.fields import FieldError
 from quorate_web.desk.refusals import describe_error
 from quorate_web.desk.request import DeskContext, desk_page, offline_page
-from quorate_web.desk.continuous_checks import watch_of
-from quorate_web.server.ballot_form import FormFields, form_value
+from quorate_web.server.form import FormFields, form_value
 from quorate_web.server.i18n import Text
 from quorate_web.server.i18n.errors import error_text
 from quorate_web.server.request import redirect
@@ -27,7 +27,7 @@ async def show(ctx: DeskContext) -> Response:
 @desk_page
 async def save(ctx: DeskContext) -> Response:
     """Store the settings. With `do=test`, also send a mail and call the heartbeat."""
-    heartbeat = form_value(ctx.filled, "heartbeat").strip()
+    heartbeat = ctx.form.text("heartbeat")
     filled = {name: value for name, value in ctx.filled.items() if name != "heartbeat"}
     is_removed = bool(form_value(filled, "remove_heartbeat"))
     try:

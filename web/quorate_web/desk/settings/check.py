@@ -8,7 +8,6 @@ from quorate_office.checks.on_demand import check_folder
 from quorate_office.roll.members import RollRefused
 from quorate_web.desk.refusals import roll_error
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
-from quorate_web.server.ballot_form import form_value
 from quorate_web.server.i18n.errors import error_text
 
 
@@ -21,7 +20,7 @@ async def check(ctx: DeskContext) -> Response:
             ctx.desk.folder,
             ctx.desk.connect,
             repair=ctx.request.method == "POST",
-            new_codes_for=form_value(ctx.filled, "members") if confirmed(ctx) else "",
+            new_codes_for=ctx.form.value("members") if confirmed(ctx) else "",
         )
     except RollRefused as refusal:
         return ctx.show_message(*roll_error(refusal.result), status=409)

@@ -16,7 +16,7 @@ from quorate_web.desk.fields import FieldError
 from quorate_web.desk.refusals import describe_error
 from quorate_web.desk.request import DeskContext, desk_page, offline_page
 from quorate_web.desk.settings import recovery
-from quorate_web.server.ballot_form import FormFields, form_value
+from quorate_web.server.form import FormFields
 from quorate_web.server.i18n import lazy
 from quorate_web.server.request import redirect
 
@@ -65,14 +65,14 @@ async def settings(ctx: DeskContext) -> Response:
 @desk_page
 async def save(ctx: DeskContext) -> Response:
     """Store the settings. After the first time, go back to the first page."""
-    typed = {field: form_value(ctx.filled, field).strip() for field in _FIELDS}
+    typed = {field: ctx.form.text(field) for field in _FIELDS}
     if not typed["name"]:
         return _form(ctx, ctx.filled, [FieldError("name", lazy("Enter your organisation's name."))])
     if typed["colour"] == USUAL_COLOUR:  # the field cannot be empty
         typed["colour"] = ""
     if typed["site"] and "://" not in typed["site"]:
         typed["site"] = f"https://{typed['site']}"
-    if form_value(ctx.filled, "remove_logo"):
+    if ctx.form.value("remove_logo"):
         typed["logo"] = ""
     logo = (file.name, file.content) if (file := ctx.files.get("logo")) and file.name else None
 
@@ -89,12 +89,12 @@ async def save(ctx: DeskContext) -> Response:
 @desk_page
 async def welcome(ctx: DeskContext) -> Response:
     """Store the organisation's name from the first page, and pass its member list on."""
-    if name := form_value(ctx.filled, "name").strip():
+    if name := ctx.form.text("name"):
         stored = ctx.desk.organisation
         change = partial(
             replace,
             name=name,
-            contact=form_value(ctx.filled, "contact").strip() or stored.contact,
+            contact=ctx.form.text("contact") or stored.contact,
             language=ctx.language if stored.language == SOURCE_LANGUAGE else stored.language,
             time_zone=stored.time_zone if ctx.desk.hosted else ctx.zone,
         )
@@ -106,7 +106,7 @@ async def welcome(ctx: DeskContext) -> Response:
 @desk_page
 async def assume_zone(ctx: DeskContext) -> Response:
     """Take the time zone of the officer's browser, unless the organisation has one."""
-    stored, zone = Organisation.load(ctx.desk.folder), form_value(ctx.filled, "zone")
+    stored, zone = Organisation.load(ctx.desk.folder), ctx.form.value("zone")
     if stored.time_zone or zone not in available_timezones():
         return Response(status_code=409)
     await asyncio.to_thread(change_settings, ctx.desk.folder, partial(replace, time_zone=zone))

@@ -10,7 +10,6 @@ from quorate_office.mail import Mailer
 from quorate_web.desk.hosting.guides import installation_of
 from quorate_web.desk.mail.mail_state import MailState
 from quorate_web.desk.request import DeskContext, confirmed, desk_page, offline_page
-from quorate_web.server.ballot_form import form_value
 from quorate_web.server.request import redirect
 
 PATH = "/settings/sharing"
@@ -53,7 +52,7 @@ async def handover(ctx: DeskContext) -> Response:
 @desk_page
 async def resume(ctx: DeskContext) -> Response:
     """Put a restored office into service. If two copies differ, `keep` names the one that stays."""
-    folder, keep = ctx.desk.folder, form_value(ctx.filled, "keep")
+    folder, keep = ctx.desk.folder, ctx.form.value("keep")
     state = sharing.status(folder).state
     if state is sharing.State.RESTORED:
         await asyncio.to_thread(sharing.put_into_service, folder)

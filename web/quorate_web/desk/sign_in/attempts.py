@@ -18,7 +18,6 @@ from quorate_web.desk.account_log import record
 from quorate_web.desk.mail.new_codes import report_on_member
 from quorate_web.desk.paging import paginate
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
-from quorate_web.server.ballot_form import form_value
 from quorate_web.server.request import redirect
 
 MAX_FOUND = 20
@@ -38,7 +37,7 @@ async def show(ctx: DeskContext) -> Response:
     wanted = ctx.query("q").strip()
 
     def read(directory: Directory) -> dict[str, Any]:
-        codes = directory.letters
+        codes = directory.codes
         attempt = sign_in.get_attempt(codes, ctx.query("attempt"))
         found = directory.search(wanted, limit=MAX_FOUND) if wanted else None
         members = found.members if found else sign_in.suggestions(directory, attempt)
@@ -61,8 +60,8 @@ async def show(ctx: DeskContext) -> Response:
 @desk_page
 async def link(ctx: DeskContext) -> Response:
     """Link an attempt's account to a member. Replacing their linked account needs confirming."""
-    attempt, login = form_value(ctx.filled, "attempt"), form_value(ctx.filled, "member")
-    member, pin = await ctx.members(lambda it: (it.get(login), sign_in.pin_of(it.letters, login)))
+    attempt, login = ctx.form.value("attempt"), ctx.form.value("member")
+    member, pin = await ctx.members(lambda it: (it.get(login), sign_in.pin_of(it.codes, login)))
     if member is None:
         raise NotFound("there is no such member")
     if pin and not confirmed(ctx):
@@ -87,7 +86,7 @@ async def record_link(ctx: DeskContext, member: Member) -> None:
 @desk_page
 async def unpin(ctx: DeskContext) -> Response:
     """Unlink a member's account, and replace the codes that it could have got."""
-    desk, login = ctx.desk, form_value(ctx.filled, "name")
+    desk, login = ctx.desk, ctx.form.value("name")
     member = await ctx.members(lambda it: it.get(login))
     if member is None or not confirmed(ctx):
         return redirect("/voter", name=login)
@@ -109,7 +108,7 @@ async def show_other_names(ctx: DeskContext) -> Response:
     """List the members whose account has another person's name."""
 
     def read(directory: Directory) -> dict[str, Any]:
-        page = paginate(ctx, sign_in.list_other_names(directory.letters))
+        page = paginate(ctx, sign_in.list_other_names(directory.codes))
         members = {each.login: directory.get(each.login) for each in page.rows}
         names = {login: it.display_name if it else login for login, it in members.items()}
         return {"names": names, "page": page}
@@ -120,6 +119,6 @@ async def show_other_names(ctx: DeskContext) -> Response:
 @desk_page
 async def accept_name(ctx: DeskContext) -> Response:
     """Take a member off that list."""
-    login = form_value(ctx.filled, "member")
+    login = ctx.form.value("member")
     await asyncio.to_thread(lambda: sign_in.accept_name(ctx.desk.codes(), login))
     return redirect("/roll/other-names")

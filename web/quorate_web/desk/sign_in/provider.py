@@ -15,7 +15,7 @@ from quorate_web.desk.account_log import record
 from quorate_web.desk.fields import FieldError, FormError
 from quorate_web.desk.refusals import describe_error
 from quorate_web.desk.request import DeskContext, confirmed, desk_page, offline_page
-from quorate_web.server.ballot_form import FormFields, form_value
+from quorate_web.server.form import FormFields, form_value
 from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.i18n.errors import error_text
 from quorate_web.server.request import redirect
@@ -83,7 +83,7 @@ async def _form(
 @desk_page
 async def save(ctx: DeskContext) -> Response:
     """Store the provider, and check that it answers."""
-    secret = form_value(ctx.filled, "client_secret").strip()
+    secret = ctx.form.text("client_secret")
     filled = ctx.filled = {name: it for name, it in ctx.filled.items() if name != "client_secret"}
     if not ctx.desk.portal_url:
         return redirect(PATH)

@@ -46,7 +46,6 @@ from quorate_web.server.ballot_form import (
     AnswerError,
     carried,
     close_ranks,
-    form_value,
     is_outdated,
     lay_out,
     read_ballot,
@@ -151,8 +150,8 @@ async def check_form(ctx: RequestContext) -> Response:
 @page
 async def check(ctx: RequestContext) -> Response:
     """Show whether a ballot is counted. No login is needed: only the voter knows its number."""
-    election, voter = (form_value(ctx.filled, name).strip() for name in ("election", "voter"))
-    number = _SEPARATORS.sub("", form_value(ctx.filled, "ballot")).lower()
+    election, voter = (ctx.form.text(name) for name in ("election", "voter"))
+    number = _SEPARATORS.sub("", ctx.form.value("ballot")).lower()
     if not election or not voter or not _is_ballot_id(number):
         error = lazy(
             "Please enter all three as they appear on the receipt. The number has 32 letters and "
@@ -286,7 +285,7 @@ ID_BYTES = 16
 @page
 async def ballot(ctx: RequestContext) -> Response:
     """Show the ballot form, empty or with the answers that the voter wants to change."""
-    return await open_ballot(ctx, form_value(ctx.filled, "election") or ctx.query("name"))
+    return await open_ballot(ctx, ctx.form.value("election") or ctx.query("name"))
 
 
 async def open_ballot(ctx: RequestContext, name: str) -> Response:
@@ -339,7 +338,7 @@ async def check_ballot(ctx: RequestContext) -> Response:
 
 async def review(ctx: RequestContext, session: Session) -> Response:
     """Show the review page under this session, or the receipt if the ballot is already cast."""
-    name, ballot_id = form_value(ctx.filled, "election"), form_id(ctx)
+    name, ballot_id = ctx.form.value("election"), form_id(ctx)
     if ballot_id is not None:
         checked = await ctx.client.check_ballot(name, voter=session.voter, ballot_id=ballot_id)
         if checked.outcome in _FOUND:
@@ -423,7 +422,7 @@ async def cast(ctx: RequestContext) -> Response:
         return ctx.require_login()
     if ballot_id is None:
         return await review(ctx, session)
-    name = form_value(ctx.filled, "election")
+    name = ctx.form.value("election")
     try:
         now, answers, errors = await read_answers(ctx, name)
         if is_outdated(ctx.filled, count_ballot_changes(now.election)):
@@ -513,7 +512,7 @@ async def _show_ballot(  # noqa: PLR0913 - all but two are optional
 def form_id(ctx: RequestContext) -> bytes | None:
     """Return the request id of the ballot paper; None if there is none."""
     try:
-        ballot_id = bytes.fromhex(form_value(ctx.filled, "id"))
+        ballot_id = bytes.fromhex(ctx.form.value("id"))
     except ValueError:
         return None
     return ballot_id if len(ballot_id) == ID_BYTES else None

@@ -18,7 +18,7 @@ from quorate_proto.signing.codes import LOOKUP_BYTES, derive_lookup, read_code
 from quorate_proto.signing.confusables import MAX_NAME_BYTES, code_spellings
 from quorate_proto.signing.electorate import ID_BYTES
 from quorate_proto.signing.encoding import from_base64, to_base64
-from quorate_web.server.ballot_form import FormFields, form_value
+from quorate_web.server.form import FormFields, form_value
 from quorate_web.server.i18n import lazy
 from quorate_web.server.middleware.rate_limit import LOGINS_PER_NAME
 from quorate_web.server.reader import COOKIE as READ_COOKIE
@@ -70,7 +70,7 @@ async def challenge(ctx: RequestContext) -> Response:
     If the code's lookup key finds the voter, the answer has their login id and display name.
     A node gives challenges without a majority too. So `ready` says whether to log in here.
     """
-    name = form_value(ctx.filled, "name").strip()
+    name = ctx.form.text("name")
     if not allow_login_attempt(ctx, name):
         return rate_limited(ctx)
     issued, found = await ctx.client.get_challenge_by_code(name, _lookup_key(ctx.filled))
@@ -133,7 +133,7 @@ async def _ballot_with_login(ctx: RequestContext, session: Session) -> Response 
     """Return the ballot in place of a redirect, if login.js asks for it and it can be shown now."""
     if not ctx.prefers_page or ctx.logins:
         return None
-    name, ctx.filled, ctx.session = form_value(ctx.filled, "next"), {}, session
+    name, ctx.filled, ctx.session = ctx.form.value("next"), {}, session
     ctx.read_as(session)
     with suppress(QuorateError):
         if (response := await open_ballot(ctx, name)).status_code == HTTPStatus.OK:
@@ -146,7 +146,7 @@ async def _ballot_with_login(ctx: RequestContext, session: Session) -> Response 
 @page
 async def resume(ctx: RequestContext) -> Response:
     """Take over a login from a page of another web server. The nodes check it at each use."""
-    session = decode_session(decode_value(form_value(ctx.filled, "session")))
+    session = decode_session(decode_value(ctx.form.value("session")))
     if session is None or not ctx.site.settings.moves_logins:
         return Response(status_code=403)
     response = Response(status_code=204)
@@ -161,7 +161,7 @@ def _targets(filled: FormFields) -> dict[str, str]:
 @page
 async def switch(ctx: RequestContext) -> Response:
     """Go on under another login of this browser. If the voter has none, no login acts any more."""
-    voter, targets = form_value(ctx.filled, "voter"), _targets(ctx.filled)
+    voter, targets = ctx.form.value("voter"), _targets(ctx.filled)
     for session, key in ctx.logins:
         if session.voter == voter:
             response = redirect("/welcome", **targets)
@@ -223,7 +223,7 @@ async def welcome(ctx: RequestContext) -> Response:
 def allow_login_attempt(ctx: RequestContext, name: str) -> bool:
     """Count a login attempt against the rate limits of its address, and of its name or code."""
     logins = len(code_spellings(name[:MAX_NAME_BYTES])) if "code" in ctx.filled else 1
-    logins += min(form_value(ctx.filled, "also").count(" "), MAX_BALLOTS)
+    logins += min(ctx.form.value("also").count(" "), MAX_BALLOTS)
     if not ctx.allows(ctx.site.settings.limits.logins, cost=logins):
         return False
     voter = name or _lookup_key(ctx.filled).hex()
@@ -278,7 +278,7 @@ async def _further_logins(ctx: RequestContext, session: Session) -> dict[str, Se
             return unquote(election), replace(session, token=login.token, electorate=electorate)
         return None
 
-    lines = form_value(ctx.filled, "also").split(" ")[:MAX_BALLOTS]
+    lines = ctx.form.value("also").split(" ")[:MAX_BALLOTS]
     return dict(filter(None, await asyncio.gather(*map(one, filter(None, lines)))))
 
 
@@ -293,7 +293,7 @@ def electorate_field(filled: FormFields) -> bytes:
 @page
 async def read_link(ctx: RequestContext) -> Response:
     """Put the token of a link with `#t=` into the cookie, and show the link's page again."""
-    name, path, link = (form_value(ctx.filled, each) for each in ("name", "page", "link"))
+    name, path, link = (ctx.form.value(each) for each in ("name", "page", "link"))
     token = link.strip().rpartition("#")[2]
     ctx.reader.add(name, parse_read_token(parse_qs(token).get("t", [token])[0]))
     response = redirect(path if path in _READ_PAGES else "/result", name=name)

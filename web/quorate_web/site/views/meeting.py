@@ -60,7 +60,7 @@ from quorate_proto.signing.encoding import to_base64
 from quorate_record.meetings import MAX_PROXIES_HELD, VoteDraft, card_name
 from quorate_web.server import messages
 from quorate_web.server.admission import connection_of
-from quorate_web.server.ballot_form import AnswerError, form_value, lay_out
+from quorate_web.server.ballot_form import AnswerError, lay_out
 from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.live_meetings import Agenda, LiveMeeting, Snapshot
 from quorate_web.server.middleware.security import content_security_policy
@@ -112,7 +112,7 @@ def _member_view(view: _View) -> Endpoint:
 
     @wraps(view)
     async def with_session(ctx: RequestContext) -> Response:
-        sent = form_value(ctx.filled, "session")
+        sent = ctx.form.value("session")
         session = decode_session(decode_value(sent)) if sent else ctx.session
         is_script = ctx.request.scope["path"] == _EVENTS_PATH or _wants_json(ctx)
         try:
@@ -133,7 +133,7 @@ def _member_view(view: _View) -> Endpoint:
 
 
 def _name(ctx: RequestContext) -> str:
-    return form_value(ctx.filled, "meeting") or ctx.query("name")
+    return ctx.form.value("meeting") or ctx.query("name")
 
 
 def _roll_number(text: str) -> int:
@@ -420,7 +420,7 @@ def _status_event(ctx: RequestContext, snapshot: Snapshot) -> bytes:
 @_member_view
 async def attendance(ctx: RequestContext, session: Session) -> Response:
     """Check the member in or out."""
-    present = form_value(ctx.filled, "present")
+    present = ctx.form.value("present")
     if present not in {"0", "1"}:
         raise HTTPException(400)
     outcome = (await ctx.client.check_in(_name(ctx), session.token, present=present == "1")).outcome
@@ -447,7 +447,7 @@ def _localize(ctx: RequestContext, text: Text) -> str:
 @_member_view
 async def cast(ctx: RequestContext, session: Session) -> Response:
     """Cast the same answers for each `card`: 0 is the member's own ballot, any other a proxy."""
-    name, paper = form_value(ctx.filled, "vote"), form_id(ctx)
+    name, paper = ctx.form.value("vote"), form_id(ctx)
     cards = [*dict.fromkeys(map(_roll_number, ctx.filled.get("card", ())))]
     if paper is None or not 0 < len(cards) <= 1 + MAX_PROXIES_HELD:
         raise HTTPException(400)
@@ -505,7 +505,7 @@ def _show_unknown(ctx: RequestContext) -> Response:
 
 async def _is_same_opening(ctx: RequestContext, name: str) -> bool:
     """Return whether the form shows the vote as it is now. No refusal rests on the cache."""
-    if not (shown := form_value(ctx.filled, "opening")):
+    if not (shown := ctx.form.value("opening")):
         return True
     for read in (ctx.site.elections.get, ctx.site.elections.read):
         if (await read(ctx.client, name)).election.definition_hash.hex() == shown:

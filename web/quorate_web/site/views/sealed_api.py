@@ -52,8 +52,9 @@ from quorate_proto.signing.encoding import from_base64, to_base64
 from quorate_proto.v1.election_pb2 import Election, MyElection
 from quorate_proto.v1.sealed_pb2 import CastSealedBallotResponse
 from quorate_web.server import messages
+from quorate_web.server.ballot_form import is_outdated
 from quorate_web.server.cluster import ClusterClient
-from quorate_web.server.ballot_form import form_value, is_outdated
+from quorate_web.server.form import form_value
 from quorate_web.server.reader import holds, read_token_for
 from quorate_web.server.request import RequestContext, cross_origin, page, rate_limited, redirect
 from quorate_web.server.static_files import StaticFile, static_files
@@ -249,7 +250,7 @@ async def cast(ctx: RequestContext) -> Response:
 
     If its voter has `seen` too few notices and withdrawals, a new ballot gets the status instead.
     """
-    filled, number = ctx.filled, form_value(ctx.filled, "number")
+    filled, number = ctx.filled, ctx.form.value("number")
     if (
         not number.isascii()
         or not number.isdecimal()
