@@ -58,7 +58,8 @@ def add_old_options(command: TyperCommand | TyperGroup) -> None:
             alias.opts = [OLD_OPTIONS[name]]
             alias.help = f"Same as {name}."
             alias.rich_help_panel = "Older option names"
-            alias.expose_value, alias.callback = False, None
+            alias.expose_value = False
+            alias.callback = None
             command.params.append(alias)
 
 
@@ -298,7 +299,8 @@ def _load(name: str) -> Command:
         single.command()(found)  # type: ignore[type-var]
         _reflow(single)
         command = cast("TyperCommand", get_command(single))
-    command.name, command.rich_help_panel = name, role
+    command.name = name
+    command.rich_help_panel = role
     disable_unless_linux(name, command)
     _prepare(command)
     if isinstance(command, TyperGroup):

@@ -57,7 +57,8 @@ def disable_unless_linux(name: str, command: TyperCommand | TyperGroup) -> None:
         if not isinstance(command, TyperGroup) or command.invoke_without_command:
             command.callback = lambda **_: _refuse(name, instead)
         for parameter in command.params:  # asking for a missing argument first would mislead
-            parameter.required, parameter.callback = False, None
+            parameter.required = False
+            parameter.callback = None
     if isinstance(command, TyperGroup):
         for word, inner in command.commands.items():
             disable_unless_linux(f"{name} {word}", inner)  # type: ignore[arg-type]

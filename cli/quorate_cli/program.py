@@ -82,7 +82,8 @@ def _as_quorate_error(error: Exception) -> QuorateError:
 
 def _report(error: QuorateError, args: list[str]) -> int:
     """Print the error, as JSON if that was asked for, and return its exit code."""
-    message, document = _LINE_BREAK.sub(" ", with_flag_hint(error)), dict[str, object]()
+    message = _LINE_BREAK.sub(" ", with_flag_hint(error))
+    document = dict[str, object]()
     match error:
         case Unknown():
             retry = (

@@ -21,7 +21,8 @@ _FOLLOW_UP = re.compile(r"(?:-(?:runoff|repeat|hands)){1,100}$")
 
 def vote_numbers(meeting: Meeting) -> dict[str, str]:
     """Return each item's number, such as "2" or "2a", by its name."""
-    numbers, places = dict[str, str](), count(1)
+    numbers = dict[str, str]()
+    places = count(1)
     for vote in meeting.agenda:
         if (first := _FOLLOW_UP.sub("", vote.name)) == vote.name or not meeting.vote(first):
             inserted = _INSERTED.fullmatch(vote.name.removeprefix(meeting.name))
@@ -35,7 +36,8 @@ def vote_numbers(meeting: Meeting) -> dict[str, str]:
 def renumbering_warning(before: Meeting, after: Meeting) -> str:
     """Return a warning if numbers have shifted, or "". A file shifts titles from name to name."""
     old, new = ({it.name: it.draft.title for it in each.agenda} for each in (before, after))
-    was, now = vote_numbers(before), vote_numbers(after)
+    was = vote_numbers(before)
+    now = vote_numbers(after)
     for name in old.keys() & new:
         is_elsewhere = old[name] in new.values() or new[name] in old.values()
         if was[name] != now[name] or (old[name] != new[name] and is_elsewhere):
@@ -50,7 +52,8 @@ def new_vote_name(meeting: Meeting, act_id: bytes, position: int) -> str:
 
     One `act_id` always gets the same vote. With `position` 0, the vote gets a whole number.
     """
-    name, numbers = f"{meeting.name}-{act_id.hex()[:6]}", vote_numbers(meeting)
+    name = f"{meeting.name}-{act_id.hex()[:6]}"
+    numbers = vote_numbers(meeting)
     known = min((each for each in numbers if each.startswith(name)), default="")
     if known or not 0 < position <= len(meeting.agenda):
         return known or name

@@ -39,7 +39,8 @@ MAX_BUNDLE_BYTES = 256 << 20
 MAX_ERRORS = 10  # reading stops after so many bad lines
 MAX_LINE_BYTES = MIB
 MAX_NAME_BYTES = 256
-ELECTION_HASH_BYTES, SIGNATURE_BYTES = 32, 64
+ELECTION_HASH_BYTES = 32
+SIGNATURE_BYTES = 64
 MAX_VOTE_BYTES = 60_000  # just below a node's request limit
 _LINE = re.compile(rb"\S[^\n]*")
 
@@ -91,7 +92,9 @@ Line = PlainLine | SealedLine
 def read_bundle(path: Path) -> tuple[bytes, list[Line]]:
     """Return a bundle's bytes and ballots. Raises LocalError, listing the invalid lines."""
     content = read_file(path, missing="no such bundle", limit=MAX_BUNDLE_BYTES)
-    found, errors, seen = list[Line](), list[str](), dict[bytes, int]()
+    found = list[Line]()
+    errors = list[str]()
+    seen = dict[bytes, int]()
     more = ""
     for number, written in _lines(_as_utf8(path, content)):
         if len(errors) == MAX_ERRORS:
@@ -126,7 +129,8 @@ def _as_utf8(path: Path, content: bytes) -> bytes:
 
 def _lines(content: bytes) -> Iterator[tuple[int, bytes]]:
     """Yield the lines that are not blank, with their numbers, one at a time."""
-    number, counted_to = 1, 0
+    number = 1
+    counted_to = 0
     for line in _LINE.finditer(content):
         number += content.count(b"\n", counted_to, line.start())
         counted_to = line.end()
@@ -255,7 +259,8 @@ def open_bundle_log(bundle: Path, content: bytes, ballots: int) -> Generator[Bun
 
 
 def _create_or_resume(file: LockedFile, bundle: str, ballots: int) -> BundleLog:
-    path, descriptor = file.path, file.descriptor
+    path = file.path
+    descriptor = file.descriptor
     content = read_file(path, limit=MAX_LOG_BYTES)
     intact_bytes = content.rfind(b"\n") + 1  # a crash may have torn the last line
     lines = io.BytesIO(content[:intact_bytes])
@@ -284,7 +289,8 @@ def _create_or_resume(file: LockedFile, bundle: str, ballots: int) -> BundleLog:
 
 
 def _write_header(file: LockedFile, head: bytes) -> None:
-    path, descriptor = file.path, file.descriptor
+    path = file.path
+    descriptor = file.descriptor
     try:
         os.ftruncate(descriptor, 0)
         os.lseek(descriptor, 0, os.SEEK_SET)

@@ -160,7 +160,8 @@ class ServedPage:
 def connection_to(url: str, timeout_s: float) -> HTTPConnection:
     """Return a connection to a URL's server, not yet open. HTTPS trusts the system's CAs."""
     parts = urlsplit(url)
-    host, port = parts.hostname or "", parts.port
+    host = parts.hostname or ""
+    port = parts.port
     if parts.scheme == "https":
         return HTTPSConnection(host, port or 443, timeout=timeout_s, context=system_context())
     return HTTPConnection(host, port or 80, timeout=timeout_s)
@@ -168,7 +169,8 @@ def connection_to(url: str, timeout_s: float) -> HTTPConnection:
 
 def fetch_page(site_url: str, timeout_s: float) -> ServedPage:
     """Fetch and check a site's voting page within `timeout_s`. Raises NotDone."""
-    parts, connection = urlsplit(site_url), connection_to(site_url, timeout_s)
+    parts = urlsplit(site_url)
+    connection = connection_to(site_url, timeout_s)
     address = f"{site_url}{PATH}"
     try:
         with deadline(connection, timeout_s):
@@ -213,7 +215,8 @@ def _fetch_files(connection: HTTPConnection, address: str, path: str) -> ServedP
     try:
         files = () if problem else read_manifest(manifest)
     except ValueError as error:
-        problem, files = f"can't be read: {error}", ()
+        problem = f"can't be read: {error}"
+        files = ()
     if problem:
         return ServedPage(address, b"", ((MANIFEST, problem),))
     return ServedPage(address, manifest, tuple(_check_files(connection, path, files)))

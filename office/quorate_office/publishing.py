@@ -250,7 +250,8 @@ def describe_sealed(election: SealedElection, language: str = SOURCE_LANGUAGE) -
     They are its fingerprint, who held the keys, any irregularities, and whether the result is
     final.
     """
-    definition, translate = election.definition, translations(language).gettext
+    definition = election.definition
+    translate = translations(language).gettext
     yield translate("Secret ballot {}").format(election.fingerprint)
     if definition.key_holder:
         yield translate("An election officer held the key to the ballots.")

@@ -329,7 +329,8 @@ def following(folder: Path, cluster: Path, site: str = "") -> Generator[None]:
 
 
 def _follow(folder: Path, cluster: Path, site: str, stop: Event) -> None:
-    warnings, files_at = once_a_minute(__name__), 0.0
+    warnings = once_a_minute(__name__)
+    files_at = 0.0
     store: Store | None = None
     while not stop.is_set():
         try:
@@ -412,7 +413,8 @@ def _codes_in_cluster(store: Store) -> list[Letter]:
 
 def _note_cluster(folder: Path) -> None:
     """After a restore, let commands without `--cluster` find the new cluster."""
-    key, profile = _key(folder), connection_of(folder).profile
+    key = _key(folder)
+    profile = connection_of(folder).profile
     if profile and profile.ca_file and key.cluster:
         with suppress(LocalError):  # the noted path may be of another container
             if Profile.load(folder / key.cluster).cluster_id != profile.cluster_id:
@@ -435,7 +437,8 @@ def _share_if_due(folder: Path, cluster: Path) -> None:
 def _reaching(folder: Path, cluster: Path) -> Generator[None]:
     """Use this cluster, and read its changes only when asked to."""
     connection = connection_of(folder)
-    before, connection.followed = connection.followed, cluster
+    before = connection.followed
+    connection.followed = cluster
     try:
         yield
     finally:

@@ -178,7 +178,8 @@ def _read_certificate(file: Path, key: Path) -> x509.Certificate:
             raise LocalError(f"{key}: not the key of the first certificate in {file}") from None
         cause = error.reason or "the key must be a private key in PEM, such as privkey.pem"
         raise LocalError(f"{file}, {key}: cannot be used: {cause}") from None
-    first, last = certificate.not_valid_before_utc, certificate.not_valid_after_utc
+    first = certificate.not_valid_before_utc
+    last = certificate.not_valid_after_utc
     if (now := datetime.now(UTC)) > last:
         raise LocalError(f"{file}: expired on {last:%Y-%m-%d %H:%M} UTC; get a new certificate")
     if now < first:

@@ -6,8 +6,12 @@ from pathlib import Path
 from quorate_operations.cluster_folder import PROFILE
 
 ROOT = Path("/var/lib")
-SERVER, NODES, WEB = "quorate-server", "quorate", "quorate-web"
-OPERATOR, REGISTRAR, DESK = "quorate-backup/cluster", "quorate-desk/cluster", "quorate-desk/files"
+SERVER = "quorate-server"
+NODES = "quorate"
+WEB = "quorate-web"
+OPERATOR = "quorate-backup/cluster"
+REGISTRAR = "quorate-desk/cluster"
+DESK = "quorate-desk/files"
 
 
 def path(name: str) -> Path:

@@ -116,7 +116,8 @@ def change_off_site(workspace: Workspace, value: str) -> list[str]:
         return []
     notes = list[str]()
     if value:
-        target, key = Target.parse(value), workspace.cluster / BACKUP_KEY
+        target = Target.parse(value)
+        key = workspace.cluster / BACKUP_KEY
         try:
             if caveat := check_target(target, workspace.backups):
                 notes.append(f"{caveat}.")
@@ -153,7 +154,8 @@ def _serves(workspace: Workspace, lan: LanOptions | None) -> bool:
     """Return whether the running `start` does all that a second one asks for a hall."""
     if lan is None:
         return True
-    address, url = workspace.last_lan_site()[0], lan_url(workspace.folder)
+    address = workspace.last_lan_site()[0]
+    url = lan_url(workspace.folder)
     if not url or lan.address not in {None, address}:
         return False
     return lan.tls is None or url == plan_site(replace(lan, address=address)).url(workspace.port)
@@ -247,7 +249,8 @@ async def keep_renewing(cluster: Path, report: Report) -> None:
 
 async def _watch_address(server: WebServer, report: Report) -> None:
     """Report when this machine loses the hall's address, and gets it back, until cancelled."""
-    address, had_it = parse_address(server.listen)[0], True
+    address = parse_address(server.listen)[0]
+    had_it = True
     lost = (
         f"This computer has lost the address {address}, so phones cannot vote. Join the network "
         "again. If that does not bring the address back, press Ctrl-C and start again."
@@ -291,7 +294,8 @@ class _Watcher:
                 self._report(BackupCopied(str(event.target)))
 
         await self._ready.wait()
-        cluster, schedule = workspace.cluster, Schedule(desk_folder=workspace.folder)
+        cluster = workspace.cluster
+        schedule = Schedule(desk_folder=workspace.folder)
         scheduler = Scheduler(cluster, workspace.backups, cluster / BACKUP_RECIPIENT, schedule)
         try:
             ensure_backup_key(cluster)  # an older version made none
@@ -307,7 +311,8 @@ class _Watcher:
         self, workspace: Workspace, servers: Sequence[WebServer], notes: tuple[str, ...]
     ) -> None:
         """Report each new link, until cancelled. Raises LocalError if there never will be one."""
-        reported, opened = "", _opened(workspace, "", already_running=False)
+        reported = ""
+        opened = _opened(workspace, "", already_running=False)
         while True:
             await asyncio.sleep(POLL_S)
             if self._unfit is not None and not reported:

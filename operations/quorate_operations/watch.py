@@ -143,7 +143,8 @@ class Event:
 def events_between(before: Snapshot | None, after: Snapshot, at: datetime) -> list[Event]:
     """Return what has changed, causes first. Without `before`, describe the state."""
     found = [Event(at, *change) for change in _node_changes(before, after)]
-    old, new = before and before.leader, after.leader
+    old = before and before.leader
+    new = after.leader
     if new and (not old or (old.name, old.term) != (new.name, new.term)):
         term = f" (term {new.term})" if new.term else ""
         found.append(Event(at, "leads", f"{new.name} leads{term}", new.name))
@@ -250,7 +251,8 @@ class Watcher:
             after = Snapshot([NodeStatus(name=node.name, learner=node.learner) for node in last])
         else:
             if not self._knows_members:  # the profile may be outdated, or have only addresses
-                before, self._knows_members = None, True
+                before = None
+                self._knows_members = True
         self.snapshot = after
         for event in events_between(before, after, datetime.now(UTC)):
             self._add(event)
@@ -279,7 +281,8 @@ class Watcher:
                 seen = [await _get(client, name) for name in names]
                 ended = {each.name for each in seen if each.state != ELECTION_STATE_OPEN}
                 current = [each for each in current if each.name not in ended]
-                before, still_open = self.elections, [e for e in seen if e.name not in ended]
+                before = self.elections
+                still_open = [e for e in seen if e.name not in ended]
                 self.elections, self.open_elections = still_open[:MAX_ELECTIONS], len(current)
                 for event in election_events(before, seen, datetime.now(UTC)):
                     self._add(event)

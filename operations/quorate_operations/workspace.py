@@ -133,7 +133,8 @@ class Workspace:
 
     def set_public_url(self, url: str) -> None:
         """Serve the site at `url`, behind a reverse proxy on this machine. Raises LocalError."""
-        settings, organisation = read_web_settings(self.cluster), Organisation.load(self.folder)
+        settings = read_web_settings(self.cluster)
+        organisation = Organisation.load(self.folder)
         if _site_urls(settings) != [url]:
             write_file(self._web_settings, to_toml(_made_public(settings, url)), mode=None)
         if organisation.site:
@@ -154,7 +155,8 @@ class Workspace:
 
     def add_lan_server(self, site: LanSite) -> WebServer:
         """Write the settings and the address of a hall's site (rule 3). Raises LocalError."""
-        listen, url = format_address(site.address, self.port), site.url(self.port)
+        listen = format_address(site.address, self.port)
+        url = site.url(self.port)
         if _is_taken(listen):
             raise LocalError(f"another program uses {listen}; stop it and start again")
         usual = read_web_settings(self.cluster)

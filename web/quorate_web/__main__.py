@@ -22,7 +22,8 @@ from quorate_web.site.server import TemporaryListenError, run
 
 log = logging.getLogger(__name__)
 
-EXIT_OK, EXIT_INTERNAL = 0, 1
+EXIT_OK = 0
+EXIT_INTERNAL = 1
 
 _EPILOG = """\
 settings: see docs/reference/configuration.md; a new file needs only this line

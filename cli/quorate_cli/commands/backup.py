@@ -105,7 +105,8 @@ def backup(
     else:
         with download_progress(shown=not settings.json) as progress, settings.client() as client:
             made = client.backup(file, progress=progress)
-        document, lines = backup_json(made), backup_lines(made, f"written: {file}")
+        document = backup_json(made)
+        lines = backup_lines(made, f"written: {file}")
     console.print_result(document, *lines, as_json=settings.json)
 
 
@@ -166,7 +167,8 @@ def restore(  # noqa: PLR0913  one argument per option
     ports = Ports(client_port, officer_port, peer_port, metrics_port)
     plan = plan_from_options(nodes, node, ports, host, lab=lab)
     extra = parse_more_time(more_time)
-    source, newer = backup_source(file), None
+    source = backup_source(file)
+    newer = None
     if compare is not None:
         made = open_backup(source, None if key is None else load_identity(key)).backup
         newer = changes_since(made, summarize_backup(made), Profile.load(compare))
@@ -206,7 +208,8 @@ def restore(  # noqa: PLR0913  one argument per option
 
 def restored_lines(done: Restored) -> list[str]:
     """Return the summary of a restored state, with the ends that `--more-time` has moved."""
-    until, moved = done.open_until, set(done.extended)
+    until = done.open_until
+    moved = set(done.extended)
     elections = tuple(
         replace(each, end_time=until) if until and each.name in moved else each
         for each in done.contents.elections

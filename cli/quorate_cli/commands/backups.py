@@ -177,7 +177,8 @@ def _run_once(scheduler: Scheduler, *, as_json: bool) -> None:
     events: list[object] = []
     made = event_loop.run(scheduler.once(events.append))
     console.warn(*made.warnings)
-    document, lines = _made_json(made), [_made_line(made)]
+    document = _made_json(made)
+    lines = [_made_line(made)]
     for event in events:
         if isinstance(event, CopyFailed):
             raise CopyFailed(f"{made.backup.path} was written, but not copied to {event}")
@@ -188,7 +189,8 @@ def _run_once(scheduler: Scheduler, *, as_json: bool) -> None:
 
 
 async def _run_until_signal(scheduler: Scheduler, *, as_json: bool) -> None:
-    output, errors = TolerantConsole(sys.stdout), TolerantConsole(sys.stderr)
+    output = TolerantConsole(sys.stdout)
+    errors = TolerantConsole(sys.stderr)
 
     def report(event: BackupMade | CopyMade | QuorateError) -> None:
         if isinstance(event, CopyMade):
@@ -258,7 +260,8 @@ def list_command(folder: StoredArgument, *, as_json: JsonOption = False) -> None
     Example: quorate backups list backups
     """
     source = backup_source(folder)
-    backups, base = backups_in(source)[::-1], source if isinstance(source, Path) else Path()
+    backups = backups_in(source)[::-1]
+    base = source if isinstance(source, Path) else Path()
     if as_json:
         console.print_json({"backups": [_stored_json(each) for each in backups]})
     elif backups:
@@ -309,7 +312,8 @@ def check(
     }
     lines = [f"problem: {problem}" for problem in report.problems]
     if not report.problems:
-        made, how = report.checked[0].made, "intact" if key is None else "decrypted and intact"
+        made = report.checked[0].made
+        how = "intact" if key is None else "decrypted and intact"
         age = format_duration(max(timedelta(), datetime.now(UTC) - made))
         lines += [
             f"{pluralize(len(report.checked), 'backup')} {how}",

@@ -180,7 +180,8 @@ def _keys(settings: Settings, lines: Sequence[Line]) -> dict[int, VoterKey]:
 def _cast_plain(
     run: _CastRun, given: Sequence[tuple[PlainLine, bytes]], keys: Mapping[int, VoterKey]
 ) -> None:
-    repeated, doubtful = not run.log.is_untouched, list[tuple[PlainLine, bytes]]()
+    repeated = not run.log.is_untouched
+    doubtful = list[tuple[PlainLine, bytes]]()
     has_codes = any(line.code for line, _ in given)
     cluster = run.client.get_roll_head().cluster if has_codes else b""
     names = {line.election for line, _ in given if line.code}
@@ -250,7 +251,8 @@ def _cast_sealed(run: _CastRun, given: Sequence[SealedLine]) -> None:
         for line in of_it:
             sent = line.number, line.key, line.ballot, line.signature
             envelopes[line.line] = Envelope(definition, *sent)
-    lines, unsigned = list(envelopes), list[bytes]()
+    lines = list(envelopes)
+    unsigned = list[bytes]()
 
     def record_result(place: int, answer: SealedCast) -> None:
         if answer.outcome == CastSealedBallotOutcome.ACCEPTED and not answer.is_cast:
@@ -263,7 +265,8 @@ def _cast_sealed(run: _CastRun, given: Sequence[SealedLine]) -> None:
             more["reason"] = answer.annulled_because
         run.put(lines[place], str(answer.outcome), more)
 
-    sealed, repeated = list(envelopes.values()), not run.log.is_untouched
+    sealed = list(envelopes.values())
+    repeated = not run.log.is_untouched
     run.client.cast_sealed_ballots(sealed, repeated=repeated, on_result=record_result)
     if unsigned:
         words = f"{len(unsigned)} ballots lack the signatures of a majority of the nodes"
@@ -281,6 +284,7 @@ def _show(log: BundleLog, *, as_json: bool) -> None:
     console.print_result(document, *lines, f"outcome of each ballot: {log.path}", as_json=as_json)
     if not bad:
         return
-    refused, total = bad - log.counts.get("ELECTION_DELETED", 0), sum(log.counts.values())
+    refused = bad - log.counts.get("ELECTION_DELETED", 0)
+    total = sum(log.counts.values())
     error = Rejected("SOME_REJECTED", f"{refused} of {total} ballots") if refused else Deleted()
     raise typer.Exit(error.exit_code) if as_json else error  # the document says why

@@ -440,8 +440,10 @@ def rotate(
         )
         raise typer.BadParameter(soonest, param_hint="--in")
     done = rotate_secret(directory, begins_at, stolen=stolen, also=also or ())
-    begins, old_end = done.begins.isoformat(), done.old_end.isoformat()
-    elsewhere, files = list(done.elsewhere), [str(file) for file in done.files]
+    begins = done.begins.isoformat()
+    old_end = done.old_end.isoformat()
+    elsewhere = list(done.elsewhere)
+    files = [str(file) for file in done.files]
     lines = [
         *(f"changed: {file}" for file in files),
         f"in use from {format_time(done.begins)} on",

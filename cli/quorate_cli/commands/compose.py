@@ -146,7 +146,8 @@ def compose_init(  # noqa: PLR0913  one argument per option
     addresses = Addresses.from_environment(os.environ)
     check_off_site_setting()
     optional = (folder if folder.is_dir() else None for folder in (web, registrar, backups))
-    mounts, done = Volumes(vault, officers, volumes, *optional), []
+    mounts = Volumes(vault, officers, volumes, *optional)
+    done = []
     if only_renew:
         if replace or restore:
             raise typer.BadParameter("cannot restore or replace", param_hint="--only-renew")

@@ -295,7 +295,9 @@ def count(  # noqa: PLR0913 - one argument per option
         unreadable=unreadable,
         decimal_mark=decimal_mark,
     )
-    alone, counted, refused = len(files) == 1, 0, 0
+    alone = len(files) == 1
+    counted = 0
+    refused = 0
     for file in _watched(files):
         try:
             held = read(_content(file), terms, encoding, how)

@@ -192,7 +192,10 @@ def sealed_report_json(report: SealedReport) -> dict[str, object]:
     }
 
 
-VOTERS, LIVE_VOTERS, SEALED_VOTERS, PHONES = 300, 2000, 60, 200
+VOTERS = 300
+LIVE_VOTERS = 2000
+SEALED_VOTERS = 60
+PHONES = 200
 MAX_PHONES = 2000
 
 

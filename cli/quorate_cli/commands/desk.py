@@ -234,7 +234,8 @@ def invite(  # noqa: PLR0913 - one argument per option
 
     rights = _rights(role, codes=show_codes, members=add_members)
     folder = folder or (_default_folder(settings) if public_url is None else Path.cwd())
-    store, given = AccountStore(folder), public_url is not None and parse_public_url(public_url)
+    store = AccountStore(folder)
+    given = public_url is not None and parse_public_url(public_url)
 
     def issue() -> "tuple[list[Officer], Officer | None, tuple[Invitation, str] | None]":
         with store.changing() as accounts:
@@ -270,7 +271,8 @@ def invite(  # noqa: PLR0913 - one argument per option
         console.print_note(f"This is a new officer. After a lost passkey, give one of: {names}")
     console.print_note(f"Their role: {_describe(invitation.rights)}.")
     console.print_note(f"This link works once, until {format_time(invitation.expires)}:")
-    link, expires = invitation_link(url, token), format_iso(invitation.expires)
+    link = invitation_link(url, token)
+    expires = format_iso(invitation.expires)
     made = {"link": link, "name": invitation.name or None, "expires": expires, "url": url}
     console.print_result(made, link, as_json=settings.json)
 
@@ -414,7 +416,9 @@ def join(
     from quorate_common import age
     from quorate_office import sharing
 
-    folder, cluster, handover = folder or Path.cwd(), _cluster_folder(settings), _read_key(file)
+    folder = folder or Path.cwd()
+    cluster = _cluster_folder(settings)
+    handover = _read_key(file)
     try:
         identity = age.Identity.parse(handover)
     except age.AgeError:

@@ -154,7 +154,8 @@ def letters(  # noqa: PLR0913 - what letters differ in
         zone=stored.zone if zone is None else ZoneInfo(zone),
     )
     done = _prepare(settings, listed, order)
-    found, target = done.found, folder or codes.with_suffix("")
+    found = done.found
+    target = folder or codes.with_suffix("")
     with count_progress("letters", len(found.letters), shown=not settings.json) as progress:
         parts = _parts(found.letters, split or len(found.letters), progress)
         files = {name: done.pages(part) for name, part in parts.items()}

@@ -215,7 +215,8 @@ def send_test(  # noqa: PLR0913 - its options
 
     Example: quorate mail test board --to ada@example.org
     """
-    mailer, outbox = options.mailer(), None
+    mailer = options.mailer()
+    outbox = None
     if election is None:
         address = mailer.send_test(to or "")
     else:
@@ -401,7 +402,8 @@ def _report(
     mailer: Mailer, plan: Plan, report: Report, document: Mapping[str, object], *, as_json: bool
 ) -> None:
     """Print what a run did. Exits with status 4 or 5 if mail is left."""
-    progress, name = report.progress, plan.audience.election.name
+    progress = report.progress
+    name = plan.audience.election.name
     counts = next((b.counts for b in mailer.batches(name) if b.id == report.batch), plan.counts)
     failed = mailer.listing(report.batch, _FAILURES).rows
     done = f"kept in {mailer.outbox(name).folder}" if plan.is_practice else "sent"

@@ -129,7 +129,8 @@ def set_(  # noqa: PLR0913 - one for each setting
 
     catch_up(folder := folder or Path())
     change(Organisation.load(folder))  # before a password is asked for
-    former, ca = load_cloud(folder), options.absolute(microsoft_ca)
+    former = load_cloud(folder)
+    ca = options.absolute(microsoft_ca)
     with as_option_error():
         cloud = former.changed(microsoft_authority, smtp=microsoft_smtp, imap=microsoft_imap, ca=ca)
         heartbeat = _new_heartbeat(heartbeat_from, is_removed=no_heartbeat)
@@ -182,7 +183,8 @@ def _new_password(source: Path | None, *, ask: bool) -> str | None:
 
 def _microsoft(folder: Path, organisation: Organisation) -> dict[str, str]:
     """Return what to show about Microsoft 365, if it is used at all."""
-    cloud, sign_in = load_cloud(folder), sign_in_of(folder, organisation.mail)
+    cloud = load_cloud(folder)
+    sign_in = sign_in_of(folder, organisation.mail)
     user = sign_in.user if sign_in and not sign_in.problem else ""
     return asdict(cloud) | {"signed_in": user} if sign_in or cloud != Cloud() else {}
 

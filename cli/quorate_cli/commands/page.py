@@ -123,15 +123,18 @@ def check(
 
     Example: quorate page check https://vote.example.org --election "Board 2030"
     """
-    wanted, site = read_hash(page_hash), parse_site_url(url)
+    wanted = read_hash(page_hash)
+    site = parse_site_url(url)
     if wanted is not None and election is not None:
         raise typer.BadParameter("give --election or --hash, not both")
     if election is not None:
-        wanted, whose = _announced(settings, election), f"the page of {election}"
+        wanted = _announced(settings, election)
+        whose = f"the page of {election}"
     elif wanted is not None:
         whose = "the page of this hash"
     else:
-        wanted, whose = hash_of(installed_manifest()), "the page of this installation"
+        wanted = hash_of(installed_manifest())
+        whose = "the page of this installation"
     served = fetch_page(site, settings.timeout_s)
     problems = [*served.problems, *_other_files(served, wanted)]
     is_same = not problems and served.hash == wanted

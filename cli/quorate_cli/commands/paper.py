@@ -107,7 +107,8 @@ def mark(
 
 
 def _print_answers(settings: Settings, poll: Poll, answers: Sequence[marking.Marked]) -> None:
-    rows, lines = list[dict[str, object]](), list[str]()
+    rows = list[dict[str, object]]()
+    lines = list[str]()
     for outcome, person, at in answers:
         rows.append(
             {
@@ -228,7 +229,8 @@ def enter(  # noqa: PLR0913 - the papers, and what the tellers confirm
 
 
 def _read_totals(poll: Poll, totals: Sequence[str]) -> Iterator[Papers]:
-    question, by_weight = poll.definition.questions[0], dict[int, dict[int | str, int]]()
+    question = poll.definition.questions[0]
+    by_weight = dict[int, dict[int | str, int]]()
     for text in totals:
         label, _, amount = text.rpartition("=")
         count, _, share = amount.partition("@")

@@ -85,7 +85,8 @@ def fetch(  # noqa: PLR0913 - one argument per option
     with download_progress(shown=not settings.json) as progress, settings.client() as client:
         size = client.fetch_record(election.definition.e, path, progress=progress)
         alike = client.compare_record(election.definition.e, path)
-    nodes, most = len(election.definition.nodes), alike >= election.definition.majority
+    nodes = len(election.definition.nodes)
+    most = alike >= election.definition.majority
     document = {
         "alike": alike,
         "most": most,
@@ -127,7 +128,8 @@ def witness(
     keys = list(filter(None, load_private_keys(key)))
     settings.readers.extend(keys)
     election = _sealed(settings, name, fingerprint)
-    e, named = election.definition.e, {each.key for each in election.definition.auditors}
+    e = election.definition.e
+    named = {each.key for each in election.definition.auditors}
     own = next((k for k in keys if k.public_key().public_bytes_raw() in named), keys[0])
     with settings.client() as client:
         with download_progress(shown=not settings.json) as progress:

@@ -280,7 +280,8 @@ def import_(  # noqa: PLR0913 - what officers' files differ in
         allow_mass_removal=allow_mass_removal,
         undo_corrections=undo_corrections,
     )
-    letters, asks = None if codes is None else CodeList(codes), prompts.in_terminal() and not yes
+    letters = None if codes is None else CodeList(codes)
+    asks = prompts.in_terminal() and not yes
     _require_codes_for_shares(codes)
     source = MemberList(read_file_or_pipe(file, MAX_BYTES), file, options)
     source = _with_last_settings(source, letters, reuse=reuse, asks=asks)
@@ -301,7 +302,8 @@ def import_(  # noqa: PLR0913 - what officers' files differ in
             question = "Is all of that right?" if is_assumed else "Are they all new people?"
             prompts.confirm(question, yes=False)
             new_people = True
-        done, total = 0, preview.count - preview.plan.corrections
+        done = 0
+        total = preview.count - preview.plan.corrections
         if not dry_run:
             if addresses := len(preview.plan.readdressed):
                 changes = f"the e-mail address of {counted(addresses, 'voter')} changes"

@@ -80,7 +80,8 @@ class _Session(Installation):
     def __init__(
         self, logins: Sequence[str] | None = None, file: Path | None = None, *, as_json: bool
     ) -> None:
-        self._as_json, self._words = as_json, ""
+        self._as_json = as_json
+        self._words = ""
         recovery = functools.cache(functools.partial(open_recovery, file))
         if file:  # before any password, and any waiting
             recovery()
@@ -272,7 +273,8 @@ def restore(
 
     Example: quorate server restore --recovery-file quorate-recovery.txt --more-time 2d
     """
-    extra, chosen = parse_more_time(more_time), Path(backup or "")
+    extra = parse_more_time(more_time)
+    chosen = Path(backup or "")
     is_here = bool(backup) and (chosen.exists() or chosen.parent != LABEL)
     if off_site == "none" and not is_here:
         raise typer.BadParameter("without an off-site target, name a file with --backup")

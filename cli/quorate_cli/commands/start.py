@@ -220,5 +220,6 @@ def start(  # noqa: PLR0913, PLR0917 - one for each option
         folder = settings.folder()
         Profile.load(folder)  # these name a cluster that exists
     report = _Printer(as_json=settings.json, browser=browser)
-    workspace, target = Workspace.at(folder), _off_site(off_site)
+    workspace = Workspace.at(folder)
+    target = _off_site(off_site)
     run_start(workspace, report, port=port, public_url=public_url, lan=hall, off_site=target)

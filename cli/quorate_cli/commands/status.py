@@ -146,7 +146,8 @@ def _status(settings: Settings, *, digest: bool, wait: bool) -> None:
     if not majority:
         if settings.json:
             raise typer.Exit(NotDone.exit_code)
-        ready, voters = _ready(cluster), len(_voters(cluster))
+        ready = _ready(cluster)
+        voters = len(_voters(cluster))
         message = f"{ready} of {voters} nodes are ready, which is not a majority"
         raise NotDone(f"{message}; wait with --wait, or look at the logs of the others")
 
@@ -325,7 +326,8 @@ def _document(node: NodeStatus) -> dict[str, object]:
 def _upgrade_lines(nodes: Sequence[NodeStatus]) -> Iterator[str]:
     """Yield a line for each node that blocks a newer data format."""
     here = [node for node in nodes if node.reachable]
-    newest, current = max(map(_reads, here)), max(node.format for node in here)
+    newest = max(map(_reads, here))
+    current = max(node.format for node in here)
     for node in nodes if newest > (current or FORMAT_OF_0_1) else ():
         if not node.reachable:
             yield f"format {newest} is switched on once {node.name} answers, and can read it"

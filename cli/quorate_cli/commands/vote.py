@@ -354,7 +354,9 @@ def _vote(
     settings: Settings, typed: _VoteArguments, source: BallotSource, follow_up: FollowUpCommands
 ) -> None:
     """Prompt for anything missing, and cast the ballot."""
-    election, voter, repeated = typed.election, typed.voter, typed.ballot_id is not None
+    election = typed.election
+    voter = typed.voter
+    repeated = typed.ballot_id is not None
     with _nothing_sent():
         pending = None
         if not source.is_given:  # it may be known already
@@ -363,7 +365,8 @@ def _vote(
                 check_ballot(settings, pending, follow_up)
                 return
         if pending is not None:
-            election, voter = pending.election, pending.voter
+            election = pending.election
+            voter = pending.voter
         filled = source.is_given or (pending is not None and pending.filled) or None
         proof = follow_up.key or follow_up.code_from or (True if follow_up.code else None)
         sample = typed.sample

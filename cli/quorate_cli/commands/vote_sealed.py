@@ -135,13 +135,15 @@ class Booth:
             if not self.election.is_identified:
                 _confirm_fingerprint()
             console.print_note(*introduction(definition, weight, path))
-            notices, look = 0, None
+            notices = 0
+            look = None
             if definition.codes:
                 look = partial(client.get_election_details, definition.title)
                 details = look()
                 console.print_note(*notice_lines(details))
                 notices = len(details.election.corrections.notices)
-            seed, withdrawn = f"{definition.title}\0{by.name}", self.election.withdrawn
+            seed = f"{definition.title}\0{by.name}"
+            withdrawn = self.election.withdrawn
             paper = Paper(
                 definition.description,
                 seed,
@@ -185,7 +187,8 @@ class Booth:
 
     def _check_pending(self, path: Path, by: VoterKey, source: BallotSource) -> None:
         """Refuse a ballot file of another voter, or one with a different vote."""
-        pending, definition = read_sealed_ballot(path), self.election.definition
+        pending = read_sealed_ballot(path)
+        definition = self.election.definition
         key = None if by.ballot_key is None else by.public_pair[1]
         if (pending.definition.e, pending.key) != (definition.e, key):
             raise LocalError(f"{path}: the file of another ballot; name another with --ballot")

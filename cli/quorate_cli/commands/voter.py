@@ -188,7 +188,8 @@ def reissue(
     Example: quorate code reissue "Ada Lovelace" --codes letters.csv
     """
     with settings.client() as client:
-        letters, name = open_codes(codes), client.get_voter(name).name
+        letters = open_codes(codes)
+        name = client.get_voter(name).name
         try:
             with interrupt_hint(["roll", "export", *settings.flags()]):
                 done = reissue_code(client, letters, name)

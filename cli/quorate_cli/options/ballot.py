@@ -208,7 +208,8 @@ def _prompt(question: Question, labels: Sequence[str]) -> str:
     blank = f"; {_blank(question.choices)} for blank" if question.blank else ""
     if question.kind == "choosing" and question.max == 1:
         return f"your choice ({labels[0]} to {labels[-1]}{blank}): "
-    least, most = question.min, question.max
+    least = question.min
+    most = question.max
     count = f"{most}" if least == most else f"{least} to {most}"
     example = " ".join(labels[1::-1] if question.kind == "ranking" else labels[:2])
     if question.kind == "choosing":
@@ -219,7 +220,8 @@ def _prompt(question: Question, labels: Sequence[str]) -> str:
 
 
 def _ask_scores(question: Question, read: Callable[[str], str]) -> Answer:
-    scale, none = _scale(question), _blank(question.grades)
+    scale = _scale(question)
+    none = _blank(question.grades)
     while True:
         if question.counting_method.yes_or_no:
             console.print_note(f"Vote {scale} on each candidate; {none} counts as an abstention.")
@@ -373,7 +375,8 @@ class BallotSource:
             now = client.get_election_details(election)
             if now.election.HasField("delete_time"):
                 raise rejected("ELECTION_DELETED")
-            definition, questions = now.definition, now.definition.questions
+            definition = now.definition
+            questions = now.definition.questions
             is_long = len(questions) > 1 and not definition.revote
             if not (self.is_given or repeated) and (is_long or definition.paper_s):
                 for mine in client.list_my_elections(by=by, page_size=1000):
@@ -473,7 +476,8 @@ def _shortest(definition: Definition, vote: Answers) -> tuple[str | None, Answer
 
 def _introduce(now: ElectionDetails, *, repeated: bool) -> None:
     """Print the election's title and end. Raises Rejected if it is not open."""
-    election, definition = now.election, now.definition
+    election = now.election
+    definition = now.definition
     refusal = _REJECTION_BY_STATE.get(ElectionState(election.state))
     if refusal is not None and not repeated:
         opens = election.open_time.ToDatetime(UTC)

@@ -146,7 +146,8 @@ def parse_share(text: str | None, flag: str) -> dict[str, object]:
     found = _SHARE.fullmatch(text.strip().lower())
     if found is None:
         raise typer.BadParameter('write it like "at least 2/3" or "more than 1/2"', param_hint=flag)
-    top, bottom = int(found["top"]), 100 if found["percent"] else found["bottom"]
+    top = int(found["top"])
+    bottom = 100 if found["percent"] else found["bottom"]
     if bottom and top * 2 == int(bottom) and not (found["at_least"] or found["more_than"]):
         raise typer.BadParameter('say "more than 1/2" or "at least 1/2"', param_hint=flag)
     comparison = "more_than" if found["more_than"] else "at_least"

@@ -66,7 +66,8 @@ def find_members(
     client: Client, codes: Path | None, meeting: str, typed: Iterable[str], *, guests: bool = False
 ) -> tuple[Directory, list[Member]]:
     """Return the meeting's member for each text. Raises LocalError unless it fits exactly one."""
-    terms, directory = client.get_meeting(meeting).terms, Directory(client, code_list(codes))
+    terms = client.get_meeting(meeting).terms
+    directory = Directory(client, code_list(codes))
     return directory, list(map(MeetingMembers(directory, terms, guests=guests).find, typed))
 
 
@@ -79,7 +80,8 @@ def vote_name(client: Client, name: str, which: str | None, *, asks: bool = True
     if not which:
         return ""
     meeting = client.get_meeting(name)
-    vote, numbers = find_item(meeting, which), vote_numbers(meeting)
+    vote = find_item(meeting, which)
+    numbers = vote_numbers(meeting)
     if which not in {vote.name, numbers[vote.name]}:
         both = [vote, *(each for each in meeting.agenda if numbers[each.name] == which)]
         named = (f"vote {numbers[it.name]} ({it.name}, {quoted(it.draft.title)})" for it in both)

@@ -50,7 +50,8 @@ def as_owner_of(folder: Path, settings: Settings) -> Generator[None]:
         return
     is_servers = _is_default(settings) and is_servers_desk(folder)
     registrar = Settings(cluster=packaged.path(packaged.REGISTRAR))
-    status, group = folder.stat(), os.getegid()
+    status = folder.stat()
+    group = os.getegid()
     try:
         try:
             os.setegid(status.st_gid)

@@ -107,7 +107,8 @@ def add_options(
 ) -> Callable[..., None]:
     """Make typer pass its context, and `options`, instead of a command's first argument."""
     own = list(inspect.signature(wrapper).parameters.values())[1:]
-    keyword, rest = inspect.Parameter.KEYWORD_ONLY, inspect.Parameter.VAR_KEYWORD
+    keyword = inspect.Parameter.KEYWORD_ONLY
+    rest = inspect.Parameter.VAR_KEYWORD
     parameters = [
         inspect.Parameter("ctx", inspect.Parameter.POSITIONAL_OR_KEYWORD, annotation=typer.Context),
         *(parameter.replace(kind=keyword) for parameter in own if parameter.kind != rest),

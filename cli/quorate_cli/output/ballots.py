@@ -106,7 +106,8 @@ def notice_lines(now: ElectionDetails) -> Iterator[str]:
 
 def introduction(definition: Definition, weight: int, file: Path) -> Iterator[str]:
     """Yield what a voter with this weight should know before sealing a ballot."""
-    unit, times = WeightUnit(definition.weight_unit), "once" if weight == 1 else f"{weight:,} times"
+    unit = WeightUnit(definition.weight_unit)
+    times = "once" if weight == 1 else f"{weight:,} times"
     published = f"share, {unit.format(weight)}" if unit else f"weight, {weight:,}"
     if unit:
         times = f"with a share of {unit.format(weight)}"

@@ -124,7 +124,9 @@ def _details_lines(details: ChoiceDetails) -> Iterator[str]:
 
 def _instructions(question: Question) -> str:
     """Describe how to answer a question, and how it is counted."""
-    least, most, every = question.min, question.max, len(question.choices)
+    least = question.min
+    most = question.max
+    every = len(question.choices)
     few = f"{most}" if least == most else f"up to {most}" if least == 1 else f"{least} to {most}"
     if question.kind == "choosing":
         task = "choose one" if most == 1 else f"choose {few}"
@@ -238,7 +240,8 @@ def _weight(weight: int, unit: str) -> str:
 
 def voting_period(election: Election) -> str:
     """Describe the voting period and, if known, the number of eligible voters."""
-    ends, state = format_time(election.end_time.ToDatetime(UTC)), election.state
+    ends = format_time(election.end_time.ToDatetime(UTC))
+    state = election.state
     words = f"open until {ends}"
     if state == ElectionState.ANNOUNCED:
         words = f"open from {format_time(election.open_time.ToDatetime(UTC))} to {ends}"
@@ -301,7 +304,8 @@ def ballots_state(election: Election) -> str:
 
 def election_json(now: ElectionDetails) -> dict[str, object]:
     """Return all details of an election as JSON data."""
-    election, definition = now.election, now.definition
+    election = now.election
+    definition = now.definition
     return summary_json(election) | {
         "title": definition.title,
         "open_time": format_iso(election.open_time.ToDatetime(UTC))
@@ -332,7 +336,8 @@ def turnout_json(election: Election) -> Mapping[str, int] | None:
 
 def election_rows(now: ElectionDetails) -> Iterator[tuple[str, str]]:
     """Yield the label and value of each row above the questions."""
-    election, definition = now.election, now.definition
+    election = now.election
+    definition = now.definition
     yield "election", election.name
     if definition.title != election.name:
         yield "title", definition.title
@@ -370,7 +375,8 @@ def election_rows(now: ElectionDetails) -> Iterator[tuple[str, str]]:
 
 
 def _turnout_rows(election: Election, definition: Definition) -> Iterator[tuple[str, str]]:
-    turnout, paper = election.turnout, election.paper
+    turnout = election.turnout
+    paper = election.paper
     if election.HasField("turnout") and (turnout.voted or not definition.by_hands):
         weighted = turnout.eligible_weight > 0 and bool(
             turnout.voted_weight or not definition.by_hands
@@ -428,7 +434,8 @@ _QUORUM_UNITS = {
 
 def _quorum_lines(now: ElectionDetails) -> Iterator[str]:
     """Yield the turnout against each quorum, with its questions unless all share it."""
-    sharing, checks = dict[tuple[QuorumCheck, str], list[str]](), now.quorums
+    sharing = dict[tuple[QuorumCheck, str], list[str]]()
+    checks = now.quorums
     for question in now.definition.questions:
         if question.quorum and question.id in checks:
             key = checks[question.id], question.quorum.counts
@@ -485,7 +492,8 @@ def format_turnout(turnout: Turnout, *, weighted: bool = False, unit: str = "") 
 
 def format_duration(seconds: float) -> str:
     """Return a span of time in its two greatest parts: `3d 4h`, `59s`."""
-    left, parts = max(0, int(seconds)), list[str]()
+    left = max(0, int(seconds))
+    parts = list[str]()
     for unit, size in _SECONDS.items():
         if left >= size or parts:
             parts.append(f"{left // size}{unit}")

@@ -167,7 +167,8 @@ async def show(
     as_json: bool,
 ) -> None:
     """Show the view until `q` is pressed, or its reader is gone. Other keys go to `press`."""
-    out, is_screen = TolerantConsole(sys.stdout), has_screen(as_json=as_json)
+    out = TolerantConsole(sys.stdout)
+    is_screen = has_screen(as_json=as_json)
     unprinted: list[str] = []
     if not is_screen:
         watcher.on_event = lambda e: unprinted.append(
@@ -212,7 +213,8 @@ def _keyboard() -> Generator[Callable[[], str]]:
     if not is_ours:
         yield str
         return
-    before, mode = termios.tcgetattr(0), termios.tcgetattr(0)
+    before = termios.tcgetattr(0)
+    mode = termios.tcgetattr(0)
     mode[3] &= ~(termios.ICANON | termios.ECHO)
     mode[6][termios.VMIN], mode[6][termios.VTIME] = 1, 0
     for key in (termios.VSUSP, termios.VQUIT):  # they would leave the screen, and nodes, behind

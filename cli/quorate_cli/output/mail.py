@@ -9,7 +9,9 @@ from quorate_cli.output import console
 from quorate_cli.output.times import format_iso, format_time
 from quorate_office.mail import Batch, Delivery, Ending, Kind, Plan, Report, State, describe_reason
 
-_MINUTE_S, _HOUR_S, _DAY_S = 60, 3600, 86_400
+_MINUTE_S = 60
+_HOUR_S = 3600
+_DAY_S = 86_400
 
 
 def count_of(count: int, noun: str) -> str:
@@ -29,7 +31,8 @@ def format_estimate(seconds: float) -> str:
 
 def plan_lines(plan: Plan, kind: Kind) -> Iterator[str]:
     """Yield what is about to be sent."""
-    mails, time = count_of(plan.to_send, "mail"), format_estimate(plan.estimate_s)
+    mails = count_of(plan.to_send, "mail")
+    time = format_estimate(plan.estimate_s)
     yield f"to send: {mails}, which takes {time}"
     if plan.renews_codes:
         yield "  the voters get new codes first; their old mail and letters stop working"
@@ -56,7 +59,8 @@ def warn_of_local_links(site: str) -> None:
 
 def ending_line(report: Report) -> str:
     """Return why a run has left mail unsent, and what to do."""
-    left, reason = count_of(report.progress.left, "mail"), report.progress.reason
+    left = count_of(report.progress.left, "mail")
+    reason = report.progress.reason
     if report.ending == Ending.DAILY_LIMIT:
         time = format_time(datetime.fromtimestamp(report.progress.resume_at, UTC))
         return (

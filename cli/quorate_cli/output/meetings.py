@@ -27,7 +27,8 @@ def attendance_line(meeting: Meeting) -> str:
     """Return who is there now, and whether they make the quorum."""
     if meeting.is_attendance_deleted:
         return "the attendance and the proxies were deleted with the meeting's votes"
-    presence, check = meeting.presence, meeting.quorum
+    presence = meeting.presence
+    check = meeting.quorum
     line = f"{presence.present.voters} of {presence.members.voters} members present"
     if meeting.terms.max_proxies:
         line += f", {presence.represented.voters} represented"

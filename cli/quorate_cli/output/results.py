@@ -73,13 +73,15 @@ class CountTable:
             yield from map(self._words.tie, self._result.ties)
 
     def _ballots(self) -> str:
-        question, words = self._question, self._words
+        question = self._question
+        words = self._words
         seats = "" if question.counting_method.is_motion else f", {words.seats(question.seats)}"
         return f"{question.method}{seats}: {words.counted_by(words.ballots())}"
 
     def _counts(self, words: CountWording, label: str) -> Iterator[str]:
         """Yield each choice's total, and its share where a rule depends on that."""
-        result, chart = words.result, totals_chart(words)
+        result = words.result
+        chart = totals_chart(words)
         has_shares = bool(result.decision or self._question.counting_method.lists)
         yield ""
         width = _RULED_NAME if has_shares else _NAME
@@ -116,7 +118,8 @@ class CountTable:
 
     def _round(self, now: Round, before: Round | None) -> Iterator[str]:
         """Yield what each choice has, and what it got since `before`, if votes were moved."""
-        unit, then = self._result.unit, before or now
+        unit = self._result.unit
+        then = before or now
         for choice, (votes, got) in enumerate(zip(now.votes, now.transfers(then), strict=True)):
             mark = self._words.round_mark(now, choice)
             mark = (

@@ -42,7 +42,8 @@ def describe_weight(weight: int, unit: WeightUnit) -> str:
 
 def part_note(weight: int, scale: Scale) -> str:
     """Say what part of the total a member's weight or share is."""
-    noun, total = "shares" if scale.unit else "weights", scale.unit.format(scale.total)
+    noun = "shares" if scale.unit else "weights"
+    total = scale.unit.format(scale.total)
     part = percentage(weight, scale.total)
     return f"note: the {describe_weight(weight, scale.unit)} is {part} of all {noun} ({total})"
 
@@ -62,7 +63,8 @@ def print_findings(plan: Plan, *, with_columns: bool) -> None:
 
 def print_warnings(preview: Preview, recoded: Sequence[Voter]) -> None:
     """Print what to know before an import."""
-    plan, chosen = preview.plan, {voter.name for voter in recoded}
+    plan = preview.plan
+    chosen = {voter.name for voter in recoded}
     lines = list(map(group_change_warning, preview.open_elections))
     if plan.by_hand and not preview.choices.undo_corrections:
         kept = [
@@ -95,7 +97,8 @@ def print_warnings(preview: Preview, recoded: Sequence[Voter]) -> None:
 
 
 def _half_match(match: HalfMatch) -> str:
-    entry, person = match.entry, match.person
+    entry = match.entry
+    person = match.person
     taken = "is taken for" if match.is_assumed else "is taken for a new person, but may be"
     who = f"the {'' if person.voter else 'removed '}voter {quoted(person.login_id)}"
     return f"line {entry.line}: {quoted(entry.display_name)} {taken} {who}"
@@ -119,7 +122,8 @@ def print_import(
     preview: Preview, voters: Sequence[Voter], done: int | None, codes: object, *, as_json: bool
 ) -> None:
     """Print the totals. A dry run has no `done`, and lists each change. `voters` get new codes."""
-    plan, recoded = preview.plan, sorted(voter.name for voter in voters)
+    plan = preview.plan
+    recoded = sorted(voter.name for voter in voters)
     kinds = _kinds(preview) if done is None else []
     lines = [line for mark, texts in kinds for line in _truncated(mark, texts)]
     counts = {
@@ -181,7 +185,9 @@ def print_import(
 
 
 def _kinds(preview: Preview) -> list[tuple[str, list[str]]]:
-    plan, old, new = preview.plan, preview.former_shares.unit, preview.shares.unit
+    plan = preview.plan
+    old = preview.former_shares.unit
+    new = preview.shares.unit
 
     def part(weight: int) -> str:
         return f", {percentage(weight, preview.roll_weight)} of all" if new and weight else ""

@@ -16,7 +16,8 @@ def format_minute(at: datetime) -> str:
 
 def format_time(at: datetime) -> str:
     """Write a time for people: `2030-01-31T20:00:00Z (21:00 CET)`."""
-    utc, here = format_iso(at.replace(microsecond=0)), to_local(at)
+    utc = format_iso(at.replace(microsecond=0))
+    here = to_local(at)
     if here is None:
         return utc
     day = "" if here.date() == at.date() else f"{here.date()} "

@@ -55,7 +55,8 @@ def check_apart(desk: str, site: str) -> None:
 def parse_portal_url(url: str, *, desk: str, site: str) -> str:
     """Return the portal's origin, if it is private enough and its own. Raises UsageError."""
     origin = parse_origin(url, "--portal-url")
-    host, is_local = host_of(origin), is_local_url(origin)
+    host = host_of(origin)
+    is_local = is_local_url(origin)
     if origin.startswith("http:") and not is_local:
         raise UsageError(f"--portal-url: members' addresses need HTTPS; write https://{host}")
     if host == host_of(desk) or origin == site or (host == host_of(site) and not is_local):

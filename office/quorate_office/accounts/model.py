@@ -407,7 +407,8 @@ class Accounts:
     def _issue(
         self, officer_id: str, name: str, by: Officer | None, rights: Rights
     ) -> tuple[Invitation, str]:
-        token, expires = secrets.token_hex(24), _now() + INVITATION_LIFETIME
+        token = secrets.token_hex(24)
+        expires = _now() + INVITATION_LIFETIME
         invitation = Invitation(
             hash_token(token), officer_id, name, by.id if by else "", expires, rights=rights
         )

@@ -29,7 +29,8 @@ from quorate_office.store.replication.errors import (
 )
 from quorate_office.store.schema.documents import ACCOUNTS
 
-FILE_NAME, ROLES_FILE = "officers.json", "officer-roles.json"
+FILE_NAME = "officers.json"
+ROLES_FILE = "officer-roles.json"
 _CODEC = TypeAdapter(Accounts)
 _NEWER_EVENTS = LINK_EVENTS.union(
     (EventKind.ROLE_CHANGED, EventKind.PROVIDER_SAVED, EventKind.PROVIDER_REMOVED)
@@ -63,7 +64,8 @@ class AccountStore:
         """Return the accounts as they are now, for reading only."""
         noted = self._noted  # first: it is emptied after a commit
         with _unavailable(), Store(self._folder, create=False) as store:
-            content, cached = _read(Documents(store, ACCOUNTS)), self._cached
+            content = _read(Documents(store, ACCOUNTS))
+            cached = self._cached
             if (content, noted) != cached[0]:
                 accounts = self._parse(store, content)
                 for change in noted:

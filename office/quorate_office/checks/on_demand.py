@@ -179,7 +179,9 @@ def _compare(found: Checkup, lists: list[CodeList], connect: Callable[[], Client
 
 def _compare_list(found: Checkup, client: Client, letters: CodeList) -> dict[str, Member] | None:
     """Add a list's findings, and return those whose code it lacks. None: see rule 3."""
-    store, path, name = letters.store, letters.path, letters.rows.name
+    store = letters.store
+    path = letters.path
+    name = letters.rows.name
     has_copy = store.query("SELECT 1 FROM roll_heads WHERE list = ?", (name,))
     directory = Directory(client, letters)
     if _is_foreign(directory):
@@ -207,7 +209,8 @@ def _compare_list(found: Checkup, client: Client, letters: CodeList) -> dict[str
 
 
 def _check_electorates(found: Checkup, client: Client, letters: CodeList) -> None:
-    stored, listed = stored_ids(letters), client.list_electorates()
+    stored = stored_ids(letters)
+    listed = client.list_electorates()
     setups = {_setup_id(file) for file in letters.path.parent.glob("*.toml")} if listed else set()
     for each in listed:
         if not each.name and stored.get(each.id):

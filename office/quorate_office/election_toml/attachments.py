@@ -26,7 +26,8 @@ _QUALITIES = (82, 60, 30)
 _MAX_SOURCE_SIDE_PX = 65_535
 _MAX_COPIED_PIXELS = 13_000_000
 """Converting and resizing copy an image three times, so a larger one is first reduced in strips."""
-_REDUCTION, _STRIP_PX = 4, 32
+_REDUCTION = 4
+_STRIP_PX = 32
 _WEBP_COPIES = 4
 _BLOCK_BYTES = 64 << 20
 """glibc gives a block of this size back at once. It keeps smaller ones, for each thread."""
@@ -47,7 +48,8 @@ def prepare_statement(text: str) -> str | Attachment:
     """
     content = text.encode()
     if len(content) > MAX_STATEMENT_FILE_BYTES:
-        size, most = len(content), MAX_STATEMENT_FILE_BYTES
+        size = len(content)
+        most = MAX_STATEMENT_FILE_BYTES
         problem = f"has {size} bytes, {most} are allowed; shorten it and link to the rest"
         raise LocalError(Message(problem, code="statement-too-long", size=size, most=most))
     return text if len(content) <= MAX_STATEMENT_BYTES else _attachment(content)

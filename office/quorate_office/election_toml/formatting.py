@@ -51,7 +51,8 @@ def question_settings(question: Question) -> Table:
 
     So `max` follows when somebody edits the seats or the choices.
     """
-    method, count = question.counting_method, len(question.choices)
+    method = question.counting_method
+    count = len(question.choices)
     most = min(question.seats, count) if method.max_is_seats else count
     implied: Table = {"min": 1, "max": 1 if method.one_choice else most}
     if method.is_motion:

@@ -23,12 +23,14 @@ def line_of(text: str, place: Sequence[str | int]) -> int:
     For a missing value, return the line of its parent. Return 0 if that is the whole file, or if
     the search would take too long.
     """
-    whole, lines = parse_toml(text), text.split("\n")
+    whole = parse_toml(text)
+    lines = text.split("\n")
     while place and not _has(whole, place):
         place = place[:-1]
     if not place:
         return 0
-    without, with_it = 0, len(lines)
+    without = 0
+    with_it = len(lines)
     budget = _MAX_SEARCH_CHARS
     while with_it - without > 1:
         middle = (without + with_it) // 2

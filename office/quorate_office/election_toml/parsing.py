@@ -298,11 +298,13 @@ def _locate(error: str, table: Table) -> tuple[FieldPath, str]:
     while step := re.match(r"\[([0-9]+)\]|\.(\w*)", rest):
         if step[1]:
             place.append(int(step[1]))
-            value, rest = cast("list[object]", value)[int(step[1])], rest[step.end() :]
+            value = cast("list[object]", value)[int(step[1])]
+            rest = rest[step.end() :]
             continue
         inner = cast("Table", value) if isinstance(value, dict) else {}
         keys = (key for key in inner if rest.startswith((f".{key}.", f".{key}[", f".{key}: ")))
         key = max(keys, key=len, default=step[2])
         place.append(key)
-        value, rest = inner.get(key), rest[len(key) + 1 :]
+        value = inner.get(key)
+        rest = rest[len(key) + 1 :]
     return tuple(place), rest.removeprefix(": ")

@@ -58,5 +58,6 @@ def example(now: datetime) -> str:
     """Return an example file for an election that ends in a week, at 20:00 local time."""
     local = now.astimezone()
     evening = local.replace(hour=_EVENING, minute=0, second=0, microsecond=0)
-    opens, ends = evening + timedelta(days=1), evening + timedelta(days=_OPEN_DAYS)
+    opens = evening + timedelta(days=1)
+    ends = evening + timedelta(days=_OPEN_DAYS)
     return _EXAMPLE.format(opens=opens.isoformat(), ends=ends.isoformat())

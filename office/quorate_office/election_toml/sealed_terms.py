@@ -26,7 +26,8 @@ from quorate_record.formats.signed_messages import Signer
 
 ED25519 = bytes.fromhex("302a300506032b6570032100")
 """The DER prefix of an Ed25519 public key (RFC 8410)."""
-MAX_DAYS, MAX_VOTERS = 1000, 1_000_000
+MAX_DAYS = 1000
+MAX_VOTERS = 1_000_000
 SEALING_MISSING = (
     'is missing. Write key_holder = "officer" for a secret ballot that only your key opens, '
     'trustees = ["Ann", "Ben", "Cyn"] to keep ballots secret unless most of '

@@ -44,7 +44,9 @@ def describe_syntax_error(message: str, text: str) -> str:
     found = re.fullmatch(r"(.*) \(at line ([0-9]+), column ([0-9]+)\)", message)
     if found is None:
         return f"not valid TOML: {message}"
-    what, number, column = found[1], int(found[2]), int(found[3])
+    what = found[1]
+    number = int(found[2])
+    column = int(found[3])
     line = lines[min(number, len(lines)) - 1]
     if line[column - 1 :].startswith("\N{NO-BREAK SPACE}"):
         hint = "there is a no-break space here: replace it with an ordinary space"
@@ -136,7 +138,8 @@ def _time_hint(value: str) -> str:
 
 def _open_list_hint(lines: Sequence[str], number: int) -> str:
     """Return a hint if the error on line `number` comes from a list above it, or ""."""
-    opened, before = 0, ""
+    opened = 0
+    before = ""
     for at, line in enumerate(map(_outside_texts, lines[:number]), 1):
         if opened and at == number and line.startswith("~") and before.endswith("~"):
             return "put a comma between the entries of a list"

@@ -99,7 +99,8 @@ def _too_few_ballots(client: Client, election: Election) -> list[Message]:
     if not election.sealed or _awaits_post(election):
         return []
     sealed = client.get_sealed_election(election.name, e=election.sealed)
-    terms, ballots = sealed.definition, election.turnout.voted + election.paper.marks
+    terms = sealed.definition
+    ballots = election.turnout.voted + election.paper.marks
     if sealed.stage is not SealedStage.OPEN or not terms.withheld({1: ballots}):
         return []
     text = (

@@ -94,7 +94,8 @@ def find_login(electorate: Electorate, text: str) -> str:
 
     A part of a name is not enough, since no correction can be undone.
     """
-    directory, typed = Directory(electorate.client, electorate.codes), tidy(text)
+    directory = Directory(electorate.client, electorate.codes)
+    typed = tidy(text)
     if directory.get(typed) or any(electorate.entries([typed])):
         return typed
     people = directory.similar(typed, typed, typed)
@@ -127,7 +128,9 @@ def admit(
 
 
 def _add_member(electorate: Electorate, name: str, new: NewMember) -> Member:
-    client, codes, groups = electorate.client, electorate.codes, electorate.rules.groups
+    client = electorate.client
+    codes = electorate.codes
+    groups = electorate.rules.groups
     wanted = name_key(name), new.email.strip().lower(), new.member_number.strip()
     for person in Directory(client, codes).similar(name, new.email, new.member_number):
         known = name_key(person.display_name), person.email.lower(), person.member_number
@@ -166,7 +169,8 @@ def replace_code(  # noqa: PLR0913 - the officer's choices
     """
     electorate = require_electorate(client, codes, election)
     with intents.changing(client, codes):
-        entry, among = electorate.entry(login), open_electorates(client, codes)
+        entry = electorate.entry(login)
+        among = open_electorates(client, codes)
         if all(each.id != electorate.id for each in among):
             raise voting_is_over()
         before = None if email is None else members.get_member(client, codes, login).email

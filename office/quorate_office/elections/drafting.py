@@ -106,7 +106,8 @@ def save_draft(
     if written.ignores_weights:
         written = state_weighting(written, count_weights(client, written.definition.groups, folder))
     written = with_list_unit(written, lambda: codes_in(folder))
-    name, definition = written.name, written.definition
+    name = written.name
+    definition = written.definition
     there = draft_or_empty(client, name)
     if there.definition_hash == hash_of(definition):
         return SavedDraft(_DONE, there)
@@ -182,11 +183,13 @@ def _announce_with_electorate(
     progress: writing.Progress | None,
 ) -> ActionResult:
     """Write a new electorate, and announce with it. After a kill, the next attempt drops it."""
-    definition, electorate_id = definition_of(draft), token_bytes(ID_BYTES)
+    definition = definition_of(draft)
+    electorate_id = token_bytes(ID_BYTES)
     validation.answer_order(definition.questions)  # before the electorate is written
     require_future_end(client, definition)
     make_secret(codes, electorate_id, draft=draft.name)
-    groups, kind = definition.groups, definition.codes or LASTING_CODES
+    groups = definition.groups
+    kind = definition.codes or LASTING_CODES
     try:
         head = writing.create(client, codes, electorate_id, groups, kind, progress=progress)
     except LocalError:
@@ -230,7 +233,8 @@ class Progress(NamedTuple):
 
 def progress(client: Client, written: WrittenElection) -> Progress:
     """Return what is left for `create` to do. Raises Refused if another election has the name."""
-    mine, present = hash_of(written.definition), election_or_empty(client, written.name)
+    mine = hash_of(written.definition)
+    present = election_or_empty(client, written.name)
     if present.definition_hash == mine:
         return Progress(is_announced=True)
     if present.name:
@@ -251,7 +255,8 @@ def create(
     The outcome is DRAFT_CHANGED if a different draft has the name. The result has the draft's
     warnings. Raises Refused.
     """
-    done, put = progress(client, written), _DONE
+    done = progress(client, written)
+    put = _DONE
     if done.is_announced:
         return _DONE
     if done.is_blocked:

@@ -116,7 +116,8 @@ def draft_secret_ballot(client: Client, folder: Path, *, language: str = SOURCE_
         for setup in _secret_drafts(folder, taken):
             return setup.file
         gettext = translations(language).gettext
-        title, definition = gettext("Secret practice ballot"), _definition(client, gettext)
+        title = gettext("Secret practice ballot")
+        definition = _definition(client, gettext)
         names = (title if number == 1 else f"{title} {number}" for number in count(1))
         name = next(it for it in names if it not in taken and not file_for(folder, it).exists())
         [question] = definition.questions

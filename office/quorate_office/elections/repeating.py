@@ -94,7 +94,8 @@ def hold_again(client: Client, folder: Path, name: str) -> Repeat:
     if found := find_repeat(client, folder, first):
         return found
     wording = Wording(Organisation.load(folder).language)
-    repeat, title = _next_repeat(client, folder, first, wording), details.definition.title
+    repeat = _next_repeat(client, folder, first, wording)
+    title = details.definition.title
     own_title = repeat.name if sealed else _shortened(wording.plain("repeat.title", title=title))
     definition = replace(_definition(client, details, sealed), title=own_title)
     with MailQueue.open(folder) as queue:
@@ -115,8 +116,10 @@ def _next_repeat(client: Client, folder: Path, first: Election, wording: Wording
     if first.sealed:  # members read its name as its title
         typable = wording.plain("repeat.title", title="{}").replace("\N{NO-BREAK SPACE}", " ")
         stem = typable.format(first.name)
-    stem, restored_us = _shortened(stem, room=8), first.restore.restore_time.ToMicroseconds()
-    name, numbers = stem, count(2)
+    stem = _shortened(stem, room=8)
+    restored_us = first.restore.restore_time.ToMicroseconds()
+    name = stem
+    numbers = count(2)
     while (there := drafting.election_or_empty(client, name)).name:
         if there.announce_time.ToMicroseconds() > restored_us:
             break
@@ -128,12 +131,15 @@ def _definition(
     client: Client, details: ElectionDetails, sealed: SealedElection | None
 ) -> Definition:
     """Return the first definition with new dates: as long, and ending at the same time of day."""
-    first, now_us = details.definition, int(client.cluster_clock().timestamp() * 1e6)
-    opens_us, ends_us = first.opens_us, first.ends_us
+    first = details.definition
+    now_us = int(client.cluster_clock().timestamp() * 1e6)
+    opens_us = first.opens_us
+    ends_us = first.ends_us
     if opens_us <= now_us:
         began_us = opens_us or details.election.announce_time.ToMicroseconds() or ends_us
         earliest_us = now_us + max(ends_us - began_us, DAY_US)
-        opens_us, ends_us = 0, earliest_us + (ends_us - earliest_us) % DAY_US
+        opens_us = 0
+        ends_us = earliest_us + (ends_us - earliest_us) % DAY_US
     questions = tuple(_standing(details, each) for each in first.questions)
     definition = replace(first, questions=questions, opens_us=opens_us, ends_us=ends_us)
     if sealed is None:

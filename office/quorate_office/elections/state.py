@@ -69,7 +69,8 @@ class AnnouncedElection:
 
     @property
     def _allowed_by_state(self) -> set[str]:
-        definition, sealed = self.details.definition, self.sealed is not None
+        definition = self.details.definition
+        sealed = self.sealed is not None
         match self.state:
             case "ANNOUNCED":
                 return {"extend", "annul"}

@@ -174,7 +174,8 @@ class Eraser:
         people = [(each.name, each.display_name) for each in roll]
         people += [(each.name, each.display_name) for each in all_guests(self._client)]
         people += read_people(self._read_heads(), self._code_lists, _marks(roll))
-        logins, tidied = {login for login, _ in people}, tidy(name)
+        logins = {login for login, _ in people}
+        tidied = tidy(name)
         named = {login for login, shown in people if shown and tidy(shown) == tidied}
         others = sorted(each for each in named if not _is_namesake(each, name))
         for login in dict.fromkeys((name, tidied)):
@@ -208,7 +209,9 @@ class Eraser:
         return erasure if wait_s is None else self.wait_for_nodes(erasure, wait_s)
 
     def _erase(self, survey: _Survey) -> None:
-        nodes, own, login = survey.nodes, survey.own, survey.traces.login
+        nodes = survey.nodes
+        own = survey.own
+        login = survey.traces.login
         _require_no_obstacles(nodes)
         with _no_sending(own.senders), _changing(login):
             for folder in {*self._folders, *(each.parent for each in self._code_lists)}:
@@ -243,9 +246,11 @@ class Eraser:
     def _survey(self, typed: str) -> _Survey:
         heads = self._read_heads()
         roll = self._client.list_voters(page_size=_PAGE_SIZE)
-        login, nodes = typed, self._client.plan_erasure(typed)
+        login = typed
+        nodes = self._client.plan_erasure(typed)
         if not nodes.known and (tidied := tidy(typed)) != typed:
-            login, nodes = tidied, self._client.plan_erasure(tidied)
+            login = tidied
+            nodes = self._client.plan_erasure(tidied)
         traces = Traces(login, {login: None})
         traces.note(nodes.display_name, number=nodes.number)
         elections = self._client.list_elections(page_size=_PAGE_SIZE)

@@ -42,7 +42,8 @@ def read_heads(
     folders: Iterable[Path], files: Sequence[Path]
 ) -> tuple[dict[Path, bytes], list[Path]]:
     """Return the start of some files, their stores and all in some folders, and the unread."""
-    heads, unread = dict[Path, bytes](), list[Path]()
+    heads = dict[Path, bytes]()
+    unread = list[Path]()
     stores = [path for each in files if (path := each.with_name(STORE_FILE)).exists()]
     for path in (*files, *stores, *(path for folder in folders for path in _walk(folder, unread))):
         try:
@@ -63,7 +64,8 @@ def _head(path: Path) -> bytes:
 
 def _walk(folder: Path, unread: list[Path]) -> Iterator[Path]:
     """Yield a folder's regular files, the nearest first. What it leaves out goes into `unread`."""
-    level, count = [folder], 0
+    level = [folder]
+    count = 0
     for _ in range(MAX_DEPTH + 1):
         below = list[Path]()
         for each in level:

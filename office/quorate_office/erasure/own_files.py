@@ -40,7 +40,8 @@ HEAD_BYTES = 8192
 """The start of a file, by which its kind is recognised."""
 _CODE_COLUMNS = {"number", "name", "code", "salt"}
 _EXPORT_COLUMNS = {"name", "roll number", "login key", "ballot key"}
-_LETTER_START, _LETTER_END = b'<article class="letter">', b"</article>"
+_LETTER_START = b'<article class="letter">'
+_LETTER_END = b"</article>"
 _UNFINISHED = re.compile(r"\..+\.[0-9a-f]{12}\.tmp")  # as `AtomicFile` names them
 _LETTERS_FOLDER = re.compile(r"letters-\d{8}-\d{6}")  # as `write_new_folder` names them
 _HANDED_OVER = frozenset({State.SENDING, State.UNKNOWN, State.SENT, State.BOUNCED})
@@ -186,7 +187,8 @@ class OwnFiles:
     def _read_table(self, table: _Table) -> bool:
         rows = [row for row in table.rows if table.has(row, self._traces.login)]
         for row in rows:
-            name, address = table.cell(row, "display_name"), table.cell(row, "email")
+            name = table.cell(row, "display_name")
+            address = table.cell(row, "email")
             self._traces.note(name, address, table.number(row))
         return bool(rows)
 
@@ -268,7 +270,8 @@ def _own_tables(
 ) -> list[_Table]:
     """Return the tables of this cluster (rule 1). One may prove the next."""
     left = list(_read_tables(heads, code_lists))
-    own, known = list[_Table](), set(marks)
+    own = list[_Table]()
+    known = set(marks)
     homes = {path.parent for path in code_lists}
     printed = (it for it in heads if _LETTERS_FOLDER.match(it.parent.name))
     certain = {*code_lists, *(it for it in printed if it.parent.parent in homes)}

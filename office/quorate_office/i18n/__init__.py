@@ -55,7 +55,8 @@ def translations(language: str) -> NullTranslations:
     """Return a language's translations. A text without one stays English."""
     if language == SOURCE_LANGUAGE:
         return NullTranslations()
-    name, source = f"catalogue-{language}", _read_source(language)
+    name = f"catalogue-{language}"
+    source = _read_source(language)
     if (compiled := load_cached(name, source)) is None:
         write_mo(file := BytesIO(), read_catalogue(language))
         save_cached(name, source, compiled := file.getvalue())

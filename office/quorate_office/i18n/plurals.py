@@ -33,7 +33,8 @@ class PluralText(str):
     def __new__(cls, source: str, locale: Locale) -> Self:
         """Read a translation in a language."""
         text = super().__new__(cls, _choose(source, locale, {}))
-        text.source, text.locale = source, locale
+        text.source = source
+        text.locale = locale
         return text
 
     def format(self, *args: object, **kwargs: object) -> str:

@@ -35,7 +35,8 @@ def schedule(runner: Runner, path: Path, connect: Callable[[], Client]) -> None:
                 Directory(client, letters)
         return True
 
-    seen, due_at = 0, 0.0
+    seen = 0
+    due_at = 0.0
 
     def catch_up_if_due() -> None:
         """A shared desk shows its copy without a majority, so that follows each change soon."""
@@ -55,7 +56,9 @@ def schedule(runner: Runner, path: Path, connect: Callable[[], Client]) -> None:
 
 
 def _write_file(path: Path, stop: Event) -> None:
-    seen, polls, warnings = 0, 0, once_a_minute(__name__)
+    seen = 0
+    polls = 0
+    warnings = once_a_minute(__name__)
     letters: CodeList | None = None
     while True:
         is_last = stop.wait(POLL_INTERVAL_S)

@@ -94,7 +94,8 @@ class Watch:
         self._history, self._sightings, self._lock = History(self._folder), Sightings(), Lock()
         self._machine = socket.gethostname()
         self._site: Validity | None = None
-        self._site_problem, self._has_site_failed = "", False
+        self._site_problem = ""
+        self._has_site_failed = False
         self._probed_at = time.monotonic()
         self._refused_at = 0.0
         self.refusal = self.heartbeat_problem = ""
@@ -112,7 +113,8 @@ class Watch:
     def look(self) -> None:
         """Ask the voting site and the nodes, and note what is wrong."""
         self._ask_site()
-        facts, begun = self._facts(self._ask_nodes()), self._history.ongoing
+        facts = self._facts(self._ask_nodes())
+        begun = self._history.ongoing
         found = find_troubles(facts, {*self._sightings.seen, *begun})
         with self._lock:
             self._sightings = self._sightings.after(
@@ -140,7 +142,8 @@ class Watch:
 
     def beat(self) -> None:
         """Call the heartbeat's URL, if there is one (rule 4). Raises LocalError."""
-        ongoing, lasting = self._history.ongoing, self._sightings.lasting
+        ongoing = self._history.ongoing
+        lasting = self._sightings.lasting
         mailed = {key for key, entry in ongoing.items() if entry.stage == Stage.MAILED}
         is_well = lasting.isdisjoint(_STOP_VOTING) and lasting <= mailed
         if is_well and not self._is_restored:
@@ -278,7 +281,8 @@ class Watch:
         for trouble, since, _ in new:
             if trouble.key != _MAIL or _MAIL in sightings.lasting:
                 self._history.begin(trouble.key, since, trouble.reason)
-        ongoing, unmailed = self._history.ongoing, self._unmailed
+        ongoing = self._history.ongoing
+        unmailed = self._unmailed
         ended += [key for key in unmailed if key == _MAIL]  # it has, if this mail leaves
         begun = [key for key in unmailed if key in sightings.seen and key not in ended]
         begun += self._to_repeat(sightings)
@@ -329,7 +333,8 @@ def _login_problem(mailer: Mailer) -> str:
     except LocalError as error:
         return message_of(error)
     except OSError as error:
-        server, reason = mailer.organisation.mail.server, error.strerror or str(error)
+        server = mailer.organisation.mail.server
+        reason = error.strerror or str(error)
         problem = f"{server} cannot be reached ({reason}); check its address and port"
         return Message(problem, code="mail-unreachable", server=server, reason=reason)
     return ""

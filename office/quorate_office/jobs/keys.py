@@ -46,7 +46,8 @@ class KeySweeper:
     """Deletes one folder's keys. It reads other elections and ended meetings only once."""
 
     def __init__(self, folder: Path, connect: Callable[[], Client]) -> None:
-        self._folder, self._connect = folder, connect
+        self._folder = folder
+        self._connect = connect
         self._ids = dict[bytes | str, bytes]()  # by an election's hash or a meeting's name
         self._secrets_due = 0.0
 

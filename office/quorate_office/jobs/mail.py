@@ -86,8 +86,10 @@ class BackgroundSender:
         connect: Callable[[], Client],
         mailer: Callable[[list[str]], Mailer],
     ) -> None:
-        self._folder, self._jobs = folder, jobs
-        self._connect, self._mailer = connect, mailer
+        self._folder = folder
+        self._jobs = jobs
+        self._connect = connect
+        self._mailer = mailer
         self._runs = dict[str, Run]()  # replaced as a whole, so that readers need no lock
         self._unstored_problems = dict[tuple[str, Kind], str]()
         self._lock = RLock()
@@ -96,7 +98,9 @@ class BackgroundSender:
 
     def start(self, request: Request) -> Run:
         """Begin a run, or return the one that does the same. Raises LocalError."""
-        name, kind, resend = request.election, request.kind, request.resend
+        name = request.election
+        kind = request.kind
+        resend = request.resend
         with self._lock:
             for run in self._runs.values():
                 if resend and run.request == request and not run.stop.is_set():
@@ -197,12 +201,14 @@ class BackgroundSender:
 
     def _watch(self) -> None:
         """Stop the runs that another desk has paused, and continue those that nobody works on."""
-        is_shared, now = sharing.is_shared(self._folder), time.monotonic()
+        is_shared = sharing.is_shared(self._folder)
+        now = time.monotonic()
         if not is_shared and not self._has_left_runs:
             return
         may_take = is_in_service(self._folder)
         if not may_take or sharing.is_leased_elsewhere(self._folder, LEASE):
-            may_take, self._busy_at = False, now
+            may_take = False
+            self._busy_at = now
         with self._lock, self._notes() as notes:  # a pause comes wholly before or after
             self._has_left_runs = False
             noted = {each.id: each for each in notes.all()}

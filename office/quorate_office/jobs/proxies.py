@@ -26,7 +26,8 @@ from quorate_office.roll.directory import Directory
 from quorate_office.roll.languages import language_of
 
 POLL_S = 3
-RETRY_S, MAX_ATTEMPTS = 300, 24
+RETRY_S = 300
+MAX_ATTEMPTS = 24
 """Each further pause is longer by RETRY_S."""
 _MAILS_PER_TURN = 10
 
@@ -44,7 +45,8 @@ def follow_up(folder: Path, connect: Callable[[], Client], mailer: Callable[[], 
 
 
 def _has_room(folder: Path, mailer: Mailer) -> bool:
-    account, now = mailer.organisation.mail, time.time()
+    account = mailer.organisation.mail
+    now = time.time()
     with MailQueue.open(folder, create=False) as queue:
         sent = queue.handovers(now, account.daily_limit or 1)
     is_early = account.rate and sent and now < sent[-1] + 60 / account.rate
@@ -52,11 +54,13 @@ def _has_room(folder: Path, mailer: Mailer) -> bool:
 
 
 def _tell(directory: Directory, mailer: Mailer, meeting: Meeting, request: Request) -> None:
-    members, due = MeetingMembers(directory, meeting.terms, guests=True), float(NOT_SENT)
+    members = MeetingMembers(directory, meeting.terms, guests=True)
+    due = float(NOT_SENT)
     member = members.get(request.member)
     if member and member.email and mailer.has_account(meeting.terms.groups):
         language = language_of(directory.codes, request.login) or mailer.organisation.language
-        gettext, title = translations(language).gettext, one_line(meeting.terms.title)
+        gettext = translations(language).gettext
+        title = one_line(meeting.terms.title)
         holders = (each.holder for each in meeting.proxies if each.member == request.member)
         holder = next((it.display_name for it in map(members.get, holders) if it), "")
         contact = mailer.organisation.contact

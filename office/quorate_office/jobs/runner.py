@@ -20,9 +20,11 @@ from quorate_common.logs import once_a_minute
 from quorate_office import sharing
 
 CLOSE_TIMEOUT_S = 5
-LEASE, LEASE_S = "jobs", 15
+LEASE = "jobs"
+LEASE_S = 15
 POLL_S = 1.0
-OFFER_EVERY_S, OFFER_S = 15, 3 * POLL_S
+OFFER_EVERY_S = 15
+OFFER_S = 3 * POLL_S
 """A desk that cannot do all the work lets go of the lease that often, and for that long."""
 _IN_SERVICE = {sharing.State.LOCAL, sharing.State.CURRENT}
 _MAY_HOLD = {*_IN_SERVICE, sharing.State.UNREACHABLE}
@@ -45,7 +47,8 @@ class Runner:
 
     def __init__(self) -> None:
         self._jobs = dict[str, Job]()
-        self._lock, self._is_closed = Lock(), False
+        self._lock = Lock()
+        self._is_closed = False
         self._turn = Condition()
         self._leased: Context | None = None  # in which transactions are fenced
         self._exclusive_at_work = 0
@@ -112,7 +115,8 @@ class Runner:
 
     def _hold(self, folder: Path, is_able: Callable[[], bool], stop: Event) -> float:
         """Take the lease, and keep it while this desk should. Returns the pause after that."""
-        was_shared, offer_at = sharing.is_shared(folder), time.monotonic() + OFFER_EVERY_S
+        was_shared = sharing.is_shared(folder)
+        offer_at = time.monotonic() + OFFER_EVERY_S
         with sharing.lease(folder, LEASE, duration_s=LEASE_S) as lease:
             if lease is None:
                 return POLL_S
@@ -133,7 +137,8 @@ class Runner:
 
     def _set_leased(self, context: Context | None) -> None:
         with self._turn:
-            was_leased, self._leased = self._leased is not None, context
+            was_leased = self._leased is not None
+            self._leased = context
             if not was_leased:
                 self._turn.notify_all()
 

@@ -41,7 +41,10 @@ class SecretCounts:
     def __init__(
         self, jobs: Runner, connect: Callable[[], Client], folder: Path, poll_s: float
     ) -> None:
-        self._jobs, self._connect, self._folder, self._poll_s = jobs, connect, folder, poll_s
+        self._jobs = jobs
+        self._connect = connect
+        self._folder = folder
+        self._poll_s = poll_s
         self._counts, self._finished = dict[str, SecretCount](), set[str]()
         self.closed_by = dict[str, str]()
 
@@ -86,7 +89,9 @@ class SecretCounts:
         try:
             with self._connect() as client:
                 last = secret.count_vote(client, self._folder, meeting, vote, wait)
-            is_done, count.waits_for, count.problem = last.done, last.waits_for, None
+            is_done = last.done
+            count.waits_for = last.waits_for
+            count.problem = None
         except (StoreUnavailableError, StoreOutcomeUnknownError):
             count.waits_for = "nodes"
             raise

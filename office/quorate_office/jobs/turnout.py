@@ -68,7 +68,8 @@ def history(folder: Path, details: ElectionDetails) -> list[Sample]:
 
 
 def _present(details: ElectionDetails) -> Sample | None:
-    election, clock = details.election, details.cluster_time
+    election = details.election
+    clock = details.cluster_time
     if clock is None or not election.HasField("turnout"):
         return None
     return Sample(min(int(clock.timestamp()), election.end_time.seconds), election.turnout.voted)

@@ -191,7 +191,8 @@ class Mailing:
     @property
     def small_print_url(self) -> str:
         """The page of the voting site that states the election's risks and rules."""
-        ballot, page = self.ballot, f"{self.sites[0]}{SMALL_PRINT_PATH}"
+        ballot = self.ballot
+        page = f"{self.sites[0]}{SMALL_PRINT_PATH}"
         if ballot is not None and ballot.sealed and not ballot.members_only:
             return f"{page}?e={ballot.e.replace('-', '')}"
         return self.page_url(SMALL_PRINT_PATH)
@@ -201,10 +202,8 @@ class Mailing:
         page = f"{self.sites[0]}{path}"
         if self.ballot is None:
             return page
-        query, token = (
-            urlencode({"name": self.ballot.name}, quote_via=quote),
-            self.ballot.read_token,
-        )
+        query = urlencode({"name": self.ballot.name}, quote_via=quote)
+        token = self.ballot.read_token
         return f"{page}?{query}" + (f"#t={to_base64(token)}" if token else "")
 
     def local(self, moment_us: int) -> datetime:
@@ -218,7 +217,8 @@ class Mailing:
 
 def with_servers(mailing: Mailing) -> Mailing:
     """Add the host names in QUORATE_SERVER_NAMES that are below the site's: its servers' own."""
-    site, names = mailing.sites[0], os.environ.get("QUORATE_SERVER_NAMES", "").split()
+    site = mailing.sites[0]
+    names = os.environ.get("QUORATE_SERVER_NAMES", "").split()
     own = [f"https://{name}/" for name in names if site == f"https://{name.partition('.')[2]}/"]
     return replace(mailing, sites=(*mailing.sites, *own))
 
@@ -236,7 +236,8 @@ def parse_site_url(typed: str, *, allow_lan: bool = False) -> str:
     """
     try:
         parts = urlsplit(typed)
-        host, port = parts.hostname or "", parts.port
+        host = parts.hostname or ""
+        port = parts.port
     except ValueError as error:
         raise local_error(
             f"{typed!r} is not a web address: {error}", code="address-invalid", address=typed
@@ -301,9 +302,11 @@ def election_from_cluster(client: Client, name: str) -> tuple[LetterElection, bo
         is_trusted = sealed.is_identified
     else:
         ends_us = now.election.end_time.ToMicroseconds()
-        found, is_trusted = LetterElection.of_plain(name, now.definition, ends_us), True
+        found = LetterElection.of_plain(name, now.definition, ends_us)
+        is_trusted = True
     restore = now.election.restore
-    to_us, at_us = restore.data_time.ToMicroseconds(), restore.restore_time.ToMicroseconds()
+    to_us = restore.data_time.ToMicroseconds()
+    at_us = restore.restore_time.ToMicroseconds()
     found = replace(found, name=name, restored_to_us=to_us, restored_at_us=at_us)
     return found.with_read_token(client), is_trusted
 

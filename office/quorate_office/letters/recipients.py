@@ -34,7 +34,9 @@ class AddressBook:
     """The voters of an election, or without one all. Making one catches up with the roll."""
 
     def __init__(self, client: Client, codes: CodeList, election: LetterElection | None) -> None:
-        self.directory, self._client, self._election = Directory(client, codes), client, election
+        self.directory = Directory(client, codes)
+        self._client = client
+        self._election = election
         self.store, self.groups = self.directory.store, election.groups if election else ()
 
     def recipients(self, only: Only = None) -> Recipients:
@@ -124,7 +126,8 @@ class AddressBook:
         return [number for (number,) in self._query(sql, only)] or None
 
     def _query(self, sql: str, only: Only = None) -> list[Any]:
-        groups, chosen = json.dumps(self.groups), json.dumps([*set(only or ())])
+        groups = json.dumps(self.groups)
+        chosen = json.dumps([*set(only or ())])
         return self.store.query(
             sql, {"list": self.directory.list, "groups": groups, "only": chosen}
         )

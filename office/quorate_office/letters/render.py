@@ -55,7 +55,8 @@ def write_pages(
 
 def blank_proxy_form(mailing: Mailing, language: str) -> str:
     """Return a page with a meeting's proxy form alone."""
-    text, form = Wording(language), proxy_form(mailing, language)
+    text = Wording(language)
+    form = proxy_form(mailing, language)
     page = {"language": language, "text": text, "title": text("meeting.absent"), "paper": "auto"}
     return print_template("letters/letter.html", language).render(page, letters=(), form=form)
 
@@ -77,7 +78,8 @@ def has_room_for_words(mailing: Mailing, wording: Wording) -> bool:
 
 def _common(mailing: Mailing, wording: Wording) -> dict[str, object]:
     """Return the template variables that all letters of one language share."""
-    ballot, pages = mailing.ballot, mailing.pages
+    ballot = mailing.ballot
+    pages = mailing.pages
     title = wording("letter.invitation") if ballot is None else ballot.title or ballot.name
     invitation = "meeting.text" if ballot and ballot.meeting else "mail.invitation.text"
     opening = "" if ballot is None else wording(invitation, title=title)
@@ -138,10 +140,14 @@ def write_table(
 
     Letters without an election have their shares in `list_unit`. `languages` are by login id.
     """
-    ballot, pages = mailing.ballot, mailing.pages
-    times, title, e = ["", ""], "", ""
+    ballot = mailing.ballot
+    pages = mailing.pages
+    times = ["", ""]
+    title = ""
+    e = ""
     if ballot is not None:
-        title, e = ballot.title, ballot.e
+        title = ballot.title
+        e = ballot.e
         times = [
             mailing.local(time).isoformat(" ", "minutes") if time else ""
             for time in (ballot.opens_us, ballot.ends_us)

@@ -45,8 +45,10 @@ def small_print(wording: Wording, ballot: LetterElection | None) -> Iterator[Par
             wording("weight.title"),
             wording("weight.shares" if ballot.weight_unit else "weight.plain"),
         )
-    command, key_file = _command(*_vote_command(ballot)), _command("--key", "FILE.pem")
-    code, login = _command("--code"), _command("--as", "NAME")
+    command = _command(*_vote_command(ballot))
+    key_file = _command("--key", "FILE.pem")
+    code = _command("--code")
+    login = _command("--as", "NAME")
     typed = wording("typed.text", command=command, code=code, key_file=key_file, login=login)
     yield Paragraph(wording("typed.title"), typed)
     yield Paragraph(wording("roll.title"), wording("roll.text"))
@@ -121,7 +123,8 @@ def _sealed(wording: Wording, definition: Definition) -> Iterator[Paragraph]:
 
 def _verification_notes(wording: Wording, definition: Definition) -> Iterator[Markup]:
     """Explain how to verify a ballot, and how much time there is for it."""
-    board, last = definition.wait_board_s, definition.wait_last_s
+    board = definition.wait_board_s
+    last = definition.wait_last_s
     if len(definition.trustees) == 1:
         board, last = max(board, last), 1  # the longer of both waits holds, and there is one step
     yield wording("look.file")

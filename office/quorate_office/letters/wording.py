@@ -406,9 +406,11 @@ class Wording:
         if ballot is None:
             return self.plain("letter.ahead")
         if ballot.meeting is not None:
-            when, paper = self._meeting_time(mailing, ballot.opens_us), "meeting.paper"
+            when = self._meeting_time(mailing, ballot.opens_us)
+            paper = "meeting.paper"
         else:
-            when, paper = self._voting_time(mailing, ballot), "letter.paper"
+            when = self._voting_time(mailing, ballot)
+            paper = "letter.paper"
         return f"{when} {self.plain(paper)}" if ballot.paper else when
 
     def loss(self, mailing: Mailing) -> list[str]:
@@ -430,7 +432,8 @@ class Wording:
         if not items:
             return ""
         key = "meeting.agenda" if all(each.draft.questions for each in items) else "meeting.items"
-        heading, more = self.plain(key), self.plain("meeting.more")
+        heading = self.plain(key)
+        more = self.plain("meeting.more")
         if fits(whole := "\n".join([heading, *self._agenda_lines(items, is_whole=True)])):
             return whole
         lines = list[str]()
@@ -468,7 +471,8 @@ class Wording:
 
     def reference(self, ballot: LetterElection | None, letter: Letter) -> list[str]:
         """Return the lines at an invitation's foot, for voters who check. They have no markup."""
-        advice, facts = [], []
+        advice = []
+        facts = []
         if ballot is not None and ballot.e:
             advice = [self.plain("letter.compare")]
             facts = [("letter.election" if ballot.sealed else "meeting.fingerprint", ballot.e)]

@@ -91,8 +91,12 @@ def find_subject(client: Client, name: str, kind: Kind, language: str) -> Audien
 
     For a notice, `name` may also be a draft's, or the path of an election file.
     """
-    identity, publication, is_verified = "", None, True
-    on_paper, sealed, changes = frozenset[str](), None, ""
+    identity = ""
+    publication = None
+    is_verified = True
+    on_paper = frozenset[str]()
+    sealed = None
+    changes = ""
     if kind == Kind.NOTICE:
         election = _planned_election(client, name)
     else:

@@ -86,7 +86,8 @@ def _errors(account: MailAccount, login: Login) -> Generator[None]:
 def parse_bounce(content: bytes) -> Bounce | None:
     """Return what a message reports, if that is the failure of one of our mails (RFC 3464)."""
     body = re.split(rb"\n\r?\n", content, maxsplit=1)[-1]
-    ours, theirs = MESSAGE_ID.search(content) or BOUNDARY.search(body), _SES_ID.findall(content)
+    ours = MESSAGE_ID.search(content) or BOUNDARY.search(body)
+    theirs = _SES_ID.findall(content)
     if not ours and not theirs:
         return None
     try:
@@ -98,7 +99,8 @@ def parse_bounce(content: bytes) -> Bounce | None:
     ids = [each.decode() for each in theirs if each.decode() not in _field(message, "Message-ID")]
     if not reason or not (ours or ids):
         return None
-    token, line = ours[1].decode() if ours else "", clean_reply(reason.removeprefix("smtp;"))
+    token = ours[1].decode() if ours else ""
+    line = clean_reply(reason.removeprefix("smtp;"))
     return Bounce(token, line, is_wrong_address(said), ids[0] if ids else "")
 
 
@@ -106,7 +108,8 @@ def _reported(reports: Sequence[MimeMessage]) -> tuple[str, str]:
     """Return the reason of a failure, or nothing, and all that the report says about its cause."""
     for part in reports:
         if _field(part, "Action").lower().startswith("failed"):
-            diagnosis, status = _field(part, "Diagnostic-Code"), _field(part, "Status")
+            diagnosis = _field(part, "Diagnostic-Code")
+            status = _field(part, "Status")
             return diagnosis or status, f"{status} {diagnosis}"
     return "", ""
 
@@ -141,7 +144,8 @@ def _from_disk(name: str) -> Iterator[bytes]:
 
 @contextmanager
 def _imap_folder(account: MailAccount, login: Login, timeout_s: float) -> Generator[imaplib.IMAP4]:
-    server, context = parse_server(account.bounces, IMAP_PORTS), tls_context(account.ca)
+    server = parse_server(account.bounces, IMAP_PORTS)
+    context = tls_context(account.ca)
     with imaplib.IMAP4_SSL(
         server.host, server.port, ssl_context=context, timeout=timeout_s
     ) as imap:

@@ -74,9 +74,11 @@ class Carrier:
         if organisation is None:
             sharing.refresh(folder)  # another desk may have changed the account
         self.organisation = organisation or Organisation.load(folder)
-        self._folder, self._queue_folder = folder, folder / QUEUE_FOLDER
+        self._folder = folder
+        self._queue_folder = folder / QUEUE_FOLDER
         self.codes = codes or folder / CODES_FILE
-        self._password, self._run_command = password, run_command
+        self._password = password
+        self._run_command = run_command
         self._health = health or MailHealth()
 
     def has_account(self, groups: Sequence[str]) -> bool:
@@ -124,7 +126,8 @@ class Carrier:
         """Try once to send a mail to each address. It writes nothing, and ignores the limits."""
         attempts = list[Attempt]()
         with closing(self._transport(None)) as transport:
-            sender, language = self._sender(None), self.organisation.language
+            sender = self._sender(None)
+            language = self.organisation.language
             for address in addresses:
                 content = encode(mail._replace(to=address), sender, new_token(), language)
                 attempts.append(transport.send(address, content, lambda: None))
@@ -134,9 +137,11 @@ class Carrier:
 
     def read_bounces(self) -> int:
         """Mark the mails that have come back, and return how many are new. The roll stays as is."""
-        account, found = self.organisation.mail, 0
+        account = self.organisation.mail
+        found = 0
         with MailQueue.open(self._folder, create=False) as queue:
-            batches, tokens = queue.batches(), cache(queue.tokens_by_provider_id)
+            batches = queue.batches()
+            tokens = cache(queue.tokens_by_provider_id)
             if not account.bounces or not batches:
                 return 0
             with self._noting_failure(queue):
@@ -207,13 +212,15 @@ class Carrier:
         return load_password(self._folder) if self._password is None else self._password
 
     def _mailbox_login(self) -> Login:
-        mailbox, sign_in = self.organisation.mail.bounces, self.sign_in()
+        mailbox = self.organisation.mail.bounces
+        sign_in = self.sign_in()
         if sign_in and "://" in mailbox and not sign_in.cloud.has_mailbox(mailbox):
             raise unreadable(mailbox, "the sign-in to Microsoft 365 is not for this server")
         return self._login()
 
     def _login(self) -> Login:
-        account, run = self.organisation.mail, self._run_command
+        account = self.organisation.mail
+        run = self._run_command
         if not account.token_command:
             if sign_in := self.sign_in():
                 return login_of(self._folder, sign_in)

@@ -77,7 +77,8 @@ class Composer:
     ) -> None:
         if mailing.ballot is None:
             raise ValueError("mail is about one election")
-        self.language, self._logo = language, logo
+        self.language = language
+        self._logo = logo
         self._mailing, self._ballot, self._kind = mailing, mailing.ballot, kind
         self._wording = Wording(language)
         self._say = cache(self._wording.plain)
@@ -108,7 +109,9 @@ class Composer:
         `addressee` begins the subject, for members who share an address. `is_requested`: somebody
         has asked for it at the portal.
         """
-        say, mailing, subject = self._say, self._mailing, one_line(self._subject)
+        say = self._say
+        mailing = self._mailing
+        subject = one_line(self._subject)
         if addressee:
             subject = self._wording.plain(
                 "mail.addressee", name=one_line(addressee), subject=subject

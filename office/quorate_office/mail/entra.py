@@ -183,7 +183,8 @@ def _granted(answer: Answer) -> Answer:
 
 
 def _tokens(answer: Answer) -> Tokens:
-    now, usable_s = time.time(), _USABLE_LIFETIME * float(answer["expires_in"])
+    now = time.time()
+    usable_s = _USABLE_LIFETIME * float(answer["expires_in"])
     return Tokens(str(answer["refresh_token"]), str(answer["access_token"]), now, now + usable_s)
 
 
@@ -216,13 +217,15 @@ class _Https:
     def _request(
         self, method: str, url: str, body: str | None, headers: Mapping[str, str]
     ) -> _Response:
-        parts, own = urlsplit(url), (self.host, self._port)
+        parts = urlsplit(url)
+        own = (self.host, self._port)
         if (parts.hostname, parts.port or 443) != own:
             raise unreachable(self.host, f"it refers to another server, {parts.netloc}")
         with closing(HTTPSConnection(*own, timeout=TIMEOUT_S, context=self._context)) as https:
             https.request(method, f"{parts.path}?{parts.query}".rstrip("?"), body, headers)
             with https.getresponse() as response:
-                status, text = response.status, response.read(MAX_ANSWER_BYTES).decode()
+                status = response.status
+                text = response.read(MAX_ANSWER_BYTES).decode()
         if status not in {HTTPStatus.OK, HTTPStatus.BAD_REQUEST, HTTPStatus.UNAUTHORIZED}:
             raise unreachable(self.host, f"HTTP status {status}")
         answer = json.loads(text)  # msal would log a text that is not JSON

@@ -117,7 +117,8 @@ class _ElectorateBook(AddressBook):
 
     def _mark(self) -> int:
         """Return the mark with the entries' login ids. Their changes are logged for other marks."""
-        key, rows = (self._electorate.name, _SUBJECT, self._electorate.id.hex()), self._rows
+        key = (self._electorate.name, _SUBJECT, self._electorate.id.hex())
+        rows = self._rows
         sql = "SELECT id, seen FROM mail_marks WHERE (election, subject, scope) = (?, ?, ?)"
         for mark, seen in self.store.query(sql, key):
             if seen == rows or (0 < rows - seen <= _MAX_FOLLOWED_ROWS and self._follow(mark, seen)):

@@ -69,7 +69,8 @@ class Ledger:
     """Records each attempt at once. Use it within `only_sender`."""
 
     def __init__(self, queue: MailQueue, *, is_shared: bool) -> None:
-        self._queue, self._is_shared = queue, is_shared
+        self._queue = queue
+        self._is_shared = is_shared
 
     @property
     def is_stale(self) -> bool:
@@ -109,7 +110,9 @@ class ClaimingLedger(Ledger):
         self, queue: MailQueue, run: str, wait: Callable[[float], bool], daily_limit: int = 0
     ) -> None:
         super().__init__(queue, is_shared=True)
-        self._run, self._wait, self._daily_limit = run, wait, daily_limit
+        self._run = run
+        self._wait = wait
+        self._daily_limit = daily_limit
         self._tried = dict[str, Delivery]()  # by token, as their last attempt has left them
         self._unrecorded = dict[str, Delivery]()
         self._claimed = dict[str, Delivery]()  # as they were before
@@ -130,7 +133,8 @@ class ClaimingLedger(Ledger):
     def finish(self, delivery: Delivery, state: State, reply: str, *, refund: bool) -> None:
         """Keep an attempt's outcome for the next transaction."""
         former = self._claimed.pop(delivery.token)
-        attempts, now = former.attempts + 1, time.time()
+        attempts = former.attempts + 1
+        now = time.time()
         self._set(former._replace(state=state, reply=reply, attempts=attempts, changed=now))
         if refund:
             self._unused.append(self._last_used)
@@ -154,13 +158,15 @@ class ClaimingLedger(Ledger):
         while True:
             latest = time.time() + CLAIM_S  # so the daily limit holds whenever each mail leaves
             handovers = [latest + _TICK_S * at for at in range(len(claim))]
-            unused, self._unused = self._unused, self._unused + handovers
+            unused = self._unused
+            self._unused = self._unused + handovers
             with suppress(*TRANSIENT):
                 is_noted = sharing.retrying(lambda: self._commit(claim, unused, handovers))  # noqa: B023
                 break
             if not may_wait or not self._wait(RETRY_S):
                 raise PausedError
-        self._unrecorded, self._unused = {}, []
+        self._unrecorded = {}
+        self._unused = []
         if claim and not is_noted:
             raise PausedError
         self._claimed, self._unused, self._claimed_at = claim, handovers, time.time()

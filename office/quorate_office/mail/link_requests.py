@@ -208,7 +208,8 @@ class _Turn:
 
     def _check_room(self) -> None:
         """Raise _NoRoomError unless rule 4 allows a mail now."""
-        account, now = self._mailer.organisation.mail, time.time()
+        account = self._mailer.organisation.mail
+        now = time.time()
         handovers = self._queue.handovers(now, account.daily_limit or 1)
         if account.rate and handovers and now < handovers[-1] + 2 * 60 / account.rate:
             raise _NoRoomError  # a run of the officers' leaves no such gap
@@ -229,7 +230,8 @@ class _Turn:
     def _send(self, request: _Request, election: str, login: str, mail: Mail) -> bool:
         """Return whether the mail server has taken the mail."""
         self._check_room()
-        key, now = (login, election, request.id), time.time()
+        key = (login, election, request.id)
+        now = time.time()
 
         def note() -> None:
             with self._store.transaction() as database:

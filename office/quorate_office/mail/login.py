@@ -32,7 +32,8 @@ class Login:
             secret = self.token()
             if is_retry and self.renew is not None and secret in self._used:
                 secret = self.renew(secret)
-            mechanism, responses = "XOAUTH2", [f"user={self.user}\1auth=Bearer {secret}\1\1"]
+            mechanism = "XOAUTH2"
+            responses = [f"user={self.user}\1auth=Bearer {secret}\1\1"]
         elif not (secret := self.password):
             raise local_error(
                 f"no password is stored for {self.user}; set it with `quorate organisation set "
@@ -41,9 +42,11 @@ class Login:
                 user=self.user,
             )
         elif "PLAIN" not in offered and "LOGIN" in offered:
-            mechanism, responses = "LOGIN", [self.user, secret]
+            mechanism = "LOGIN"
+            responses = [self.user, secret]
         else:
-            mechanism, responses = "PLAIN", [f"\0{self.user}\0{secret}"]
+            mechanism = "PLAIN"
+            responses = [f"\0{self.user}\0{secret}"]
         self._used.update((secret, b64encode(responses[-1].encode()).decode()))
         return mechanism, [response.encode() for response in responses]
 

@@ -134,7 +134,8 @@ class Mailer(Carrier, Reminders, Tracking):
             run: the id of its note in `Runs`. It goes on where that stands, and stops without it.
         """
         voters = self._voters(client, request)
-        transport, pauses = self._transport(voters.audience.election), iter(LONG_PAUSES_S)
+        transport = self._transport(voters.audience.election)
+        pauses = iter(LONG_PAUSES_S)
         if request.fresh_codes:
             self._renew_codes(client, request)
             voters = self._voters(client, request)
@@ -231,7 +232,8 @@ class Mailer(Carrier, Reminders, Tracking):
         """Return the login id of the one listed voter with this login id, name or address."""
         if (codes := self._code_list()).get(typed) is not None:
             return typed
-        directory, wanted = Directory(client, codes), typed.casefold()
+        directory = Directory(client, codes)
+        wanted = typed.casefold()
         found = [
             each.login_id
             for each in directory.search(typed).members
@@ -286,7 +288,8 @@ class Mailer(Carrier, Reminders, Tracking):
         if request.resend and not (is_whole or request.resend_failed):
             with MailQueue.open(self._folder, create=False) as queue:
                 only = request.resend if Planner(queue, request, subject).batch else None
-        found, voted = book.recipients(only), who_has_voted(book, subject, request.kind, only)
+        found = book.recipients(only)
+        voted = who_has_voted(book, subject, request.kind, only)
         audience = with_voters(subject, found.letters, found.others, voted)
         return _Voters(replace(audience, only=only), book)
 
@@ -317,17 +320,22 @@ class Mailer(Carrier, Reminders, Tracking):
         unseen: Counter[State] | None = None,
     ) -> Plan:
         """Plan the request, or with `batch` the rest of a run that has begun."""
-        election, kind, now = audience.election, request.kind, time.time()
-        planner, unseen = Planner(queue, request, audience, batch), unseen or Counter()
+        election = audience.election
+        kind = request.kind
+        now = time.time()
+        planner = Planner(queue, request, audience, batch)
+        unseen = unseen or Counter()
         deliveries, pending = planner.compare(audience)
         unseen_to_send = 0 if request.resend else sum(unseen[state] for state in PENDING)
         words = request.words or Words(*queue.words(election.name, kind))
         composer = self.composer(audience, kind, words)
         name = Wording(composer.language).plain("mail.sample_name")
         preview = composer.compose(Letter(10**11, name, "", 1, _SAMPLE_CODE, ""), "")
-        account, mails = self._account(election), len(pending) + unseen_to_send
+        account = self._account(election)
+        mails = len(pending) + unseen_to_send
         handovers = queue.handovers(now, account.daily_limit or 1) if mails else []
-        kinds, may_renew = {each.kind for each in planner.batches}, {Kind.NOTICE, Kind.INVITATION}
+        kinds = {each.kind for each in planner.batches}
+        may_renew = {Kind.NOTICE, Kind.INVITATION}
         return Plan(
             audience,
             planner.batch,
@@ -347,7 +355,8 @@ class Mailer(Carrier, Reminders, Tracking):
     ) -> tuple[Ending | None, int]:
         """Store the plan and send, for REPLAN_S at most. Returns the ending and the batch."""
         audience, book = voters
-        election, is_shared = audience.election, sharing.is_shared(self._folder)
+        election = audience.election
+        is_shared = sharing.is_shared(self._folder)
         with only_sender(self._folder), MailQueue.open(self._folder) as queue:
             try:
                 plan, stored = sharing.retrying(
@@ -358,7 +367,8 @@ class Mailer(Carrier, Reminders, Tracking):
             if plan.batch is None:  # so that the first summary is quick too
                 Planner(queue, request, audience).differing(book, stored)
             letters = {letter.name: letter for letter in audience.letters}
-            sender, account = self._sender(election), self._account(election)
+            sender = self._sender(election)
+            account = self._account(election)
             words = Words(*queue.words(election.name, request.kind))
             composer_in = cache(partial(self.composer, audience, request.kind, words))
 
@@ -374,7 +384,8 @@ class Mailer(Carrier, Reminders, Tracking):
             if is_shared and not plan.is_practice:
                 ledger = ClaimingLedger(queue, run, loop.wait, account.daily_limit)
             pacer = Pacer(account, queue.handovers(time.time(), account.daily_limit or 1))
-            until, sent = time.time() + REPLAN_S, queue.counts(stored)[State.SENT]
+            until = time.time() + REPLAN_S
+            sent = queue.counts(stored)[State.SENT]
             ending = loop.run(
                 ledger, plan.pending, write=write, pacer=pacer, until=until, already_sent=sent
             )
@@ -384,7 +395,10 @@ class Mailer(Carrier, Reminders, Tracking):
         self, queue: MailQueue, request: Request, audience: Audience, batch: int | None, run: str
     ) -> tuple[Plan, int]:
         """Plan and store the batch. Call it as the only sender. Raises PausedError too."""
-        name, kind, now, runs = audience.election.name, request.kind, time.time(), Runs(queue.store)
+        name = audience.election.name
+        kind = request.kind
+        now = time.time()
+        runs = Runs(queue.store)
         queue.recover(now)
         if (note := runs.find(run)) is None and run:
             raise PausedError

@@ -121,6 +121,7 @@ def _part(subtype: str, text: str) -> str:
     """Return a part's headers and body. Plain ASCII stays readable, with its links unbroken."""
     encoding = "7bit"
     if not text.isascii() or max(map(len, text.split("\n"))) > _MAX_LINE_BYTES:
-        encoding, text = "quoted-printable", b2a_qp(text.encode()).decode()
+        encoding = "quoted-printable"
+        text = b2a_qp(text.encode()).decode()
     headers = f"Content-Type: text/{subtype}; charset=utf-8\nContent-Transfer-Encoding: {encoding}"
     return f"{headers}\n\n{text}".replace("\n", "\r\n")

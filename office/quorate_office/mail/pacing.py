@@ -50,7 +50,9 @@ def estimate_s(account: MailAccount, handovers: Iterable[float], mails: int, now
     """Return how long `mails` mails take from `now`, if the server accepts each at once."""
     if not mails:
         return 0.0
-    recent, limit, span_s = [*handovers], account.daily_limit, account.span_s
+    recent = [*handovers]
+    limit = account.daily_limit
+    span_s = account.span_s
     last = max(now, Pacer(account, recent[-1:]).rate_allows_at()) + span_s(mails - 1)
     # Each of the first mails waits until the one `limit` places before it is a day old.
     for place in range(max(0, limit - len(recent)), min(limit, mails)):

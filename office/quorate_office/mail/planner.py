@@ -121,17 +121,21 @@ class Planner:
     def __init__(
         self, queue: MailQueue, request: Request, subject: Audience, batch: int | None = None
     ) -> None:
-        self._queue, self._request, self._subject = queue, request, subject
+        self._queue = queue
+        self._request = request
+        self._subject = subject
         named = queue.batches(subject.election.name)
         self.batches = [each for each in named if each.is_about(subject.identity)]
-        self.batch, self._is_first_look = batch, batch is None
+        self.batch = batch
+        self._is_first_look = batch is None
         own = [each for each in self.batches if each.kind == request.kind]
         if request.kind == Kind.CORRECTION and batch is not None:
             # A newer correction takes over the run. Else the rest would get its text twice.
             current = (each.id for each in own if each.identity == subject.occasion(each.kind))
             self.batch = max(current, default=None)
         if batch is None and own and not request.again:
-            last, is_reminder = own[-1], request.kind == Kind.REMINDER
+            last = own[-1]
+            is_reminder = request.kind == Kind.REMINDER
             is_old = is_reminder and is_over(last.counts, queue.last_sent(last.id), time.time())
             if not is_old and last.identity in {"", subject.occasion(request.kind)}:
                 self.batch = last.id
@@ -157,14 +161,15 @@ class Planner:
 
     def summary(self, book: AddressBook) -> tuple[Audience, Counter[State]]:
         """Return the audience to `compare`, and the states of all other voters."""
-        subject, request, queue = self._subject, self._request, self._queue
-        excluded, voted = set[str](), who_has_voted(book, subject, request.kind)
+        subject = self._subject
+        request = self._request
+        queue = self._queue
+        excluded = set[str]()
+        voted = who_has_voted(book, subject, request.kind)
         book.catch_up()
         if subject.election.sealed is not None or subject.election.codes:
-            key, scope = (
-                (subject.election.name, "late"),
-                f"{subject.identity} {book.directory.list}",
-            )
+            key = (subject.election.name, "late")
+            scope = f"{subject.identity} {book.directory.list}"
             excluded = standing_out(book.store, key, scope, book.excluded)
         only = {*excluded, *(voted or ()), *subject.on_paper, *request.resend}
         if self.batch is None:

@@ -62,7 +62,8 @@ def reconcile(
             continue
         failure = None if is_repeated else failures.get((letter.name, letter.email))
         if failure is not None and failure.state in WRONG_ADDRESS:
-            state, reply = failure.state, failure.reply
+            state = failure.state
+            reply = failure.reply
         else:
             state, reply = _first_state(letter.email)
         code_hash = _hash(letter, kind)

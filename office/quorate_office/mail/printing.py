@@ -38,7 +38,8 @@ from quorate_office.roll.languages import has_languages, language_of
 from quorate_office.roll.shares.units import weight_unit
 from quorate_proto.signing.confusables import spellings
 
-PAGES_FILE, TABLE_FILE = "letters.html", "merge.csv"
+PAGES_FILE = "letters.html"
+TABLE_FILE = "merge.csv"
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -111,7 +112,8 @@ class Letters:
 
     def pages(self, part: Iterable[Letter] | None = None) -> Iterator[str]:
         """Yield all letters, or some of them, as HTML."""
-        letters, order = self.found.letters if part is None else part, self.order
+        letters = self.found.letters if part is None else part
+        order = self.order
         return write_pages(
             self.mailing, letters, language=order.language, paper=order.paper, own=self.languages
         )
@@ -166,13 +168,15 @@ def prepare_letters(client: Client | None, codes: CodeList, order: Order) -> Let
     with checking("sites"):
         sites = tuple(parse_root_url(site, allow_lan=True) for site in order.sites)
     only = {_as_listed(codes, name) for name in order.only} or None
-    ballot, is_verified = order.election, True
+    ballot = order.election
+    is_verified = True
     if isinstance(ballot, str):
         if client is None:
             raise ValueError("an election's name needs a client")
         ballot, is_verified = election_from_cluster(client, ballot)
         is_verified = is_verified or is_set_up_in(codes.path.parent, ballot)
-    mailer, name = Mailer(codes.path.parent), ballot.name if ballot else None
+    mailer = Mailer(codes.path.parent)
+    name = ballot.name if ballot else None
     if client is None:
         listed = (each for each in codes if only is None or each.name in only)
         found = Recipients(in_groups(listed, ballot.groups if ballot else ()))
@@ -182,7 +186,8 @@ def prepare_letters(client: Client | None, codes: CodeList, order: Order) -> Let
         chosen = {*book.without_email(), *(login for login, _ in mailer.missed(name))}
         late = book.excluded()
         letters = [each for each in book.letters(chosen) if each.name not in late]
-        found, has_voters = Recipients(letters, book.skipped(late)), any(book.counts())
+        found = Recipients(letters, book.skipped(late))
+        has_voters = any(book.counts())
     else:
         found = address_book(client, codes, ballot).recipients(only)
         has_voters = bool(found.letters)

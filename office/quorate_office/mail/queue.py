@@ -45,7 +45,8 @@ from quorate_proto.store_limits import MAX_STORE_BYTES
 
 DAY_S = 86_400
 SAVED_AT_ONCE = 2000
-MAIL_BYTES, HANDOVER_BYTES = 812, 556
+MAIL_BYTES = 812
+HANDOVER_BYTES = 556
 """What their records take of the store's quota. They are padded to 512 and 256 bytes."""
 QUEUE_FILE = Path(RELEASED_QUEUE).name
 _LOCK_TIMEOUT_S = 0.5  # outlasts a reader's look at the lock
@@ -321,7 +322,8 @@ class MailQueue:
         After an interruption, the next plan adds the rest. None is stored unless all will fit.
         """
         former = {each.voter: each for each in self.deliveries(batch or 0, only)}
-        changed, new = list[Delivery](), list[Delivery]()
+        changed = list[Delivery]()
+        new = list[Delivery]()
         for each in deliveries:
             if (old := former.pop(each.voter, None)) != each:
                 (changed if old else new).append(each)

@@ -10,7 +10,9 @@ from quorate_counting.display import visible
 MAX_REPLY_CHARS = 300
 _MAX_BOUNCE_CHARS = 3000
 _MAILBOX_FULL = "5.2.2"
-_CLOSING, _PERMANENT, _TRANSACTION_FAILED = 421, 500, 554
+_CLOSING = 421
+_PERMANENT = 500
+_TRANSACTION_FAILED = 554
 _ENHANCED = re.compile(r"(?<![\d.])5\.\d{1,3}\.\d{1,3}(?!\.?\d)")
 _ABOUT_ADDRESS = re.compile(r"5\.1\.([1-46]|10)|5\.2\.[12]|5\.4\.[14]|5\.6\.7")
 _ADDRESS_CODES = frozenset({501, 550, 551, 552, 553, 556})

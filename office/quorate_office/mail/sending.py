@@ -103,7 +103,9 @@ class SendLoop:
         self, transport: Transport, stop: Event, report: Callable[[Progress], None]
     ) -> None:
         self.progress = Progress()
-        self._transport, self._stop, self._report = transport, stop, report
+        self._transport = transport
+        self._stop = stop
+        self._report = report
         self._unknown = Counter[str]()
         self._fruitless_passes = 0
         self._sent_in_batch = 0
@@ -129,7 +131,9 @@ class SendLoop:
         ordered = sorted(deliveries, key=lambda delivery: delivery.attempts)
         self._update(left=len(ordered), resume_at=0.0)
         pending = deque(each for each in ordered if self._may_repeat(each))
-        self._sent_in_batch, self._held, self._not_found = already_sent, {}, {}
+        self._sent_in_batch = already_sent
+        self._held = {}
+        self._not_found = {}
         self._unrelayed.clear()
         try:
             ending = self._send_all(ledger, pending, write, pacer, until)
@@ -167,7 +171,8 @@ class SendLoop:
     ) -> Ending | None:
         outcome = None
         while pending:
-            settled, deferrals = False, 0
+            settled = False
+            deferrals = 0
             for _ in range(len(pending)):
                 if (allowed := pacer.limit_allows_at()) > time.time():
                     self._update(resume_at=allowed)
@@ -187,7 +192,8 @@ class SendLoop:
                 if outcome == Outcome.BLOCKED or doubtful >= MAX_REFUSALS_IN_A_ROW:
                     return Ending.BLOCKED
                 if outcome in {Outcome.SENT, Outcome.REFUSED, Outcome.REJECTED}:
-                    settled, deferrals = True, 0
+                    settled = True
+                    deferrals = 0
                     continue
                 if self._may_repeat(delivery):
                     pending.append(delivery)
@@ -223,11 +229,13 @@ class SendLoop:
     def _attempt(
         self, ledger: Ledger, delivery: Delivery, recipient: str, content: bytes, pacer: Pacer
     ) -> Outcome:
-        began, has_left = time.time(), False
+        began = time.time()
+        has_left = False
 
         def before_body() -> None:
             nonlocal began, has_left
-            began, has_left = time.time(), True
+            began = time.time()
+            has_left = True
             ledger.begin(delivery, began)
 
         outcome, reply = attempt = self._transport.send(recipient, content, before_body)

@@ -76,7 +76,8 @@ def sign_out(folder: Path) -> None:
 
 
 def _check_login(sign_in: SignIn) -> None:
-    account, token = _account(sign_in, MailAccount()), sign_in.tokens.access
+    account = _account(sign_in, MailAccount())
+    token = sign_in.tokens.access
     login = Login(sign_in.user, token=lambda: token, renew=lambda _: token)
     try:
         SmtpTransport(account, login).check(CONNECT_TIMEOUT_S)
@@ -86,7 +87,9 @@ def _check_login(sign_in: SignIn) -> None:
 
 def _account(sign_in: SignIn, former: MailAccount) -> MailAccount:
     """Return a sign-in's account. The same user keeps their sender, limits and mailbox."""
-    usual, user, ca = provider_in(sign_in.cloud), sign_in.user, sign_in.cloud.ca
+    usual = provider_in(sign_in.cloud)
+    user = sign_in.user
+    ca = sign_in.cloud.ca
     if former.sender and sign_in.serves(former):
         return replace(former, token_command="", ca=ca)
     return MailAccount(

@@ -35,7 +35,11 @@ MAILS_PER_CONNECTION = 100
 _QUIT_TIMEOUT_S = 2
 _MAX_INITIAL_RESPONSE = 512 - len("AUTH XOAUTH2 \r\n")
 """A longer one, such as Microsoft's tokens, must wait for the challenge (RFC 4954 section 4)."""
-_AUTHENTICATED, _OK, _WILL_FORWARD, _CHALLENGE, _SEND_BODY = 235, 250, 251, 334, 354
+_AUTHENTICATED = 235
+_OK = 250
+_WILL_FORWARD = 251
+_CHALLENGE = 334
+_SEND_BODY = 354
 _LEADING_DOT = re.compile(rb"(?m)^\.")
 
 
@@ -63,7 +67,8 @@ class SmtpTransport:
 
     def send(self, recipient: str, content: bytes, before_body: Callable[[], None]) -> Attempt:
         """Try once to send a mail. `before_body` is called at the last moment to back out."""
-        self._body_sent, self._recipient = False, recipient
+        self._body_sent = False
+        self._recipient = recipient
         if self._mails >= MAILS_PER_CONNECTION:
             self.close()
         may_have_expired = self._smtp is not None and self._login.renew is not None
@@ -192,10 +197,8 @@ class SmtpTransport:
         for response in (*encoded, ""):  # XOAUTH2 reports a failure as one more challenge
             if reply[0] == _CHALLENGE:
                 reply = smtp.docmd(response)
-        is_refused, text = (
-            classify(Step.SESSION, reply[0], "") == Outcome.BLOCKED,
-            self._text(reply),
-        )
+        is_refused = classify(Step.SESSION, reply[0], "") == Outcome.BLOCKED
+        text = self._text(reply)
         if not is_refused or exchange_problem(text, self._sender):
             self._expect(Step.SESSION, reply, _AUTHENTICATED)
             return True
@@ -212,7 +215,8 @@ class SmtpTransport:
 
     def _expect(self, step: Step, reply: tuple[int, bytes | str], *codes: int) -> str:
         """Return the reply as a line if it has one of `codes`, or else end the attempt."""
-        code, text = reply[0], self._text(reply)
+        code = reply[0]
+        text = self._text(reply)
         if code in codes:
             return text
         if code // 100 not in {4, 5}:
@@ -256,7 +260,8 @@ class SmtpTransport:
     def _drop(self) -> None:
         if self._smtp is not None:
             self._smtp.close()
-        self._smtp, self._mails = None, 0
+        self._smtp = None
+        self._mails = 0
 
 
 def _set_timeout(smtp: smtplib.SMTP, seconds: float) -> None:

@@ -39,7 +39,8 @@ from quorate_office.roll.directory import Directory
 
 MAX_TEXT_CHARS = 200
 """Of a holder's name, and of the reason for a refusal."""
-PROMPT_MAILS, MAIL_GAP_S = 6, 3600
+PROMPT_MAILS = 6
+MAIL_GAP_S = 3600
 """After that many mails to a member, the confirmation of a change waits this long."""
 
 
@@ -106,7 +107,8 @@ def submit(  # noqa: C901, PLR0913, PLR0917 - a whole form
     A change raises StaleFormError unless `seen` is the request's `at_us`.
     `is_edit`: an officer corrects the request, which still lapses with the code that made it.
     """
-    meeting, holder = settle(client, folder, name)[0], holder and _line(holder)
+    meeting = settle(client, folder, name)[0]
+    holder = holder and _line(holder)
     if meeting.state == MeetingState.ENDED:
         raise MeetingRefused(ActionOutcome.MEETING_ENDED)
     if not meeting.terms.max_proxies:
@@ -156,7 +158,9 @@ def accept(  # noqa: PLR0913 - a request, and the decision
     directory: Directory, meeting: Meeting, number: int, seen: str, holder: str, *, is_guest: bool
 ) -> door.GivenProxy:
     """Give the proxy of a settled request to whom `holder` names. `seen` is its `at_us`."""
-    client, folder, name = directory.client, directory.store.folder, meeting.name
+    client = directory.client
+    folder = directory.store.folder
+    name = meeting.name
     members = MeetingMembers(directory, meeting.terms, guests=True)
 
     def as_seen() -> Request | None:
@@ -227,7 +231,8 @@ def expected(
         weights = [each.weight for number, each in people.items() if is_counted(number)]
         return Headcount(len(weights), sum(weights))
 
-    members, quorum = meeting.presence.members, meeting.terms.quorum
+    members = meeting.presence.members
+    quorum = meeting.terms.quorum
     there = Presence(members, total(coming.__contains__), total(lambda n: holders.get(n) in coming))
     check = check_quorum(quorum, there.attending, members, there) if quorum else None
     return there.attending, check

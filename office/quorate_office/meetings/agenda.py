@@ -46,7 +46,8 @@ def reword_vote(  # noqa: PLR0913 - a vote, its place, and what the officer saw
     """
     if seen is not None and vote.draft == draft and not position:
         return VoteResult(ActionOutcome.DONE, name=vote.name)
-    position, old = min(position, MAX_MEETING_VOTES), vote.draft.digest
+    position = min(position, MAX_MEETING_VOTES)
+    old = vote.draft.digest
     if seen not in {None, old.hex()} and old != draft.digest:
         raise MeetingRefused(ActionOutcome.DRAFT_CHANGED)
     keep_wording(client, folder, meeting, vote, draft)

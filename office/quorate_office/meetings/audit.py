@@ -28,14 +28,16 @@ def audit_meeting(client: Client, name: str) -> list[str]:
     terms = meeting.terms
     opened = [vote for vote in meeting.votes if vote.presence and not vote.deleted]
     sets = [client.get_entitled(name, vote.name) for vote in opened]  # before the logs, which grow
-    log, electorate = client.read_audit_log(), terms.meeting_id if terms.has_electorate else b""
+    log = client.read_audit_log()
+    electorate = terms.meeting_id if terms.has_electorate else b""
     roll = added_voters(client.get_roll_log(electorate=electorate))
     findings = [] if log.is_complete else ["the audit log does not have the root that nodes report"]
     if any(vote.draft.secret and vote.takes_paper for vote in opened):
         log = with_election_names(log, sealed_names(client.list_elections()))
     signed = [row for row in log.actions if row.signed and not row.error]
     for shown, entitled in zip(opened, sets, strict=True):
-        vote, rows = shown.name, _rows_for(shown, signed)
+        vote = shown.name
+        rows = _rows_for(shown, signed)
         problems = [*log_problems(entitled, vote, rows), *card_problems(entitled, roll.get)]
         problems += revoked_proxies(entitled, vote, rows)
         problems += excess_proxies(terms, entitled, vote, rows)
@@ -75,7 +77,8 @@ def excess_proxies(
     terms: MeetingTerms, entitled: EntitledSet, vote: str, rows: Sequence[SignedRow]
 ) -> Iterator[str]:
     """Check the limit on proxies, if the vote opened under these terms. Others are not kept."""
-    opening, digest = to_base64(entitled.digest), to_base64(terms.digest)
+    opening = to_base64(entitled.digest)
+    digest = to_base64(terms.digest)
     times = [
         at for at, (what, it) in enumerate(rows) if what == "meeting" and it["terms"] == digest
     ]

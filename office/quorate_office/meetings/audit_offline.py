@@ -51,7 +51,8 @@ def _since_opening(
     meeting: Meeting, vote: MeetingVote, signed: Sequence[AuditLogEntry]
 ) -> list[AuditLogEntry]:
     """Return the vote's last opening, and then the rows about its paper."""
-    rows, opening = list[AuditLogEntry](), (to_base64(meeting.terms.meeting_id), vote.name)
+    rows = list[AuditLogEntry]()
+    opening = (to_base64(meeting.terms.meeting_id), vote.name)
     for row in signed:
         if row.what in {"meeting-open", "meeting-hands"}:
             rows = [row] if (row.object.get("meeting"), row.object.get("vote")) == opening else rows
@@ -117,7 +118,8 @@ def roll_call_problems(
     votes: Iterable[RollCallVote],
 ) -> Iterator[str]:
     """Yield each violation of rule 4."""
-    listed, voters = list(votes), entitled.voters
+    listed = list(votes)
+    voters = entitled.voters
     named = Counter(each.member for each in listed)
     if strangers := sorted(named - Counter(voters.values())):
         yield f"the roll call names number {strangers[0]} twice, or without being entitled"
@@ -138,7 +140,8 @@ def _adds_up(
     if any(len(answers) != len(publication.results) for answers, _ in ballots):
         return False
     for at, (question, result) in enumerate(publication.counted):
-        heads, weights = Counter[bytes](), Counter[bytes]()
+        heads = Counter[bytes]()
+        weights = Counter[bytes]()
         for answers, member in ballots:
             if answers[at] != SPOILT and check(question, answers[at]):
                 return False

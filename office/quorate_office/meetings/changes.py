@@ -97,7 +97,8 @@ def change_terms(
     terms = replace(terms, weight_unit=old.weight_unit)
     drafts = follow_rule(meeting, weighted=terms.weighted)
     if terms.weighted in {None, rule_of(meeting)}:  # not asked, or not changed
-        terms, drafts = replace(terms, weighted=old.weighted), {}
+        terms = replace(terms, weighted=old.weighted)
+        drafts = {}
     warnings = change_meeting(client, meeting.name, meeting, terms, drafts).values()
     follow_members(client, letters, replace(meeting, terms=terms))
     sorted_by_weight = (each for each in drafts.values() if sorts_by_weight(meeting, each))

@@ -82,7 +82,8 @@ def follow_members(
 
 def require_entry(directory: Directory, meeting: Meeting, member: Member) -> None:
     """Follow the member list. Raises QuorateError, with the reason, if the member stays outside."""
-    client, letters = directory.client, directory.codes
+    client = directory.client
+    letters = directory.codes
     problem = follow_members(client, letters, meeting)
     if not meeting.terms.has_electorate or meeting.state == MeetingState.ENDED:
         return
@@ -105,7 +106,9 @@ def replace_code(
     everywhere: bool = False,
 ) -> NewCode:
     """Give a member and their voting cards new keys, as `corrections.replace_code` does."""
-    client, letters, name = directory.client, directory.codes, member.display_name
+    client = directory.client
+    letters = directory.codes
+    name = member.display_name
     require_entry(directory, meeting, member)
     done = corrections.replace_code(
         client, letters, meeting.name, member.login_id, email=email or None, everywhere=everywhere

@@ -97,7 +97,8 @@ def _on_leaving(before: Meeting, names: Mapping[int, str], number: int) -> Itera
 
 def valid_letter(directory: Directory, meeting: Meeting, member: Member) -> Letter:
     """Return the entry for a member's link. Raises LocalError unless its code is accepted."""
-    client, codes = directory.client, directory.codes
+    client = directory.client
+    codes = directory.codes
     require_entry(directory, meeting, member)
     if electorate := Electorate.of(client, codes, meeting.name):
         letters = electorate.letters([member.login_id])
@@ -138,7 +139,8 @@ def give_proxy(
     _require_member(member)
     client = directory.client
     end_stale_proxies(client, meeting)
-    found, code = client.get_meeting(meeting, numbers=replace), ""
+    found = client.get_meeting(meeting, numbers=replace)
+    code = ""
     for each in (member, holder):
         require_entry(directory, found, each)
     with suppress(LocalError):

@@ -29,13 +29,15 @@ MAX_GUESTS = 1000
 
 def find_guest(directory: Directory, meeting: Meeting, name: str) -> Member | None:
     """Return the guest who has exactly this name."""
-    guests, key = MeetingMembers(directory, meeting.terms).guests.values(), name_key(name)
+    guests = MeetingMembers(directory, meeting.terms).guests.values()
+    key = name_key(name)
     return next((each for each in guests if name_key(each.display_name) == key), None)
 
 
 def add_guest(directory: Directory, meeting: Meeting, name: str) -> Member:
     """Return the guest of this name, who is added if there is none. Raises LocalError."""
-    name, electorate = tidy(name), meeting.terms.meeting_id
+    name = tidy(name)
+    electorate = meeting.terms.meeting_id
     _check(directory, meeting, name)
     with directory.codes.locked():  # or a double click would add two
         if known := find_guest(directory, meeting, name):
@@ -44,7 +46,8 @@ def add_guest(directory: Directory, meeting: Meeting, name: str) -> Member:
             text = f"a meeting has at most {MAX_GUESTS:,} guests"
             raise local_error(text, code="guests-full", most=MAX_GUESTS)
         number = FIRST_NUMBER + randbelow(END_OF_NUMBERS - FIRST_NUMBER)
-        login, salt = guest_name(number), token_bytes(SALT_BYTES)
+        login = guest_name(number)
+        salt = token_bytes(SALT_BYTES)
         code = derive_code(require_secret(directory.codes, electorate, meeting.name), salt, 1)
         keys = public_keys(login, code, directory.head.cluster)
         change = RollChange(Add(number, GUEST, 1, *keys, hash_name(login, number, salt)), login)

@@ -189,7 +189,8 @@ def first_held_us(meeting: Meeting, which: str) -> int:
 
 def cautions(client: Client, letters: CodeList | None, plan: HandsPlan) -> list[Message]:
     """Return what the chair must know before confirming: lost proxies, and later changes."""
-    meeting, found = plan.meeting, list[Message]()
+    meeting = plan.meeting
+    found = list[Message]()
     if plan.lost:
         members = MeetingMembers(Directory(client, letters), meeting.terms)
         found += exclusions.describe(members, plan.lost).values()
@@ -243,7 +244,8 @@ def _check_time(meeting: Meeting, held_us: int, now_us: int) -> int:
 
 def scale_of(plan: HandsPlan, letters: CodeList | None) -> Scale:
     """Return the scale of the meeting's shares, with what the member list knows of it."""
-    unit, listed = WeightUnit(plan.meeting.terms.weight_unit), share_settings(letters)
+    unit = WeightUnit(plan.meeting.terms.weight_unit)
+    listed = share_settings(letters)
     known = listed.scale({}) if listed.unit == unit else Scale(unit)
     largest = max(plan.weights.values(), default=0)
     return known._replace(total=plan.presence.members.weight, largest=largest)
@@ -283,10 +285,12 @@ def preview_hands(plan: HandsPlan, hands: Hands) -> Publication:
     Raises MeetingRefused and LocalError if they cannot be right.
     """
     _check_totals(plan, hands)
-    question, presence = plan.question, plan.presence
+    question = plan.question
+    presence = plan.presence
     if question.ties == "lot":
         question = replace(question, ties="none")
-    weighted, voted = plan.definition.is_weighted(question), hands.voted
+    weighted = plan.definition.is_weighted(question)
+    voted = hands.voted
     context = Context(
         entitled=presence.voting,
         voted=voted,
@@ -337,7 +341,8 @@ def _check_totals(plan: HandsPlan, hands: Hands) -> None:
         raise MeetingRefused(ActionOutcome.TOO_MANY_HANDS, because)
     if sum(hands.weights) > voting.weight:
         unit = WeightUnit(plan.meeting.terms.weight_unit)
-        weight, most = unit.format(sum(hands.weights)), unit.format(voting.weight)
+        weight = unit.format(sum(hands.weights))
+        most = unit.format(voting.weight)
         because = Message(
             f"that adds up to {weight}, and those entitled had only {most}; check the numbers and "
             "the attendance",
@@ -351,7 +356,8 @@ def _check_totals(plan: HandsPlan, hands: Hands) -> None:
 
 
 def _check_possible(plan: HandsPlan, hands: Hands) -> None:
-    weights, unit = sorted(plan.weights.values()), WeightUnit(plan.meeting.terms.weight_unit)
+    weights = sorted(plan.weights.values())
+    unit = WeightUnit(plan.meeting.terms.weight_unit)
     if plan.has_changed:  # the chair has added up the weights of that time
         total = next((each for each in hands.weights if 0 < each < weights[0]), None)
     else:
@@ -407,7 +413,8 @@ def enter_hands(  # noqa: PLR0913 - a vote, its totals, what the chair saw, and 
     follow_members(client, letters, client.get_meeting(meeting))
     follow_meeting(client, folder, meeting)
     plan = plan_hands(client, meeting, which, held_us=held_us)
-    vote, expected = plan.vote, preview_hands(plan, hands)
+    vote = plan.vote
+    expected = preview_hands(plan, hands)
     if seen not in {None, vote.draft.digest.hex()}:
         raise MeetingRefused(ActionOutcome.DRAFT_CHANGED)
     if shown and verdict_of(shown) != verdict_of(expected):
@@ -418,7 +425,8 @@ def enter_hands(  # noqa: PLR0913 - a vote, its totals, what the chair saw, and 
             client, folder, vote.name, gettext("Replaced by a show of hands."), is_replaced=True
         )
     found = client.get_meeting(meeting)
-    name, is_new = vote.name, False
+    name = vote.name
+    is_new = False
     if (now := votes.find_vote(found, name)).state == VoteState.ANNULLED:
         name = votes.add_after(client, found, now, hands_name(name), vote.draft)
     if not _is_entered(vote):

@@ -95,7 +95,8 @@ def _members(
         elif not now:
             yield Message(f"{name} was removed", code="hands-member-removed", name=name)
         else:
-            old, new = as_message(then, unit), as_message(now, unit)
+            old = as_message(then, unit)
+            new = as_message(now, unit)
             text = f"{name} had {old}, and now has {new}"
             yield Message(text, code="hands-weight-changed", name=name, old=old, new=new)
     if more := len(changed[MAX_NAMED:]):

@@ -180,7 +180,8 @@ def invite_tellers(  # noqa: PLR0913 - the tellers, and where their links lead
     `site` is the address of the voting site. The same tellers keep their links, unless `renew` is
     set. Otherwise the links made before stop working. With no `names`, there are no tellers.
     """
-    terms, names = client.get_meeting(meeting).terms, [" ".join(each.split()) for each in names]
+    terms = client.get_meeting(meeting).terms
+    names = [" ".join(each.split()) for each in names]
     contacts = _read_contacts(folder, terms)
     if renew or not names or list(contacts.trustees) != names:
         contacts = _new_contacts(terms, names, site)

@@ -196,7 +196,8 @@ def _vote(shared: Table, table: Table, number: int, small: str, *, weighted: boo
         problem_text = "a meeting's votes have no photos or long statements"
         raise ElectionFileError((*place, "details"), problem_text)
     excluded = _value(table, place, "excluded", list[object]())
-    title, small = _value(table, place, "title", ""), _small(table, place, small)
+    title = _value(table, place, "title", "")
+    small = _small(table, place, small)
     if title and (problem_text := legibility_error(title) or ""):
         raise ElectionFileError((*place, "title"), problem_text)
     draft = draft_of(
@@ -261,7 +262,8 @@ def save_meeting(
     rule of weighting. What differs from the file is an error unless `replaces` is set. Raises
     LocalError and MeetingRefused, after which nothing has changed.
     """
-    name, terms = written.name, written.terms
+    name = written.name
+    terms = written.terms
     folder = Path() if letters is None else letters.path.parent
     drafts = _drafts(client, letters, written)
     try:

@@ -131,7 +131,8 @@ class MeetingMembers:
             return self.get(int(door[1]))
         if not (code := code_in(text)):
             return None
-        directory, sql = self._directory, "SELECT login FROM codes WHERE code = ? AND +list = ?"
+        directory = self._directory
+        sql = "SELECT login FROM codes WHERE code = ? AND +list = ?"
         listed = () if self._electorate else directory.store.query(sql, (code, directory.list))
         if not (logins := [login for (login,) in listed]):
             try:
@@ -146,7 +147,8 @@ class MeetingMembers:
 
     def _matching(self, text: str) -> list[Member]:
         """Return those of the best kind of match. A whole name or number wins over a part."""
-        directory, key = self._directory, name_key(text)
+        directory = self._directory
+        key = name_key(text)
         people = directory.similar(text, text, text)
         for bracket in re.finditer(r" \(", text):
             people += directory.similar(text[: bracket.start()])

@@ -113,7 +113,8 @@ def read_attendance(
 
     Once it has ended, its totals and those who took part are as they were then.
     """
-    meeting, events = client.get_meeting(name), client.list_attendance(name)
+    meeting = client.get_meeting(name)
+    events = client.list_attendance(name)
     directory = Directory(client, letters)
     if everybody:
         roll = directory.search().members
@@ -123,10 +124,8 @@ def read_attendance(
         forget_deleted(client, folder)
     elif meeting.state == MeetingState.ENDED:
         fixed = fixed_participants(client, folder, letters, meeting, events)
-        meeting, numbers = (
-            replace(meeting, presence=fixed.presence),
-            {each.number for each in fixed.members},
-        )
+        meeting = replace(meeting, presence=fixed.presence)
+        numbers = {each.number for each in fixed.members}
         group = meeting.terms.groups[0]
         roll = [
             *(each._replace(group=group) for each in fixed.members),
@@ -171,7 +170,8 @@ def read_minutes(
     instructed = instructed_ballots(client, folder, meeting)
     votes = [each._replace(instructed=instructed.get(each.vote.name)) for each in votes]
     log = client.read_audit_log()
-    officers, corrections = named_officers(client, meeting, log), _corrections(client, meeting, log)
+    officers = named_officers(client, meeting, log)
+    corrections = _corrections(client, meeting, log)
     notes = read_notes(client, folder, meeting)
     votes = [_with_history(client, meeting, each, names, notes, log) for each in votes]
     return Minutes(meeting, attendance, votes, officers, corrections, notes)
@@ -190,7 +190,9 @@ def _corrections(client: Client, meeting: Meeting, log: AuditLog) -> Corrections
 
 def _count_changes(client: Client, electorate: bytes, early: Collection[object]) -> Corrections:
     """Count new codes, and other changes outside the batches `early`, but no cards or guests."""
-    counts, struck, guests = Counter[type](), set[int](), set[int]()
+    counts = Counter[type]()
+    struck = set[int]()
+    guests = set[int]()
     for batch in map(json.loads, client.get_roll_log(electorate=electorate)):
         for act in (parse_change(to_json(each)) for each in batch["acts"]):
             if isinstance(act, Add) and act.group == GUEST:
@@ -246,7 +248,8 @@ def _with_history(  # noqa: PLR0913, PLR0917 - a vote, and the minutes' sources
     log: AuditLog,
 ) -> VoteRecord:
     """Add a vote's earlier wordings, its lost proxies, and the totals of annulled hands."""
-    vote, own = record.vote, (to_base64(meeting.terms.meeting_id), record.vote.name)
+    vote = record.vote
+    own = (to_base64(meeting.terms.meeting_id), record.vote.name)
     lines = [it for it in notes.get(earlier_field(vote.name), "").splitlines() if it]
     is_unchanged = lines[-1:] == [wording_of(vote.draft)]  # the last rewording was refused
     record = record._replace(earlier=lines[:-1] if is_unchanged else lines)

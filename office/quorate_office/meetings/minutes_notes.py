@@ -15,7 +15,10 @@ from quorate_office.meetings.participants import meeting_row
 from quorate_office.roll.credentials import CODES_FILE
 from quorate_office.store.database import STORE_FILE, Store
 
-CHAIR, SECRETARY, TELLERS, GENERAL = "chair", "secretary", "tellers", "note"
+CHAIR = "chair"
+SECRETARY = "secretary"
+TELLERS = "tellers"
+GENERAL = "note"
 _MAX_LENGTHS = {CHAIR: 200, SECRETARY: 200, TELLERS: 1000, GENERAL: 10_000}
 MAX_VOTE_NOTE_LENGTH = 2000
 _MAX_EARLIER_LENGTH = 20_000

@@ -50,7 +50,9 @@ def write_minutes(
         zone: the time zone of the times. None is this machine's.
         links: texts with their addresses, for a bar that is not printed.
     """
-    meeting, wording, gettext = minutes.meeting, Wording(language), translations(language).gettext
+    meeting = minutes.meeting
+    wording = Wording(language)
+    gettext = translations(language).gettext
     unit = meeting.terms.weight_unit
     first_day = from_microseconds(meeting.began_us).astimezone(zone).date()
 
@@ -89,7 +91,8 @@ def write_minutes(
     # The last vote's quorum was a share of these members.
     presence = (meeting.current and meeting.current.presence) or meeting.presence
     listed = [each for each in minutes.attendance if each.stays or each.proxies]
-    records, numbers = list(minutes.votes), vote_numbers(meeting)
+    records = list(minutes.votes)
+    numbers = vote_numbers(meeting)
     for place, item in meeting.without_vote:
         records.insert(place - 1, VoteRecord(0, item, label=numbers[item.name]))
     source = resources.files(__package__ or "").joinpath("minutes.html").read_text("utf-8")

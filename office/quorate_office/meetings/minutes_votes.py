@@ -20,7 +20,8 @@ def describe_taking(
     record: VoteRecord, before: VoteRecord | None, clock: Callable[[int], str], gettext: Translate
 ) -> Iterator[str]:
     """Yield how and when an opened vote was taken. `before` is the vote above it."""
-    vote, opened = record.vote, clock(record.vote.opened_us)
+    vote = record.vote
+    opened = clock(record.vote.opened_us)
     instructed = () if record.instructed is None else (record.instructed,)
     if vote.hands_us:
         yield gettext("Show of hands at {}.").format(opened)

@@ -157,7 +157,8 @@ def replay_weights(
 ) -> tuple[dict[int, int], dict[int, int]]:
     """Return the weights of a meeting's members after these batches, and everybody's last one."""
     groups = (MEMBER, OWN_KEYS) if terms.has_electorate else terms.groups
-    roll, last = dict[int, int](), dict[int, int]()
+    roll = dict[int, int]()
+    last = dict[int, int]()
     for act in (parse_change(to_json(act)) for batch in batches for act in batch["acts"]):
         if isinstance(act, Add | Change | Remove):
             roll.pop(act.number, None)

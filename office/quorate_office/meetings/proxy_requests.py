@@ -134,7 +134,8 @@ def count_outdated(meeting: Meeting, standing: Sequence[Request], vote: MeetingV
 
 
 def _read(store: Store, meeting: Meeting, members: Collection[int] | None) -> dict[int, Request]:
-    wanted, found = None if members is None else json.dumps([*members]), list[Request]()
+    wanted = None if members is None else json.dumps([*members])
+    found = list[Request]()
     for _, *fields, written in store.query(_REQUESTS, (meeting.terms.meeting_id, wanted)):
         instructions = {vote: Instruction(*it) for vote, it in json.loads(written).items()}
         found.append(Request._make((*fields, instructions)))
@@ -155,7 +156,8 @@ def change_requests(  # noqa: PLR0913 - all of one transaction
 
     def write() -> None:
         with Store(folder) as store, store.transaction():
-            key, found = meeting_row(store, cluster, meeting), _read(store, meeting, changes)
+            key = meeting_row(store, cluster, meeting)
+            found = _read(store, meeting, changes)
             for member in changes if login else found:
                 *fields, instructions = changes[member](found.get(member, Request(member, login)))
                 row = key, *fields, json.dumps(dict(instructions))
@@ -200,7 +202,8 @@ def settle(client: Client, folder: Path, name: str) -> tuple[Meeting, dict[int, 
     lost = _lost_cards(client, meeting, requests)
 
     def follow(each: Request) -> Request:
-        number, card = each.member, cards.get(each.member, 0)
+        number = each.member
+        card = cards.get(each.member, 0)
         if (each.at_us, each.card) != seen[number]:
             return each
         if abs(each.card) in lost:

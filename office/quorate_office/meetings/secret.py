@@ -91,7 +91,8 @@ def open_secret_vote(
         return MeetingResult(ActionOutcome.DRAFT_NOT_FOUND)
     if prepared.sealed:
         return MeetingResult(ActionOutcome.VOTE_OPENED)
-    charter, asked = charter_of(found.terms), prepared.draft.definition(found.terms, 0)
+    charter = charter_of(found.terms)
+    asked = prepared.draft.definition(found.terms, 0)
     define = partial(
         client.define_secret_vote,
         charter,

@@ -75,7 +75,8 @@ def add_walk_in(
     if new.group not in meeting.terms.groups:
         text = "choose one of the meeting's groups"
         raise MemberError(Message(text, code="door-group"), "group")
-    client, letters = directory.client, directory.codes
+    client = directory.client
+    letters = directory.codes
     with letters.locked():
         now = Directory(client, letters, shows_addresses=directory.shows_addresses)
         alike = look_alikes(now, new.name, new.member_number) + _removed_look_alikes(now, new)

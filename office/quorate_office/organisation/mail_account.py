@@ -16,7 +16,8 @@ from quorate_counting.display import quoted
 
 KEPT_HANDOVERS = 10_000
 """The times of so many mails are kept, so that a daily limit also holds if it is entered late."""
-ASSUMED_REMOTE_S, ASSUMED_LOCAL_S = 0.3, 0.005
+ASSUMED_REMOTE_S = 0.3
+ASSUMED_LOCAL_S = 0.005
 """For estimates only: the time for one mail at a provider, and at a server on this machine."""
 MAX_TEXT_CHARS = 500
 MAX_COUNT = 1_000_000

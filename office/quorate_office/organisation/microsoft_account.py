@@ -27,7 +27,8 @@ from quorate_office.store.database import Store
 from quorate_office.store.released import Documents
 from quorate_office.store.schema.documents import MAIL_PASSWORD
 
-_CLOUD, _SIGN_IN = "microsoft-cloud", "microsoft-sign-in"
+_CLOUD = "microsoft-cloud"
+_SIGN_IN = "microsoft-sign-in"
 _GUID = re.compile(r"[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}", re.IGNORECASE | re.ASCII)
 _DOMAIN = re.compile(r"(?=.{,253}$)[\w-]+(\.[\w-]+)+", re.ASCII)
 

@@ -205,7 +205,8 @@ def _save(
     sign_in: SignIn | None = None,
 ) -> Organisation:
     with Store(folder) as store:
-        settings, passwords = Documents(store, SETTINGS), Documents(store, MAIL_PASSWORD)
+        settings = Documents(store, SETTINGS)
+        passwords = Documents(store, MAIL_PASSWORD)
         while True:
             with store.transaction():
                 new = changed()

@@ -212,7 +212,8 @@ def summarize(poll: Poll, papers: Sequence[Papers] | None = None) -> Summary:
     if not poll.is_awaited:
         raise poll.refusal()
     with poll.store.reading():
-        count, entries = _count(poll), _entries(poll)
+        count = _count(poll)
+        entries = _entries(poll)
     if papers is None:
         papers = _papers_of(entries)
     elif count.marks is not None:
@@ -266,7 +267,9 @@ def _lines(poll: Poll, papers: Sequence[Papers]) -> list[Line]:
 
 def totals_of(at: int, question: Question, stack: Sequence[Papers]) -> Totals:
     """Return what papers say on the question with this index."""
-    votes, blank, spoilt = [[0] * (len(question.grades) or 1) for _ in question.choices], 0, 0
+    votes = [[0] * (len(question.grades) or 1) for _ in question.choices]
+    blank = 0
+    spoilt = 0
     for papers in stack:
         answer = answers_of(papers)[at]
         if answer == SPOILT:
@@ -419,13 +422,17 @@ def _seal(
 
 def _split(poll: Poll, stack: Sequence[Papers]) -> Iterator[tuple[int, bytes]]:
     """Yield stacks that each fit into one action, with the number of papers before them."""
-    before, part, size = sum(each.counted for each in poll.marks), list[Papers](), 0
+    before = sum(each.counted for each in poll.marks)
+    part = list[Papers]()
+    size = 0
     for at, papers in enumerate(stack, 1):
         part.append(papers)
         size += len(papers.vote) + _PAPER_OVERHEAD_BYTES
         if size >= _STACK_BYTES or at == len(stack):
             yield before, _stack(part).written
-            before, part, size = before + sum(each.ballots for each in part), [], 0
+            before = before + sum(each.ballots for each in part)
+            part = []
+            size = 0
 
 
 def send(poll: Poll) -> Finished:
@@ -445,7 +452,8 @@ def send(poll: Poll) -> Finished:
             act = poll.client.finish_paper(
                 poll.name, marks=count.marks, papers=count.papers, act_id=act_id
             )
-            outcome, because = act.outcome.name, act.refused_because
+            outcome = act.outcome.name
+            because = act.refused_because
     now = poll.again()
     if now.is_over:
         clear(now.store, now.subject, is_secret=bool(now.sealed))
@@ -493,7 +501,8 @@ def expected_papers(poll: Poll) -> int:
 
 
 def _final_numbers(poll: Poll, *, is_new: bool) -> Finished:
-    paper, expected = poll.election.paper, expected_papers(poll)
+    paper = poll.election.paper
+    expected = expected_papers(poll)
     if poll.election.annulled_because:
         raise poll.refusal()
     if paper.ballots < expected:

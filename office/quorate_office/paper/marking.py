@@ -127,7 +127,8 @@ def likely_takers(poll: Poll, meeting: Meeting) -> list[list[Person]]:
 
 def search(poll: Poll, text: str) -> list[Person]:
     """Return the first members who match part of a name, a number or an address."""
-    directory, groups = Directory(poll.client, poll.codes), poll.election.groups
+    directory = Directory(poll.client, poll.codes)
+    groups = poll.election.groups
     within = groups if poll.election.meeting else None  # an election keeps who has changed groups
     logins = [each.login_id for each in directory.search(text, groups=within).members]
     logins += [each.name for each in directory.former(text)]
@@ -178,7 +179,8 @@ def is_scanned(text: str) -> bool:
 
 def scanned(poll: Poll, text: str) -> Person:
     """Return the member whose slip, invitation or door code this is. Raises LocalError."""
-    found, election = list[Person](), poll.election
+    found = list[Person]()
+    election = poll.election
     if slip := _SLIP.search(text):
         if slip[1].lower() == poll.subject[:4].hex():
             found = by_members(poll, [int(slip[2])])
@@ -311,14 +313,16 @@ def _by_login(poll: Poll, login: str) -> list[Person]:
 
 def _people(poll: Poll, entries: Iterable[Voter]) -> list[Person]:
     known = [each for each in entries if each.salt]
-    entitled, numbers = poll.entitled, {each.number for each in known}
+    entitled = poll.entitled
+    numbers = {each.number for each in known}
     ballots = {member: number for number, member in entitled.voters.items()} if entitled else {}
     held = {it.member: it.holder for it in entitled.proxies} if entitled else {}
     holders = _entries(poll, (held[each] for each in numbers & held.keys()))
     holder_names = {each.number: each.display_name or each.name for each in holders}
     people = list[Person]()
     for entry in known:
-        listed, number = poll.codes.get(entry.name), entry.number
+        listed = poll.codes.get(entry.name)
+        number = entry.number
         ballot = ballots.get(number, 0) if entitled else number
         weight = (entitled and entitled.weight_of(ballot)) or entry.weight or 1
         people.append(

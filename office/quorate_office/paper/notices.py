@@ -43,7 +43,8 @@ def send_due(poll: Poll, mailer: Mailer, *, to_officer: bool = False) -> int:
     marking.note_marks(poll, wanted - _noted(poll).keys())
     pending = {number: at for number, at in _noted(poll).items() if at is not None}
     due = [number for number in wanted & pending.keys() if pending[number] <= time.time()]
-    members, meeting = {marks[number].member for number in due if number in marks}, None
+    members = {marks[number].member for number in due if number in marks}
+    meeting = None
     if members and poll.election.meeting:
         meeting = poll.client.get_meeting(poll.election.meeting)
         members -= marking.marked_earlier(poll, meeting.votes)
@@ -55,7 +56,8 @@ def send_due(poll: Poll, mailer: Mailer, *, to_officer: bool = False) -> int:
         if number not in marks:
             mail = _to_officer(poll, organisation.for_officers, number)
         elif (person := people.get(marks[number].member)) and person.email:
-            at_us, is_exposed = marks[number].at_us, marks[number].weight in exposed
+            at_us = marks[number].at_us
+            is_exposed = marks[number].weight in exposed
             language = language_of(poll.codes, person.login) or organisation.language
             sender = replace(organisation, language=language)
             gettext = translations(language).gettext
@@ -150,7 +152,8 @@ def _to_member(
 
 
 def _to_officer(poll: Poll, organisation: Organisation, kind: int) -> Mail:
-    gettext, title = translations(organisation.language).gettext, one_line(poll.title)
+    gettext = translations(organisation.language).gettext
+    title = one_line(poll.title)
     paper = poll.election.paper
     values = {"title": title, "when": _time(organisation, paper.deadline.ToMicroseconds())}
     values |= {"marks": str(paper.marks), "papers": str(paper.ballots)}

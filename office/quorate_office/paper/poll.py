@@ -54,7 +54,8 @@ class Poll:
                 raise
             election, definition = unopened
         else:
-            election, definition = details.election, details.definition
+            election = details.election
+            definition = details.definition
         if not (election.HasField("paper") or definition.paper_s):
             problem = f"{name} takes no paper ballots; they must be allowed before voting opens"
             raise Refused("NO_PAPER", Message(problem, code="paper-not-allowed", name=name))

@@ -55,7 +55,8 @@ def read_sheet(poll: Poll, content: bytes, file: str, sheet: str = "", missing: 
         raise LocalError(f"{file}: has {len(below):,} rows, and {MAX_MARKS:,} papers are allowed")
     repeated = None if "".join(header.cells).isdigit() else header.cells  # or it is a paper
     rows = [row for row in below if row.cells != repeated and not _is_footer(poll, row)]
-    papers, row = list[Papers](), header
+    papers = list[Papers]()
+    row = header
     try:
         columns = headings.columns(header, rows)
         if poll.definition.roll_call != ("member" in columns.roles):
@@ -93,7 +94,8 @@ def _find_table(
         with suppress(InputError):  # under one heading, what looks like separators is the answer
             [whole] = read_tables(content, one_column=True)
             if (first := headings.find_header(whole.rows)) is not None and at in {None, first}:
-                table, at = whole, first
+                table = whole
+                at = first
     return table, at, [each.sheet for each in tables if each.sheet != table.sheet]
 
 
@@ -174,9 +176,11 @@ def _read_row(poll: Poll, columns: Columns, row: Row) -> list[Papers]:
     def cell(role: str) -> str:
         return row.text([columns.roles[role]]) if role in columns.roles else ""
 
-    vote, is_spoilt = list[typed.Given](), _is_marked("spoilt", cell("spoilt"))
+    vote = list[typed.Given]()
+    is_spoilt = _is_marked("spoilt", cell("spoilt"))
     for question, (shape, places) in zip(poll.definition.questions, columns.answers, strict=True):
-        cells, withdrawn = [row.text([place]) for place in places], poll.withdrawn(question.id)
+        cells = [row.text([place]) for place in places]
+        withdrawn = poll.withdrawn(question.id)
         try:
             if is_spoilt:
                 vote.append(SPOILT)

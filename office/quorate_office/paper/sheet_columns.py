@@ -84,7 +84,9 @@ class Headings:
 
     def find_header(self, rows: Sequence[Row]) -> int | None:
         """Return the first row with the most headings. A title may be a question's text too."""
-        best, most, above = None, 0, set[_Heading]()
+        best = None
+        most = 0
+        above = set[_Heading]()
         for at, row in enumerate(rows[:MAX_HEADER_ROW]):
             read = self._read(row.cells)
             asked = set(filter(None, read))
@@ -98,7 +100,9 @@ class Headings:
             is_under_title &= not any(map(str.isdigit, row.filled))
             is_better = asked and (found > most or is_under_title)
             if is_better and (best is None or not self._is_paper(asked, rows[at + 1 :], most)):
-                best, most, above = at, found, asked
+                best = at
+                most = found
+                above = asked
         return best
 
     def _is_paper(self, asked: set[_Heading], below: Sequence[Row], most: int) -> bool:
@@ -125,7 +129,8 @@ class Headings:
             for place in compress(count(), row.cells):
                 filled[place].add(row.cells[place])
         titles = header.cells + [""] * (max(filled, default=0) + 1 - len(header.cells))
-        columns, headings = Columns(), self._read(titles)
+        columns = Columns()
+        headings = self._read(titles)
         for place, title in enumerate(titles):
             role = _role(title, filled[place])
             if not title:
@@ -182,7 +187,8 @@ class Headings:
     def _read_rank(self, title: str, taken: Container[int]) -> _Heading | None:
         if title.isdigit() or (rank := rank_in_heading(title)) is None:
             return None
-        number, rest = rank.number, rank.rest
+        number = rank.number
+        rest = rank.rest
         if (named := self._read_known(rest)) and named.shape == "cell":
             return _Heading(named.question, "names", number - 1)
         for kind in () if heading_key(rest) else ("ranking", "choosing"):
@@ -253,7 +259,8 @@ def _answer(question: Question, found: Sequence[tuple[_Heading, int]]) -> Answer
     """Return a question's columns, if they are complete. Raises LocalError."""
     shapes = {heading.shape for heading, _ in found}
     ordered = sorted((heading.position, place) for heading, place in found)
-    positions, places = [at for at, _ in ordered], [place for _, place in ordered]
+    positions = [at for at, _ in ordered]
+    places = [place for _, place in ordered]
     if shapes == {"cell"} and (len(found) == 1 or question.kind == "choosing"):
         return Answer("cell" if len(found) == 1 else "names", places)
     if shapes == {"choices"} and positions == list(range(len(question.choices))):

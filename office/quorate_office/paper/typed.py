@@ -114,7 +114,8 @@ def read_boxes(question: Question, boxes: Sequence[str], withdrawn: Collection[i
         scores = tuple(_read_score(question, each) for each in boxes)
         return checked(question, scores if max(scores) >= 0 else (), withdrawn)
     places = [0 if is_blank(each) else _number(each, 1, len(boxes)) for each in boxes]
-    used, ranks = sorted(set(places) - {0}), list[tuple[int, ...]]()
+    used = sorted(set(places) - {0})
+    ranks = list[tuple[int, ...]]()
     for place in used:  # after two first places, the next is 2 or 3
         if place not in {len(ranks) + 1, sum(map(len, ranks)) + 1}:
             problem = "the ranking skips a number; correct it, or type / for spoilt"

@@ -171,7 +171,8 @@ class TrusteeRelay:
         """Let the next `advance` mail the trustees whose turn it is once more."""
         with self._locked() as contacts:
             for contact in contacts.trustees.values():
-                contact.mailed, contact.retry_at = [], 0.0
+                contact.mailed = []
+                contact.retry_at = 0.0
 
     def advance(
         self, client: Client, mailer: Mailer | None = None, *, polling: bool = False
@@ -207,7 +208,8 @@ class TrusteeRelay:
 
     def progress(self, client: Client) -> Progress:
         """Return the progress without changing anything, or waiting for a mail to be sent."""
-        contacts, election = self.contacts(), self._announced(client)
+        contacts = self.contacts()
+        election = self._announced(client)
         is_opening = election is not None and election.stage == SealedStage.OPENING
         files = _fetch(client, contacts).files if is_opening else ()
         return self._progress(client, contacts, election, files)
@@ -248,7 +250,8 @@ class TrusteeRelay:
                 client.put_relay(bytes.fromhex(contacts.election_id), [])
             for name in contacts.trustees:
                 self._replace_link(contacts, name)
-            contacts.election_id, contacts.finished = election_id, False
+            contacts.election_id = election_id
+            contacts.finished = False
             contacts.officer_mailed.clear()
         if draft is not None:
             known = contacts.trustees
@@ -302,7 +305,8 @@ class TrusteeRelay:
                 self.setup.put(self._copy_of(senders[file.trustee], kind), file.content)
 
     def _copy_of(self, contact: Contact, kind: str) -> Path:
-        file, link = self.setup.file, link_hash(contact.token).hex()[:8]
+        file = self.setup.file
+        link = link_hash(contact.token).hex()[:8]
         return file.with_name(f"{file.stem}.{link}.{kind}.json")
 
     def _collect(self) -> bool:
@@ -342,7 +346,8 @@ class TrusteeRelay:
         """Mail each turn once."""
         contacts = progress.contacts
         for turn in progress.turns:
-            contact, key = contacts.trustees[turn.trustee], turn.key
+            contact = contacts.trustees[turn.trustee]
+            key = turn.key
             if not contact.email or key in contact.mailed:
                 continue
             if not polling or time.time() >= contact.retry_at:

@@ -17,7 +17,8 @@ def compose_turn(
 ) -> Mail:
     """Return the mail for one turn."""
     organisation = organisation.for_officers
-    say, title = Wording(organisation.language).plain, one_line(title)
+    say = Wording(organisation.language).plain
+    title = one_line(title)
     paragraphs = [
         say("mail.greeting", name=one_line(turn.trustee)),
         *([say("trustee.lost", name=one_line(turn.owner))] if turn.owner else []),
@@ -36,7 +37,8 @@ def compose_officer_turn(
 ) -> Mail:
     """Return the mail for one of `Progress.officer_turns`. `desk` is a hosted one's address."""
     organisation = organisation.for_officers
-    say, title = Wording(organisation.language).plain, one_line(title)
+    say = Wording(organisation.language).plain
+    title = one_line(title)
     paragraphs = [say(f"officer.{task}", title=title, name=one_line(trustee))]
     subject = say("officer.subject", title=title)
     return _mail(organisation, subject, title, paragraphs, (say("officer.button"), desk), ())

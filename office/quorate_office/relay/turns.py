@@ -96,7 +96,8 @@ class OpeningState:
 
     def offers(self) -> list[Loss]:
         """Return the offers to stand in that wait for the officer."""
-        definition, declared = self.election.definition, {each.loss.id for each in self.losses}
+        definition = self.election.definition
+        declared = {each.loss.id for each in self.losses}
         sent = (each for each in self.files if each.name.startswith(f"{Takeover.NAME}-"))
         offers = (read_loss(definition, each.content) for each in sent)
         needed = {self._name(each) for each in self._numbers() if self._needs_substitute(each)}
@@ -106,8 +107,10 @@ class OpeningState:
 
     def turns(self) -> Iterator[Turn]:
         """Yield what each trustee has to do now."""
-        layer, standing = self.election.response.layer, self._standing()
-        reported, offered = self.reported_lost(), {each.owner for each in self.offers()}
+        layer = self.election.response.layer
+        standing = self._standing()
+        reported = self.reported_lost()
+        offered = {each.owner for each in self.offers()}
         for owner, declared in standing.items():
             if owner >= layer:
                 yield Turn(self._name(owner), Task.OBJECT, occasion=declared.loss.id.hex())
@@ -123,8 +126,10 @@ class OpeningState:
             yield Turn(self._name(layer), Task.OPEN if is_due else Task.LOOK)
 
     def _recovery_turns(self, declared: DeclaredLoss) -> Iterator[Turn]:
-        definition, loss = self.election.definition, declared.loss
-        owner, occasion = self._name(loss.layer), loss.id.hex()
+        definition = self.election.definition
+        loss = declared.loss
+        owner = self._name(loss.layer)
+        occasion = loss.id.hex()
         wait_ends_us = declared.at_us + definition.wait_last_s * 1_000_000
         is_due = self.now_us >= max(wait_ends_us, self.election.response.may_open_us)
         helped = {
@@ -134,11 +139,14 @@ class OpeningState:
             and is_help_for(definition, loss, RecoveryShares.read(each.content))
         }
         if not is_due:
-            task, numbers = Task.LOOK, list(self._able())
+            task = Task.LOOK
+            numbers = list(self._able())
         elif len(helped) >= definition.helpers - 1:
-            task, numbers = Task.OPEN, [loss.by]
+            task = Task.OPEN
+            numbers = [loss.by]
         else:
-            task, numbers = Task.HELP, [n for n in self._able() if n not in {loss.by, *helped}]
+            task = Task.HELP
+            numbers = [n for n in self._able() if n not in {loss.by, *helped}]
         return (Turn(self._name(number), task, owner, occasion) for number in numbers)
 
     def _standing(self) -> Mapping[int, DeclaredLoss]:
@@ -148,7 +156,8 @@ class OpeningState:
         return {each.loss.layer: each for each in active if each.loss.by not in lost}
 
     def _needs_substitute(self, trustee: int) -> bool:
-        layer, standing = self.election.response.layer, self._standing()
+        layer = self.election.response.layer
+        standing = self._standing()
         stands_in = any(each.loss.by == trustee for at, each in standing.items() if at >= layer)
         return trustee not in standing and (trustee >= layer or stands_in)
 

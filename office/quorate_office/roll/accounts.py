@@ -128,7 +128,8 @@ def find_account_column(
             wrong = f"there is no column {named[ACCOUNT]!r}; line {header.line} has {has}"
             raise LocalError(f"{path}: --map: {wrong}")
         return {} if place is None else {ACCOUNT: [place]}
-    name, sample = columns.get("name", []), rows[:_SAMPLE_ROWS]
+    name = columns.get("name", [])
+    sample = rows[:_SAMPLE_ROWS]
     shared = name if len(name) == 1 else []
     used = {
         at

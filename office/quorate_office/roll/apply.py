@@ -137,10 +137,12 @@ class RollUpdater:
         After Unknown, the codes of the batch in doubt are intents: the next use of the list takes
         those that the roll accepts.
         """
-        letters, ordered = self._code_list, sorted(voters, key=lambda voter: voter.number)
+        letters = self._code_list
+        ordered = sorted(voters, key=lambda voter: voter.number)
         if not ordered:
             return RollChanged(PutRollBatchOutcome.DONE, 0)
-        cluster, done = self.client.get_roll_head().cluster, 0
+        cluster = self.client.get_roll_head().cluster
+        done = 0
 
         def count(applied: int) -> None:
             nonlocal done
@@ -160,7 +162,8 @@ class RollUpdater:
             in_doubt = MAX_BATCH_CHANGES
             try:
                 result = self.client.change_roll(changes, progress=count)
-                done, in_doubt = result.done, 0
+                done = result.done
+                in_doubt = 0
             except QuorateError as error:
                 in_doubt = in_doubt if isinstance(error, Unknown) else 0
                 raise
@@ -194,7 +197,8 @@ class RollUpdater:
 
         A code that somebody has replaced since `voters` were read is kept.
         """
-        seen, letters = {voter.number: voter.key_pairs for voter in voters}, self._code_list
+        seen = {voter.number: voter.key_pairs for voter in voters}
+        letters = self._code_list
         with self.locked():
             roll = voters_by_number(self.client, seen)
             result = self.replace_codes(v for v in roll if seen.get(v.number) == v.key_pairs)
@@ -261,7 +265,8 @@ class RollUpdater:
             progress = partial(self._report_progress, before + done)
             new = sorted(new, key=lambda entry: self._code_list[entry.name].number)
             result = self.client.change_roll(self._additions(new, cluster), progress=progress)
-            done, new = done + result.done, new[result.done :]
+            done = done + result.done
+            new = new[result.done :]
             refused = result.refused
             is_issued = result.outcome in _ALREADY_ISSUED and refused is not None
             letter = self._code_list.get(refused.name) if is_issued and refused else None
@@ -364,7 +369,8 @@ def _removals(voters: Sequence[Voter]) -> Iterator[RollChange]:
 
 def _changes(plan: Plan) -> Iterator[RollChange]:
     for voter, entry in plan.changed:
-        group, weight = entry.group or voter.group, entry.weight or voter.weight
+        group = entry.group or voter.group
+        weight = entry.weight or voter.weight
         yield RollChange(Change(voter.number, group, weight), voter.name)
 
 

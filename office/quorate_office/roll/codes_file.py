@@ -50,7 +50,8 @@ class Letter(NamedTuple):
 
 def parse_codes(content: bytes, path: Path) -> tuple[dict[str, Letter], list[int]]:
     """Return a file's entries by login id, and its erased numbers. Raises LocalError."""
-    letters, erased = dict[str, Letter](), list[int]()
+    letters = dict[str, Letter]()
+    erased = list[int]()
     rows = parse_rows(content, path, marked=False) if content else []
     if rows and tuple(rows[0].cells) != ALL_COLUMNS[: max(len(rows[0].cells), len(COLUMNS))]:
         problem = f"{path}: not a list of codes from `quorate roll import --codes`"
@@ -94,7 +95,8 @@ def _parse_letter(cells: list[str], width: int) -> Letter:
             f"a spreadsheet has rounded the number to {number}; `quorate roll export` has it"
         )
     bytes.fromhex(salt)
-    whole, votes = _parse_int("number", number.replace("-", "")), _parse_int("weight", weight)
+    whole = _parse_int("number", number.replace("-", ""))
+    votes = _parse_int("weight", weight)
     return Letter(whole, name, group, votes, code and read_code(code), salt, *details)
 
 

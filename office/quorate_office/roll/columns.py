@@ -130,7 +130,8 @@ def _has_data(row: Row) -> bool:
 
 def _is_member_row(rows: Sequence[Row], at: int, columns: Columns) -> bool:
     """Return whether a row only looks like a header, as `Ann Lee, Member, No` does."""
-    row, name = rows[at], columns.get("name", ())
+    row = rows[at]
+    name = columns.get("name", ())
     if not name or any(
         heading_key(row.text(each)) not in _ALSO_VALUES for each in columns.values()
     ):
@@ -262,7 +263,8 @@ def find_column(header: Row, title: str) -> int | None:
 
 
 def _match(row: Row, named: Mapping[str, str]) -> Columns:
-    keys, columns = [heading_key(_REQUIRED.pattern.sub("", cell)) for cell in row.cells], Columns()
+    keys = [heading_key(_REQUIRED.pattern.sub("", cell)) for cell in row.cells]
+    columns = Columns()
     for field, text in named.items():
         if field == ACCOUNT:
             continue
@@ -315,10 +317,12 @@ def _check_unique(header: Row, columns: Columns, path: Path) -> None:
 
 def _settle_name(rows: Sequence[Row], columns: Columns, path: Path) -> None:
     """Choose the columns that form the name, where the headings alone do not say."""
-    header, sample = rows[0], rows[1 : _SAMPLE_ROWS + 1]
+    header = rows[0]
+    sample = rows[1 : _SAMPLE_ROWS + 1]
     halves = [place for half in NAME_PARTS for place in columns.get(half, ())]
     vague = [at for at, cell in enumerate(header.cells) if heading_key(cell) in _NAME_OR_NUMBER]
-    has_halves, name = len(halves) == len(NAME_PARTS), columns.get("name", [])
+    has_halves = len(halves) == len(NAME_PARTS)
+    name = columns.get("name", [])
     numbers = [at for at in vague + name if are_numbers([row.text([at]) for row in sample])]
     if has_halves and name and name[0] not in numbers:
         is_contact = heading_key(header.text(name)) == "contactname"  # often a relative
@@ -357,7 +361,8 @@ def _require_vague_heading(
     header: Row, name: Sequence[int], halves: Sequence[int], path: Path
 ) -> None:
     """Raise LocalError if a column `Name` contradicts the first and last names."""
-    title, both = header.text(name), "+".join(header.cells[half] for half in halves)
+    title = header.text(name)
+    both = "+".join(header.cells[half] for half in halves)
     if heading_key(title) not in _MAYBE_OTHER_NAME:
         raise LocalError(
             Message(
@@ -389,7 +394,8 @@ def _name_beside_half(rows: Sequence[Row], columns: Columns, path: Path) -> list
 
     The cells decide. Raises LocalError if some have full names and others do not.
     """
-    header, name = rows[0], columns["name"]
+    header = rows[0]
+    name = columns["name"]
     (other,) = (columns[half] for half in NAME_PARTS if half in columns)
     found = dict[bool, Row]()
     for row in rows[1:]:
@@ -400,7 +406,8 @@ def _name_beside_half(rows: Sequence[Row], columns: Columns, path: Path) -> list
             found.setdefault(half <= whole, row)
     parts = other + name if "first name" in columns else name + other
     if len(found) > 1:
-        title, both = header.text(name), "+".join(header.cells[part] for part in parts)
+        title = header.text(name)
+        both = "+".join(header.cells[part] for part in parts)
         raise LocalError(
             Message(
                 f"{path}: the column {title!r} has a full name on line {found[True].line} "

@@ -83,9 +83,12 @@ def compare_corrections(
 
     `line` is as in the file, and `entry` is what an import makes of it.
     """
-    undone, ended = list[Correction](), list[str]()
+    undone = list[Correction]()
+    ended = list[str]()
     for field, formers in replaced.get(person.login_id, {}).items():
-        key, value, given = _KEYS[field], getattr(person, field), getattr(line, field)
+        key = _KEYS[field]
+        value = getattr(person, field)
+        given = getattr(line, field)
         if key(given) in map(key, formers):
             if key(getattr(entry, field)) != key(value):
                 undone.append(Correction(person.login_id, person.display_name, field, value, given))

@@ -34,7 +34,8 @@ from quorate_proto.v1.roll_pb2 import Voter
 
 CODES_FILE = OWN_LIST
 """The code list of an officer's folder."""
-FIRST_NUMBER, END_OF_NUMBERS = 10**11, 10**12
+FIRST_NUMBER = 10**11
+END_OF_NUMBERS = 10**12
 """Twelve digits: enough that a former voter's number is hardly ever drawn again."""
 LOCK_TIMEOUT_S = 60.0
 MAX_WRITTEN_AT_ONCE = 1000
@@ -80,8 +81,11 @@ class CodeList:
         background: bool = False,
         store: Store | None = None,
     ) -> None:
-        self.path, self._is_live, self._background = path, live, background
-        self._is_stream, self._has_given_store = _is_stream(path), store is not None
+        self.path = path
+        self._is_live = live
+        self._background = background
+        self._is_stream = _is_stream(path)
+        self._has_given_store = store is not None
         self._writer: int | None = None
         self._unsaved = dict[str, Letter]()
         self._new_numbers = set[int]()
@@ -146,7 +150,8 @@ class CodeList:
             return
         with self.store.reading():
             if (revision := self.rows.status.revision) != self._loaded:
-                self._saved, self._loaded = {each.name: each for each in self.rows}, revision
+                self._saved = {each.name: each for each in self.rows}
+                self._loaded = revision
 
     def __iter__(self) -> Iterator[Letter]:
         """Iterate in the order of the file."""
@@ -288,7 +293,8 @@ class CodeList:
     @contextmanager
     def flushing_once(self) -> Generator[None]:
         """Write a long file at the end only, and report only then that it cannot be written."""
-        background, self._background = self._background, True
+        background = self._background
+        self._background = True
         try:
             yield
         finally:

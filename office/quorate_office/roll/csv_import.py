@@ -226,7 +226,8 @@ def _workbook_notes(table: Table, tables: Sequence[Table]) -> Iterator[Finding]:
 
 def _find_entries(rows: Sequence[Row], path: Path, options: ListOptions) -> WholeList:
     at, columns = _find_or_suggest_columns(rows, path, options.named)
-    header, findings = rows[at], list[Finding]()
+    header = rows[at]
+    findings = list[Finding]()
     members = without_remarks(rows, at, columns, findings)
     columns |= _guess_columns(header, members, columns, options)
     account = find_account_column(header, members, columns, options.named, path)
@@ -246,7 +247,8 @@ def _find_entries(rows: Sequence[Row], path: Path, options: ListOptions) -> Whol
     weights = _weights(header, passed, columns, options)
     findings += filter_notes + repeated
     readings = [columns["name"], *former_name_columns(header, columns["name"])]
-    voters, mistakes = list[Entry](), 0
+    voters = list[Entry]()
+    mistakes = 0
     key_folder = path.parent if options.reads_key_files else None
     for row in members:
         if mistakes >= MAX_MISTAKES:
@@ -332,7 +334,8 @@ def _first_rows(
     header: Row, rows: Sequence[Row], columns: Columns, options: ListOptions
 ) -> tuple[list[Row], dict[int, list[Row]], list[Finding]]:
     """Return a row for each member, and by its line all rows of those that are added up."""
-    owners, unsummable = list[list[Row]](), list[Finding]()
+    owners = list[list[Row]]()
+    unsummable = list[Finding]()
     has_namesakes = options.number_namesakes
     if options.sums_weights and "weight" in columns:
         owners, unsummable = rows_by_owner(header, rows, columns, has_namesakes=has_namesakes)
@@ -343,7 +346,8 @@ def _first_rows(
 
 def _weights(header: Row, rows: Sequence[Row], columns: Columns, options: ListOptions) -> Weights:
     """Return the weights' reader. An export's `weight` is whole in any unit."""
-    places, unit = columns.get("weight", ()), options.weight_unit or WeightUnit()
+    places = columns.get("weight", ())
+    unit = options.weight_unit or WeightUnit()
     is_export = "roll number" in columns
     if unit and is_export and header.text(places) == "weight":
         return Weights(rows, places, unit, is_export=True, are_whole=True)
@@ -477,14 +481,16 @@ def without_remarks(
     rows: Sequence[Row], header: int, columns: Columns, findings: list[Finding]
 ) -> list[Row]:
     """Return the rows that are members. Titles, totals and footers get a note."""
-    end, email = len(rows), columns.get("email", ())
+    end = len(rows)
+    email = columns.get("email", ())
     while (
         end > header + 1
         and _SKIPPED.is_remark(rows[end - 1])
         and "@" not in rows[end - 1].text(email)
     ):
         end -= 1
-    members, remarks = list[Row](), [*rows[:header], *rows[end:]]
+    members = list[Row]()
+    remarks = [*rows[:header], *rows[end:]]
     for row in rows[header + 1 : end]:
         if row.cells == rows[header].cells:
             message = Message(
@@ -511,7 +517,8 @@ def without_remarks(
 
 
 def _too_many_cells(row: Row, header: Row) -> Finding:
-    cells, titles = len(row.cells), len(header.cells)
+    cells = len(row.cells)
+    titles = len(header.cells)
     text = (
         f"this line has {cells} cells, but there are {titles} headings; put values that contain a "
         "comma in quotation marks"
@@ -529,11 +536,14 @@ def _parse_entry(
     def cell(field: str) -> str:
         return row.text(columns[field]) if field in columns else ""
 
-    name, group = tidy(cell("name")), sys.intern(tidy(cell("group")))
+    name = tidy(cell("name"))
+    group = sys.intern(tidy(cell("group")))
     address = cell("email")
     if "<" in name and (found := _NAME_WITH_ADDRESS.fullmatch(name)):
-        name, address = found[1], address or found[2]
-    weight, number = cell("weight"), cell("roll number").replace("-", "")
+        name = found[1]
+        address = address or found[2]
+    weight = cell("weight")
+    number = cell("roll number").replace("-", "")
     if not name:
         say(Message("the name is missing", code="name-missing"))
     elif problem := text_problem(name):
@@ -663,7 +673,8 @@ def _with_numbered_namesakes(voters: Sequence[Entry]) -> list[Entry]:
 
 def _check_shared_fields(voters: Sequence[Entry]) -> Iterator[Finding]:
     """Report a member number or an address that several voters have. Families share both."""
-    numbers, addresses = dict[str, Entry](), dict[str, Entry]()
+    numbers = dict[str, Entry]()
+    addresses = dict[str, Entry]()
     for voter in voters:
         number = member_number_key(voter.member_number)
         if number and (first := numbers.setdefault(number, voter)) is not voter:
@@ -783,12 +794,15 @@ def _check_duplicates(
 ) -> None:
     """Report lines that may be one person, confusable names, and duplicate keys."""
     marks = set[tuple[str, object]]()
-    skeletons, spelt, owners = dict[str, Entry](), dict[str, Entry](), dict[bytes, Entry]()
+    skeletons = dict[str, Entry]()
+    spelt = dict[str, Entry]()
+    owners = dict[bytes, Entry]()
     for voter in voters:
         if not voter.name:
             continue
         seen = visual_form(voter.name)
-        first, similar = skeletons.setdefault(seen, voter), spelt.setdefault(seen.casefold(), voter)
+        first = skeletons.setdefault(seen, voter)
+        similar = spelt.setdefault(seen.casefold(), voter)
         if first is not voter:
             findings += _check_namesake(voter, first, accounts, marks)
         elif similar is not voter:

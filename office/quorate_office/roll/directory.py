@@ -80,7 +80,8 @@ class Directory:
     def __init__(
         self, client: Client, codes: CodeList | None, *, shows_addresses: bool = True
     ) -> None:
-        self.client, self.shows_addresses = client, shows_addresses
+        self.client = client
+        self.shows_addresses = shows_addresses
         self.codes = CodeList(Path(os.devnull), live=True) if codes is None else codes
         settle_if_idle(client, self.codes)
         self.head = client.get_roll_head()
@@ -154,7 +155,8 @@ class Directory:
             values.append(json.dumps([*without_numbers]))
         index = "members_order"
         if without_email:
-            where, index = f"{where} AND email = ''", "members_without_email"
+            where = f"{where} AND email = ''"
+            index = "members_without_email"
         if without_code:
             where += " AND code_state IN ('unlisted', 'replaced')"
             index = "members_without_code"
@@ -230,7 +232,8 @@ class Directory:
 
     def unused_login_id(self, name: str) -> str:
         """Return a login id for a new member."""
-        sql, ids = "SELECT 1 FROM members WHERE login_hash = ? AND +list = ?", LoginIds(())
+        sql = "SELECT 1 FROM members WHERE login_hash = ? AND +list = ?"
+        ids = LoginIds(())
         while True:
             login = ids.make(name)
             if not self.store.query(sql, (trait_hashes("", "", "", login)[-1], self.list)):
@@ -245,7 +248,8 @@ class Directory:
 
 def _matching(text: str, *, addresses: bool) -> tuple[str, list[Any]]:
     """Return the conditions of a search, and their values."""
-    where, values = "", list[Any]()
+    where = ""
+    values = list[Any]()
     for word in split_words(text):
         tests = list(_tests(word, addresses=addresses))
         where += f" AND ({' OR '.join(sql for sql, _ in tests)})"

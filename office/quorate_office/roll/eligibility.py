@@ -94,11 +94,13 @@ def apply_filters(
     A row must pass the filters of every column. Of several values for one column, it needs one.
     `reasons` gets the heading and the cell that leave out each line.
     """
-    by_column, findings = dict[int, list[Filter]](), list[Finding]()
+    by_column = dict[int, list[Filter]]()
+    findings = list[Finding]()
     for each in filters:
         by_column.setdefault(_column_of(header, each, path), []).append(each)
     for at, conditions in by_column.items():
-        cells, title = Counter(row.text([at]) for row in rows), header.cells[at]
+        cells = Counter(row.text([at]) for row in rows)
+        title = header.cells[at]
         has_codes = any(comparable(cell) not in ("yes", "no", "") for cell in cells)
         is_code = has_codes and all(len(each.value) <= 1 for each in conditions)
         same = fold if is_code else comparable  # J may mean junior, and N north
@@ -156,7 +158,8 @@ def find_lapsed(
     """Yield a note for each row in which one of these columns says that the membership is over."""
     flagged = set[int]()
     for at in (*columns, *name):
-        title, key = header.cells[at], heading_key(header.cells[at])
+        title = header.cells[at]
+        key = heading_key(header.cells[at])
         cells = Counter(row.cells[at] for row in rows if at < len(row.cells))
         is_lapsed = _MENTION.fullmatch if at in name else lapsed_test(title, today)
         has_left = former_test(title, today, is_name=at in name)
@@ -213,7 +216,8 @@ def former_test(title: str, today: date, *, is_name: bool = False) -> Callable[[
     Unpaid fees, a suspension and a resignation for a later day do not.
     """
     heading = heading_key(title)
-    is_flag, is_active = _LEFT_HEADING.fullmatch(heading), _ACTIVE_HEADING.fullmatch(heading)
+    is_flag = _LEFT_HEADING.fullmatch(heading)
+    is_active = _ACTIVE_HEADING.fullmatch(heading)
     is_status = is_flag or _STATUS_HEADING.fullmatch(heading)
     is_own = not _OF_SOMETHING_ELSE.search(title)
 

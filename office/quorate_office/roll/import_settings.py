@@ -47,7 +47,8 @@ class Remembered(NamedTuple):
 
     def added_to(self, options: ListOptions) -> ListOptions:
         """Return the options with these columns and filters."""
-        named, filters = {**self.named, **options.named}, [*self.filters, *options.filters]
+        named = {**self.named, **options.named}
+        filters = [*self.filters, *options.filters]
         return replace(options, named=named, filters=filters)
 
 
@@ -88,7 +89,8 @@ def is_familiar(letters: CodeList, overview: ListOverview) -> bool:
 def recall(letters: CodeList, overview: ListOverview) -> Remembered:
     """Return what the import with the most similar headings did, as far as it matters to a file."""
     header = Row(0, [column.title for column in overview.columns])
-    titles, found = set(header.cells), Remembered({}, [], [])
+    titles = set(header.cells)
+    found = Remembered({}, [], [])
 
     def title_of(text: str) -> str:
         at = find_column(header, text)

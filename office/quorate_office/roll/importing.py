@@ -217,7 +217,8 @@ def preview_import(
     client: Client, letters: CodeList | None, file: MemberList, choices: ImportChoices
 ) -> Preview:
     """Compare a list with the roll. Raises LocalError if it cannot be read at all."""
-    former, asked = share_settings(letters), file.options
+    former = share_settings(letters)
+    asked = file.options
     sums = former.sums if asked.sums_weights is None else asked.sums_weights
     unit = former.unit if asked.weight_unit is None else asked.weight_unit
 
@@ -232,7 +233,8 @@ def preview_import(
 
     options = replace(asked, weight_unit=unit, sums_weights=sums, find_scale=find_scale)
     entries, column, accounts = read_whole_list(file.content, file.path, options)
-    roll, unit = read_roll(), column.scale.unit
+    roll = read_roll()
+    unit = column.scale.unit
     read_roll.cache_clear()
     replaced = {} if letters is None else replaced_values(letters)
     stored = stored_accounts(letters) if letters is not None and accounts else {}
@@ -367,7 +369,8 @@ def apply_import(  # noqa: PLR0913 - the officer's answers
             nobody could be asked, and only a plan that `needs_answer` is refused.
         progress: called with the number of changes of the signed roll so far.
     """
-    plan, updater = preview.plan, RollUpdater(client, letters, progress)
+    plan = preview.plan
+    updater = RollUpdater(client, letters, progress)
     with updater.locked():
         _check(client, letters, preview, new_people=new_people)
         if letters is not None:
@@ -505,7 +508,8 @@ def _unanswered(plan: Plan) -> str:
 
 def _note_exposed(letters: CodeList, plan: Plan, recoded: Sequence[Voter]) -> None:
     """Store whose codes are to go. Once their addresses have changed, no plan would find them."""
-    name, chosen = letters.rows.name, {voter.name for voter in recoded}
+    name = letters.rows.name
+    chosen = {voter.name for voter in recoded}
     rows = ((name, each.name, each.public_key) for each in plan.exposed if each.name in chosen)
     with letters.saving(), letters.store.transaction() as database:
         database.execute("DELETE FROM exposed_codes WHERE list = ?", (name,))

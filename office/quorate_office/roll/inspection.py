@@ -138,7 +138,8 @@ def inspect_member_list(
     lists = [table for table in tables if has_header(table.rows, {})]
     table = max(named or lists or tables, key=lambda each: len(each.rows))
     at, fields = _find_header(table, path)
-    header, rows = table.rows[at], without_remarks(table.rows, at, fields, [])
+    header = table.rows[at]
+    rows = without_remarks(table.rows, at, fields, [])
     fields |= find_by_content(header, rows, fields, {})
     fields |= find_shares(header, rows, fields, whole_too=False)
     if are_row_numbers(header, rows, fields.get("member number", ())):
@@ -237,7 +238,8 @@ def _values(title: str, cells: Sequence[str], *, is_name: bool) -> list[Value]:
     if len(kinds) <= 1:
         return []
     today = date.today()  # noqa: DTZ011 - the officer's own day
-    is_lapsed, has_left = lapsed_test(title, today), former_test(title, today, is_name=is_name)
+    is_lapsed = lapsed_test(title, today)
+    has_left = former_test(title, today, is_name=is_name)
     values = list[Value]()
     for texts in kinds.values():
         is_former = bool(has_left(cell := fold(texts[0])))

@@ -112,7 +112,8 @@ def send_details(
 
     A voter's first keys were derived from their entry in `added`, so they need no comparing.
     """
-    head, count = client.get_roll_head(), 0
+    head = client.get_roll_head()
+    count = 0
     if not head.takes_details:
         return None
     for page in in_pages(voters):
@@ -155,10 +156,14 @@ def _settle_page(
     rows = letters.store.query(sql, (json.dumps(page),))
     intents = [(row, kind, seq, Letter(*entry)) for row, kind, seq, *entry in rows]
     roll = {v.name: v for v in voters_by_number(client, {each.number for *_, each in intents})}
-    arrived, renewed = dict[str, Letter](), list[Letter]()
-    waiting, dropped, returned = list[int](), list[str](), 0
+    arrived = dict[str, Letter]()
+    renewed = list[Letter]()
+    waiting = list[int]()
+    dropped = list[str]()
+    returned = 0
     for row, kind, seq, letter in intents:
-        voter, listed = roll.get(letter.name), arrived.get(letter.name) or letters.get(letter.name)
+        voter = roll.get(letter.name)
+        listed = arrived.get(letter.name) or letters.get(letter.name)
         if voter is not None and _has_arrived(kind, letter, voter, head.cluster):
             is_outdated = (
                 kind == Intent.CODE

@@ -38,7 +38,8 @@ def parse_language(text: str) -> str:
 
 def unknown_language(text: str) -> Message:
     """Say that a text is none of the languages."""
-    value, known = excerpt(text), ", ".join(LANGUAGES)
+    value = excerpt(text)
+    known = ", ".join(LANGUAGES)
     problem = f"{value} is not one of the languages {known}, so the organisation's is used"
     return Message(problem, code="language-unknown", value=value, known=known)
 

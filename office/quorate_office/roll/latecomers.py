@@ -22,7 +22,8 @@ def find_latecomers(client: Client, logins: Iterable[str]) -> list[Latecomers]:
 
     It is a warning after a change of the roll, so a cluster that stops answering is no error.
     """
-    asked, found = set(logins), list[Latecomers]()
+    asked = set(logins)
+    found = list[Latecomers]()
     with suppress(NotDone, NotFound):
         for election in client.list_elections(page_size=1000) if asked else ():
             if not (election.sealed or election.electorate) or election.state not in _CURRENT:

@@ -80,7 +80,9 @@ class Doubt(NamedTuple):
     @property
     def finding(self) -> Finding:
         """What becomes of the line if nobody answers."""
-        name, line, first = self.entry.name, self.entry.line, self.candidates[0]
+        name = self.entry.name
+        line = self.entry.line
+        first = self.candidates[0]
         if self.assumed:
             return assumed_same(self.entry, self.assumed)
         if first.voter and name_key(first.display_name) == name_key(name):
@@ -201,7 +203,8 @@ def interchangeable(
         has_number, can_vote = kind(each)
         return any((can_vote or votes) and not (has_number and number) for number, votes in others)
 
-    come, gone = set(map(kind, new)), set(map(kind, missing))
+    come = set(map(kind, new))
+    gone = set(map(kind, missing))
     return [it for it in new if fits(it, gone)], [it for it in missing if fits(it, come)]
 
 
@@ -272,7 +275,8 @@ def with_login_ids(
 
 def is_listed_as(entry: Entry, person: Person) -> bool:
     """Return whether nothing tells somebody who is added by hand from a person."""
-    mine, theirs = _Traits(entry), _Traits(person)
+    mine = _Traits(entry)
+    theirs = _Traits(person)
     has_details = mine.number == theirs.number and bool(mine.number or mine.email == theirs.email)
     return has_details and mine.loose_name == theirs.loose_name
 
@@ -282,7 +286,8 @@ def is_in_doubt(entry: Entry, person: Person, voting: Callable[[], AbstractSet[s
 
     `voting` gives the groups that have something to vote on (rule 5).
     """
-    mine, theirs = _Traits(entry), _Traits(person)
+    mine = _Traits(entry)
+    theirs = _Traits(person)
     has_number = bool(mine.number) and mine.number == theirs.number
     has_email = bool(mine.email) and mine.email == theirs.email
     is_close = has_email and typo_variants(entry.name) & typo_variants(person.display_name)
@@ -322,7 +327,9 @@ class _Traits:
     __slots__ = ("_loose_name", "_of", "account")
 
     def __init__(self, of: Entry | Person, account: str = "") -> None:
-        self._of, self._loose_name, self.account = of, "", account
+        self._of = of
+        self._loose_name = ""
+        self.account = account
 
     @property
     def roll_number(self) -> int:
@@ -381,7 +388,9 @@ class Matcher:
         *,
         are_accounts_guessed: bool = False,
     ) -> None:
-        self._entries, self._people, accounts = entries, people, accounts or {}
+        self._entries = entries
+        self._people = people
+        accounts = accounts or {}
         self._accounts, self._answered = accounts, set[int]()
         lines = ((at, _Traits(e)) for at, e in enumerate(entries) if people and e.name)
         self.found: dict[int, Person] = {}
@@ -452,7 +461,8 @@ class Matcher:
     ) -> Iterator[tuple[int, int]]:
         """Yield lines with the one voter who shares their values, or else the one former voter."""
         line_of = _owners(_keys(lines, fields))
-        voters, others = dict[int, int | None](), dict[int, int | None]()
+        voters = dict[int, int | None]()
+        others = dict[int, int | None]()
         for key, at in _keys(people, fields) if line_of else ():
             if (line := line_of.get(key)) is not None:
                 owners = voters if self._people[at].voter else others
@@ -467,7 +477,8 @@ class Matcher:
         return name not in self._on_roll or name in self._people[at][:2]
 
     def _numbers_agree(self, line: int, at: int) -> bool:
-        one, other = self._lines[line].number, self._left[at].number
+        one = self._lines[line].number
+        other = self._left[at].number
         return not one or not other or one == other
 
     def _has_similar_name(self, line: int, at: int) -> bool:
@@ -482,7 +493,8 @@ class Matcher:
         voters = {each.loose_name for at, each in self._left.items() if self._people[at].voter}
 
         def allows(line: int, at: int) -> bool:
-            new, former = self._lines[line].loose_name, self._left[at].loose_name
+            new = self._lines[line].loose_name
+            former = self._left[at].loose_name
             return new == former or (new not in voters and former not in listed)
 
         return allows
@@ -499,7 +511,8 @@ class Matcher:
         }
 
         def allows(line: int, at: int) -> bool:
-            mine, theirs = self._lines[line], self._left[at]
+            mine = self._lines[line]
+            theirs = self._left[at]
             return unnamed.isdisjoint({mine.number, mine.email} - {theirs.number, theirs.email})
 
         return allows
@@ -606,7 +619,8 @@ class Matcher:
 
     def _may_be_namesake(self, line: int, at: int) -> bool:
         """Another number is a renumbering, except with another address or among latecomers."""
-        mine, theirs = self._lines[line].email, self._left[at].email
+        mine = self._lines[line].email
+        theirs = self._left[at].email
         is_partial = 2 * len(self._entries) <= len(self._on_roll)
         has_moved = bool(mine and theirs) and mine != theirs
         return not self._numbers_agree(line, at) and (is_partial or has_moved)

@@ -201,7 +201,8 @@ def read_weight(
     `page_mark` is as in `read_share`. The share that a form shows for the member `login` stays.
     Raises MemberError, and LocalError while the unit is changing.
     """
-    unit, text = settled_unit(letters), text.strip()
+    unit = settled_unit(letters)
+    text = text.strip()
     if not unit and re.fullmatch("([+-]?[0-9]{1,16})?", text):
         return int(text or 1)  # its range is checked with the member
     if not text:
@@ -236,7 +237,10 @@ def add_member(  # noqa: PLR0913 - a member has that many properties
     left out while the roll has only the default group. `weight` is whole; see `read_weight`.
     """
     settled_unit(letters)
-    name, group, email, number = tidy(name), tidy(group), email.strip(), tidy(member_number)
+    name = tidy(name)
+    group = tidy(group)
+    email = email.strip()
+    number = tidy(member_number)
     _check(name, email, number, group or None, weight)
     _check_no_samples(group)
     with intents.changing(client, letters):

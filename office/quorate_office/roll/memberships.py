@@ -22,8 +22,10 @@ def rows_by_owner(
 
     One owner's rows have one name, and nothing that would let them pass for two people's.
     """
-    contact, email = _contact_column(header), columns.get("email", ())
-    number, weight = columns.get("member number", ()), columns.get("weight", ())
+    contact = _contact_column(header)
+    email = columns.get("email", ())
+    number = columns.get("member number", ())
+    weight = columns.get("weight", ())
     alike = [at for name, its in columns.items() if name.endswith(("group", "key")) for at in its]
 
     def are_one(row: Row, other: Row) -> bool:
@@ -38,7 +40,9 @@ def rows_by_owner(
             return len(numbers) == 1 or (is_shared and not all(ids))
         return len(addresses) == 1 or not all(addresses)
 
-    by_name, owners, findings = dict[str, list[list[Row]]](), list[list[Row]](), list[Finding]()
+    by_name = dict[str, list[list[Row]]]()
+    owners = list[list[Row]]()
+    findings = list[Finding]()
     for row in rows:
         known = by_name.setdefault(name, []) if (name := tidy(row.text(columns["name"]))) else []
         same = [each for each in known[:_MAX_NAMESAKES] if are_one(row, each[0])]
@@ -74,11 +78,15 @@ def one_row_each(
     by, they may be parent and child. That is an error unless the officer says `has_namesakes`.
     """
     personal = _contact_column(header)
-    email, number = columns.get("email", ()), columns.get("member number", ())
+    email = columns.get("email", ())
+    number = columns.get("member number", ())
     group = columns.get("group", ())
-    seen, kept, findings = dict[tuple[str, str], Row](), list[Row](), list[Finding]()
+    seen = dict[tuple[str, str], Row]()
+    kept = list[Row]()
+    findings = list[Finding]()
     for row in rows:
-        name, contact = row.text(columns["name"]), row.text(personal)
+        name = row.text(columns["name"])
+        contact = row.text(personal)
         mark = contact or (row.text(email) if row.text(number) and not has_namesakes else "")
         first = seen.setdefault((fold(name), fold(mark)), row) if name and mark else row
         if first is row or (not contact and row.text(number) == first.text(number)):

@@ -137,7 +137,8 @@ class Plan:
 
         A removed voter needs a new letter to return.
         """
-        absent, signed = len(self.absent), sum(1 for voter in roll if voter.number)
+        absent = len(self.absent)
+        signed = sum(1 for voter in roll if voter.number)
         if absent > signed / 2:
             raise LocalError(
                 Message(
@@ -330,7 +331,8 @@ def _match(
     accounts: Mapping[int | str, str] | None = None,
 ) -> Matcher:
     """Match lines with people, also by the values that were corrected by hand."""
-    listed, is_guess = list(as_listed(people, entries.voters, replaced)), ACCOUNT in entries.guessed
+    listed = list(as_listed(people, entries.voters, replaced))
+    is_guess = ACCOUNT in entries.guessed
     matcher = Matcher(entries.voters, listed, answers, accounts, are_accounts_guessed=is_guess)
     corrected = {each.login_id: each for each in people if each.login_id in replaced}
     for at, person in matcher.found.items() if corrected else ():

@@ -118,7 +118,9 @@ class RollCopy:
     """The copy that belongs to one code list."""
 
     def __init__(self, client: Client, codes: StoredCodes, head: GetRollHeadResponse) -> None:
-        self._client, self._codes, self._head = client, codes, head
+        self._client = client
+        self._codes = codes
+        self._head = head
         self._store, self._list = codes.store, codes.name
 
     def catch_up(self) -> None:
@@ -135,7 +137,8 @@ class RollCopy:
             self._follow(known[0][0] if behind > 0 else None)
             if self._has_checksum():
                 return
-            before, self._head = self._head, self._client.get_roll_head()
+            before = self._head
+            self._head = self._client.get_roll_head()
             if before == self._head:
                 break
         self._list_all()
@@ -214,10 +217,8 @@ class RollCopy:
         if not voters:
             return
         with self._store.transaction(sync=False) as database:
-            keys, chosen = (
-                [(each, self._list) for each in voters],
-                (json.dumps([*voters]), self._list),
-            )
+            keys = [(each, self._list) for each in voters]
+            chosen = (json.dumps([*voters]), self._list)
             sql = "SELECT {} FROM json_each(?) CROSS JOIN {} ON login = value WHERE list = ?"
             listed = database.execute(sql.format(ENTRY, "codes"), chosen)
             letters = {each.name: each for each in map(Letter._make, listed)}

@@ -18,7 +18,8 @@ NAMESAKE_SUFFIX = re.compile(r" \([^()]*\)$")
 _MIN_SHORT_FORM = 3  # Rob for Robert
 _GENERATIONS = frozenset(in_order("import.generations"))
 _MIN_FIRST_NAME_LENGTH = 5  # in a shorter one, another letter makes another person: Tim and Tom
-_MAX_WORDS, _PREFIX_CHARS = 4, 3
+_MAX_WORDS = 4
+_PREFIX_CHARS = 3
 _TITLES = frozenset(in_order("import.titles"))
 _SPELT_OUT = str.maketrans(UMLAUTS)
 
@@ -104,7 +105,8 @@ def variant_searches(name: str) -> list[str]:
 
 def may_be_relatives(one: str, other: str) -> bool:
     """Return whether names differ as within a family: Tim and Tom, Paul and Paula, or by `Jr`."""
-    mine, theirs = _words(one), _words(other)
+    mine = _words(one)
+    theirs = _words(other)
     return _differ_in_generation(mine, theirs) or not any(
         first[-1] == word[-1] and _resemblance(first, word) >= MIN_RESEMBLANCE
         for name, words in ((mine, theirs), (theirs, mine))

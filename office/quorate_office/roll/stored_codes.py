@@ -108,7 +108,8 @@ class StoredCodes:
 
     def intend(self, kind: Intent, letters: Iterable[Letter], *, may_arrive: bool = True) -> None:
         """Store intents. Without `may_arrive`, no batch is under way for them."""
-        columns, seq = f"list, kind, seq, {ENTRY}", None if may_arrive else NOT_SENT
+        columns = f"list, kind, seq, {ENTRY}"
+        seq = None if may_arrive else NOT_SENT
         with self.store.transaction() as database:
             database.executemany(
                 f"REPLACE INTO intents ({columns}) VALUES (?, ?, ?{', ?' * len(ALL_COLUMNS)})",
@@ -153,7 +154,8 @@ class StoredCodes:
         """Give the file the changes that it lacks. The file of an empty list is deleted."""
         while (before := self.status).written < before.revision:
             with self.store.reading():
-                before, content = self.status, self.content() if self.has_rows() else b""
+                before = self.status
+                content = self.content() if self.has_rows() else b""
             with writing(self.path), AtomicFile(self.path) as new:
                 new.file.write(content)
                 new.file.flush()
@@ -172,13 +174,16 @@ class StoredCodes:
 
     def take_up(self) -> None:
         """Apply rules 2 and 3."""
-        status, stamp = self.status, self._stamp()
+        status = self.status
+        stamp = self._stamp()
         if stamp == status.stamp and (not stamp or int(stamp.split()[0]) > _ALWAYS_READ_BYTES):
             return
         if stamp == status.stamp and _hash(self._read()) == status.hash:
             return
         with self.store.transaction() as database:
-            status, stamp, content = self.status, self._stamp(), self._read()
+            status = self.status
+            stamp = self._stamp()
+            content = self._read()
             if not stamp and self.store.is_shared and self.name == OWN_LIST:
                 if status.stamp and self.has_rows():
                     log.warning(REWRITTEN, self.path, "the")
@@ -211,7 +216,8 @@ class StoredCodes:
             if login in letters and letters[login].email == former:
                 letters[login] = letters[login]._replace(email=email)
                 revived.append(login)
-        displaced, dropped = list[Letter](), list[str]()
+        displaced = list[Letter]()
+        dropped = list[str]()
         sql = f"SELECT revision, {ENTRY} FROM codes WHERE +list = ?"
         for revision, *row in database.execute(sql, (self.name,)):
             ours = Letter(*row)

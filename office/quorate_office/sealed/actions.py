@@ -56,7 +56,8 @@ def confirmation(election: SealedElection) -> ActionRequest:
 def _counted(election: SealedElection) -> Mapping[str, object]:
     if not election.response.outcome:
         raise local_error("there is no outcome yet", code="no-outcome")
-    e, outcome = election.definition.e, digest(election.response.outcome)
+    e = election.definition.e
+    outcome = digest(election.response.outcome)
     return {"election": to_base64(e), "hash": to_base64(outcome)}
 
 
@@ -108,7 +109,8 @@ def read_loss(definition: Definition, content: bytes) -> Loss:
     """
     takes = Takeover.read(content)
     names = [trustee.name for trustee in definition.trustees]
-    layer, by = takes.payload.get("layer"), takes.payload.get("by")
+    layer = takes.payload.get("layer")
+    by = takes.payload.get("by")
     if takes.payload.get("election") != to_base64(definition.e):
         raise ValueError(f"belongs to a different election than {definition.title}")
     if not isinstance(layer, int) or not isinstance(by, int):
@@ -156,7 +158,8 @@ def signed_pages(client: Client, definition: Definition) -> list[str]:
 
 def approve_page(client: Client, definition: Definition, page: bytes) -> ActionResult | None:
     """Sign the hash of the voting page. Returns None if that hash applies already."""
-    e, hashed = to_base64(definition.e), to_base64(page)
+    e = to_base64(definition.e)
+    hashed = to_base64(page)
     before = signed_pages(client, definition)
     if before[-1] == hashed:
         return None

@@ -132,7 +132,8 @@ def review(client: Client, setup: SetupFolder) -> Review:
     with setup.locked():
         seen = setup.file_hash()
         definition, held = _check(client, setup)
-    is_done, warnings = setups.is_announced(client, definition), list[str]()
+    is_done = setups.is_announced(client, definition)
+    warnings = list[str]()
     if held is None:
         _trustees_signatures(setup, definition)
     elif not is_done:
@@ -223,7 +224,8 @@ def _check(client: Client, setup: SetupFolder) -> tuple[Definition, WrittenElect
             f"there is an election named {written.name} already; choose another name",
             code="election-name-taken",
         )
-    election_id, name = bytes(ID_BYTES), client.officer_name()
+    election_id = bytes(ID_BYTES)
+    name = client.officer_name()
     placeholder = derive_keys(digest(b""), election_id).public(name)
     voters = _count(client, setup, written)
     return client.define_sealed(written, election_id, {name: placeholder}, voters=voters), written
@@ -363,7 +365,9 @@ def _write_electorate(
     client: Client, setup: SetupFolder, written: WrittenElection, progress: Progress | None
 ) -> Definition:
     """Write the electorate from the member list as it is now, and return the definition."""
-    draft, codes, rules = _current_draft(setup), setup.codes(), _rules(written)
+    draft = _current_draft(setup)
+    codes = setup.codes()
+    rules = _rules(written)
     if any(each.election_id == draft.election_id for each in client.list_freezes()):
         raise _changed_after_freeze(setup)  # by a run that was killed, without an electorate
     with intents.changing(client, codes):
@@ -401,7 +405,8 @@ def _define(client: Client, setup: SetupFolder, written: WrittenElection) -> Def
 
 def _preview(client: Client, setup: SetupFolder, written: WrittenElection) -> Definition:
     """Like `_define`, without reading the roll."""
-    draft, voters = _current_draft(setup), _count(client, setup, written)
+    draft = _current_draft(setup)
+    voters = _count(client, setup, written)
     return client.define_sealed(written, draft.election_id, setup.keys(draft), voters=voters)
 
 

@@ -45,7 +45,8 @@ def objection_to_saving(
 
 def _maker_in_log(client: Client, key: ElectionKey, terms: MeetingTerms | None) -> KeyMaker | None:
     """Return who first used a key of version 0.3, which recorded no maker."""
-    what, fields = "freeze", {"id": key.read().election_id}
+    what = "freeze"
+    fields = {"id": key.read().election_id}
     if terms is not None:
         what = "meeting"
         fields = {"replaces": replace(terms, charter=b"").digest, "terms": terms.digest}

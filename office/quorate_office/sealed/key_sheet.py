@@ -25,7 +25,8 @@ from quorate_record.trustees.keystore import KeyFile
 LINES = 4
 _GROUP, _LINE = 4, 24  # characters
 _DATA = _LINE - _GROUP
-_HINT_BYTES, _BYTES = 2, 50
+_HINT_BYTES = 2
+_BYTES = 50
 _CHECK = tag("key-sheet")
 _MISREAD = str.maketrans("ILOU", "110V")
 _LOOKALIKES = dict(zip("5S8B2Z6G0D", "S5B8Z2G6D0", strict=True))
@@ -55,7 +56,8 @@ class KeySheet(NamedTuple):
         """Parse what was typed, scanned, or copied with the whole page. Raises LocalError."""
         if len(printed := _PRINTED_LINE.findall(text)) == LINES:
             text = "\n".join(printed)
-        rest, bits = _normalize(text), 0
+        rest = _normalize(text)
+        bits = 0
         if len(rest) > 2 * LINES * _LINE or not (re.search("[0-9]", text) or _take_line(1, rest)):
             raise local_error("this is not the backup of a key", code="backup-invalid")
         for number in range(1, LINES + 1):

@@ -22,7 +22,8 @@ MAX_OPENING_DAYS = 1000
 def agreed_record(client: Client, definition: Definition) -> bytes | None:
     """Return the current record, unaudited, if a majority of the nodes has the same."""
     with tempfile.TemporaryDirectory(prefix="quorate-") as folder:
-        path, majority = Path(folder) / f"record{archive.SUFFIX}", definition.majority
+        path = Path(folder) / f"record{archive.SUFFIX}"
+        majority = definition.majority
         client.fetch_record(definition.e, path)
         is_agreed = client.compare_record(definition.e, path, enough=majority) >= majority
         return read_record(path) if is_agreed else None

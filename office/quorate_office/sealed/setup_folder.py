@@ -125,7 +125,8 @@ class SetupFolder:
 
     def election(self) -> tuple[WrittenElection, SealedTerms]:
         """Read the election's file. Raises LocalError, also if its ballots are not sealed."""
-        written, file = read_election_file(self.file), self.file
+        written = read_election_file(self.file)
+        file = self.file
         if written.sealed is None:
             problem = f"{file}: its ballots are not sealed"
             raise local_error(problem, code="not-sealed", name=file.name)
@@ -337,7 +338,8 @@ class SetupStatus(NamedTuple):
 
 def setup_status(folder: SetupFolder, now: datetime) -> SetupStatus:
     """Return the status of an election that is not yet announced. Raises LocalError."""
-    draft, definition = folder.draft(), folder.definition()
+    draft = folder.draft()
+    definition = folder.definition()
     if draft is None or (definition is None and folder.has_outgrown(draft)):
         return SetupStatus(Step.DRAFT, [])
     if definition is None:

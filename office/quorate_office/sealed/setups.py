@@ -94,7 +94,8 @@ def thaw(client: Client, setup: SetupFolder, *, discard: bool = False) -> Action
     The election's file stays for another attempt, unless it is to be `discard`ed too.
     """
     with setup.locked():
-        election_id, begun = setup.election_id(), setup.definition()
+        election_id = setup.election_id()
+        begun = setup.definition()
         if election_id is None:
             act = DONE
         elif (begun and begun.codes) or is_written(client, election_id):
@@ -110,7 +111,8 @@ def thaw(client: Client, setup: SetupFolder, *, discard: bool = False) -> Action
 def _unfreeze(
     client: Client, setup: SetupFolder, election_id: bytes, *, discard: bool
 ) -> ActionResult:
-    act, begun = client.unfreeze_roll(election_id), setup.definition()
+    act = client.unfreeze_roll(election_id)
+    begun = setup.definition()
     if act.outcome == ActionOutcome.DONE:
         _clear(client, setup, election_id)
     elif act.outcome != ActionOutcome.ACT_REFUSED or _is_logged(client, "freeze", setup):
@@ -138,7 +140,8 @@ def _give_up_electorate(client: Client, setup: SetupFolder, election_id: bytes) 
 
 def clear_if_thawed(client: Client, setup: SetupFolder) -> None:
     """Finish a `thaw` that was killed, or that was done by the election's id. Hold the lock."""
-    election_id, begun = setup.election_id(), setup.definition()
+    election_id = setup.election_id()
+    begun = setup.definition()
     if begun is not None and begun.codes:
         is_gone = not is_written(client, begun.election_id) and not is_announced(client, begun)
         if is_gone and _is_logged(client, "drop-electorate", setup):
@@ -174,7 +177,8 @@ def key_of(setup: SetupFolder) -> ElectionKey | None:
     """Return the officer's key for a setup, if it was made and is here."""
     if (election_id := setup.election_id()) is None:
         return None
-    key, made = ElectionKey.at(setup.file.parent, election_id), setup.own_keys()
+    key = ElectionKey.at(setup.file.parent, election_id)
+    made = setup.own_keys()
     return key if (key.holds(made.trustee.signing_key) if made else key.exists) else None
 
 
@@ -188,7 +192,8 @@ def restore_key(setup: SetupFolder, backup: Backup, passphrase: str) -> None:
     if (made := setup.own_keys()) is None:
         text = "this is the backup of another key; choose this election's"
         raise local_error(text, code="backup-foreign")
-    own, title = made.trustee, setup.election()[0].name
+    own = made.trustee
+    title = setup.election()[0].name
     wanted = WantedKey(made.election_id, own.signing_key, title, own.name)
     ElectionKey.at(setup.file.parent, made.election_id).restore(backup, wanted, passphrase)
 

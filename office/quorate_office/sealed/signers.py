@@ -98,7 +98,8 @@ def receipt_key_warnings(client: Client, definition: Definition) -> list[Message
     if not any(member.receipt_key for member in members):
         unchecked = "the nodes' receipt keys were not checked: only officers can see them"
         return [Message(unchecked, code="receipt-keys-unchecked")]
-    nodes, warnings = SigningNodes.of(definition, members), list[Message]()
+    nodes = SigningNodes.of(definition, members)
+    warnings = list[Message]()
     if absent := ", ".join((*nodes.key_missing, *nodes.unknown)):
         warnings.append(Message(nodes.summary, code="receipt-keys-absent", nodes=absent))
     if unsaved := ", ".join(nodes.not_exported):

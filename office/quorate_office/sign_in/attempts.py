@@ -52,7 +52,8 @@ class Attempt(NamedTuple):
 
 def note_attempt(store: Store, identity: Identity, refused: Match, election: str) -> None:
     """Record a refusal."""
-    now, address = time.time(), "".join(identity.addresses[:1])
+    now = time.time()
+    address = "".join(identity.addresses[:1])
     who = identity.shown, address, identity.is_verified, identity.name
     row = identity.id, now, refused.refusal, *who, election, refused.login, *identity[:2]
     sql = "SELECT * FROM sign_in_attempts WHERE id = ? AND at > ?"
@@ -81,7 +82,8 @@ def settle_attempt(store: Store, identity: Identity, election: str) -> None:
 
 def forget_old_attempts(folder: Path) -> None:
     """Delete the attempts that are older than KEPT_S."""
-    rows, values = "FROM sign_in_attempts WHERE at <= ?", (time.time() - KEPT_S,)
+    rows = "FROM sign_in_attempts WHERE at <= ?"
+    values = (time.time() - KEPT_S,)
     with Store(folder, create=False) as store:
         if store.query(f"SELECT 1 {rows} LIMIT 1", values):
             retrying(lambda: store.query(f"DELETE {rows}", values))

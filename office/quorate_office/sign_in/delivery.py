@@ -142,7 +142,8 @@ class Deliverer:
     """Keeps a client and the store open for many sign-ins. One thread at a time may use it."""
 
     def __init__(self, folder: Path, connect: Callable[[], Client]) -> None:
-        self._folder, self._connect = folder, connect
+        self._folder = folder
+        self._connect = connect
         self._open: tuple[Client, CodeList] | None = None
         self._reconnect_at = 0.0
         self._targets = dict[str, tuple[float, _Target]]()
@@ -150,7 +151,8 @@ class Deliverer:
     def close(self) -> None:
         """Close the client and the store. The next call opens them again."""
         if opened := self._open:
-            self._open, self._targets = None, {}
+            self._open = None
+            self._targets = {}
             opened[0].close()
             opened[1].store.close()
 
@@ -185,7 +187,8 @@ class Deliverer:
     def test(self, provider: Provider, outcome: Identity | str) -> Trial:
         """Record an officer's test, which gave an identity or a problem. Raises QuorateError."""
         client, codes = self._opened()
-        tested, match = Tested(time.time(), "", "", ""), Match()
+        tested = Tested(time.time(), "", "", "")
+        match = Match()
         if isinstance(outcome, Identity):
             codes.store.catch_up()
             match = pins.find_member(codes, outcome, partial(_is_member, client, codes))
@@ -221,7 +224,8 @@ class Deliverer:
 
 def _current(client: Client) -> list[str]:
     """Return the names of meetings, and of open, coming and recent elections, in that order."""
-    ranks, now = {ElectionState.OPEN: 0, ElectionState.ANNOUNCED: 1}, time.time()
+    ranks = {ElectionState.OPEN: 0, ElectionState.ANNOUNCED: 1}
+    now = time.time()
     elections = sorted(
         (ranks.get(ElectionState(it.state), 2), abs(it.end_time.seconds - now), it.name)
         for it in client.list_elections(page_size=1000)
@@ -231,8 +235,11 @@ def _current(client: Client) -> list[str]:
 
 
 def _read_target(client: Client, codes: CodeList, name: str) -> _Target:
-    election, fingerprint, folder = election_or_meeting(client, name), "", codes.path.parent
-    name, is_deleted = election.meeting or election.name, election.HasField("delete_time")
+    election = election_or_meeting(client, name)
+    fingerprint = ""
+    folder = codes.path.parent
+    name = election.meeting or election.name
+    is_deleted = election.HasField("delete_time")
     if election.meeting:
         fingerprint = LetterElection.of_meeting(name, client.get_meeting(name).terms).e
     elif election.sealed and not is_deleted:
@@ -279,7 +286,8 @@ def _settle(
 
 def _confirm(codes: CodeList, target: _Target, sign_ins: list[_SignIn]) -> None:
     """Pin the accounts, and apply rule 2. A commit brings other desks' changes, as a read does."""
-    store, is_written = codes.store, False
+    store = codes.store
+    is_written = False
 
     def gets_lasting(each: _SignIn) -> bool:
         return any(of.is_lasting for of, _ in each.letters(target))
@@ -291,7 +299,8 @@ def _confirm(codes: CodeList, target: _Target, sign_ins: list[_SignIn]) -> None:
     try:
         with store.transaction(sync=not store.is_shared):  # the nodes sync a shared one
             for each in sign_ins:
-                now, login = each.find(codes), each.match.login
+                now = each.find(codes)
+                login = each.match.login
                 if not is_pinned(each, now) and now._replace(pin=None) == Match(login):
                     is_written |= pins.put_pin(
                         codes, each.identity, login, lasting=gets_lasting(each)
@@ -305,7 +314,8 @@ def _confirm(codes: CodeList, target: _Target, sign_ins: list[_SignIn]) -> None:
 
 
 def _delivery(codes: CodeList, target: _Target, done: _SignIn) -> Delivery:
-    is_all, letters = target.name == ALL, done.letters(target)
+    is_all = target.name == ALL
+    letters = done.letters(target)
     if done.match.refusal or (done.ballot is None and not is_all):
         refused = done.match._replace(refusal=done.match.refusal or Reason.NOT_ENTITLED)
         if done.match.refusal or target.name:
@@ -339,12 +349,14 @@ def _read_ballots(
             return _entries(target, target.electorate, logins)
         return {it: _ballot_on_roll(client, codes, target, it) for it in logins if target.groups}
 
-    found, others = read(targets[0]), []
+    found = read(targets[0])
+    others = []
     for target in targets[1:]:
         with suppress(LocalError, NotFound):
             others.append((target, read(target)))
     for each in sign_ins:
-        each.ballot, each.others = None, []
+        each.ballot = None
+        each.others = []
     for each in matched:
         each.ballot = found.get(login := each.match.login)
         each.others = [(of, it) for of, ballots in others if (it := ballots.get(login))]
@@ -354,7 +366,8 @@ def _entries(
     target: _Target, electorate: Electorate, logins: set[str]
 ) -> dict[str, Letter | NoLink]:
     """Return the entries with their codes, for those members who have one."""
-    client, codes = electorate.client, electorate.codes
+    client = electorate.client
+    codes = electorate.codes
     if any(codes.store.query("SELECT 1 FROM misdirected WHERE login = ?", (it,)) for it in logins):
         replace_misdirected(client, codes, [electorate])
     try:

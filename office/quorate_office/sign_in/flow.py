@@ -15,7 +15,9 @@ from urllib.parse import quote
 
 from cryptography.fernet import Fernet, InvalidToken
 
-PAGE_PATH, START_PATH, CALLBACK_PATH = "/sign-in", "/sign-in/start", "/sign-in/callback"
+PAGE_PATH = "/sign-in"
+START_PATH = "/sign-in/start"
+CALLBACK_PATH = "/sign-in/callback"
 FLOW_S = 900
 MAX_TARGET_BYTES = 256
 ID_CHARS = 22

@@ -21,7 +21,8 @@ class GitHub(RelyingParty):
 
     def __init__(self, provider: Provider, redirect: str) -> None:
         super().__init__(provider, redirect)
-        base, host = provider.base, urlsplit(provider.base).netloc
+        base = provider.base
+        host = urlsplit(provider.base).netloc
         is_hosted = base == GITHUB or host.endswith(".ghe.com")
         self._api = f"https://api.{host}" if is_hosted else f"{base}/api/v3"
         self._reached = Cached(lambda: request(f"{self._api}/rate_limit", provider.ca))  # is free

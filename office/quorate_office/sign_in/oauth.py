@@ -25,7 +25,8 @@ class RelyingParty(ABC):
     """Our side of one provider. Any thread may use it. Everything raises SignInError."""
 
     def __init__(self, provider: Provider, redirect: str) -> None:
-        self.provider, self.redirect = provider, redirect
+        self.provider = provider
+        self.redirect = redirect
 
     @abstractmethod
     def authorization_url(self, flow: Flow) -> str:

@@ -170,7 +170,8 @@ class OpenIdConnect(RelyingParty):
         )
 
     def _fetch_keys(self) -> list[jwk.Key]:
-        address, keys = self._metadata.get(KEYS_S).keys, list[jwk.Key]()
+        address = self._metadata.get(KEYS_S).keys
+        keys = list[jwk.Key]()
         listed = request(address, self.provider.ca).fields.get("keys")
         for each in listed[:MAX_KEYS] if isinstance(listed, list) else ():
             with suppress(JoseError, ValueError, TypeError, LookupError):  # others may still serve
@@ -182,9 +183,11 @@ class OpenIdConnect(RelyingParty):
 
     def _redeem(self, flow: Flow, code: str) -> Answer:
         """Send the secret in a header, or else in the form: a client may be set up for either."""
-        provider, url = self.provider, self._metadata.get(KEYS_S).token
+        provider = self.provider
+        url = self._metadata.get(KEYS_S).token
         pair = f"{quote(provider.client_id, safe='')}:{quote(provider.client_secret, safe='')}"
-        form, basic = self._grant(flow, code), f"Basic {b64encode(pair.encode()).decode()}"
+        form = self._grant(flow, code)
+        basic = f"Basic {b64encode(pair.encode()).decode()}"
 
         def send(*, posts: bool) -> Answer:
             if posts:
@@ -258,7 +261,8 @@ class OpenIdConnect(RelyingParty):
 
     def _check_claims(self, claims: Claims, flow: Flow) -> None:
         self._check_issuer(claims.get("iss"))
-        client, audience = self.provider.client_id, claims.get("aud")
+        client = self.provider.client_id
+        audience = claims.get("aud")
         audiences = audience if isinstance(audience, list) else [audience]
         checks = {
             "aud": client in audiences,
@@ -275,7 +279,8 @@ class OpenIdConnect(RelyingParty):
                 raise errors.invalid_token(reason=name)
 
     def _check_times(self, claims: Claims, flow: Flow) -> None:
-        now, issued = time.time(), claims["iat"]
+        now = time.time()
+        issued = claims["iat"]
         early_s = max(issued, claims.get("nbf", 0)) - now
         late_s = max(now - claims["exp"], flow.started - _BACKDATED_S - issued)
         if (off_s := max(early_s, late_s)) > LEEWAY_S:

@@ -144,7 +144,8 @@ def put_pin(
 
     `lasting` says that the account is about to get the member's lasting code.
     """
-    issuer, subject = identity.issuer, identity.subject
+    issuer = identity.issuer
+    subject = identity.subject
     if (own := pin_of_subject(codes, issuer, subject)) != pin_of_login(codes, issuer, login):
         return False
     is_chosen = by_officer or (own is not None and own.listed is None)
@@ -168,7 +169,8 @@ def _other_name(codes: CodeList, identity: Identity, login: str) -> str:
 
 def remove_pin(client: Client, codes: CodeList, pin: StoredPin) -> Renewals:
     """Apply rule 6."""
-    login, sql = pin.login, "DELETE FROM sign_in_pins WHERE (login, issuer, subject) = (?, ?, ?)"
+    login = pin.login
+    sql = "DELETE FROM sign_in_pins WHERE (login, issuer, subject) = (?, ?, ?)"
     with intents.changing(client, codes):
         now = pin_of_login(codes, pin.issuer, login)
         if now is None or now.subject != pin.subject:

@@ -29,7 +29,8 @@ MAX_NAME_CHARS = 80
 MAX_SETTING_CHARS = 500
 MAX_CA_CHARS = 32 << 10
 DISCOVERY_PATH = "/.well-known/openid-configuration"
-GITHUB, GOOGLE = "https://github.com", "https://accounts.google.com"
+GITHUB = "https://github.com"
+GOOGLE = "https://accounts.google.com"
 _ENTRA_HOSTS = {
     *("login.microsoftonline.com", "login.microsoftonline.us", "sts.windows.net"),
     *("login.partner.microsoftonline.cn", "login.chinacloudapi.cn"),
@@ -141,10 +142,12 @@ def save_provider(folder: Path, provider: Provider) -> Provider:
 
     def save() -> Provider:
         with Store(folder) as store, store.transaction() as database:
-            secret, key = typed.client_secret, Fernet.generate_key().decode()
+            secret = typed.client_secret
+            key = Fernet.generate_key().decode()
             with suppress(LocalError):  # damaged settings are replaced
                 if (old := read_settings(store)) and _client_of(old.provider) == _client_of(typed):
-                    secret, key = secret or old.provider.client_secret, old.key
+                    secret = secret or old.provider.client_secret
+                    key = old.key
             if not secret:
                 raise _missing("client_secret")
             new = Settings(replace(typed, client_secret=secret), key)

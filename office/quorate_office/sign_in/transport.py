@@ -54,8 +54,10 @@ def request(
     url: str, ca: str, *, form: Mapping[str, str] | None = None, authorization: str = ""
 ) -> Answer:
     """GET a URL that `is_safe_url`, or POST a form. Raises SignInError if the server fails."""
-    parts, deadline = urlsplit(url), time.monotonic() + TIMEOUT_S
-    host, headers = parts.hostname or "", dict(_HEADERS)
+    parts = urlsplit(url)
+    deadline = time.monotonic() + TIMEOUT_S
+    host = parts.hostname or ""
+    headers = dict(_HEADERS)
     if form is not None:
         headers["Content-Type"] = "application/x-www-form-urlencoded"
     if authorization:

@@ -50,7 +50,8 @@ def is_ticket(settings: Settings, ticket: str) -> bool:
 
 def claim_problem(provider: Provider, identity: Identity) -> str:
     """Return why members could not be matched by what the provider has sent, or ""."""
-    claim, has_address = provider.account_claim, bool(identity.addresses)
+    claim = provider.account_claim
+    has_address = bool(identity.addresses)
     if identity.hides_addresses:
         return message_of(errors.addresses_hidden())
     if identity.accounts or (has_address and identity.is_verified and not provider.claim):

@@ -82,7 +82,8 @@ class Store:
     def __init__(
         self, folder: Path, *, create: bool = True, copy: bool = False, catch_up: bool = True
     ) -> None:
-        self.folder, self.path = folder, folder / STORE_FILE
+        self.folder = folder
+        self.path = folder / STORE_FILE
         self._lock = RLock()
         self._identity: tuple[int, ...] | None = None  # of the file, while it is open
         if not copy and (folder / _REPLACEMENT).exists() and os.access(folder, os.W_OK):
@@ -90,7 +91,8 @@ class Store:
                 pass
         is_to_fill = _is_writable(folder / KEY_FILE) and not self.path.exists()
         self.is_on_disk = not copy and (create or is_to_fill or _is_writable(self.path))
-        self._undo, self._has_log = ExitStack(), False
+        self._undo = ExitStack()
+        self._has_log = False
         try:
             self._open()
         except LocalError:
@@ -224,7 +226,8 @@ class Store:
     def _replicated(self, *, sync: bool, amendment: Amendment | None = None) -> Generator[None]:
         """Run an outermost transaction. One that changes no replicated row needs no cluster."""
         while True:
-            is_shared, problem = self.is_shared, None
+            is_shared = self.is_shared
+            problem = None
             if is_shared:
                 try:
                     if sync or not self.query("SELECT 1 FROM office_records LIMIT 1"):
@@ -295,7 +298,9 @@ class Store:
             # Not at exit, when a daemon thread may still be using it.
             weakref.finalize(self, database.close).atexit = False
             database.executescript(_SETTINGS)
-        self._database, self._identity, self._has_log = database, found, False
+        self._database = database
+        self._identity = found
+        self._has_log = False
         self._migrate()
 
     def _migrate(self) -> None:
@@ -374,7 +379,8 @@ def replace_store(folder: Path, database: sqlite3.Connection) -> None:
 
 def _put_in_place(folder: Path) -> None:
     if (new := folder / _REPLACEMENT).exists():
-        path, kept = folder / STORE_FILE, kept_path(folder)
+        path = folder / STORE_FILE
+        kept = kept_path(folder)
         Path(f"{path}-shm").unlink(missing_ok=True)
         for end in ("-wal", ""):
             with suppress(FileNotFoundError):
@@ -405,7 +411,8 @@ def _copy(path: Path) -> sqlite3.Connection:
         copy = connect(":memory:")
         if not path.exists():
             return copy
-        in_use, before = _has_content(log), path.stat().st_mtime_ns
+        in_use = _has_content(log)
+        before = path.stat().st_mtime_ns
         uri = f"{path.absolute().as_uri()}?{'mode=ro' if in_use else 'immutable=1'}"
         try:
             with closing(connect(uri)) as source:

@@ -26,7 +26,8 @@ class Documents:
     """One table of documents. To read and then change one, hold a transaction of `store`."""
 
     def __init__(self, store: Store, table: Table) -> None:
-        self.store, self._table = store, table
+        self.store = store
+        self._table = table
 
     def get(self, name: str) -> bytes | None:
         """Return a document, if there is one."""
@@ -57,7 +58,8 @@ class Documents:
 
     def names(self) -> list[str]:
         """Return the documents' names, in order."""
-        folder, table = self.store.folder, self._table
+        folder = self.store.folder
+        table = self._table
         paths = (path for pattern in table.files for path in folder.glob(pattern))
         found = {path.relative_to(folder).as_posix() for path in paths if path.is_file()}
         if not table.is_carried:

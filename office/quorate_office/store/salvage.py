@@ -28,7 +28,9 @@ from quorate_office.store.schema.table import Holds, Table
 _MAX_BYTES = 4096 * MIB
 _PAGE_BYTES = 4096
 _PAGE_COUNT = slice(28, 32)  # in the header; with 0, the file's length counts
-_LOG_HEADER_BYTES, _LOG_SALT, _FRAME = 32, slice(16, 24), struct.Struct(">II8s8x")
+_LOG_HEADER_BYTES = 32
+_LOG_SALT = slice(16, 24)
+_FRAME = struct.Struct(">II8s8x")
 _HANDED_OVER = "state NOT IN ('waiting', 'deferred', 'no_address')"
 
 Row = tuple[Any, ...]
@@ -97,10 +99,12 @@ def salvage(folder: Path) -> None:
 
 def _read_pages(path: Path) -> bytearray:
     """Return a database's pages, with those that its write-ahead log has committed."""
-    pages, log_path = bytearray(read_file(path, limit=_MAX_BYTES)), Path(f"{path}-wal")
+    pages = bytearray(read_file(path, limit=_MAX_BYTES))
+    log_path = Path(f"{path}-wal")
     log = read_file(log_path, limit=_MAX_BYTES) if log_path.exists() else b""
     del pages[len(pages) // _PAGE_BYTES * _PAGE_BYTES :]  # a cut page would yield rows of zeros
-    pending, length = dict[int, bytes](), _FRAME.size + _PAGE_BYTES
+    pending = dict[int, bytes]()
+    length = _FRAME.size + _PAGE_BYTES
     for at in range(_LOG_HEADER_BYTES, len(log) - length + 1, length):
         number, committed, salt = _FRAME.unpack_from(log, at)
         if salt != log[_LOG_SALT] or committed * _PAGE_BYTES > _MAX_BYTES:
@@ -119,7 +123,8 @@ def _copy_rows(pages: bytearray, new: sqlite3.Connection) -> list[Loss]:
     """Copy what can be read into an empty store, and return what could not."""
     saved = [each for each in TABLES if Holds.DERIVED not in each.holds and not each.is_carried]
     roots = {table: _root_page(pages, table) for table in saved}
-    lost, counts = list[Loss](), list[Row]()
+    lost = list[Loss]()
+    counts = list[Row]()
     for table in saved:
         rows = list(_read_table(pages, roots[table], table, new))
         if table == mail.COUNTS:  # triggers fill it again
@@ -173,7 +178,8 @@ def _declare(old: sqlite3.Connection, table: Table, root: int, new: sqlite3.Conn
 
 def _scan(old: sqlite3.Connection) -> Iterator[Row | None]:
     """Read row by row. After a failure, jump ever further, and read back from where it works."""
-    last, jump = -1, 0
+    last = -1
+    jump = 0
     while last + jump < 2**63:
         try:
             row = _next_row(old, "> ? ORDER BY rowid", last + jump)
@@ -181,7 +187,8 @@ def _scan(old: sqlite3.Connection) -> Iterator[Row | None]:
             jump = 2 * jump or 1
             continue
         if jump:
-            skipped, at = list[Row](), last + jump + 1
+            skipped = list[Row]()
+            at = last + jump + 1
             with suppress(sqlite3.DatabaseError):
                 while (back := _next_row(old, "< ? ORDER BY rowid DESC", at)) and (
                     last < back[0] < at
@@ -195,7 +202,8 @@ def _scan(old: sqlite3.Connection) -> Iterator[Row | None]:
         if row[0] <= last:  # the pages are out of order
             jump = 2 * jump or 1
             continue
-        last, jump = row[0], 0
+        last = row[0]
+        jump = 0
         yield row[1:]
     yield None
 

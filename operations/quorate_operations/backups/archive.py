@@ -30,7 +30,8 @@ from quorate_common.files.parsing import parse_json
 from quorate_proto.v1.backup_pb2 import BackupHeader
 
 FORMAT_VERSION = 1
-CLUSTER, MANIFEST = "cluster.backup", "manifest.json"
+CLUSTER = "cluster.backup"
+MANIFEST = "manifest.json"
 
 
 @dataclass(frozen=True, slots=True)

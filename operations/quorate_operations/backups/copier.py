@@ -83,7 +83,9 @@ class Copier:
 
     def __init__(self, target: Target, folder: Path, schedule: Schedule, name: str) -> None:
         self._rclone = Rclone(target, folder / STATE)
-        self._folder, self._schedule, self._name = folder, schedule, name
+        self._folder = folder
+        self._schedule = schedule
+        self._name = name
         self._damaged: StoredBackup | None = None
         self.newest: StoredBackup | None = None
         """The cluster's newest backup at the target, as of the last round."""
@@ -94,7 +96,8 @@ class Copier:
 
     async def run_round(self, view: ClusterView, sources: Sources) -> CopyMade | None:
         """Apply rule 1. Return the last backup that was added, if any. Raises QuorateError."""
-        listing, added = await prepare_folder(self._rclone), None
+        listing = await prepare_folder(self._rclone)
+        added = None
         files = dict(listing.sizes)  # each step keeps it current, since another list costs a login
         self.newest = _newest(listing.backups, view)
         torn = [each for each in listing.parts if self._is_own_part(each)]
@@ -121,7 +124,8 @@ class Copier:
 
     def _needs_interim(self, view: ClusterView) -> bool:
         """Apply rule 3."""
-        newest, now = self.newest, datetime.now(UTC)
+        newest = self.newest
+        now = datetime.now(UTC)
         stands_in = view.is_backup_failing or (
             self._damaged is not None and self._damaged == _newest(self._local(), view)
         )
@@ -170,7 +174,8 @@ class Copier:
 
     async def _give_way(self, files: _Files, view: ClusterView) -> None:
         """Apply rule 4. Raises LocalError if it applies."""
-        local, listing = _newest(self._local(), view), Listing(files)
+        local = _newest(self._local(), view)
+        listing = Listing(files)
         if local is None or not local.plain_election_open:
             return
         recent = max(self._since(listing, view), datetime.now(UTC) - max_age(INTERIM))
@@ -193,7 +198,8 @@ class Copier:
             return
         files = (*listing.backups, *listing.desks, *listing.parts)
         former = [each for each in files if each.is_of(view.restored_from)]
-        since, is_settled = self._since(listing, view), view.is_restore_settled
+        since = self._since(listing, view)
+        is_settled = view.is_restore_settled
         ours = {
             *(each for each in files if each.is_of(view.own_ids)),
             *inherited(former, since, newest.made, self._schedule, is_settled=is_settled),

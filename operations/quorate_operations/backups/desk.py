@@ -17,7 +17,8 @@ from quorate_office.folder_backup import backup_files, is_backed_up, store_in_th
 from quorate_office.sharing import KEY_FILE, recover_handover
 from quorate_operations.cluster_folder import PROFILE, WEB_SETTINGS, file_errors, to_toml
 
-DESK, REGISTRAR = "desk/", "registrar/"
+DESK = "desk/"
+REGISTRAR = "registrar/"
 """The folders in an archive."""
 SITE_SETTINGS = f"site/{WEB_SETTINGS}"
 """The voting site's settings in an archive. Mailed links depend on its address."""

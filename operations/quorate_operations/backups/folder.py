@@ -27,7 +27,8 @@ INCOMING = ".quorate-incoming"
 """The name of a backup until it is verified."""
 CLOCK_SLACK = timedelta(minutes=5)
 """A backup that is dated further ahead was made under a wrong clock."""
-_CLUSTER_DIGITS, _CHECKSUM_DIGITS = 8, 16
+_CLUSTER_DIGITS = 8
+_CHECKSUM_DIGITS = 16
 _TIME = "%Y%m%dT%H%M%SZ"
 NAME = re.compile(
     r"quorate-(\d{8}T\d{6}Z)-([0-9a-f]{8})-(\d{1,20})(-open)?(-interim)?-([0-9a-f]{16})\.zip\.age",
@@ -57,7 +58,8 @@ class StoredBackup:
     ) -> Self:
         """Give a new backup its name in `folder`. Raises LocalError."""
         is_open = header.plain_election_open or not header.HasField("plain_election_open")
-        cluster, checksum = header.cluster_id[:_CLUSTER_DIGITS], sha256[:_CHECKSUM_DIGITS]
+        cluster = header.cluster_id[:_CLUSTER_DIGITS]
+        checksum = sha256[:_CHECKSUM_DIGITS]
         state = f"{header.forgotten}{'-open' * is_open}{'-interim' * interim}"
         stored = cls.parse(folder / f"quorate-{made:{_TIME}}-{cluster}-{state}-{checksum}.zip.age")
         if stored is None:
@@ -121,7 +123,8 @@ def remove_unfinished(folder: Path) -> None:
 
 def accept_incoming(folder: Path, header: BackupHeader, sha256: str, now: datetime) -> StoredBackup:
     """Read the incoming backup back, and give it its name. Raises LocalError."""
-    made, times = now.replace(microsecond=0), {each.made for each in list_backups(folder)}
+    made = now.replace(microsecond=0)
+    times = {each.made for each in list_backups(folder)}
     while made in times:  # keep the order of backups that were made within a second
         made += timedelta(seconds=1)
     stored = StoredBackup.named(folder, header, sha256, made, interim=False)

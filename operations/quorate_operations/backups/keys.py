@@ -41,7 +41,8 @@ def ensure_backup_key(directory: Path) -> list[Path]:
     Returns the files that were written. Raises LocalError.
     """
     nodes = [directory / NODES / node.name for node in Profile.load(directory).nodes]
-    private, public = directory / BACKUP_KEY, directory / BACKUP_RECIPIENT
+    private = directory / BACKUP_KEY
+    public = directory / BACKUP_RECIPIENT
     files: list[NewContent] = []
     with lock_folder(directory):
         if private.exists():

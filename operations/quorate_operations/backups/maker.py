@@ -108,7 +108,8 @@ class BackupMaker:
     async def back_up(self, cluster: Connection) -> BackupMade:
         """Add a backup to the folder, and prune it. Raises QuorateError."""
         self.prepare()
-        recipient, folder = load_recipient(self.recipient_file), self.folder
+        recipient = load_recipient(self.recipient_file)
+        folder = self.folder
         is_settled = await cluster.is_restore_settled()
         nodes = await cluster.members()
         with lock_folder(folder):
@@ -129,7 +130,8 @@ class BackupMaker:
 
     async def make_interim(self, cluster: Connection) -> tuple[StoredBackup, bytes]:
         """Return a backup and its content, without writing to a disk. Raises QuorateError."""
-        recipient, now = load_recipient(self.recipient_file), datetime.now(UTC)
+        recipient = load_recipient(self.recipient_file)
+        now = datetime.now(UTC)
         keys = await self._gather_keys(cluster, await cluster.members(), recipient)
         with ArchiveEncoder(recipient) as encoder:
             sha256 = await self._fill(encoder, cluster, keys)

@@ -32,7 +32,8 @@ LABEL = Path("off-site")
 STATE = ".off-site"
 """In the local folder of backups: pinned host keys, and the last problem."""
 _PROBLEM = f"{STATE}/problem"
-DESK_PREFIX, PART_SUFFIX = "desk-", ".upload"
+DESK_PREFIX = "desk-"
+PART_SUFFIX = ".upload"
 PART_SUFFIXES = (PART_SUFFIX, ".part")
 """Earlier releases wrote the second, which Nextcloud forbids."""
 
@@ -129,7 +130,8 @@ class OffSiteFolder:
     """
 
     def __init__(self, target: Target, chosen: str = "") -> None:
-        self.target, self.chosen = target, chosen
+        self.target = target
+        self.chosen = chosen
         self._rclone = Rclone(target, _users_pins())
         self._listing: Listing | None = None
 

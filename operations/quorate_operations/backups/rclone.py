@@ -148,7 +148,8 @@ class Rclone:
         return folder + name if folder.endswith((":", "/")) or not name else f"{folder}/{name}"
 
     async def _rclone(self, *words: str, stdin: bytes = b"", size: int = 0) -> bytes:
-        command, environment = ("rclone", *_FLAGS, *words), await self._environment()
+        command = ("rclone", *_FLAGS, *words)
+        environment = await self._environment()
         return await self._run(command, environment, stdin, DEADLINE_S + size / MIN_BYTES_PER_S)
 
     async def _environment(self) -> dict[str, str]:
@@ -175,7 +176,8 @@ class Rclone:
                 "secret_access_key": target.password,
             }
         if target.password and not self._obscured:
-            command, password = ("rclone", "obscure", "-"), target.password.encode()
+            command = ("rclone", "obscure", "-")
+            password = target.password.encode()
             self._obscured = (await self._run(command, _inherited(), password)).decode().strip()
         login = {"user": target.user, "pass": self._obscured}
         if target.kind == "webdav":

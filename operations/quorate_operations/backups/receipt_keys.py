@@ -70,7 +70,8 @@ class KeySource:
 
     def read(self, profile: Profile, names: Collection[str]) -> dict[str, bytes]:
         """Return the private keys (PEM) of those nodes that the backups have. Raises LocalError."""
-        identity, ids = load_identity(self.key), (profile.cluster_id, *profile.former_ids)
+        identity = load_identity(self.key)
+        ids = (profile.cluster_id, *profile.former_ids)
         source = self.backups
         if isinstance(source, Path) and not source.is_dir():
             readers = {source: partial(read_archive, source)}

@@ -19,7 +19,8 @@ from quorate_operations.backups.archive import EncryptedKey
 
 FILE_NAME = "quorate-schedule.json"
 ID_FILE = "quorate-scheduler.id"
-MIN_INTERVAL, MAX_INTERVAL = timedelta(seconds=1), timedelta(days=31)
+MIN_INTERVAL = timedelta(seconds=1)
+MAX_INTERVAL = timedelta(days=31)
 MAX_KEEP = timedelta(days=3660)
 
 

@@ -33,7 +33,10 @@ __all__ = ["BackupMade", "CopyFailed", "CopyMade", "Scheduler"]
 POLL_S = 5.0
 """Between two looks at the cluster. A close is followed by a backup within two of them."""
 RETRY_S = 15.0
-REPORT_POLLS, PROBE_POLLS, RETRY_POLLS, VOTING_POLLS = 6, 8, 4, 2
+REPORT_POLLS = 6
+PROBE_POLLS = 8
+RETRY_POLLS = 4
+VOTING_POLLS = 2
 """The polls between reports to the nodes, listings of the target, attempts after a failed copy, and
 listings of the elections."""
 MAX_PROBLEM_BYTES = 600
@@ -100,8 +103,11 @@ class _Run:
     """The tasks of a running scheduler, and what they share."""
 
     def __init__(self, scheduler: Scheduler, own_id: str, report: Report) -> None:
-        self._scheduler, self._id, self._report = scheduler, own_id, report
-        schedule, target = scheduler.schedule, scheduler.off_site
+        self._scheduler = scheduler
+        self._id = own_id
+        self._report = report
+        schedule = scheduler.schedule
+        target = scheduler.off_site
         self._name = ONCE if own_id == ONCE else f"{2 if schedule.desk_folder else 1}-{own_id}"
         self.copier = Copier(target, scheduler.folder, schedule, own_id) if target else None
         self._problem, self._copy = "", OffSiteCopy()
@@ -114,8 +120,10 @@ class _Run:
         made = await self._scheduler.back_up(cluster)
         self._set_problem("")
         self._report(made)
-        every_s, since = self._scheduler.schedule.every.total_seconds(), datetime.now(UTC)
-        poll_s, offered = self._scheduler.poll_s, _offered_keys(cluster.status.nodes)
+        every_s = self._scheduler.schedule.every.total_seconds()
+        since = datetime.now(UTC)
+        poll_s = self._scheduler.poll_s
+        offered = _offered_keys(cluster.status.nodes)
         # By the wall clock, which goes on while a laptop sleeps, and may be set back.
         while 0 <= (age_s := (datetime.now(UTC) - since).total_seconds()) < every_s:
             await asyncio.sleep(min(poll_s, every_s - age_s))
@@ -157,8 +165,10 @@ class _Run:
 
     async def keep_copying(self, copier: Copier, cluster: Connection) -> None:
         await self._has_tried.wait()
-        clock, poll_s = asyncio.get_running_loop().time, self._scheduler.poll_s
-        next_round, has_failed = clock(), False
+        clock = asyncio.get_running_loop().time
+        poll_s = self._scheduler.poll_s
+        next_round = clock()
+        has_failed = False
         for poll in count():
             cluster = replace(cluster, status=await cluster.client.cluster_status())
             if poll % VOTING_POLLS == 0:
@@ -202,7 +212,8 @@ class _Run:
         with suppress(QuorateError, TimeoutError):  # without a majority, nobody votes
             async with asyncio.timeout(POLL_S):
                 states = {each.state async for each in client.list_elections(page_size=1000)}
-            was_voting, self._is_voting = self._is_voting, ElectionState.OPEN in states
+            was_voting = self._is_voting
+            self._is_voting = ElectionState.OPEN in states
             if was_voting or self._is_voting:
                 self._voting_seen = datetime.now(UTC)
 
@@ -217,7 +228,8 @@ class _Run:
         )
 
     def _working_copy(self, copier: Copier) -> OffSiteCopy:
-        copy, every = OffSiteCopy(copier=self._name), self._scheduler.schedule.every
+        copy = OffSiteCopy(copier=self._name)
+        every = self._scheduler.schedule.every
         copy.interval.FromTimedelta(min(every, INTERIM) if self._is_voting else every)
         if copier.newest is not None:
             copy.time.FromDatetime(copier.newest.made)

@@ -193,7 +193,8 @@ class Bridge:
                 f" `modprobe br_netfilter`); {_ISOLATE_HINT}"
             )
         one, other = sorted(ends)
-        there, back = (ends[one], ends[other]), (ends[other], ends[one])
+        there = (ends[one], ends[other])
+        back = (ends[other], ends[one])
         self._chain.add(self._rule((one, other), *each) for each in (there, back))
 
     def join(self) -> None:
@@ -295,7 +296,8 @@ class ComposeTarget:
 
     def cut_off(self, name: str) -> Fault:
         """Disconnect a container from the nodes' network."""
-        network, container = self._network(), self._nodes()[name]
+        network = self._network()
+        container = self._nodes()[name]
         if network.name in container.addresses:
             docker("network", "disconnect", network.name, container.id)
         follows = f"it is cut off from clients, too, until: {self._heal_command}"
@@ -303,7 +305,8 @@ class ComposeTarget:
 
     def heal(self) -> Repair:
         """Unpause and reconnect containers, and start killed ones, which Docker does not."""
-        network, nodes = self._network(), self._nodes()
+        network = self._network()
+        nodes = self._nodes()
         paused = [name for name, node in nodes.items() if node.status == "paused"]
         for name in paused:
             docker("unpause", nodes[name].id)
@@ -311,7 +314,8 @@ class ComposeTarget:
         for name in isolated:
             docker("network", "connect", "--alias", name, network.name, nodes[name].id)
         started = self.start().started
-        bridge, unknown = Bridge(network.bridge), None
+        bridge = Bridge(network.bridge)
+        unknown = None
         joined = [(name, ALL_OTHERS) for name in isolated]
         try:
             joined += bridge.cut_pairs()
@@ -321,7 +325,8 @@ class ComposeTarget:
         return Repair(tuple(paused), started, tuple(joined), unknown)
 
     def states(self) -> Sequence[NodeState]:
-        network, nodes = self._network(), self._nodes()
+        network = self._network()
+        nodes = self._nodes()
         isolated = {name for name, node in nodes.items() if network.name not in node.addresses}
         cut = [pair for pair in combinations(self.names, 2) if not isolated.isdisjoint(pair)]
         seen = True

@@ -29,7 +29,8 @@ class Chain:
 
     def rules(self) -> list[str]:
         """Return the chain's rules."""
-        prefix, suffix = f"-A {self._name} ", " -j DROP"
+        prefix = f"-A {self._name} "
+        suffix = " -j DROP"
         return [
             line.removeprefix(prefix).removesuffix(suffix)
             for line in self._all_rules()

@@ -19,9 +19,12 @@ from quorate_operations.pki.store import read_certificates
 from quorate_operations.provision.plan import MAX_PORT
 
 ADDRESSES = "addresses.env"
-DOMAIN, DESK_DOMAIN = "QUORATE_DOMAIN", "QUORATE_DESK_DOMAIN"
-PORTAL_DOMAIN, PORTAL_PORT = "QUORATE_PORTAL_DOMAIN", "QUORATE_PORTAL_PORT"
-ACME_DIRECTORY, ACME_ROOT = "QUORATE_ACME_DIRECTORY", "QUORATE_ACME_ROOT"
+DOMAIN = "QUORATE_DOMAIN"
+DESK_DOMAIN = "QUORATE_DESK_DOMAIN"
+PORTAL_DOMAIN = "QUORATE_PORTAL_DOMAIN"
+PORTAL_PORT = "QUORATE_PORTAL_PORT"
+ACME_DIRECTORY = "QUORATE_ACME_DIRECTORY"
+ACME_ROOT = "QUORATE_ACME_ROOT"
 LAB = "QUORATE_LAB"
 MOUNTED_ACME_ROOT = Path("/etc/acme-root.pem")
 _IS_ON = {"1": True, "true": True, "yes": True, "": False, "0": False, "false": False, "no": False}
@@ -41,7 +44,8 @@ class Addresses:
         desk_port = _port(variables, "QUORATE_DESK_PORT", 7800)
         site_port = _port(variables, "QUORATE_W1_PORT", 7801)
         portal_port = _port(variables, PORTAL_PORT, 0)
-        domain, desk_domain = variables.get(DOMAIN), variables.get(DESK_DOMAIN)
+        domain = variables.get(DOMAIN)
+        desk_domain = variables.get(DESK_DOMAIN)
         if not domain:
             for name in (DESK_DOMAIN, PORTAL_DOMAIN):
                 if variables.get(name):

@@ -62,7 +62,8 @@ from quorate_operations.provision import PROFILE, Plan, provision
 from quorate_operations.provision.layout import container_web_settings
 from quorate_operations.recovery.recover import Restored, restore
 
-CLUSTER, NODE = "cluster", "node"
+CLUSTER = "cluster"
+NODE = "node"
 """The folder names inside the volumes: NODE in a node's volume, CLUSTER in most others."""
 _GUIDE = "docs/operations/one-server.md"
 
@@ -197,7 +198,8 @@ class Volumes:
         return [] if renewal is None else list(renewal.summary())
 
     def _fill(self, plan: Plan, names: Sequence[str], replaced: Collection[str]) -> list[str]:
-        cluster, messages = self.vault / CLUSTER, []
+        cluster = self.vault / CLUSTER
+        messages = []
         had_backup_key = (cluster / BACKUP_RECIPIENT).exists()
         filled = {name: found for name in names if (found := self._cluster_of(name))}
         if not cluster.is_dir():
@@ -268,7 +270,8 @@ class Volumes:
     def _fill_web(self, cluster: Path) -> list[str]:
         if self.web is None:
             return []
-        target, names = self.web / CLUSTER, (PROFILE, "ca.pem")
+        target = self.web / CLUSTER
+        names = (PROFILE, "ca.pem")
         if not target.exists():
             with atomic_folder(target) as staging:
                 _update(_copies(cluster, staging, names))
@@ -294,7 +297,8 @@ class Volumes:
     def _restore_receipt_key(self, name: str, backup_key: Path | None) -> list[str]:
         if self.backups is None:
             return []
-        cluster, data = self.vault / CLUSTER, self.nodes / name / NODE / DATA
+        cluster = self.vault / CLUSTER
+        data = self.nodes / name / NODE / DATA
         source = KeySource(self.backups, backup_key or cluster / BACKUP_KEY)
         lacking = f"{name} lacks its receipt key, which sealed elections under way need"
         try:

@@ -24,7 +24,8 @@ from quorate_operations.supervisor.run import Supervisor
 
 HOST = "127.0.0.1"
 # Below the ephemeral range, so that no outgoing connection takes a port before it is used.
-FIRST_PORT, LAST_PORT = 20_000, 32_000
+FIRST_PORT = 20_000
+LAST_PORT = 32_000
 _TRIES = 1000
 
 
@@ -153,7 +154,8 @@ class Demo:
     def __init__(self, directory: Path, stage: Display) -> None:
         provision(directory, plan_on_free_ports(NODES))
         self.profile = Profile.load(directory)
-        self._folder, self._stage = directory, stage
+        self._folder = directory
+        self._stage = stage
         self._quiet = True  # about nodes that start, until all have started once
 
     async def run(self) -> None:

@@ -34,7 +34,8 @@ from quorate_operations.processes.spawn import ChildProcess, running, start_proc
 from quorate_operations.supervisor.run import LOGS
 from quorate_record.meetings import MeetingTerms
 
-MEETING, GROUP = "demo", "members"
+MEETING = "demo"
+GROUP = "members"
 WEB_SERVERS = 3
 PHONES_PER_PROXY = 20
 ARRIVALS_AT_ONCE = 64
@@ -63,7 +64,8 @@ class Hall:
         self.web_servers: dict[str, ChildProcess] = {}
         self.arrived = self.proxies = 0
         self.folder = cluster.parent / "officer"
-        self._cluster, self._stack = cluster, stack
+        self._cluster = cluster
+        self._stack = stack
         self._client = Client(Profile.load(cluster))
         self._thread = stack.enter_context(ThreadPoolExecutor(1))
         stack.push_async_callback(self.chair, Client.close)

@@ -170,7 +170,8 @@ class LiveDemo(PlainDemo):
         numbered = {str(number): name for number, name in enumerate(self._target.names, 1)}
         while True:
             key = await self._keys.get()
-            is_pausing, self.is_pausing = self.is_pausing, key == "p" and not self.is_pausing
+            is_pausing = self.is_pausing
+            self.is_pausing = key == "p" and not self.is_pausing
             name = numbered.get(key)
             try:
                 if is_pausing and (name or key == "p"):

@@ -89,7 +89,9 @@ class _MeetingDemo(Demo):
     ) -> None:
         super().__init__(directory, stage)
         self.report: MeetingReport | None = None
-        self._phones, self._seed, self._is_secret = phones, seed, is_secret
+        self._phones = phones
+        self._seed = seed
+        self._is_secret = is_secret
         self._ledger = Ledger()
         self._began = time.monotonic()
 
@@ -105,7 +107,8 @@ class _MeetingDemo(Demo):
             self.report = await self._vote(hall, supervisor)
 
     async def _vote(self, hall: Hall, supervisor: Supervisor) -> MeetingReport:
-        ledger, members = self._ledger, self._phones + hall.proxies
+        ledger = self._ledger
+        members = self._phones + hall.proxies
         name = await hall.prepare_vote(MOTION, is_secret=self._is_secret)
         self._stage.show(f"the chair opens the {'secret ' * self._is_secret}vote: {MOTION}")
         opened = time.monotonic()

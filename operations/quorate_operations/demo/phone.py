@@ -36,7 +36,8 @@ SILENCE_S = 8.0
 """A stream has an event every 3 seconds."""
 ANSWER_TIMEOUT_S = 25.0
 SLOW_FORM_S = 8.0
-FIRST_BACKOFF_S, MAX_BACKOFF_S = 0.2, 3.0
+FIRST_BACKOFF_S = 0.2
+MAX_BACKOFF_S = 3.0
 RETRY_S = 0.25
 _SEED_BYTES = 32
 
@@ -77,8 +78,11 @@ class Phone:
         self.view = View()
         self.failovers = 0
         self.failures: Counter[str] = Counter()
-        self.servers, self.anonymous = servers, anonymous
-        self._letter, self._cluster, self._meeting = letter, cluster, meeting
+        self.servers = servers
+        self.anonymous = anonymous
+        self._letter = letter
+        self._cluster = cluster
+        self._meeting = meeting
         self._preferred = self._stream_failures = 0
         self._session = ""
         self._definition: Definition | None = None
@@ -159,13 +163,17 @@ class Phone:
             await asyncio.sleep(RETRY_S)
 
     def _seal(self, definition: Definition, card: int, choice: int) -> Envelope:
-        name, code, number = self._letter.name, self._letter.code, card or self._letter.number
+        name = self._letter.name
+        code = self._letter.code
+        number = card or self._letter.number
         if card:
-            name, code = card_name(card), derive_card_code(code, card)
+            name = card_name(card)
+            code = derive_card_code(code, card)
         voter = VoterKey.from_code(name, code, self._cluster)
         if voter.ballot_key is None:
             raise QuorateError("a code gave no ballot key")
-        key, seed = voter.public_pair[1], secrets.token_bytes(_SEED_BYTES)
+        key = voter.public_pair[1]
+        seed = secrets.token_bytes(_SEED_BYTES)
         sealed = seal_ballot(definition, self._letter.weight, key, [[choice]], seed).cast
         signature = voter.ballot_key.sign(signed_messages.ballot(definition.e, key, sealed))
         return Envelope(
@@ -187,7 +195,9 @@ class Phone:
         The next try follows a failure, or `slow_s` without an answer. The oldest try stays open.
         """
         answer: asyncio.Future[Response] = asyncio.get_running_loop().create_future()
-        first, failures, tries = self._preferred, 0, list[asyncio.Future[Any]]()
+        first = self._preferred
+        failures = 0
+        tries = list[asyncio.Future[Any]]()
         servers = self.anonymous if path.startswith("/sealed/") else self.servers
         try:
             while not answer.done():
@@ -229,7 +239,8 @@ class Phone:
 
     async def _listen(self, server: Server) -> Response:
         """Read the event stream until it ends. Raises OSError if it breaks or falls silent."""
-        loop, unread = asyncio.get_running_loop(), b""
+        loop = asyncio.get_running_loop()
+        unread = b""
         async with asyncio.timeout(SILENCE_S) as silence:
 
             def on_data(data: bytes) -> None:

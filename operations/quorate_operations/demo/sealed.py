@@ -186,7 +186,8 @@ class Tampering:
     def _equivocation(self) -> Report:
         """Have one node sign two different boards, each with a different second signer."""
         rows = self._rows()
-        one, other = self._closed(rows, (1, 2)), self._closed(rows[1:], (2, 3))
+        one = self._closed(rows, (1, 2))
+        other = self._closed(rows[1:], (2, 3))
         return self._audit(one, others={"another copy": other})
 
     def _altered(self) -> Report:
@@ -211,8 +212,10 @@ class Tampering:
 
     def _first_layer(self, change: Change) -> Files:
         """Return the record after the first layer, with a changed list that the trustee signs."""
-        files, size = self._up_to(1), self.definition.entry_bytes(1)
-        listed, account = archive.list_name(1, 1), archive.account_name(1, 1)
+        files = self._up_to(1)
+        size = self.definition.entry_bytes(1)
+        listed = archive.list_name(1, 1)
+        account = archive.account_name(1, 1)
         entries = [files[listed][at : at + size] for at in range(0, len(files[listed]), size)]
         others = list(change(entries))
         opening = replace(Opening.read(files[account]), after=Head.of(others).root)
@@ -271,7 +274,8 @@ def _attempt(what: str, expected: tuple[str, ...], report: Report) -> Attempt:
 
 
 GROUP = "members"
-SEED_BYTES, SALT_BYTES = 32, 16
+SEED_BYTES = 32
+SALT_BYTES = 16
 NUMBERS = 10**12
 
 
@@ -300,7 +304,8 @@ async def enroll(client: AsyncClient, voters: Sequence[SealedVoter]) -> None:
     """Add the voters to the signed roll. Raises QuorateError."""
     changes: list[RollChange] = []
     for voter in voters:
-        name, number = voter.by.name, voter.number
+        name = voter.by.name
+        number = voter.number
         hashed = hash_name(name, number, secrets.token_bytes(SALT_BYTES))
         add = Add(number, GROUP, 1, *voter.by.public_pair, hashed)
         changes.append(RollChange(add, name))
@@ -432,7 +437,8 @@ class _Demo(Demo):
 
     async def _cast(self, supervisor: Supervisor, definition: Definition) -> None:
         """Let everybody vote, and kill the leader meanwhile."""
-        ledger, slots = Ledger(), asyncio.Semaphore(MAX_CONCURRENT_VOTERS)
+        ledger = Ledger()
+        slots = asyncio.Semaphore(MAX_CONCURRENT_VOTERS)
 
         async def vote(client: AsyncClient, voter: SealedVoter) -> None:
             async with slots:

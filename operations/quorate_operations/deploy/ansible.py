@@ -56,7 +56,8 @@ class Tools:
     def build_package(self, machine: Machine, folder: Path | None = None) -> Path:
         """Return this version's package for a machine. The same files give the same revision."""
         require_programs("dpkg-deb")
-        python, architecture = machine.python, machine.architecture
+        python = machine.python
+        architecture = machine.architecture
         folder = folder or cache() / f"package-{python}-{architecture}"
         with tempfile.TemporaryDirectory() as scratch:
             wheel = wheel_of(None, Path(scratch))

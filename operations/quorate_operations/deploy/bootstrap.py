@@ -78,7 +78,8 @@ def wheel_of(source: str | None, scratch: Path) -> Path:
         return _pack_installed(scratch)
     path = Path(source or _CHECKOUT).absolute()
     if source and not path.exists() and (url := _GIT_URL.fullmatch(source)):
-        git, path = tool("git", debian="git"), scratch / "source"
+        git = tool("git", debian="git")
+        path = scratch / "source"
         _run("fetching the source", git, "clone", "--quiet", "--", url[1], path)
         _run("fetching the source", git, "-C", path, "checkout", "--quiet", url[2] or "HEAD", "--")
     if path.match("quorate-*.whl") and zipfile.is_zipfile(path):
@@ -108,7 +109,8 @@ def _pack_installed(scratch: Path) -> Path:
 def hand_over(source: str | None, options: Sequence[str]) -> int:
     """Let the version in `source` run its own `quorate server upgrade`. Return its exit status."""
     with tempfile.TemporaryDirectory(dir=cache()) as folder:
-        wheel, venv = wheel_of(source, Path(folder)), Path(folder, "venv")
+        wheel = wheel_of(source, Path(folder))
+        venv = Path(folder, "venv")
         with zipfile.ZipFile(wheel) as archive:
             if f"{_IN_WHEEL}/requirements.lock" not in archive.namelist():
                 raise BootstrapError(f"{wheel.name} is too old: name version 0.5 or newer")

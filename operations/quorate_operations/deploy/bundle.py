@@ -50,7 +50,10 @@ from quorate_operations.pki.store import CA_CERTIFICATE, NODE_CERTIFICATE, REVOK
 from quorate_operations.provision import write_files
 from quorate_operations.provision.layout import NewFile, archive_path
 
-NODE, WEB, BACKUP, DESK = "quorate", "quorate-web", "quorate-backup", "quorate-desk"
+NODE = "quorate"
+WEB = "quorate-web"
+BACKUP = "quorate-backup"
+DESK = "quorate-desk"
 """The services' folders, which the package creates."""
 ARCHIVE_SUFFIX = ".tar.gz"
 DESK_OFFICER = "hosted desk"
@@ -182,7 +185,9 @@ def _update(root: Path, files: Iterable[NewFile]) -> list[Path]:
 
 @contextmanager
 def _as_owner_of(folder: Path) -> Generator[None]:
-    owner, user, group = folder.stat(), os.geteuid(), os.getegid()
+    owner = folder.stat()
+    user = os.geteuid()
+    group = os.getegid()
     try:
         os.setegid(owner.st_gid)
         os.seteuid(owner.st_uid)

@@ -41,7 +41,8 @@ def restart_order(directory: Path, timeout_s: float, last: Collection[str] = ())
 
 def wait_for_copy(directory: Path, since: datetime | None = None) -> list[str]:
     """Wait for an off-site copy, made `since` then, and return a warning if there is none."""
-    deadline, problem = time.monotonic() + OFF_SITE_TIMEOUT_S, ""
+    deadline = time.monotonic() + OFF_SITE_TIMEOUT_S
+    problem = ""
     with Client(Profile.load(directory)) as client:
         while not problem and time.monotonic() < deadline:
             with suppress(NotDone):

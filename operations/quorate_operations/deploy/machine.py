@@ -16,7 +16,8 @@ from quorate_operations.deploy.bootstrap import shipped
 from quorate_operations.deploy.ssh import Server
 
 NODE = "n1"
-WEB_PORTS, NODE_PORTS = (80, 443), (7401, 7501)
+WEB_PORTS = (80, 443)
+NODE_PORTS = (7401, 7501)
 DESK_FILES = "/var/lib/quorate-desk/files"
 CONNECT_TIMEOUT_S = 8.0
 
@@ -164,7 +165,8 @@ def answering(
     The server answers with a random token meanwhile, which also works behind NAT. A port that
     Quorate or Caddy has already only needs to accept a connection.
     """
-    token, free = secrets.token_hex(16), [port for port in ports if port not in machine.busy_ports]
+    token = secrets.token_hex(16)
+    free = [port for port in ports if port not in machine.busy_ports]
     with server.start(_ANSWER, token, *map(str, free)) as process:
         if process.stdout is None or "listening\n" not in process.stdout:
             raise NotDone(f"lost the connection to {server.login.host}; try again")

@@ -22,7 +22,8 @@ _LOGIN = re.compile(
     re.ASCII,
 )
 _OPTIONS = ("StrictHostKeyChecking=accept-new", "ServerAliveInterval=10", "ConnectTimeout=20")
-_SSH_FAILED, _NOT_FOUND = 255, 127
+_SSH_FAILED = 255
+_NOT_FOUND = 127
 
 
 @dataclass(frozen=True, slots=True)

@@ -23,12 +23,14 @@ def check_backups(target: Target) -> Iterator[Finding]:
         return
     status = BackupStatus.of(nodes)
     if status.problem:
-        what, todo = f"the last backup failed: {status.problem}", "it is tried again by itself"
+        what = f"the last backup failed: {status.problem}"
+        todo = "it is tried again by itself"
         yield warning("backup-failed", "backups", what, todo)
     if status.off_site is not None:
         yield _off_site(status.off_site)
     if status.last is None:
-        what, todo = "no scheduled backup was made yet", "quorate backups run backups"
+        what = "no scheduled backup was made yet"
+        todo = "quorate backups run backups"
         yield note("backup-none", "backups", what, todo)
         return
     what = f"the last scheduled backup is {format_duration(status.age)} old"

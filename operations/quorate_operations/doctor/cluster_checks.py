@@ -370,7 +370,8 @@ def _slow_disks(cluster: ClusterView) -> Iterator[Finding]:
 
 def _cut_links(cluster: ClusterView) -> Iterator[Finding]:
     """Find members that answer us but not one another. Revoked and slow ones have own checks."""
-    views, revoked = cluster.responses.views, revoked_nodes(cluster.target)
+    views = cluster.responses.views
+    revoked = revoked_nodes(cluster.target)
     revoked |= {n for n, each in cluster.members.items() if _REVOKED in each.certificates.warning}
     slow = {name for name, node in cluster.members.items() if node.HasField("slow_sync")}
     for name, view in views.items():
@@ -501,9 +502,11 @@ def _officer_rejected(cluster: ClusterView) -> Iterator[Finding]:
 
 def _profile_members(cluster: ClusterView) -> Iterator[Finding]:
     """Compare the members with the client profile."""
-    target, members = cluster.target, cluster.members
+    target = cluster.target
+    members = cluster.members
     known = {node.name: node.client for node in target.profile.nodes}
-    unknown, gone = sorted(members.keys() - known), sorted(known.keys() - members)
+    unknown = sorted(members.keys() - known)
+    gone = sorted(known.keys() - members)
     if target.is_cluster_folder and (unknown or gone):
         parts = [f"lacks {', '.join(unknown)}"] if unknown else []
         parts += [f"lists {', '.join(gone)}, which the cluster does not have"] if gone else []
@@ -569,7 +572,8 @@ def check_sealed(target: Target) -> Iterator[Finding]:
 
 
 HTTP_TIMEOUT_S = 4.0  # a web server waits up to 3 s for the nodes
-_READY, _NO_NODE = b"ready\n", "it answers, but reaches no node that takes ballots"
+_READY = b"ready\n"
+_NO_NODE = "it answers, but reaches no node that takes ballots"
 
 
 def check_web_servers(target: Target) -> Iterator[Finding]:

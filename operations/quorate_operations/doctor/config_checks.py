@@ -118,7 +118,8 @@ def _members(target: Target) -> Iterator[Finding]:
     known = {node.name for node in target.profile.nodes}
     odd: list[str] = []
     for node in target.nodes:
-        listed, initial = set(node.members), _initial_members(node)
+        listed = set(node.members)
+        initial = _initial_members(node)
         if missing := sorted(initial - listed):
             yield problem(
                 "founders-differ",
@@ -184,7 +185,8 @@ def _signing_key(target: Target) -> Iterator[Finding]:
         try:
             load_ca_keys(CertificateStore.of(target.folder), datetime.now(UTC))
         except LocalError as error:
-            what, todo = str(error).removesuffix(_UNCHANGED), "put this cluster's own key back"
+            what = str(error).removesuffix(_UNCHANGED)
+            todo = "put this cluster's own key back"
             yield problem("ca-key-wrong", "the CA", f"{what}: nothing can be renewed", todo)
     elif target.is_cluster_folder:
         yield skipped("the CA's key", f"no readable {CA_KEY} is here")
@@ -236,7 +238,8 @@ def _is_own(target: Target, officer: Credential) -> bool:
 
 
 def _revoked_officer(officer: Credential) -> Finding:
-    what, todo = "the certificate was revoked", "ask the operator who holds ca.key for a new one"
+    what = "the certificate was revoked"
+    todo = "ask the operator who holds ca.key for a new one"
     return problem("certificate-revoked", f"officer {officer.name}", what, todo)
 
 
@@ -274,7 +277,8 @@ def _load_certificates(target: Target) -> tuple[list[x509.Certificate], list[Cre
 
 
 def _expiry(who: str, certificate: x509.Certificate, renew: str) -> Iterator[Finding]:
-    end, now = certificate.not_valid_after_utc, datetime.now(UTC)
+    end = certificate.not_valid_after_utc
+    now = datetime.now(UTC)
     if end <= now:
         what = f"its certificate expired on {end:%Y-%m-%d}"
         yield problem("certificate-expired", who, what, renew)

@@ -43,7 +43,8 @@ if sys.platform != "win32":  # there, `quorate --help` still imports this module
 _PRIVATE = ("*.key", "**/*.key", f"**/{SECRET}", "archives/*.tar.gz")
 _INITIAL = "beginning-*"
 _STATE = ("journal-*", "snapshot*", _INITIAL)
-_OPEN, _WRITABLE = 0o077, 0o022
+_OPEN = 0o077
+_WRITABLE = 0o022
 _READ_BY_ALL = (".pem", ".pub", ".toml", ".service")
 
 
@@ -103,7 +104,8 @@ def _foreign_files(node: NodeFolder) -> Iterator[Finding]:
         and _owner(path) not in (owner, None)
     ]
     if foreign and owner != 0:
-        whose, user = user_name(foreign[0].lstat().st_uid), user_name(owner)
+        whose = user_name(foreign[0].lstat().st_uid)
+        user = user_name(owner)
         yield problem(
             "files-of-another-user",
             node.name,
@@ -139,7 +141,9 @@ _UNLIMITED = 2**62
 _RAISE_LIMIT = (
     "raise the limit: LimitNOFILE= of its service, or `ulimit -Hn` where `quorate up` starts"
 )
-_SYNCS, _SYNCING_S, _RECORD = 100, 2.0, bytes(4096)
+_SYNCS = 100
+_SYNCING_S = 2.0
+_RECORD = bytes(4096)
 
 
 def check_disks(target: Target) -> Iterator[Finding]:
@@ -277,7 +281,8 @@ def _ports(node: NodeFolder) -> Iterator[Finding]:
             continue
         where = f"{address}, its {kind} port"
         if error == errno.EADDRINUSE:
-            what, todo = f"another program listens at {where}", f"ss -ltnp 'sport = :{port}'"
+            what = f"another program listens at {where}"
+            todo = f"ss -ltnp 'sport = :{port}'"
             yield problem("port-taken", node.name, what, todo)
         elif error == errno.EADDRNOTAVAIL:
             what = f"this machine does not have the address of {where}"

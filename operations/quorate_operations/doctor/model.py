@@ -29,7 +29,8 @@ from quorate_operations.cluster_folder import (
 )
 from quorate_operations.processes.process_table import pid_of
 
-SKIPPED, NOT_APPLICABLE = "not-checked", "not-applicable"
+SKIPPED = "not-checked"
+NOT_APPLICABLE = "not-applicable"
 
 
 class Level(IntEnum):

@@ -23,7 +23,8 @@ ADVICE = {
 
 def load_server() -> Target:
     """Return this machine's node, with the operator's profile. Raises LocalError."""
-    profile, nodes = Profile.load(packaged.path(packaged.OPERATOR)), packaged.path(packaged.NODES)
+    profile = Profile.load(packaged.path(packaged.OPERATOR))
+    nodes = packaged.path(packaged.NODES)
     for node in profile.nodes:
         try:
             (nodes / node.name / SETTINGS).stat()

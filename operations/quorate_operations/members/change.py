@@ -304,9 +304,11 @@ class Membership:
         if not even_if_needed:
             check_removable(name, sealed, self._client)
         answer = self._client.remove_member(name, even_without_majority=even_without_majority)
-        members, outcome = answer.members, answer.outcome
+        members = answer.members
+        outcome = answer.outcome
         if outcome == RemoveMemberOutcome.MEMBER_NOT_FOUND:  # removed by an earlier attempt
-            members, outcome = self._client.list_members(), RemoveMemberOutcome.REMOVED
+            members = self._client.list_members()
+            outcome = RemoveMemberOutcome.REMOVED
         if outcome != RemoveMemberOutcome.REMOVED:
             return MembershipChange(outcome, reason=answer.reason)
         update_profile(self._directory, members)

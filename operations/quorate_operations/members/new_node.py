@@ -364,7 +364,8 @@ def generate_files(
     now = dt.datetime.now(dt.UTC)
     store = CertificateStore.of(directory)
     ca_keys = load_signing_keys(store, now)
-    secret, revoked = _newest(directory, profile, SECRET), merged_crls(directory)
+    secret = _newest(directory, profile, SECRET)
+    revoked = merged_crls(directory)
     if secret is None:
         raise LocalError(
             f"{directory}/nodes has no {SECRET}: copy the folder of a running node there, or that"
@@ -407,7 +408,8 @@ def _newest(directory: Path, profile: Profile, name: str) -> bytes | None:
 
 def _write(directory: Path, name: str, files: list[NewFile]) -> None:
     """Move a node's archive and then its folder into place. Raises LocalError."""
-    archive, folder = directory / archive_path(name), directory / NODES / name
+    archive = directory / archive_path(name)
+    folder = directory / NODES / name
     with file_errors(f"{folder}: cannot be written"), staging_folder(directory, name) as staging:
         try:
             write_files(staging, files)

@@ -46,8 +46,11 @@ from quorate_operations.recovery.recover import Restored, restore
 from quorate_operations.supervisor.before_start import LockHeld, check_owner, file_lock
 from quorate_operations.workspace import Workspace
 
-SERVER_FOLDER, HOST_LIST, LOG = "server", "hosts.yml", "move.log"
-_DOMAIN, _DESK_DOMAIN = "quorate_domain", "quorate_desk_domain"
+SERVER_FOLDER = "server"
+HOST_LIST = "hosts.yml"
+LOG = "move.log"
+_DOMAIN = "quorate_domain"
+_DESK_DOMAIN = "quorate_desk_domain"
 _OFF_SITE = "quorate_backup_off_site"
 
 
@@ -93,7 +96,8 @@ def move(
     """Bring a workspace to a server, and `report` each step. Raises LocalError and NotDone."""
     if workspace.folder.name == SERVER_FOLDER and (workspace.folder / HOST_LIST).exists():
         workspace = Workspace.at(workspace.folder.parent)
-    moved, is_local = Moved.load(workspace.folder), (workspace.cluster / WEB_SETTINGS).exists()
+    moved = Moved.load(workspace.folder)
+    is_local = (workspace.cluster / WEB_SETTINGS).exists()
     if not (moved or is_local or request.restore):
         raise LocalError(
             f"{workspace.folder} is not a folder of `quorate start`; name yours with --folder"
@@ -146,9 +150,12 @@ class _Move:
     """One run. `folder` gets the new cluster's keys and its host list."""
 
     def __init__(self, workspace: Workspace, request: Request, tools: Tools, folder: Path) -> None:
-        self._workspace, self._request, self._tools = workspace, request, tools
+        self._workspace = workspace
+        self._request = request
+        self._tools = tools
         self._folder, self._report = folder, tools.report
-        self._cluster, self._desk = folder / "cluster", folder / "desk"
+        self._cluster = folder / "cluster"
+        self._desk = folder / "desk"
         self._settings = self._merged(tools.read_host_list(folder / HOST_LIST).get(NODE, {}))
         self._package: dict[str, str] = {}
         self.domains = [text_of(self._settings[name]) for name in (_DOMAIN, _DESK_DOMAIN)]
@@ -157,7 +164,8 @@ class _Move:
 
     def _merged(self, stored: dict[str, Any]) -> dict[str, Any]:
         """Return the host list's variables for this run."""
-        request, login = self._request, self._request.login
+        request = self._request
+        login = self._request.login
         if not (domain := request.domain or stored.get(_DOMAIN)):
             raise LocalError("name the voting site with --domain, such as vote.example.org")
         if not stored and (self._workspace.cluster / WEB_SETTINGS).exists():
@@ -258,7 +266,8 @@ class _Move:
 
     def _new_cluster(self, source: Source, key: Path) -> Restored:
         """Restore to `cluster` and `desk`. A former server's keys are moved aside."""
-        new, request = self._folder / "cluster.new", self._request
+        new = self._folder / "cluster.new"
+        request = self._request
         _remove(new, self._desk)
         restored = restore(
             source,
@@ -283,7 +292,8 @@ class _Move:
         return (self._cluster / NODES / NODE / DATA).exists()
 
     def _mark(self) -> Moved:
-        login, desk = str(self._request.login), f"https://{self.domains[1]}"
+        login = str(self._request.login)
+        desk = f"https://{self.domains[1]}"
         cluster_id = Profile.load(self._cluster).cluster_id
         moved = Moved(login, self._site, desk, cluster_id, is_restore=self._request.restore)
         moved.save(self._workspace.folder)

@@ -71,7 +71,8 @@ def _unfinished(client: Client, folder: Path) -> Iterator[str]:
 
 def last_backup(workspace: Workspace, report: Callable[[str], None]) -> Path:
     """Stop the site and the desk, end a practice, and make a backup. Raises QuorateError."""
-    cluster, schedule = workspace.cluster, Schedule(desk_folder=workspace.folder)
+    cluster = workspace.cluster
+    schedule = Schedule(desk_folder=workspace.folder)
 
     def back_up() -> Path:
         _check_finished(workspace)
@@ -90,7 +91,8 @@ def _with_only_nodes(workspace: Workspace, work: Callable[[], T]) -> T:
     """Stop whatever runs, and run the nodes until `work` is done in another thread."""
     shut_down(workspace.cluster)
     renew_due(workspace.cluster, datetime.now(UTC))
-    ready, results = asyncio.Event(), list[T]()
+    ready = asyncio.Event()
+    results = list[T]()
 
     def watch(event: Event) -> None:
         if isinstance(event, Ready):

@@ -83,10 +83,8 @@ def begin_forced_rotation(directory: Path, now: dt.datetime) -> bytes:
     There is no cross-certificate, so every machine needs these files before any is renewed.
     """
     store = CertificateStore.of(directory)
-    new, old = (
-        CertificateAuthority(store.profile.cluster_id, now),
-        read_certificates(directory / CA_CERTIFICATE),
-    )
+    new = CertificateAuthority(store.profile.cluster_id, now)
+    old = read_certificates(directory / CA_CERTIFICATE)
     past = dict.fromkeys((*load_authorities(store.profile.former_cas), *old))
     files = [NewContent(directory / FORMER_CAS, to_pem(past))]
     files.append(NewContent(directory / CA_KEY, new.identity.key, secret=True))

@@ -98,7 +98,8 @@ def _due_credentials(
     store: CertificateStore, names: Sequence[str], now: dt.datetime
 ) -> dict[Credential, Copies]:
     """Return the chosen credentials with the copies that rule 2 allows, if any copy is due."""
-    trusted, revoked = read_certificates(store.directory / CA_CERTIFICATE), revoked_serials(store)
+    trusted = read_certificates(store.directory / CA_CERTIFICATE)
+    revoked = revoked_serials(store)
     chosen = store.select(names) if names else store.credentials
     found: dict[Credential, Copies] = {}
     for credential in active_credentials(store):

@@ -56,7 +56,8 @@ from quorate_proto.v1.cluster_pb2 import NodeCertificates, NodeStatus
 from quorate_record.formats.definition import Definition
 
 RENEWAL_WINDOW = dt.timedelta(days=42)  # nodes start to warn at the same time
-CA_NAME, CA_ROLE = "the cluster's CA", "CA"
+CA_NAME = "the cluster's CA"
+CA_ROLE = "CA"
 
 
 @dataclass(frozen=True, slots=True)
@@ -278,7 +279,8 @@ def can_sign(directory: Path) -> bool:
 
 def stale_trust(store: CertificateStore, view: NodeView) -> Iterator[str]:
     """Check for CAs and revocations that the folder lacks."""
-    status, revoked = view.own.certificates, revoked_serials(store)
+    status = view.own.certificates
+    revoked = revoked_serials(store)
     if set(status.authorities) - set(map(ca_fingerprint, _known_cas(store))):
         yield _NEWER_CA
     is_unauthenticated = not view.own.version and bool(officer_profile(store).officers)

@@ -34,7 +34,8 @@ from quorate_operations.pki.ca import OFFICER_NAME, CertificateAuthority, Identi
 
 NODE_CERTIFICATE = "node.pem"
 NODE_ROLE = "node"
-_ROLE, _NODE = "urn:quorate:officer:", "urn:quorate:node:"
+_ROLE = "urn:quorate:officer:"
+_NODE = "urn:quorate:node:"
 _FOR_OFFICER = "--officer ROLE --name NAME"
 
 
@@ -217,7 +218,10 @@ def _check_same_cluster(folder: Path, cluster_id: str) -> None:
         raise LocalError(f"{folder}: belongs to another cluster; nothing was changed")
 
 
-CA_CERTIFICATE, CA_KEY, NEXT_KEY, FORMER_KEY = "ca.pem", "ca.key", "ca-next.key", "ca-former.key"
+CA_CERTIFICATE = "ca.pem"
+CA_KEY = "ca.key"
+NEXT_KEY = "ca-next.key"
+FORMER_KEY = "ca-former.key"
 
 
 @dataclass(frozen=True, slots=True)

@@ -332,5 +332,7 @@ def _pack(folder: Iterable[NewFile], now_s: int) -> bytes:
 
 def _entry(path: PurePosixPath, mode: int, now_s: int, kind: bytes) -> tarfile.TarInfo:
     entry = tarfile.TarInfo(str(path))
-    entry.mode, entry.mtime, entry.type = mode, now_s, kind
+    entry.mode = mode
+    entry.mtime = now_s
+    entry.type = kind
     return entry

@@ -37,7 +37,8 @@ class FormerKeys:
     @classmethod
     def of_backups(cls, archives: Iterable[Archive], key: age.Identity | None) -> "FormerKeys":
         """Return the keys in scheduled backups."""
-        registrars, receipts = list[Identity](), dict[bytes, bytes]()
+        registrars = list[Identity]()
+        receipts = dict[bytes, bytes]()
         for archive in archives:
             with suppress(KeyError):
                 pem, private = (

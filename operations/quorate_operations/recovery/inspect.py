@@ -610,7 +610,8 @@ def _read_disks(directory: Path, listed: Sequence[str]) -> tuple[str, list[Disk]
             f"{directory}: a recovery was interrupted; to undo it: mv {aside[-1]}"
             f" {directory / NODES}"
         )
-    ours, here = cluster_of(directory / NODES / listed[0]), node_names(directory)
+    ours = cluster_of(directory / NODES / listed[0])
+    here = node_names(directory)
     disks: dict[str, Disk] = {}
     names = listed
     while names:

@@ -122,7 +122,8 @@ def _prepare(staging: Path, directory: Path, found: Survey, cluster_id: str) -> 
     copy_records(found, records)
     revoked = merged_crls(directory)
     for disk in found.initial_members:
-        old, new = directory / NODES / disk.name, staging / NODES / disk.name
+        old = directory / NODES / disk.name
+        new = staging / NODES / disk.name
         left_out = shutil.ignore_patterns(disk.data.name, LOST_AND_FOUND)
         shutil.copytree(old, new, symlinks=True, ignore=left_out)
         _rewrite(new / SETTINGS, found, cluster_id)
@@ -300,9 +301,11 @@ def restore(  # noqa: PLR0913 - one argument per option
         check_target(directory.absolute())  # fail before reading the backup
     identity = None if key is None else load_identity(key)
     archive = open_backup(file, identity)
-    backup, header = archive.backup, archive.backup.header
+    backup = archive.backup
+    header = archive.backup.header
     contents = summarize_backup(backup)
-    desk, files = with_desk(archive, file, identity, contents.recovery_key), dict[Path, bytes]()
+    desk = with_desk(archive, file, identity, contents.recovery_key)
+    files = dict[Path, bytes]()
     keys = FormerKeys.of_backups([archive, desk or archive], identity)
     if registrar is not None:
         keys = FormerKeys.of_registrar(registrar) + keys

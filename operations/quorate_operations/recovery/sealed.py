@@ -84,7 +84,8 @@ class SealedRestore:
         """
         files = set[NewFile]()
         for each in self._contents.unattested:
-            definition, keys = each.definition, self._keys[each.definition.e]
+            definition = each.definition
+            keys = self._keys[each.definition.e]
             hold = pb.HoldElection(
                 election=definition.e,
                 registrar=_enter(batch, keys.registrars[0]) if keys.registrars else b"",

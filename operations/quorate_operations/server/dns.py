@@ -8,7 +8,9 @@ from quorate_client import NotDone
 from quorate_operations.deploy.machine import addresses_of, answering
 from quorate_operations.server.gathering import Host
 
-TIMEOUT_S, POLL_S, _PORT = 2 * 3600, 3, 80
+TIMEOUT_S = 2 * 3600
+POLL_S = 3
+_PORT = 80
 
 Records = Mapping[str, Sequence[Host]]
 """Each name, with the servers to which it may lead."""
@@ -37,7 +39,8 @@ def wait_for(records: Records, report: Callable[[str], None]) -> None:
     """Return once each name leads to its servers, and nowhere else. Raises NotDone."""
     for line in ("Your domain needs these DNS records:", *describe(records)):
         report(line)
-    deadline, reported = time.monotonic() + TIMEOUT_S, ""
+    deadline = time.monotonic() + TIMEOUT_S
+    reported = ""
     while problem := "; ".join(_problems(records)):
         if time.monotonic() > deadline:
             raise NotDone(f"{problem}. Correct that, and repeat this command")
@@ -65,7 +68,8 @@ def _problems(records: Records) -> Iterator[str]:
 
 def _leads_to(address: str, host: Host) -> bool:
     """Return whether an address that the host does not know is its own, as with NAT."""
-    given, own = ip_address(address), map(ip_address, host.machine.addresses)
+    given = ip_address(address)
+    own = map(ip_address, host.machine.addresses)
     is_public = any(each.is_global and each.version == given.version for each in own)
     is_unprovable = is_public and _PORT in host.machine.busy_ports  # any web server would pass
     if not given.is_loopback and (isinstance(given, IPv6Address) or is_unprovable):

@@ -60,7 +60,8 @@ _OF_NODE = (
     REVOKED,
     BACKUP_RECIPIENT,
 )
-_BACKUPS, _DESK = "var/lib/quorate-backup/cluster", "var/lib/quorate-desk/cluster"
+_BACKUPS = "var/lib/quorate-backup/cluster"
+_DESK = "var/lib/quorate-desk/cluster"
 _OFF_SITE_FILE = "etc/quorate-off-site.env"
 _READ = f"""
 cd /; echo

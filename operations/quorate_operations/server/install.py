@@ -56,7 +56,8 @@ from quorate_operations.server.settings import (
 )
 
 _PLAN = plan_machines([f"{NODE}={LOOPBACK}"], Ports())
-_RESTORED_DESK, _RESTORE_CHOICE = Path(HOME, "restored-desk"), Path(HOME, "restored-from")
+_RESTORED_DESK = Path(HOME, "restored-desk")
+_RESTORE_CHOICE = Path(HOME, "restored-from")
 
 
 @dataclass(frozen=True, slots=True)
@@ -89,7 +90,8 @@ def restore(
     confirm: Callable[[recover.Restored], None],
 ) -> Installed:
     """Bring back a lost installation on this machine. Nothing changes before `confirm` returns."""
-    host, choice = this_server(servers), f"{source}, with more time: {more_time}"
+    host = this_server(servers)
+    choice = f"{source}, with more time: {more_time}"
     if host.machine.cluster_ids:
         if not _RESTORED_DESK.exists():
             raise LocalError(
@@ -105,7 +107,8 @@ def restore(
         servers.include(host)
         servers.complete()
         return configure(servers, changes)
-    recovery, key = servers.operator.recovery(), servers.folder / BACKUP_KEY
+    recovery = servers.operator.recovery()
+    key = servers.folder / BACKUP_KEY
     _begin(servers, host, merged(recovery.settings, changes))
     write_file(key, recovery.backup_key.encode())
     servers.report("Reading the backup")
@@ -124,7 +127,8 @@ def restore(
 def configure(servers: Installation, changes: Mapping[str, Any]) -> Installed:
     """Apply changed settings, and start whatever is down."""
     servers.check_version()
-    before, after = servers.settings, merged(servers.settings, changes)
+    before = servers.settings
+    after = merged(servers.settings, changes)
     for name in (DOMAIN, DESK):
         if before[name] not in {"", after[name]}:
             raise LocalError(
@@ -141,7 +145,8 @@ def configure(servers: Installation, changes: Mapping[str, Any]) -> Installed:
     servers.settings = after
     if WEB in changes:
         _check_web_settings(servers)
-    has_file, done = (servers.cluster / RECOVERY_FILE).exists(), finish(servers)
+    has_file = (servers.cluster / RECOVERY_FILE).exists()
+    done = finish(servers)
     if has_file and any(before[name] != after[name] for name in PORTABLE):
         note = "for a restore to keep this setting, make a new file: quorate server recovery-file"
         return replace(done, warnings=(*done.warnings, note))

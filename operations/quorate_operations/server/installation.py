@@ -162,7 +162,8 @@ class Installation(ExitStack):
 
     def include(self, host: Host) -> None:
         """Add an installed server. The first one gives the settings and the other logins."""
-        record, login = host.record, host.server.login
+        record = host.record
+        login = host.server.login
         if not host.has_node(node := record.get("node", "")):
             why = ADOPT if host.machine.cluster_ids else "it has no installation"
             raise LocalError(f"{login.host} cannot be managed, as {why}")
@@ -272,7 +273,8 @@ class Installation(ExitStack):
         self._store_public_files()
 
     def _connection(self, name: str) -> dict[str, object]:
-        server, login = self.hosts[name].server, self.logins[name]
+        server = self.hosts[name].server
+        login = self.logins[name]
         if login.host in public_names(self.settings):  # those may lead to any server later
             login = replace(login, host=self.own_name(name))
         variables: dict[str, object] = {
@@ -293,7 +295,8 @@ class Installation(ExitStack):
 
     def deliver(self) -> None:
         """Bring changed certificates and profiles to the hosts. Nothing restarts."""
-        file, days = self.folder / "bundle.tar", int(self.settings.get(DAYS, 0))
+        file = self.folder / "bundle.tar"
+        days = int(self.settings.get(DAYS, 0))
         for name, host in self.hosts.items():
             if host.has_node(name):
                 bundle.pack(self.cluster, name, file, desk=name in self.desks, days=days)

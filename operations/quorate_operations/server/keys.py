@@ -68,7 +68,8 @@ def replace_ca(servers: Installation, without: Collection[str]) -> list[str]:
                 f"{' and '.join(unfinished)} cannot go on under a new CA. First have an officer"
                 " confirm or annul each ballot, and end or delete each meeting; nothing was changed"
             )
-    cluster, now = servers.cluster, datetime.now(UTC)
+    cluster = servers.cluster
+    now = datetime.now(UTC)
     servers.report("Making a new CA")
     new = begin_forced_rotation(cluster, now)
     servers.deliver()

@@ -30,7 +30,8 @@ def recover(servers: Installation, confirm: Callable[[Survey], None]) -> Install
     servers.complete(without=servers.logins)
     servers.unlock()
     [node] = servers.hosts
-    own, gathered = packaged.path(packaged.NODES) / node, servers.cluster / NODES / node
+    own = packaged.path(packaged.NODES) / node
+    gathered = servers.cluster / NODES / node
     if not servers.is_single:  # else an interrupted run has done this
         others = (it for it in Profile.load(servers.cluster).nodes if it.name != node)
         for each in others:  # `survey` checks that too, but only once this node has stopped

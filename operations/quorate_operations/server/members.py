@@ -140,7 +140,8 @@ def replace(servers: Installation, node: str, login: Login) -> list[str]:
 
 def missing_records(servers: Installation) -> list[str]:
     """Return the table of the public names' records, unless each has every server."""
-    hosts, names = list(servers.hosts.values()), public_names(servers.settings)
+    hosts = list(servers.hosts.values())
+    names = public_names(servers.settings)
     lacking = [name for name in names if len(addresses_of(name)) < len(hosts)]
     return list(dns.describe(dict.fromkeys(lacking, hosts))) if lacking else []
 
@@ -157,7 +158,8 @@ def _enlist(servers: Installation, login: Login) -> str:
 
 
 def _check_ports(servers: Installation, node: str) -> None:
-    host, name = servers.hosts[node], servers.own_name(node)
+    host = servers.hosts[node]
+    name = servers.own_name(node)
     with answering(host.server, host.machine, _PORTS) as leads_there:
         closed = {it: closed_ports(each.server, name, _PORTS) for it, each in servers.hosts.items()}
         closed["this computer"] = [port for port in NODE_PORTS if not leads_there(name, port)]
@@ -171,10 +173,8 @@ def _check_ports(servers: Installation, node: str) -> None:
 
 def _move_to_own_name(servers: Installation, node: str) -> None:
     """Have a single node listen for the others. The profile changes last, and marks it done."""
-    plan, server = (
-        plan_machine(f"{node}={servers.own_name(node)}", Ports(), lab=False),
-        servers.hosts[node].server,
-    )
+    plan = plan_machine(f"{node}={servers.own_name(node)}", Ports(), lab=False)
+    server = servers.hosts[node].server
     member = Member(
         name=node,
         client_endpoint=plan.client,
@@ -217,10 +217,8 @@ def _admit(servers: Installation, nodes: Sequence[str], old: str) -> None:
 
 def _backed_up_keys(servers: Installation, holder: str, nodes: Sequence[str]) -> dict[str, bytes]:
     servers.back_up(holder)
-    file, output = (
-        servers.folder / "newest.zip.age",
-        servers.hosts[holder].server.run(_NEWEST_BACKUP),
-    )
+    file = servers.folder / "newest.zip.age"
+    output = servers.hosts[holder].server.run(_NEWEST_BACKUP)
     file.write_bytes(base64.b64decode(output.rpartition("\n")[2]))
     try:
         return KeySource(file, servers.cluster / BACKUP_KEY).read(

@@ -21,11 +21,13 @@ from cryptography.hazmat.primitives.ciphers.aead import AESGCM
 from quorate_client import LocalError
 from quorate_record.trustees.keystore import WORDS, passphrase_key
 
-BEGIN, END = "-----BEGIN QUORATE RECOVERY FILE 1-----", "-----END QUORATE RECOVERY FILE 1-----"
+BEGIN = "-----BEGIN QUORATE RECOVERY FILE 1-----"
+END = "-----END QUORATE RECOVERY FILE 1-----"
 MAX_BYTES = 64 << 10
 WORD_COUNT = 8
 """82 bits, since the thief of a server has the file and years to guess."""
-_SALT_BYTES, _CHECK_BYTES = 16, 4
+_SALT_BYTES = 16
+_CHECK_BYTES = 4
 _NONCE = bytes(12)  # each key is used once: its salt is new
 
 
@@ -44,7 +46,8 @@ class Recovery:
     def lock(self) -> tuple[bytes, str]:
         """Return a new file, and its words."""
         words = " ".join(secrets.choice(WORDS) for _ in range(WORD_COUNT))
-        salt, plain = secrets.token_bytes(_SALT_BYTES), json.dumps(asdict(self)).encode()
+        salt = secrets.token_bytes(_SALT_BYTES)
+        plain = json.dumps(asdict(self)).encode()
         cipher = AESGCM(passphrase_key(words, salt))
         body = salt + cipher.encrypt(_NONCE, zlib.compress(plain), BEGIN.encode())
         text = base64.encodebytes(body + _checksum(body)).decode()

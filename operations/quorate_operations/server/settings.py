@@ -11,9 +11,13 @@ from typing import Any
 
 from quorate_client import UsageError
 
-DOMAIN, DESK, PORTAL = "quorate_domain", "quorate_desk_domain", "quorate_portal_domain"
-DESK_NODES, DAYS = "quorate_desk_nodes", "quorate_certificate_days"
-OFF_SITE, WEB = "quorate_backup_off_site", "quorate_web"
+DOMAIN = "quorate_domain"
+DESK = "quorate_desk_domain"
+PORTAL = "quorate_portal_domain"
+DESK_NODES = "quorate_desk_nodes"
+DAYS = "quorate_certificate_days"
+OFF_SITE = "quorate_backup_off_site"
+WEB = "quorate_web"
 OWN_NAMES = "quorate_server_names"
 PORTABLE = {
     DOMAIN: str,
@@ -45,7 +49,8 @@ def parse_changes(given: Iterable[str]) -> dict[str, Any]:
     changes: dict[str, Any] = {}
     for each in given:
         short, equals, text = each.removeprefix("quorate_").partition("=")
-        name, kind = f"quorate_{short}", VALUES.get(f"quorate_{short}")
+        name = f"quorate_{short}"
+        kind = VALUES.get(f"quorate_{short}")
         if equals and short.startswith("web."):
             table, _, key = short.removeprefix("web.").rpartition(".")
             web = changes.setdefault(WEB, {})

@@ -11,7 +11,8 @@ _BEFORE_THE_END = {SealedStage.ANNOUNCED, SealedStage.READY, SealedStage.OPEN}
 
 def upgrade(servers: Installation) -> list[str]:
     """Upgrade or repair the programs, and return what the operator should know."""
-    own, oldest = version("quorate"), min(servers.versions, key=_minor, default="0")
+    own = version("quorate")
+    oldest = min(servers.versions, key=_minor, default="0")
     if _minor(own) < _minor(oldest):
         raise LocalError(f"this source has version {own}, older than your {oldest}; run `git pull`")
     for host in servers.hosts.values():  # first, since a ballot may end meanwhile

@@ -130,11 +130,13 @@ def shut_down(directory: Path, *, grace_s: float = GRACE_S) -> Shutdown:
     Raises LocalError, and stops nothing, if one belongs to another user. Raises NotDone if a
     process survives.
     """
-    nodes, pages = running_nodes(directory), running_web_servers(directory)
+    nodes = running_nodes(directory)
+    pages = running_web_servers(directory)
     _check_may_signal(directory, nodes | pages)
     up = _stop_supervisor(directory / LOCK_FILE)
     left = stop_leftovers(directory, grace_s=grace_s)
-    nodes, pages = nodes | left.nodes, pages | left.pages
+    nodes = nodes | left.nodes
+    pages = pages | left.pages
     return Shutdown(up, dict(sorted(nodes.items())), dict(sorted(pages.items())))
 
 

@@ -100,7 +100,8 @@ def check_owner(directory: Path) -> None:
     """Raise LocalError if this user cannot or should not run the cluster in `directory`."""
     if not directory.is_dir():
         return  # loading the profile reports this
-    me, owner = os.geteuid(), directory.stat().st_uid
+    me = os.geteuid()
+    owner = directory.stat().st_uid
     if me == 0 and owner != 0:
         name = user_name(owner)
         raise LocalError(

@@ -306,7 +306,8 @@ class Supervisor:
             self._report(Left(node.name))
             return
         self._unfit.add(node.name)
-        why, to_do = exited.reason, ""
+        why = exited.reason
+        to_do = ""
         if exited.returncode == EXIT_TEMPORARY:
             to_do = "with --restart it is tried again"
         elif REPLACE in why:
@@ -377,12 +378,14 @@ async def _supervise(server: Service, report: Callable[[Event], None], *, restar
             report(Started(server.name, process.pid))
             exited = await _wait(process)
         except LocalError as error:  # out of disk space or processes
-            how, words = str(error), ""
+            how = str(error)
+            words = ""
         else:
             if exited.returncode == EXIT_CONFIG:
                 report(Unfit(server.name, exited.reason))
                 return
-            how, words = exited.how, exited.error_line
+            how = exited.how
+            words = exited.error_line
         restart_in_s = backoff.delay_s(time.monotonic() - began) if restart else None
         report(Died(server.name, how, words, restart_in_s))
         if restart_in_s is None:

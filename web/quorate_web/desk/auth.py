@@ -32,7 +32,8 @@ _UID_COLUMN = 7  # column
 
 def is_from_other_user(scope: Scope) -> bool:
     """Return whether another user's process sent the request. False if that is unknown."""
-    client, server = scope.get("client"), scope.get("server")
+    client = scope.get("client")
+    server = scope.get("server")
     if not LINUX or not client or not server:
         return False
     owner = socket_owner(client[1], server[1])

@@ -62,7 +62,8 @@ def render_markdown(address: str, text: str) -> str:
     """Return a page's HTML. Raw HTML, and links to files outside the manual, become text."""
     from markdown_it import MarkdownIt  # noqa: PLC0415 - it is slow to load
 
-    parser, seen = MarkdownIt().enable("table"), Counter[str]()
+    parser = MarkdownIt().enable("table")
+    seen = Counter[str]()
     blocks = parser.parse(text)
     tokens = [each for block in blocks for each in (block, *(block.children or ()))]
     for at, token in enumerate(tokens):

@@ -124,7 +124,8 @@ class DeskContext(RequestContext):
 
     async def members(self, work: Callable[[Directory], T]) -> T:
         """Like `DeskSite.members`, with addresses only for those who may see the member list."""
-        desk, shown = self.desk, self.may(_MEMBER_LIST)
+        desk = self.desk
+        shown = self.may(_MEMBER_LIST)
         return await desk.run(lambda it: work(Directory(it, desk.codes(), shows_addresses=shown)))
 
     @property
@@ -190,8 +191,10 @@ class DeskContext(RequestContext):
         The response to a POST is stored and redirected to, so reloading it or changing its language
         submits nothing. With `is_secret`, no copy of it is kept.
         """
-        template, form = f"desk/{template}", secrets.token_hex(ID_BYTES)
-        served, lan = self.desk.served_site, lan_url(self.desk.folder)
+        template = f"desk/{template}"
+        form = secrets.token_hex(ID_BYTES)
+        served = self.desk.served_site
+        lan = lan_url(self.desk.folder)
         needs_zone = bool(self.officer) and not self.desk.organisation.time_zone
         needs_zone &= self.may("/settings/zone", "POST")
         variables |= {
@@ -216,7 +219,8 @@ class DeskContext(RequestContext):
         kept = secrets.token_urlsafe()
         variables |= {"asked_for": {"id": kept}, "is_form": False, "path": RESPONSE_PATH}
         variables |= {"id": form, "session": None}
-        renderer, pages = self.site.renderer, dict[Language, str]()
+        renderer = self.site.renderer
+        pages = dict[Language, str]()
         for language in DESK_LANGUAGES:
             pages[language] = renderer.render(template, language, variables)
         keep_recent(self.own.responses, kept, StoredResponse(pages, status))
@@ -233,7 +237,8 @@ class DeskContext(RequestContext):
         """Respond with a message page that offers a next step."""
         action = action or self.request.url.path
         if again and self._has_files_or_secrets(again):  # a page must not carry those
-            again, texts = None, (*texts, GO_BACK)
+            again = None
+            texts = (*texts, GO_BACK)
         return self.render_desk(
             "message.html", status, title=title, texts=texts, again=again or {}, action=action
         )
@@ -279,7 +284,8 @@ def offline_page(function: DeskPage) -> Endpoint:
         with suppress(LocalError):  # the home page and the settings report a damaged file
             request.app.state.site = request.app.state.site.with_current_organisation()
         ctx = DeskContext(request, *await read_form(request, max_files=MAX_UPLOADS))
-        state, erasures = ctx.desk.state, sharing.count_erasures(ctx.desk.folder)
+        state = ctx.desk.state
+        erasures = sharing.count_erasures(ctx.desk.folder)
         if erasures != state.erasures_elsewhere:
             state.erasures_elsewhere = erasures
             state.forget_people()
@@ -313,7 +319,8 @@ def _remember_options(ctx: DeskContext, response: Response) -> Response:
 
 
 def _refusal(ctx: DeskContext, error: QuorateError) -> Response:
-    code, reason = getattr(message_of(error), "code", ""), describe_error(error)
+    code = getattr(message_of(error), "code", "")
+    reason = describe_error(error)
     if code == "store-damaged" and ctx.request.method == "GET":
         return redirect("/settings/check", language=ctx.chosen)
     if isinstance(error, Unknown):

@@ -9,5 +9,6 @@ from quorate_web.desk.request import DeskContext
 
 def typed_weight(ctx: DeskContext, client: Client, login: str = "") -> int:
     """Return the weight in a form's `weight_field`, in a thread. Raises MemberError."""
-    text, mark = ctx.form.value("weight"), get_decimal_symbol(ctx.language)
+    text = ctx.form.value("weight")
+    mark = get_decimal_symbol(ctx.language)
     return members.read_weight(client, ctx.desk.codes(), text, page_mark=mark, login=login)

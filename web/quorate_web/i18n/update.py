@@ -38,7 +38,8 @@ from quorate_web.server.i18n.errors import DESK_TEXTS, EXTRACTED_FILE
 from quorate_web.server.i18n.locales import language_name
 
 WEB = Path(__file__).parents[1]
-BOOTH, TRUSTEE = WEB / "booth", WEB / "trustee"
+BOOTH = WEB / "booth"
+TRUSTEE = WEB / "trustee"
 OFFICE = Path(str(resources.files("quorate_office")))
 OTHER_SOURCES = (
     Path(str(resources.files("quorate_record") / "action_types.py")),
@@ -98,7 +99,8 @@ def source_texts() -> Catalog:
     uses = Counter(text for texts in keyed.values() for text in texts.values())
     for part, texts in keyed.items():
         for key, text in texts.items():
-            shared, places = found.get(page_form(text)), [(f"{part}:{key.partition('.')[0]}", 0)]
+            shared = found.get(page_form(text))
+            places = [(f"{part}:{key.partition('.')[0]}", 0)]
             if " " in text and (not shared.pluralizable if shared else uses[text] > 1):
                 found.add(page_form(text), None, places)
             else:
@@ -252,7 +254,8 @@ def main() -> None:
     for tag in new:
         if not (tag.isalpha() and tag.islower() and localedata.exists(tag)):
             parser.error(f"{tag!r} is not a language code such as sv")
-    source, languages = source_texts(), sorted({*LANGUAGES, *new} - {SOURCE_LANGUAGE})
+    source = source_texts()
+    languages = sorted({*LANGUAGES, *new} - {SOURCE_LANGUAGE})
     catalogues = {language: updated_catalogue(language, source) for language in languages}
     for language, catalogue in catalogues.items():
         _save(language, catalogue)

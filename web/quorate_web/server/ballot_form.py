@@ -50,7 +50,8 @@ def lay_out(
     laid_out = list[BallotQuestion]()
     for question in definition.questions:
         gone = (withdrawn or {}).get(question.id, ())
-        order, shown = display_order(question, seed, gone), offered(question, gone)
+        order = display_order(question, seed, gone)
+        shown = offered(question, gone)
         laid_out.append(BallotQuestion(shown, tuple(order), tuple(gone), definition.weight_unit))
     return laid_out
 
@@ -126,7 +127,8 @@ def _ranking_instructions(question: Question, choices: int) -> Iterator[Text]:
 
 
 def _scoring_instructions(question: Question, choices: int) -> Iterator[Text]:
-    method, bounds = question.counting_method, {"min": question.min, "max": question.max}
+    method = question.counting_method
+    bounds = {"min": question.min, "max": question.max}
     if method.yes_or_no:
         yield lazy("Vote on each candidate. Skipping one counts as an abstention.")
     elif question.grades:

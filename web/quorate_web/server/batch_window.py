@@ -28,7 +28,8 @@ class BatchWindow:
         now = time.time()
         if int(now) != self._second:
             self._calls_before = self._calls if int(now) == self._second + 1 else 0
-            self._second, self._calls = int(now), 0
+            self._second = int(now)
+            self._calls = 0
         self._calls += 1
         if max(self._calls, self._calls_before) <= BUSY_CALLS_PER_S:
             return

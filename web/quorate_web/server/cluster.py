@@ -172,7 +172,8 @@ class ClusterClient(AsyncClient, LoginApi, SealedRelayApi, ElectionFeedApi):
 
     async def log_in_by_code(self, voter: str, code: str) -> tuple[VoterKey, Login]:
         """Do as `voter_by_code` and `log_in` do, with the challenge that came with the lookup."""
-        name, typed = normalize_name(voter), read_code(code)
+        name = normalize_name(voter)
+        typed = read_code(code)
         issued, found = await self.get_challenge_by_code(name, derive_lookup(typed))
         key = await self._derive_keys(name, typed, found)
         if key.name != (found.voter_name or name):  # the challenge is for another spelling
@@ -210,7 +211,8 @@ class ClusterClient(AsyncClient, LoginApi, SealedRelayApi, ElectionFeedApi):
 
         Returns the former routes. Close them once the calls under way have ended.
         """
-        routes, former = Routes(profile), self._routes
+        routes = Routes(profile)
+        former = self._routes
         routes.clients()  # checks the CA's certificate
         if "registrar" in profile.officers:
             routes.officers("registrar")  # and a desk's own
@@ -352,13 +354,15 @@ async def reload_profile(
 
     A renewed registrar's certificate is a change too, although it keeps its path.
     """
-    warnings, certificate = once_a_minute(__name__), b""
+    warnings = once_a_minute(__name__)
+    certificate = b""
     with suppress(LocalError):
         certificate = _registrar_certificate(client.profile)
     async with asyncio.TaskGroup() as draining:
         while True:
             await asyncio.sleep(RELOAD_S)
-            before, endpoints = client.profile, frozenset[str]()
+            before = client.profile
+            endpoints = frozenset[str]()
             with suppress(LocalError):  # the CA had expired at the start
                 endpoints = client.endpoints
             try:
@@ -366,7 +370,8 @@ async def reload_profile(
                 renewed = _registrar_certificate(profile)
                 if (profile, renewed) == (before, certificate):
                     continue
-                former, certificate = client.use(profile), renewed
+                former = client.use(profile)
+                certificate = renewed
             except LocalError as error:
                 warnings.warning(f"the cluster's former files stay in use: {error}")
                 continue
@@ -391,7 +396,8 @@ async def _close_later(routes: Routes) -> None:
 async def _probe(client: ClusterClient, settings: Settings, cache: EndpointCache) -> None:
     warned_at: float | None = None
     while True:
-        profile, version = client.profile, client.feed_version
+        profile = client.profile
+        version = client.feed_version
         try:
             await client.get_roll_head(cached=False)
         except QuorateError as error:

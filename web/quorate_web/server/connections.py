@@ -111,7 +111,8 @@ class _JoinedWrites:
             self._held = data
             asyncio.get_running_loop().call_soon(self.flush)
         else:
-            data, self._held = self._held + data, b""
+            data = self._held + data
+            self._held = b""
             self._transport.write(data)
 
     def flush(self) -> None:
@@ -257,7 +258,8 @@ class HttpConnection(HttpToolsProtocol):
 
     def on_message_complete(self) -> None:
         """Count the next request's headers from zero."""
-        self._header_bytes, self._is_between_requests = 0, True
+        self._header_bytes = 0
+        self._is_between_requests = True
         super().on_message_complete()
         if not self._unanswered:  # the response came before the end of the body
             self._cancel_headers_timer()
@@ -314,7 +316,9 @@ class HttpConnection(HttpToolsProtocol):
 
     def _check_progress(self, acknowledged_before: int) -> None:
         """Close the connection unless it is idle, or something has happened within STALLED_S."""
-        now, acknowledged, unsent = self.loop.time(), self._acknowledged(), self._unsent()
+        now = self.loop.time()
+        acknowledged = self._acknowledged()
+        unsent = self._unsent()
         waits_for_us = not unsent and not self.transport.is_closing()
         if waits_for_us and not self._unanswered:
             self._stall_timer = None

@@ -83,7 +83,8 @@ class ElectionCache:
 
     async def read(self, client: ClusterClient, name: str) -> ElectionDetails:
         """Ask the nodes for an election. Raises NotFound, and what the client raises."""
-        version, began = client.feed_version, time.monotonic()
+        version = client.feed_version
+        began = time.monotonic()
         is_first = name not in self._reading
         done = self._reading.setdefault(name, asyncio.Event())
         if self._entry(client, name) is not None:  # a stranger evicts nothing

@@ -163,7 +163,8 @@ class LiveMeeting:
     @contextmanager
     def subscribe(self, number: int) -> Generator[Phone]:
         """Follow the meeting for the member with this roll number."""
-        phone, own = Phone(), self._phones.setdefault(number, [])
+        phone = Phone()
+        own = self._phones.setdefault(number, [])
         own.append(phone)
         for oldest in own[:-MAX_PHONES]:
             oldest.end()
@@ -244,7 +245,9 @@ class LiveMeeting:
         else:
             self.snapshot = Snapshot(meeting, scene)
             self._wake(self._phones)
-        self._versions, self._read_at, self._has_snapshot = versions, began, True
+        self._versions = versions
+        self._read_at = began
+        self._has_snapshot = True
         self._confirmed_at = time.monotonic()
 
     async def _read_outcomes(

@@ -71,7 +71,8 @@ class Reader:
 
     def forget(self) -> None:
         """Drop the tokens of the browser's previous user."""
-        self._tokens, self.is_changed = {}, False
+        self._tokens = {}
+        self.is_changed = False
 
 
 def _key(subject: str | bytes) -> str:
@@ -105,7 +106,8 @@ def read_token_for(subject: str | bytes) -> bytes:
 
 def held_tokens() -> list[bytes]:
     """Return all tokens that queries may use now."""
-    reader, given = current_reader(), given_read_token()
+    reader = current_reader()
+    given = given_read_token()
     return reader.tokens if reader else [given] if given else []
 
 

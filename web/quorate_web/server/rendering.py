@@ -132,7 +132,8 @@ class _ConstantTexts(Extension):
     def filter_stream(self, stream: TokenStream) -> Iterator[Token]:
         names: Any = self.environment.globals
         gettext = names["catalogue"].gettext
-        tokens, at = list(stream), 0
+        tokens = list(stream)
+        at = 0
         while at < len(tokens):
             call = tokens[at : at + 4]
             if call[0].test("name:_") and [each.type for each in call[1:]] == _CONSTANT_CALL:

@@ -138,7 +138,8 @@ class RequestContext:
         self.filled = filled
         self.site = cast("Site", request.app.state.site)
         self.cookies = Cookies(self.site.settings)
-        sent, headers = request.cookies, dict(request.scope["headers"])
+        sent = request.cookies
+        headers = dict(request.scope["headers"])
         self.session = self._logged_in = self.site.read_session(sent)
         self.signed_in = self.cookies.get_all(sent, self.session) if self.session else {}
         self.handover = Handover(self.cookies, sent)
@@ -173,7 +174,8 @@ class RequestContext:
     @cached_property
     def logins(self) -> list[KeptLogin]:
         """The browser's logins as the request came, the one that acts first."""
-        cookies, sent = self.cookies, self.request.cookies
+        cookies = self.cookies
+        sent = self.request.cookies
         others = decode_others(cookies.get_personal(sent, OTHERS_COOKIE))
         if (active := self._logged_in) is None:
             return others
@@ -243,7 +245,8 @@ class RequestContext:
         }
         if voter and template in _PAGES_WITH_LOGIN and self.site.settings.moves_logins:
             common["movable_login"] = encode_value(written(voter))
-        renderer, has_styles = self.site.renderer, template in _PAGES_WITH_STYLES
+        renderer = self.site.renderer
+        has_styles = template in _PAGES_WITH_STYLES
         has_styles &= not (self.prefers_page and template == "ballot.html")  # the login page's stay
         if has_styles:
             common["inline_styles"] = renderer.inline_styles
@@ -322,7 +325,8 @@ class RequestContext:
 
     def refuse_earlier_form(self) -> Response | None:
         """Answer a form that an earlier user of the browser has left behind; None for any other."""
-        shown, session = self.form.value("shown"), self.session
+        shown = self.form.value("shown")
+        session = self.session
         if "signature" in self.filled:
             return None
         if "code" in self.filled:

@@ -48,16 +48,19 @@ from quorate_web.server.settings import Settings
 
 LEFT_COOKIE = "left"
 """A cookie that scripts set to void all others: see rule 4."""
-ADDING_COOKIE, ADDING_S = "adding", 600
+ADDING_COOKIE = "adding"
+ADDING_S = 600
 """See rule 5. The booth reads and sets it too."""
 BOOTH_COOKIE = "booth"
 """Scripts keep the key to the booth's logins in it."""
 MAX_COOKIE_CHARS = 3000  # browsers keep 4096 bytes
 MAX_LOGINS = 4
 MAX_BALLOTS = 20  # as many as a sign-in hands out
-_ALL_COOKIE, _MAX_ALL_CHARS = "all-", 3900
+_ALL_COOKIE = "all-"
+_MAX_ALL_CHARS = 3900
 _DELETED = '""; expires=Thu, 01 Jan 1970 00:00:00 GMT; HttpOnly; Max-Age=0'
-OTHERS_COOKIE, STORAGE_COOKIE = "others", "storage"
+OTHERS_COOKIE = "others"
+STORAGE_COOKIE = "storage"
 _ENCODER = json.JSONEncoder(separators=(",", ":"))
 _STORAGE_KEY = re.compile(r"[A-Za-z0-9_-]{42}[AEIMQUYcgkosw048]")  # 32 bytes in base64url
 

@@ -74,7 +74,8 @@ class StaticFile:
             headers["Access-Control-Allow-Origin"] = "*"
         if f'"{self.version}"' in request.headers.get("if-none-match", ""):
             return Response(status_code=304, headers=headers)
-        body, accepted = self.content, _encodings(request.headers.get("accept-encoding", ""))
+        body = self.content
+        accepted = _encodings(request.headers.get("accept-encoding", ""))
         if "br" in accepted:
             body, headers["Content-Encoding"] = self._brotli, "br"
         elif "gzip" in accepted:

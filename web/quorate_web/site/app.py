@@ -80,7 +80,8 @@ def make_app(
 ) -> Starlette:
     """Return the application. `certificate_names` returns the host names of its certificate."""
     client.reads_as_officer = False
-    site_urls, queue = settings.urls, AdmissionQueue()
+    site_urls = settings.urls
+    queue = AdmissionQueue()
     plain = settings.certificate is None and not settings.behind_proxy
     app = Starlette(
         routes=_ROUTES,

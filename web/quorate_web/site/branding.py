@@ -111,7 +111,8 @@ def _show(app: Starlette, settings: Settings, logo: bytes = b"") -> None:
 async def follow_organisation(app: Starlette) -> None:
     """Keep the site of `app` in step with its `desk_folder`, from now until cancelled."""
     configured: Settings = app.state.site.settings
-    folder, applied = configured.desk_folder, None
+    folder = configured.desk_folder
+    applied = None
     while folder is not None:
         if (version := _version_of(folder / FILE_NAME)) != applied:
             applied = version

@@ -72,7 +72,8 @@ class Member:
 
     def is_ahead_of(self, snapshot: Snapshot) -> bool:
         """Return whether the nodes' answer shows a change that the snapshot lacks."""
-        mine, vote = self.mine, snapshot.vote
+        mine = self.mine
+        vote = snapshot.vote
         held = {proxy.card for proxy in snapshot.holds.get(mine.number, ())}
         return (
             mine.present != (mine.number in snapshot.meeting.present)
@@ -86,7 +87,9 @@ class Member:
 
     def standing(self, snapshot: Snapshot) -> Standing:
         """Return the member's standing. A vote that is newer than `mine` has no ballot yet."""
-        mine, vote, number = self.mine, snapshot.vote, self.mine.number
+        mine = self.mine
+        vote = snapshot.vote
+        number = self.mine.number
         present = number in snapshot.meeting.present
         names = (self._names.get(each.member, "") for each in snapshot.holds.get(number, ()))
         standing = Standing(
@@ -99,7 +102,8 @@ class Member:
         if vote is None or vote.state != VoteState.OPEN:
             return standing
         voted = {each.card for each in mine.ballots if each.voted and mine.vote == vote.name}
-        weight_of, marked = snapshot.weight_of, snapshot.meeting.on_paper
+        weight_of = snapshot.weight_of
+        marked = snapshot.meeting.on_paper
         own = number in snapshot.voters
         ballots = [Ballot(0, "", weight_of(number), 0 in voted, number in marked)] if own else []
         held = [

@@ -228,10 +228,12 @@ def _make_limiter(settings: Settings) -> WebConnectionLimiter:
 def open_listener(settings: Settings) -> socket.socket:
     """Return the listening socket. Raises LocalError, including TemporaryListenError."""
     host, port = settings.address
-    family, dual_stack = socket.AF_INET, False
+    family = socket.AF_INET
+    dual_stack = False
     with suppress(ValueError):  # it is a host name
         if isinstance(address := ip_address(host), IPv6Address):
-            family, dual_stack = socket.AF_INET6, address.is_unspecified
+            family = socket.AF_INET6
+            dual_stack = address.is_unspecified
     try:
         return socket.create_server(
             (host, port),

@@ -93,7 +93,8 @@ def admit(  # noqa: PLR0913 - a new member has that many properties
             member, is_new = corrections.admit(
                 client, letters, election, login, new=details if new else None
             )
-    outcome, shown = "DONE" if is_new else "UNCHANGED", member.display_name
+    outcome = "DONE" if is_new else "UNCHANGED"
+    shown = member.display_name
     console.print_result(
         {"election": election, "outcome": outcome, "voter": member.login_id},
         f"admitted: {shown} can vote in {election}"

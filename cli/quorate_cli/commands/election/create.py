@@ -229,13 +229,15 @@ def announce(  # noqa: PLR0913 - one argument per option
         return
     if sheet is not None:
         raise typer.BadParameter("--sheet needs the election's file, such as board.toml")
-    repeated, outcome = action_id(request_id_hex), "UNCHANGED"
+    repeated = action_id(request_id_hex)
+    outcome = "UNCHANGED"
     with settings.client() as client:
         found = draft_or_empty(client, name)
         seen = found.definition_hash or drafting.election_or_empty(client, name).definition_hash
         if not seen:
             raise rejected("DRAFT_NOT_FOUND", name)
-        letters, warnings = _codes_for(found, codes), [*found.warnings]
+        letters = _codes_for(found, codes)
+        warnings = [*found.warnings]
         if found.name:
             warnings += capacity_warnings(client, (codes or Path()).parent, definition_of(found))
             show_preview(settings, definition_of(found), warnings)
@@ -273,7 +275,8 @@ def _announce_file(
     yes: bool,
 ) -> None:
     """Announce a sealed election. Raises LocalError for the file of any other."""
-    file, written = setup.file, None
+    file = setup.file
+    written = None
     with suppress(LocalError):  # trustees may have accepted its definition, whatever it says now
         written = read_election_file(file)
     if written is not None and written.sealed is None:
@@ -331,7 +334,8 @@ def create(  # noqa: PLR0913 - an election has that many properties
 
     Example: quorate election create lunch --group students --choice pizza --choice soup --for 10m
     """
-    ends, repeated = end_time(end, duration, datetime.now(UTC)), request_id(request_id_hex)
+    ends = end_time(end, duration, datetime.now(UTC))
+    repeated = request_id(request_id_hex)
     by = load_optional_voter(settings, voter, key)
     if len(choice) == 1:
         console.print_note("note: there is one choice only; --choice may be repeated")
@@ -405,7 +409,8 @@ def _create_as_officer(
     client: Client, settings: Settings, wanted: WrittenElection, ends: datetime, *, yes: bool
 ) -> str:
     """Draft and announce the election. A repeated command resumes where it stopped."""
-    name, definition = wanted.name, wanted.definition
+    name = wanted.name
+    definition = wanted.definition
     done = progress_of(settings, client, wanted)
     if done.is_announced:
         return "CREATED"
@@ -434,7 +439,8 @@ def progress_of(settings: Settings, client: Client, wanted: WrittenElection) -> 
 def _await_result(
     client: Client, settings: Settings, document: dict[str, object], message: str
 ) -> None:
-    name, waiting = str(document["election"]), "waiting for the result..."
+    name = str(document["election"])
+    waiting = "waiting for the result..."
     if settings.json:
         console.print_note(waiting)
     else:
@@ -478,7 +484,8 @@ def creators(
 
     Example: quorate election creators --group board
     """
-    repeated, wanted = action_id(request_id_hex), group or []
+    repeated = action_id(request_id_hex)
+    wanted = group or []
     if bool(wanted) + everyone + officers > 1:
         raise typer.BadParameter("give one of --group, --everyone and --officers")
     with settings.client() as client, interrupt_hint(["election", "creators", *settings.flags()]):

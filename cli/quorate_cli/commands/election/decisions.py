@@ -120,7 +120,8 @@ def casting_vote(  # noqa: PLR0913 - an action's usual options
 
     Example: quorate election casting-vote agm no --question fee
     """
-    repeated, is_for = action_id(request_id_hex), vote is Vote.YES
+    repeated = action_id(request_id_hex)
+    is_for = vote is Vote.YES
     decision = "adopted" if is_for else "rejected"
     with settings.client() as client:
         motions = decisions.find_tied_motions(client, name, question_id)
@@ -214,7 +215,8 @@ def _announce(  # noqa: PLR0913 - a run-off, and where its codes go
     *,
     yes: bool,
 ) -> None:
-    name, definition = planned.name, planned.definition
+    name = planned.name
+    definition = planned.definition
     ends = format_iso(from_microseconds(definition.ends_us))
     if not (was_done := progress_of(settings, client, planned).is_announced):
         folder = Path() if codes is None else codes.path.parent

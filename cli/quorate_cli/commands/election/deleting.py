@@ -105,7 +105,8 @@ def retention(
 
     Example: quorate election retention 365d
     """
-    repeated, wanted = action_id(request_id_hex), _period(period)
+    repeated = action_id(request_id_hex)
+    wanted = _period(period)
     document: dict[str, object] = {}
     due: Sequence[Election] = ()
     with settings.client() as client:

@@ -35,7 +35,8 @@ def voters(settings: Settings, election: ElectionArgument, codes: CodesOption = 
         electorate = corrections.require_electorate(client, load_codes(codes), election)
         is_meeting = electorate.is_meeting and electorate.name == election
         voted = None if is_meeting else electorate.voted(election)
-        entries, missing = list(electorate.entries()), electorate.missing()
+        entries = list(electorate.entries())
+        missing = electorate.missing()
         has_paper = not electorate.is_meeting and client.get_election(election).HasField("paper")
         marked = {it.member for it in (client.list_paper_marks(election) if has_paper else ())}
     unit = weight_unit(electorate.codes) if any(it.weight > 1 for it in entries) else WeightUnit()

@@ -73,7 +73,8 @@ def announce_file(
     yes: bool,
 ) -> None:
     """Announce a sealed election, or finish what an earlier run began."""
-    file, passphrase = setup.file, ""
+    file = setup.file
+    passphrase = ""
     if sheet is not None and sheet.exists():
         raise LocalError(f"{sheet}: already exists; choose another name")
     relay_files(settings, file)
@@ -111,7 +112,8 @@ def announce_file(
 
 def _write_sheet(folder: Path, definition: Definition, sheet: Path, words: str) -> dict[str, str]:
     """Write the key's sheet. Return its path, and any passphrase that was drawn for it."""
-    file, printed = ElectionKey.at(folder, definition.election_id).read(), {"sheet": str(sheet)}
+    file = ElectionKey.at(folder, definition.election_id).read()
+    printed = {"sheet": str(sheet)}
     if not file.has_passphrase():
         file, used = with_passphrase(file, words)
         printed |= {} if words else {"passphrase": used}
@@ -129,8 +131,10 @@ def _print_announcement(  # noqa: PLR0913 - all that the command reports
     *,
     is_new: bool,
 ) -> None:
-    name, e = done.definition.title, format_fingerprint(done.definition.e)
-    outcome, is_signed = "DONE" if is_new else "UNCHANGED", done.stage != SealedStage.ANNOUNCED
+    name = done.definition.title
+    e = format_fingerprint(done.definition.e)
+    outcome = "DONE" if is_new else "UNCHANGED"
+    is_signed = done.stage != SealedStage.ANNOUNCED
     document = {"election": name, "outcome": outcome, "e": e, "stage": done.stage.name}
     ready = "do not send the letters until a majority of the nodes has signed it"
     if is_signed:
@@ -202,7 +206,8 @@ def open_(  # noqa: PLR0913 - one argument per option
     """
     with settings.client() as client:
         election, key = key_holder.find_held(client, Path(), name)
-        election, passphrase = key_holder.await_board(client, election), ""
+        election = key_holder.await_board(client, election)
+        passphrase = ""
         if is_new := election.stage in {SealedStage.OPENING, SealedStage.COUNTED}:
             require_resumed(election)
             confirm(f"Open the ballots of {name}, and publish the result?", yes=yes)

@@ -67,7 +67,8 @@ def extend(  # noqa: PLR0913 - two ways to say when
 
     Example: quorate election extend lunch --for 30m
     """
-    ends, repeated = end_time(end, duration, datetime.now(UTC)), request_id(request_id_hex)
+    ends = end_time(end, duration, datetime.now(UTC))
+    repeated = request_id(request_id_hex)
     by = load_optional_voter(settings, voter, key)
     with settings.client() as client:
         if repeated is None:

@@ -174,10 +174,13 @@ def freezes(settings: Settings) -> None:
     Example: quorate election freezes
     """
     with settings.client() as client:
-        found, waiting = client.list_freezes(), _unannounced_electorates(client)
-    rows, lines = list[dict[str, object]](), list[str]()
+        found = client.list_freezes()
+        waiting = _unannounced_electorates(client)
+    rows = list[dict[str, object]]()
+    lines = list[str]()
     for each in found:
-        since, hex_id = from_microseconds(each.since_us), each.election_id.hex()
+        since = from_microseconds(each.since_us)
+        hex_id = each.election_id.hex()
         rows.append(
             {
                 "id": hex_id,
@@ -235,9 +238,11 @@ def thaw(
     setup = setup_of(file, codes)
     if (draft := setup.draft() or setup.definition()) is None:
         raise LocalError(f"{setup.draft_file}: is missing; see `quorate election freezes`")
-    question, done = "Unfreeze the roll?", "the roll is unfrozen"
+    question = "Unfreeze the roll?"
+    done = "the roll is unfrozen"
     if (begun := setup.definition()) is not None and begun.codes:
-        question, done = "Drop this election's list of voters?", "its list of voters is dropped"
+        question = "Drop this election's list of voters?"
+        done = "its list of voters is dropped"
     confirm(f"{question} All trustees will have to make new keys.", yes=yes)
     with settings.client() as client, interrupt_hint(["log", *settings.flags()]):
         outcome = require_done(setups.thaw(client, setup))
@@ -284,7 +289,8 @@ def collect(settings: Settings, file: FileArgument) -> None:
     Example: quorate election collect board.toml
     """
     setup = SetupFolder(file)
-    is_new, definition = setups.collect(setup), setups.require_definition(setup)
+    is_new = setups.collect(setup)
+    definition = setups.require_definition(setup)
     document = {
         "election": definition.title,
         "outcome": "DONE" if is_new else "UNCHANGED",
@@ -355,7 +361,9 @@ def status(
             return
     step, missing, following = _setup_progress(setup)
     if setup.is_held and following != next_step("thaw", setup.file):
-        step, missing, following = "not announced yet", [], next_step("announce", setup.file)
+        step = "not announced yet"
+        missing = []
+        following = next_step("announce", setup.file)
     lines = [f"{name}: {_STAGE_TEXTS.get(step, step)}"]
     if step == _FROZEN and definition is not None and definition.codes:
         lines = [f"{name}: waits for the trustees to accept"]
@@ -434,10 +442,13 @@ def _show_announced(settings: Settings, name: str) -> None:
 def _rows(
     settings: Settings, name: str, election: SealedElection, now: datetime, listed: Election
 ) -> Iterator[tuple[str, str]]:
-    response, stage, d = election.response, election.stage, election.definition
+    response = election.response
+    stage = election.stage
+    d = election.definition
     yield "election", name
     yield "fingerprint", election.fingerprint
-    awaits_paper, added = listed.paper.awaited, listed.corrections.added
+    awaits_paper = listed.paper.awaited
+    added = listed.corrections.added
     yield (
         "state",
         "closed; waits for paper ballots"

@@ -55,7 +55,8 @@ class ElectionView:
     """The latest update of an election, with a running countdown."""
 
     def __init__(self, seen: WatchElectionResponse, unit: str = "") -> None:
-        self.election, self._unit = seen.election, unit
+        self.election = seen.election
+        self._unit = unit
         self._cluster_time = seen.cluster_time.ToDatetime(UTC)
         self._seen_at = time.monotonic()
 
@@ -85,7 +86,8 @@ class ElectionView:
         return lines
 
     def _details(self) -> list[str]:
-        election, details = self.election, list[str]()
+        election = self.election
+        details = list[str]()
         if election.annulled_because:
             return [f"reason: {election.annulled_because}"]
         if election.HasField("turnout"):
@@ -282,7 +284,8 @@ def watch(settings: Settings, name: NameArgument, *, officer: OfficerOption = Fa
 
     Example: quorate election watch lunch
     """
-    annulled, unit = False, None
+    annulled = False
+    unit = None
     with settings.client() as client, watch_screen() as screen:
         for seen in client.watch_election(name, as_officer=officer):
             if unit is None and seen.election.turnout.eligible_weight and not settings.json:

@@ -78,7 +78,8 @@ def trustees(  # noqa: PLR0913 - one argument per option
 
     Example: quorate election trustees board.toml --email Ada=ada@example.org --watch
     """
-    relay, mailer = TrusteeRelay(file), mailer_beside(file)
+    relay = TrusteeRelay(file)
+    mailer = mailer_beside(file)
     addresses = dict(map(_address, emails or ()))
     with settings.client() as client:
         if addresses or url or not relay.is_used:
@@ -153,7 +154,8 @@ def _document(relay: TrusteeRelay, progress: Progress, *, links: bool) -> dict[s
 
 
 def _lines(relay: TrusteeRelay, progress: Progress, *, links: bool) -> Iterator[str]:
-    contacts, file = progress.contacts, relay.setup.file
+    contacts = progress.contacts
+    file = relay.setup.file
     width = max(map(len, contacts.trustees), default=0)
     for name, contact in contacts.trustees.items():
         tasks = [_TASKS[turn.task] for turn in progress.turns if turn.trustee == name]

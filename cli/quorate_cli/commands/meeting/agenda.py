@@ -325,7 +325,8 @@ def _report(settings: Settings, client: Client, name: str, put: VoteResult, verb
     print_vote_warnings(client, meeting, put.warnings, put.name)
     vote = find_item(meeting, put.name)
     place = meeting.agenda.index(vote) + 1
-    number, noun = vote_numbers(meeting)[vote.name], "vote" if vote.draft.questions else "item"
+    number = vote_numbers(meeting)[vote.name]
+    noun = "vote" if vote.draft.questions else "item"
     console.print_result(
         {"meeting": name, "outcome": "DONE", "number": place, **vote_json(vote)},
         f"{verb}: {noun} {number} ({vote.name}{vote_traits(meeting, vote)}), {vote.draft.title}",

@@ -90,7 +90,8 @@ def open_(
     Example: quorate meeting open agm
     """
     with settings.client() as client, repeat_hint(settings, name):
-        folder, letters = officer_folder(codes), readable_codes(codes)
+        folder = officer_folder(codes)
+        letters = readable_codes(codes)
         opening = votes.open_vote(
             client, folder, name, vote_name(client, name, which), letters=letters, review=_review
         )

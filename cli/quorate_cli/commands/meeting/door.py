@@ -158,7 +158,8 @@ def attendance(
 
     Example: quorate meeting attendance agm
     """
-    folder, letters = officer_folder(codes), code_list(codes)
+    folder = officer_folder(codes)
+    letters = code_list(codes)
     with settings.client() as client:
         meeting, members = read_attendance(client, folder, letters, name, everybody=everybody)
     listed = [each for each in members if everybody or each.stays or each.proxies]

@@ -142,7 +142,8 @@ def hands(  # noqa: PLR0913 - one option for each kind of total
             gettext=for_members(codes),
             letters=readable_codes(codes),
         )
-        vote, outcome = entered.vote, "DONE" if entered.is_new else "UNCHANGED"
+        vote = entered.vote
+        outcome = "DONE" if entered.is_new else "UNCHANGED"
         line = f"{'entered' if entered.is_new else 'already entered'}: {vote.name}"
         line += f", in place of the annulled {entered.annulled}" * bool(entered.annulled)
         facts = {"meeting": name, "outcome": outcome, "annulled": entered.annulled or None}
@@ -161,7 +162,8 @@ def hands(  # noqa: PLR0913 - one option for each kind of total
 
 
 def _describe_weights(plan: HandsPlan, totals: Hands) -> str:
-    unit, entitled = WeightUnit(plan.meeting.terms.weight_unit), plan.presence.voting.weight
+    unit = WeightUnit(plan.meeting.terms.weight_unit)
+    entitled = plan.presence.voting.weight
     parts = (
         f"{quoted(choice)} {unit.format(total)} ({percentage(total, entitled)})"
         for choice, total in zip((*plan.question.choices, "blank"), totals.weights, strict=True)
@@ -238,7 +240,8 @@ def _place(plan: HandsPlan, choice: str, problem: str, more: dict[str, int]) -> 
 def _read_totals(
     plan: HandsPlan, scale: Scale, measure: str, pairs: Iterable[str]
 ) -> tuple[int, ...]:
-    choices, totals = plan.question.choices, dict[int, int]()
+    choices = plan.question.choices
+    totals = dict[int, int]()
     for pair in pairs:
         choice, _, text = pair.rpartition("=")
         at = _place(plan, choice, f"{quoted(pair)} is not CHOICE=N", {})

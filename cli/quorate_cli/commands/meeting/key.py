@@ -82,16 +82,15 @@ def key(  # noqa: PLR0913 - one argument per option
             _print_links(settings, name, secret.invite_tellers(client, folder, name, tellers, site))
             return
         if restore is not None:
-            terms, content = client.get_meeting(name).terms, prompts.read_key_backup(restore)
+            terms = client.get_meeting(name).terms
+            content = prompts.read_key_backup(restore)
             parse_backup(content)  # report a typo before asking for the passphrase
             secret.restore_key(folder, terms, content, words or _ask_passphrase())
         charter = secret.prepare(client, folder, name)
         terms = client.get_meeting(name).terms
         has_tellers = bool(secret.list_tellers(client, folder, terms))
-    trustees, is_here = (
-        [each.name for each in charter.trustees],
-        not secret.needs_key(folder, terms),
-    )
+    trustees = [each.name for each in charter.trustees]
+    is_here = not secret.needs_key(folder, terms)
     document: dict[str, object] = {
         "meeting": name,
         "outcome": "DONE",
@@ -109,7 +108,8 @@ def key(  # noqa: PLR0913 - one argument per option
         lines.append("Each teller must follow their link once more, and accept the meeting.")
     if copies:
         content, passphrase = secret.key_backup(folder, terms, words)
-        file, language = read_backup(content), Organisation.load(folder).for_officers.language
+        file = read_backup(content)
+        language = Organisation.load(folder).for_officers.language
         page = write_sheet(file, terms.title, is_meeting=True, language=language)
         for kind, path in copies.items():
             write_file(path, page if kind == "sheet" else content)

@@ -119,7 +119,8 @@ def show(settings: Settings, name: MeetingArgument) -> None:
 
 
 def _title(meeting: Meeting, vote: MeetingVote) -> str:
-    title, counted_by = truncate(vote.draft.title, _TITLE_WIDTH), describe_weighting(meeting, vote)
+    title = truncate(vote.draft.title, _TITLE_WIDTH)
+    counted_by = describe_weighting(meeting, vote)
     return f"{title} ({counted_by.lower()})" if counted_by else title
 
 

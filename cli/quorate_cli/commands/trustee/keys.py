@@ -299,7 +299,8 @@ def check(
     with unlocked_key(key, words_from, as_json=as_json) as (workdir, trustee):
         made = session.check(trustee, accepted)
         path = workdir.write_output(".checked.json", made.written)
-        count, helpers = len(accepted.accepts), trustee.definition().helpers
+        count = len(accepted.accepts)
+        helpers = trustee.definition().helpers
     lost = (
         f"If one is lost, {helpers} trustees together can rebuild it."
         if helpers

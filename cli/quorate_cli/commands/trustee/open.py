@@ -158,7 +158,8 @@ def _already_opened(workdir: Workdir, context: DecryptionContext) -> _OpenedLaye
 
 
 def _open(workdir: Workdir, context: DecryptionContext, layer_key: LayerKey) -> _OpenedLayer:
-    checked, layer = context.audited, layer_key.layer
+    checked = context.audited
+    layer = layer_key.layer
     count = sum(len(checked.layer_input(layer, weight)) for weight in checked.record.weights())
     with progress_bar("Opening the ballots", count) as progress:
         files = open_ballots(context, layer_key, progress)
@@ -198,7 +199,8 @@ def _opening_key(workdir: Workdir, context: DecryptionContext, shares: Sequence[
 
     Writes evidence if the lost key's owner deposited false shares.
     """
-    trustee, checked = context.session, context.audited
+    trustee = context.session
+    checked = context.audited
     loss = checked.loss(checked.turn)
     if not shares and (loss is None or loss.by != trustee.number):
         require_ready(context, trustee.number)
@@ -281,7 +283,8 @@ def give_share(  # noqa: PLR0913 - one argument per option
             trustee, checked, now_us(), [read(file, evidence.read) for file in known or ()]
         )
         loss = key_recovery.current_loss(checked)
-        owner, by = checked.name(loss.layer), checked.name(loss.by)
+        owner = checked.name(loss.layer)
+        by = checked.name(loss.by)
         confirm(f"Has {owner} told you personally that their key is lost?", yes=yes)
         path = workdir.write_output(".help.json", key_recovery.release_shares(context).written)
     console.print_result(

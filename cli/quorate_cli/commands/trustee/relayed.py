@@ -43,8 +43,10 @@ from quorate_record.trustees.files import (
 from quorate_record.trustees.relay import is_help_for
 from quorate_record.trustees.session import DEFINITION, accepted_definition
 
-DRAFT, DEFINITION_FILE = Path("relay.draft.json"), Path("relay.definition.json")
-ACCEPTS, RECORD = Path("relay.accepts.json"), Path("relay.qrecord")
+DRAFT = Path("relay.draft.json")
+DEFINITION_FILE = Path("relay.definition.json")
+ACCEPTS = Path("relay.accepts.json")
+RECORD = Path("relay.qrecord")
 _SETUP_ENDINGS = (".keys.json", ".accept.json", ".checked.json")
 _RECOVERY_ENDINGS = (".takes.json", ".help.json", ".here.json")
 
@@ -249,7 +251,8 @@ def _due_step(view: RelayView, options: _Options) -> Step:
 
 
 def _opening_step(view: RelayView, definition: Definition, options: _Options) -> Step:
-    checked, me = audited(definition, RECORD), view.number
+    checked = audited(definition, RECORD)
+    me = view.number
     if checked.is_over:
         return partial(keys.destroy, RECORD, yes=options.yes, as_json=options.as_json)
     if not 0 < checked.turn <= len(definition.trustees):

@@ -38,7 +38,8 @@ from quorate_record.trustees.session import (
     open_signing_log,
 )
 
-SECRET, SIGNED = ".secret", ".signed"
+SECRET = ".secret"
+SIGNED = ".signed"
 LINK_FILE = "trustee.link"
 MAX_TRIES = 3
 
@@ -229,7 +230,8 @@ def progress_bar(what: str, total: int | None) -> Generator[Callable[[], object]
 
     columns = (TextColumn("{task.description}"), BarColumn(), TimeRemainingColumn())
     with Progress(*columns, console=Console(stderr=True), transient=True) as progress:
-        task, done = progress.add_task(what, total=total), 0
+        task = progress.add_task(what, total=total)
+        done = 0
 
         def step() -> None:
             nonlocal done

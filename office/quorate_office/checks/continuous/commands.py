@@ -15,15 +15,19 @@ def _(text: str) -> str:
 Commands = Mapping[Kind, Sequence[tuple[str, str]]]
 """Each command follows its purpose. NODE in it stands for the trouble's node."""
 NODE = "{node}"
-_FIND, _START, _RENEW = _("Find the cause:"), _("Start what has stopped:"), _("Renew it:")
-_RESTART, _LOST = _("Stop Quorate with Ctrl-C, and run:"), _("If that server is lost for good:")
+_FIND = _("Find the cause:")
+_START = _("Start what has stopped:")
+_RENEW = _("Renew it:")
+_RESTART = _("Stop Quorate with Ctrl-C, and run:")
+_LOST = _("If that server is lost for good:")
 _NODES = (Kind.NO_VOTING, Kind.NODE_DOWN, Kind.NODE_NOT_READY)
 _CLOCKS = (Kind.CLOCK_LEAP, Kind.CLOCK_AHEAD)
 _BACKUPS = (Kind.BACKUPS, Kind.NO_BACKUP)
 _SITE = (Kind.SITE_DOWN, Kind.SITE_CERTIFICATE)
 _DISKS = (Kind.DESK_DISK, Kind.NODE_DISK, Kind.BACKUP_DISK)
 _CERTIFICATES = (Kind.CA_CERTIFICATE, Kind.NODE_CERTIFICATE, Kind.DESK_CERTIFICATE)
-_STOPPED, _OFF_SITE = (*_NODES, *_BACKUPS, Kind.SITE_DOWN), (Kind.OFF_SITE,)
+_STOPPED = (*_NODES, *_BACKUPS, Kind.SITE_DOWN)
+_OFF_SITE = (Kind.OFF_SITE,)
 
 
 def commands_for(installation: str, program: str = "quorate", cluster: Path = Path()) -> Commands:

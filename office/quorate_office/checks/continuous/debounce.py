@@ -23,7 +23,8 @@ _LOOKS_TO_BEGIN = {
     Kind.OFF_SITE: 10,
     Kind.NO_BACKUP: 91,  # an operator may still be setting them up
 }
-_ALONG, _OVERDUE = 1 / 3, 1.25
+_ALONG = 1 / 3
+_OVERDUE = 1.25
 
 
 class Sighting(NamedTuple):

@@ -67,7 +67,8 @@ def site_validity(site: str) -> Validity | None:
 def call_heartbeat(url: str, timeout_s: float = TIMEOUT_S) -> None:
     """Send a GET. It follows no redirect and reads no body. Raises LocalError, without the path."""
     parts = urlsplit(url)
-    host, connection = parts.hostname or "", connection_to(url, timeout_s)
+    host = parts.hostname or ""
+    connection = connection_to(url, timeout_s)
     target = f"{parts.path or '/'}?{parts.query}".removesuffix("?")
     try:
         with deadline(connection, timeout_s):

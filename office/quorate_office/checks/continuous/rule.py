@@ -16,7 +16,8 @@ from quorate_office.checks.continuous.clocks import ClockAhead, clock_waits
 from quorate_office.checks.continuous.disk_space import FULL_DISK_BYTES, is_low
 from quorate_proto.v1.cluster_pb2 import DiskSpace, NodeStatus
 
-CERTIFICATE_WARNING, CERTIFICATE_ALARM = timedelta(days=30), timedelta(days=3)
+CERTIFICATE_WARNING = timedelta(days=30)
+CERTIFICATE_ALARM = timedelta(days=3)
 """Automatic renewal begins earlier, so a certificate that gets this far was not renewed."""
 SITE_LIFETIME_LEFT = 1 / 6
 """A site's certificate is short-lived, and its proxy renews it with a third of its life left."""
@@ -154,7 +155,8 @@ def _of_nodes(facts: Facts) -> Iterator[Trouble]:
         yield Trouble(Key(Kind.NO_VOTING))
     for node in facts.nodes or ():
         if not node.reachable:
-            key, is_full = Key(Kind.NODE_DOWN, node.name), node.disk.free_bytes < FULL_DISK_BYTES
+            key = Key(Kind.NODE_DOWN, node.name)
+            is_full = node.disk.free_bytes < FULL_DISK_BYTES
             yield Trouble(key, not facts.has_majority, has_full_disk=is_full and is_low(node.disk))
         elif facts.has_majority and not node.ready and not node.learner:
             key = Key(Kind.NODE_NOT_READY, node.name)

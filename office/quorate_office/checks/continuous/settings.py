@@ -79,7 +79,8 @@ def alerts_change(to: str | None, heartbeat: str | None) -> Callable[[Path], Non
 
     def save(folder: Path) -> None:
         with Store(folder) as store, store.transaction():
-            documents, former = Documents(store, MAIL_PASSWORD), AlertSettings()
+            documents = Documents(store, MAIL_PASSWORD)
+            former = AlertSettings()
             with suppress(ValidationError):
                 former = _CODEC.validate_json(documents.get(ALERTS) or b"{}")
             new = AlertSettings(

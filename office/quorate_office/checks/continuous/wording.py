@@ -185,7 +185,8 @@ def notices(
     commands: Commands | None = None,
 ) -> list[Notice]:
     """Return the notices for some troubles, the most urgent first."""
-    gettext, found = translations(language).gettext, list[Notice]()
+    gettext = translations(language).gettext
+    found = list[Notice]()
     ordered = sorted(troubles, key=lambda each: _order(each.key))
     for words, related in groupby(ordered, lambda each: _KINDS[each.key.kind][0]):
         group = list(related)

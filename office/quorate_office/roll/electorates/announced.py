@@ -108,13 +108,17 @@ class Electorate:
         weights = None
         if election.sealed:
             sealed = client.get_sealed_election(name, e=election.sealed).definition
-            kind, sees = sealed.codes, sealed.officers_see_voters
+            kind = sealed.codes
+            sees = sealed.officers_see_voters
             by_heads = not needs_weights(sealed.questions)
             weights = {each.weight for each in sealed.classes}
         else:
             plain = client.get_election_details(name).definition
-            kind, sees, by_heads = plain.codes or LASTING_CODES, plain.officers_see_voters, False
-        groups, is_sealed = tuple(election.groups), bool(election.sealed)
+            kind = plain.codes or LASTING_CODES
+            sees = plain.officers_see_voters
+            by_heads = False
+        groups = tuple(election.groups)
+        is_sealed = bool(election.sealed)
         return cls(
             client=client,
             codes=codes,
@@ -180,7 +184,8 @@ class Electorate:
 
         The code is empty for own keys, and for a lasting code that the list lacks.
         """
-        secret, found = self._secret(), list[Letter]()
+        secret = self._secret()
+        found = list[Letter]()
         cluster = b"" if self.kind == ELECTION_CODES else self.client.get_roll_head().cluster
         for entry in self.entries(only):
             if not entry.salt:  # erased
@@ -193,7 +198,8 @@ class Electorate:
                 code = current_code(secret or self._require_secret(), entry)
             else:
                 code = letter.code if _is_code_of(entry, letter, cluster) else ""
-            salt, weight = entry.salt.hex(), entry.weight or 1
+            salt = entry.salt.hex()
+            weight = entry.weight or 1
             found.append(letter._replace(number=entry.number, weight=weight, code=code, salt=salt))
         return found
 
@@ -247,7 +253,8 @@ class Electorate:
 
     def check_admission(self, voter: Voter) -> None:
         """Raise LocalError unless a voter with this group and weight can get an entry."""
-        name, weight = voter.display_name or voter.name, self.rules.weight_of(voter)
+        name = voter.display_name or voter.name
+        weight = self.rules.weight_of(voter)
         if voter.group not in self.rules.groups:
             groups = ", ".join(self.rules.groups)
             raise local_error(
@@ -300,7 +307,8 @@ class Electorate:
         """
         self._require_secret()
         append_secret(self.codes, self.id)
-        secret, cluster = self._require_secret(), self.client.get_roll_head().cluster
+        secret = self._require_secret()
+        cluster = self.client.get_roll_head().cluster
         voted = (not self.is_meeting and self.voted()) or ()
         for guest in self.guests():
             self._next_code(guest, secret, cluster)
@@ -352,7 +360,8 @@ class Electorate:
         while new:
             result = self._add(new)
             added += [each.voter.name for each in new[: result.done]]
-            new, refused = new[result.done :], result.refused
+            new = new[result.done :]
+            refused = result.refused
             waiting += [refused.name] if refused else [each.voter.name for each in new]
             new = [each for each in new if refused and each.voter.name != refused.name]
         if not waiting:
@@ -398,7 +407,8 @@ class Electorate:
         return require_secret(self.codes, self.id, self.name)
 
     def _candidate(self, voter: Voter) -> Candidate:
-        letter, cluster = self.codes.get(voter.name), self.client.get_roll_head().cluster
+        letter = self.codes.get(voter.name)
+        cluster = self.client.get_roll_head().cluster
         return Candidate.of(voter, letter, code_state(voter, letter, cluster))
 
     def _on_roll(self, logins: Collection[str]) -> list[Candidate]:
@@ -421,7 +431,8 @@ class Electorate:
         return self._rekey(entry, public_keys(entry.name, code, cluster), code)
 
     def _rekey(self, entry: Voter, keys: tuple[bytes, bytes], code: str) -> Replaced:
-        version, lookup = entry.key_pairs + 1, derive_lookup(code) if code else b""
+        version = entry.key_pairs + 1
+        lookup = derive_lookup(code) if code else b""
         details = VoterDetails(number=entry.number, code_lookup=lookup, key_pairs=version)
         change = RollChange(Reissue(entry.number, version, *keys), entry.name)
         cards = self._card_renewals(entry.number, code) if self.is_meeting and code else []
@@ -441,7 +452,8 @@ class Electorate:
                 act = parse_change(to_json(written))
                 if isinstance(act, Reissue) and act.number in versions:
                     versions[act.number] = act.version
-        cluster, changes = self.client.get_roll_head().cluster, list[EntryChange]()
+        cluster = self.client.get_roll_head().cluster
+        changes = list[EntryChange]()
         for card, version in versions.items():
             card_code = derive_card_code(code, card)
             keys = VoterKey.from_code(card_name(card), card_code, cluster)

@@ -49,8 +49,11 @@ def read_link(site: str, name: str, read_token: bytes) -> str:
 
 def _format(header: Sequence[str], rows: Iterable[Sequence[str]], unit: WeightUnit) -> bytes:
     """Return a CSV file. Its last column is `share`, if the weights stand for shares."""
-    content, table, at = io.StringIO(), [[*row] for row in rows], header.index("weight")
+    content = io.StringIO()
+    table = [[*row] for row in rows]
+    at = header.index("weight")
     if unit and any(row[at] != "1" for row in table):  # in a vote by heads, all are 1
-        header, table = [*header, "share"], [[*row, unit.format(int(row[at]))] for row in table]
+        header = [*header, "share"]
+        table = [[*row, unit.format(int(row[at]))] for row in table]
     csv.writer(content).writerows([header, *map(escape_formulas, table)])
     return content.getvalue().encode("utf-8-sig")  # Excel looks for the byte order mark

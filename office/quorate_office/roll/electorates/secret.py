@@ -21,7 +21,8 @@ from quorate_proto.signing.encoding import tag, u64
 from quorate_proto.v1.roll_pb2 import Voter
 
 SECRET_BYTES = 32
-_CODE, _READ_TOKEN = tag("election-code"), tag("election-read-token")
+_CODE = tag("election-code")
+_READ_TOKEN = tag("election-read-token")
 
 
 def make_secret(codes: CodeList, electorate_id: bytes, *, draft: str = "") -> bytes:

@@ -150,7 +150,8 @@ def replace_lasting(
     This is the part of `replacing_codes` for codes that are lost or old, and not misdirected. One
     that was replaced since `voters` were read stays. `plan` has details that the list may lack.
     """
-    done, logins = Renewals(), {each.name for each in voters}
+    done = Renewals()
+    logins = {each.name for each in voters}
     done.lasting = RollUpdater(client, codes).replace_after(plan or Plan(), voters)
     if done.lasting.outcome != PutRollBatchOutcome.DONE:
         problem = message_of(refusal(done.lasting))

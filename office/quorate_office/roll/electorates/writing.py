@@ -93,7 +93,9 @@ class Rules:
         numbers = [each.voter.number for each in candidates] if self.is_meeting else []
         numbered = zip(numbers or _draw_numbers(len(candidates)), candidates, strict=True)
         for number, (voter, lasting_code, has_own_keys) in sorted(numbered, key=lambda it: it[0]):
-            salt, kind, code = token_bytes(SALT_BYTES), MEMBER, lasting_code
+            salt = token_bytes(SALT_BYTES)
+            kind = MEMBER
+            code = lasting_code
             if self.kind == ELECTION_CODES and not has_own_keys:
                 code = derive_code(secret, salt, 1)
                 keys = public_keys(voter.name, code, cluster)

@@ -48,7 +48,8 @@ class ColumnScale(NamedTuple):
             pairs = [stored[line] for line in lines if line in stored]
             return 2 * sum(old == new for old, new in pairs) > len(pairs)
 
-        own, is_same = self.scale, repeats(stored)
+        own = self.scale
+        is_same = repeats(stored)
         if own.unit != former.unit or (has_everybody and not is_same):
             return own._replace(mark=own.mark or former.mark), []
         mark = (own.mark if is_same else "") or former.mark or own.mark
@@ -84,7 +85,9 @@ class Weights:
         is_export: bool = False,
         are_whole: bool = False,
     ) -> None:
-        self._rows, self._places, self._decimal_mark = rows, places, decimal_mark
+        self._rows = rows
+        self._places = places
+        self._decimal_mark = decimal_mark
         self._meaning, self._find_scale, self._doubts = meaning, find_scale, dict[int, Finding]()
         self.unit, self._are_shares = (
             unit,
@@ -126,7 +129,8 @@ class Weights:
         weights = [self.of(row, findings) for row in rows]
         if len(rows) == 1 or not all(weights):
             return weights[0]
-        total, lines = as_message(sum(weights), self.unit), ", ".join(str(it.line) for it in rows)
+        total = as_message(sum(weights), self.unit)
+        lines = ", ".join(str(it.line) for it in rows)
         if sum(weights) > MAX_WEIGHT:
             findings.append(Finding(rows[0].line, message_of(too_large(total, self.unit))))
             return 0

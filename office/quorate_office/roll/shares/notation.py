@@ -10,7 +10,8 @@ from quorate_counting.formats.table import fold, plain_digits
 MAX_CHARS = 60
 PARTS_OF_A_WHOLE = 100
 """From this denominator on, fractions are parts of one property, so none is above 1."""
-_CELL_DIGITS, _MAX_CELL_DENOMINATOR = 14, 1_000_000
+_CELL_DIGITS = 14
+_MAX_CELL_DENOMINATOR = 1_000_000
 _SIGNS = {"%": 100, "\N{PER MILLE SIGN}": 1000}
 _SPACE = re.compile("(?<=[0-9])[ '\N{RIGHT SINGLE QUOTATION MARK}](?=[0-9]{3}(?![0-9]))")
 _BEFORE_SMALL_FRACTION = re.compile("(?<=[0-9])(?=[¼-¾⅐-⅞¹²³⁴-⁹])")  # or `1½` would fold to 11/2
@@ -80,10 +81,12 @@ def _read_cell(cell: NumberCell) -> Written | None:
     """Return a number cell. One that uses all its digits, as a third does, is that fraction."""
     if (written := _read(cell, ".")) is None:
         return None
-    value, denominator = written.value, 0
+    value = written.value
+    denominator = 0
     near = value.limit_denominator(_MAX_CELL_DENOMINATOR)
     if near != value and abs(near - value) * 10**_CELL_DIGITS < value:
-        value, denominator = near, near.denominator
+        value = near
+        denominator = near.denominator
     sign = _SIGNS["%"] if isinstance(cell, PercentCell) else 1
     return Written(value * sign, written.decimals, denominator, sign, is_cell=True)
 

@@ -52,7 +52,8 @@ class Scale(NamedTuple):
     @property
     def likely_whole(self) -> int:
         """The 1, 100 or 1000 that the shares nearly add up to, or 0."""
-        total, largest = self.total * self.unit.value, self.largest * self.unit.value
+        total = self.total * self.unit.value
+        largest = self.largest * self.unit.value
         if self.unit and 0 < 2 * total < 3:  # noqa: PLR2004
             return 1
         # Many members with a vote or two each are no percentages.
@@ -126,7 +127,8 @@ class ShareColumn:
 
     def scale(self, unit: WeightUnit) -> Scale:
         """Return the mark and the whole that the column shows, as it is read in a unit."""
-        known, mark = self._scale_in(unit), self._mark
+        known = self._scale_in(unit)
+        mark = self._mark
         if not mark and self._is_all_ambiguous and unit.text.startswith("0.00"):
             mark = "," if "," in next(iter(self._cells), "") else "."
         if "/" not in unit.text:
@@ -180,7 +182,8 @@ class ShareColumn:
 
         `meaning` answers rule 5: 0 takes the share as a first import would, and 1 the other way.
         """
-        shown, written = excerpt(cell), self._written(cell, unit)
+        shown = excerpt(cell)
+        written = self._written(cell, unit)
         if written is None and self._cells[cell]:
             for_lists = ", or import with --decimal-mark" * (len(self._cells) > 1)
             raise local_error(
@@ -236,7 +239,8 @@ class ShareColumn:
 
     def _decimal_meanings(self, it: Written, scale: Scale) -> list[Fraction]:
         """Like `_fraction_meanings`, for a decimal unit or whole weights."""
-        own, whole = self._own_whole, scale.whole or scale.likely_whole
+        own = self._own_whole
+        whole = scale.whole or scale.likely_whole
         if it.is_part and own:
             if scale.whole or not scale.total or whole in {1, own}:
                 return [it.exact * (whole or own)]
@@ -347,11 +351,13 @@ def read_share(text: str, scale: Scale, *, page_mark: str = "", is_total: bool =
 
 def _typed_mark(text: str, scale: Scale, page_mark: str, most: int) -> str:
     """Return the mark with which to read a typed `1,250`, or "" to leave that to rule 2."""
-    found, unit = read_written(text), scale.unit
+    found = read_written(text)
+    unit = scale.unit
     if len(set(found.values())) <= 1:
         return ""
     own, other = sorted(found, key=lambda mark: found[mark].value)  # `own` gives it decimals
-    marks, is_possible = {scale.mark, page_mark} - {""}, found[other].value <= most * unit.value
+    marks = {scale.mark, page_mark} - {""}
+    is_possible = found[other].value <= most * unit.value
     if unit.text.startswith("0.00") and (marks != {other} or not is_possible):
         return own
     if own in marks and not is_possible:

@@ -68,7 +68,8 @@ class Connection:
 
     def __init__(self, folder: Path) -> None:
         self.folder = folder
-        self.state, self._failed_at = State.CURRENT, 0.0
+        self.state = State.CURRENT
+        self._failed_at = 0.0
         self.cluster_id = ""
         self.head: Head | None = None
         self.diverged: Head | None = None
@@ -118,7 +119,10 @@ class Connection:
 
     def reset(self) -> None:
         """Forget what was seen, since the folder has another key now."""
-        self.state, self.head, self._failed_at, self._loaded_at = State.CURRENT, None, 0.0, 0.0
+        self.state = State.CURRENT
+        self.head = None
+        self._failed_at = 0.0
+        self._loaded_at = 0.0
 
     def _fail(self, state: State) -> None:
         self.state, self._failed_at = state, time.monotonic()
@@ -126,9 +130,12 @@ class Connection:
     def _current(self) -> Profile:
         """Return the profile, which is read again after _RELOAD_S."""
         with self._lock:
-            now, loader = time.monotonic(), self.followed or chosen_cluster()
+            now = time.monotonic()
+            loader = self.followed or chosen_cluster()
             if not self.profile or loader != self._loaded_by or now >= self._loaded_at + _RELOAD_S:
-                self.profile, self._loaded_by, self._loaded_at = self._load(loader), loader, now
+                self.profile = self._load(loader)
+                self._loaded_by = loader
+                self._loaded_at = now
             return self.profile
 
     def _load(self, loader: Loader | Path | None) -> Profile:

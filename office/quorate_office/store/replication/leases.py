@@ -39,9 +39,11 @@ class Lease:
 class _Held(Lease):
     def __init__(self, connection: Connection, name: str, duration_s: float) -> None:
         super().__init__()
-        self.connection, self.name = connection, name
+        self.connection = connection
+        self.name = name
         self.holder = mark_of(connection.folder) + os.urandom(_SERIAL_BYTES)
-        self.released, self._duration_s = Event(), duration_s
+        self.released = Event()
+        self._duration_s = duration_s
 
     def take(self) -> bool:
         if self._put(self.holder, self._duration_s):
@@ -92,7 +94,8 @@ def holding(
     connection: Connection, name: str, timeout_s: float, duration_s: float
 ) -> Generator[Lease | None]:
     """Take a lease, renew it, and release it. Yields None if another desk has it."""
-    held, deadline = _Held(connection, name, duration_s), time.monotonic() + timeout_s
+    held = _Held(connection, name, duration_s)
+    deadline = time.monotonic() + timeout_s
     while not held.take():
         if time.monotonic() >= deadline:
             yield None

@@ -28,10 +28,13 @@ from quorate_proto.store_limits import RECORD_ID_BYTES
 MAX_KEY_FILE_BYTES = 16 << 10
 HASH_BYTES = 16
 DIGEST_MODULUS = 1 << (8 * HASH_BYTES)
-_FORMAT, _FORMAT_FIELD = 1, "quorate_office_key"
-_KEY_BYTES, _NONCE_BYTES = 32, 12
+_FORMAT = 1
+_FORMAT_FIELD = "quorate_office_key"
+_KEY_BYTES = 32
+_NONCE_BYTES = 12
 _PREFIX = struct.Struct(">Iq")  # the content's length, and the row's position in its table
-_MIN_PADDED_BYTES, _MAX_PADDING_BYTES = 256, 16 << 10
+_MIN_PADDED_BYTES = 256
+_MAX_PADDING_BYTES = 16 << 10
 _HEAD_ID = b"head"
 
 Position = tuple[str, int]
@@ -86,7 +89,8 @@ class OfficeKey:
     """The key of one office. `cluster` is the folder that its file names, or empty."""
 
     def __init__(self, secret: bytes, cluster: str = "") -> None:
-        self._secret, self.cluster = secret, cluster
+        self._secret = secret
+        self.cluster = cluster
         self._ids, self._hashes = self.derive("ids"), self.derive("hashes")
         self._cipher = AESGCM(self.derive("records"))
 
@@ -142,7 +146,8 @@ class OfficeKey:
     def open_head(self, value: bytes) -> Head | None:
         """Return a head, or None if it is not this office's."""
         with suppress(InvalidTag, ValueError):
-            nonce, encrypted = value[:_NONCE_BYTES], value[_NONCE_BYTES:]
+            nonce = value[:_NONCE_BYTES]
+            encrypted = value[_NONCE_BYTES:]
             return Head.read(self._cipher.decrypt(nonce, encrypted, _HEAD_ID))
         return None
 

@@ -39,7 +39,8 @@ class Footprint:
 
     def touches(self, records: Iterable[StoreRecord]) -> bool:
         """Return whether it has one of these records."""
-        ids, own = {each.id for each in records}, bytes(self.ids)
+        ids = {each.id for each in records}
+        own = bytes(self.ids)
         return any(
             own[at : at + RECORD_ID_BYTES] in ids for at in range(0, len(own), RECORD_ID_BYTES)
         )
@@ -66,7 +67,10 @@ class Incoming:
         digest: int,
         unsent: Footprint | None = None,
     ) -> None:
-        self._database, self._key, self._digest, self._unsent = database, key, digest, unsent
+        self._database = database
+        self._key = key
+        self._digest = digest
+        self._unsent = unsent
         self._seen = Footprint()
         self._documents = dict[tuple[str, str], Received]()
         database.execute("PRAGMA defer_foreign_keys = ON")  # a parent may come after its rows
@@ -88,10 +92,13 @@ class Incoming:
         if self._unsent is not None and self._unsent.touches(records):
             raise errors.conflict()
         known = _indexed(self._database, [each.id for each in records])
-        deleted, written = defaultdict[str, list[Row]](list), defaultdict[str, list[Row]](list)
-        gone, index = list[tuple[bytes]](), list[tuple[bytes, bytes, bytes]]()
+        deleted = defaultdict[str, list[Row]](list)
+        written = defaultdict[str, list[Row]](list)
+        gone = list[tuple[bytes]]()
+        index = list[tuple[bytes, bytes, bytes]]()
         for record in records:
-            record_id, value = record.id, record.value
+            record_id = record.id
+            value = record.value
             if before := known.pop(record_id, None):
                 self._digest -= int.from_bytes(before[1])
             if value:
@@ -162,8 +169,10 @@ class Outgoing:
     """
 
     def __init__(self, database: sqlite3.Connection, key: OfficeKey) -> None:
-        self._database, self._key = database, key
-        self.footprint, self.added = Footprint(), 0
+        self._database = database
+        self._key = key
+        self.footprint = Footprint()
+        self.added = 0
 
     def serialize(self) -> Iterator[bytes]:
         """Yield the pieces of one `StoreChanges`, and update the index. Raises LocalError."""
@@ -181,8 +190,10 @@ class Outgoing:
     ) -> list[StoreRecord]:
         keys = [each.encode(key) for each, key, *_ in page]
         ids = list(map(self._key.record_id, keys))
-        known, records = _indexed(self._database, ids), list[StoreRecord]()
-        gone, index = list[tuple[bytes]](), list[tuple[bytes, bytes, bytes]]()
+        known = _indexed(self._database, ids)
+        records = list[StoreRecord]()
+        gone = list[tuple[bytes]]()
+        index = list[tuple[bytes, bytes, bytes]]()
         for (each, _, position, row), key, record_id in zip(page, keys, ids, strict=True):
             content = b"" if row is None else content_of(each, row)
             before = known[record_id][1] if record_id in known else b""
@@ -191,10 +202,8 @@ class Outgoing:
                 continue
             value = content and self._key.seal(record_id, content, position)
             if len(value) > MAX_RECORD_BYTES:
-                what, most = (
-                    row[0] if row and each.table.files else each.table.name,
-                    MAX_RECORD_BYTES >> 20,
-                )
+                what = row[0] if row and each.table.files else each.table.name
+                most = MAX_RECORD_BYTES >> 20
                 problem = f"{what}: is too large for a shared folder, which takes {most} MiB"
                 raise local_error(problem, code="store-record-size")
             records.append(StoreRecord(id=record_id, value=value))

@@ -65,7 +65,9 @@ class Replica:
     def __init__(
         self, database: sqlite3.Connection, key: OfficeKey, connection: Connection
     ) -> None:
-        self._database, self.key, self.connection = database, key, connection
+        self._database = database
+        self.key = key
+        self.connection = connection
 
     @property
     def head(self) -> Head | None:
@@ -104,7 +106,8 @@ class Replica:
 
     def choose(self, *, own: bool) -> None:
         """Replace the cluster's store by this copy, or the reverse, and put it into service."""
-        page, former = self._read(0), self.head
+        page = self._read(0)
+        former = self.head
         theirs = self.key.open_head(page.head) or Head(page.cluster_id, page.revision)
         passed = [former] if former else []
         if own:
@@ -130,7 +133,8 @@ class Replica:
 
     def read_rows(self, table: Table) -> list[rows.Row]:
         """Return a table's rows as the cluster has them, unverified. The copy stays as it is."""
-        found, after = dict[bytes, rows.Row](), 0
+        found = dict[bytes, rows.Row]()
+        after = 0
         while True:
             page = self._read(after)
             for record in page.records:
@@ -143,7 +147,8 @@ class Replica:
 
     def _follow(self, page: pb.ReadRecordsResponse) -> None:
         """Apply rules 3 and 4 to the first page of the changes since the copy's head."""
-        own, theirs = self.head, self._head_of(page)
+        own = self.head
+        theirs = self._head_of(page)
         try:
             if own is None:
                 self._begin(page, theirs)
@@ -160,7 +165,8 @@ class Replica:
                     raise MismatchError  # noqa: TRY301
                 self._replace_copy(self._read(0), theirs)
         except MismatchError:
-            self.connection.state, self.connection.diverged = State.DIVERGED, own
+            self.connection.state = State.DIVERGED
+            self.connection.diverged = own
             raise errors.diverged(self.connection.folder) from None
 
     def _begin(self, page: pb.ReadRecordsResponse, theirs: Head) -> None:
@@ -239,7 +245,8 @@ class Replica:
 
     def _upload(self, first: bytes, pieces: Iterable[bytes]) -> pb.CommitRecordsRequest:
         """Upload all but the end of a commit's changes, and return its request."""
-        request, left = pb.CommitRecordsRequest(request_id=os.urandom(_REQUEST_ID_BYTES)), b""
+        request = pb.CommitRecordsRequest(request_id=os.urandom(_REQUEST_ID_BYTES))
+        left = b""
         for piece in chain([first], pieces):
             left += piece
             while len(left) > MAX_PART_BYTES:

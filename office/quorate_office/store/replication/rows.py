@@ -93,7 +93,8 @@ def start_log(database: sqlite3.Connection) -> None:
 def log_all(database: sqlite3.Connection) -> None:
     """Note every row as changed."""
     for name, each in replicated().items():
-        columns, key = ", ".join(_KEY_COLUMNS[: len(each.key_at)]), ", ".join(each.table.key)
+        columns = ", ".join(_KEY_COLUMNS[: len(each.key_at)])
+        key = ", ".join(each.table.key)
         rows = f"SELECT '{name}', {key} FROM {name} WHERE {each.own(name)}"
         database.execute(f"INSERT INTO changed (name, {columns}) {rows}")
 
@@ -135,11 +136,13 @@ def all_rows(database: sqlite3.Connection) -> Iterator[tuple[Replicated, Row]]:
 
 def put(database: sqlite3.Connection, each: Replicated, rows: Sequence[Row]) -> None:
     """Add or replace rows, each of which ends with its row id."""
-    name, columns = each.table.name, list(each.columns)
+    name = each.table.name
+    columns = list(each.columns)
     values = [f"?{at}" for at in range(1, len(columns) + 1)]
     if each.table == CODES:
         database.execute("INSERT OR IGNORE INTO code_lists (list) VALUES (?)", (OWN_LIST,))
-        columns, values = [*columns, "revision"], [*values, _NEXT_REVISION]
+        columns = [*columns, "revision"]
+        values = [*values, _NEXT_REVISION]
     changed = [it for it in columns if it not in each.table.key]
     update = f"UPDATE SET {', '.join(f'{it} = excluded.{it}' for it in changed)}"
     if "INTEGER PRIMARY KEY" in each.table.sql or "rowid" in columns:

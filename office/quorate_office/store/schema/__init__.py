@@ -39,7 +39,8 @@ TABLES = (
 
 def create_tables(database: sqlite3.Connection) -> None:
     """Create every table that is missing, as the newest version has it."""
-    statement, found = "", {name for (name,) in database.execute("SELECT name FROM sqlite_master")}
+    statement = ""
+    found = {name for (name,) in database.execute("SELECT name FROM sqlite_master")}
     missing = (table.sql for table in TABLES if table.name not in found)
     for line in "\n".join(missing).splitlines(keepends=True):
         if sqlite3.complete_statement(statement := statement + line):

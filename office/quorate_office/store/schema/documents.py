@@ -17,7 +17,8 @@ def _documents(name: str, holds: Holds, *files: str, is_carried: bool = False) -
 SETTINGS = _documents(
     "settings", Holds.PLAIN, SETTINGS_FILE, "organisation-logo.*", is_carried=True
 )
-ALERTS, ALERTS_SENT = "alerts.json", "alerts-sent.json"
+ALERTS = "alerts.json"
+ALERTS_SENT = "alerts-sent.json"
 SIGN_IN = "sign-in.json"
 MAIL_PASSWORD = _documents(
     "mail_password", Holds.SECRET, "mail-password", ALERTS, ALERTS_SENT, SIGN_IN

@@ -13,7 +13,8 @@ from quorate_client.files.io import read_file
 from quorate_office.store.schema.table import Holds, Table
 from quorate_proto.signing.folding import fold
 
-RELEASED_QUEUE, RELEASED_RUNS = "mail/queue.sqlite", "mail/running.json"
+RELEASED_QUEUE = "mail/queue.sqlite"
+RELEASED_RUNS = "mail/running.json"
 DELIVERY_COLUMNS = "voter, name, address, code_hash, token, state, reply, attempts, changed"
 NOTE_RUN = "REPLACE INTO mail_runs (election, kind) VALUES (?, ?)"
 _COUNT = """
@@ -255,11 +256,14 @@ def _reading(path: Path) -> Generator[sqlite3.Connection]:
     """Open a database with its write-ahead log, but create and change no file."""
     log, index = (path.with_name(f"{path.name}-{end}") for end in ("wal", "shm"))
     if not log.exists() or not log.stat().st_size:
-        options, locking = "immutable=1", "NORMAL"
+        options = "immutable=1"
+        locking = "NORMAL"
     elif index.exists():
-        options, locking = "mode=ro&readonly_shm=1", "NORMAL"
+        options = "mode=ro&readonly_shm=1"
+        locking = "NORMAL"
     else:  # nobody is using it; only in this mode does SQLite keep the log's index in memory
-        options, locking = f"mode=ro&vfs={'win32' if os.name == 'nt' else 'unix'}-none", "EXCLUSIVE"
+        options = f"mode=ro&vfs={'win32' if os.name == 'nt' else 'unix'}-none"
+        locking = "EXCLUSIVE"
     uri = re.sub("^file://(?!/)", "file:////", path.absolute().as_uri())  # SQLite takes no host
     try:
         with closing(sqlite3.connect(f"{uri}?{options}", uri=True)) as source:

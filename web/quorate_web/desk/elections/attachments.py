@@ -23,7 +23,8 @@ from quorate_web.server.i18n.errors import error_text
 
 async def take_photos(ctx: DeskContext) -> list[FieldError]:
     """Put the hashes of uploaded photos into `ctx.filled`, and return the errors."""
-    filled, errors = dict(ctx.filled), list[FieldError]()
+    filled = dict(ctx.filled)
+    errors = list[FieldError]()
     for name in ctx.filled:
         if name.endswith("_remove"):
             del filled[name]

@@ -48,7 +48,8 @@ def preview_ballot(filled: FormFields) -> BallotPreview:
 
 
 def _preview_question(fields: Fields) -> QuestionPreview:
-    method, choices = method_of(fields), read_lines(fields.get("choices", ""))
+    method = method_of(fields)
+    choices = read_lines(fields.get("choices", ""))
     details = {row.get("choice", "").strip(): row for row in details_in(fields).values()}
     typed = QuestionPreview(read_paragraphs(fields.get("text", "")), method.kind, choices, details)
     if not choices and not method.is_motion:

@@ -82,7 +82,8 @@ def _people(electorate: Electorate, text: str = "", *, login: str = "") -> list[
     entries = {each.name: each for each in electorate.entries(only) if each.salt}
     for name in entries.keys() - known.keys():
         known[name] = Person(name, entries[name].display_name or name, "", False)
-    groups, voted = electorate.rules.groups, electorate.voted()
+    groups = electorate.rules.groups
+    voted = electorate.voted()
     due = {each.login_id for each in listed if each.group in groups}
     marked = _marked(electorate)
     on_paper = {name for name, entry in entries.items() if entry.number in marked}
@@ -98,7 +99,8 @@ def _people(electorate: Electorate, text: str = "", *, login: str = "") -> list[
 
 
 def _marked(electorate: Electorate) -> set[int]:
-    client, name = electorate.client, electorate.name
+    client = electorate.client
+    name = electorate.name
     if electorate.is_meeting or not client.get_election(name).HasField("paper"):
         return set()
     return {each.number for each in client.list_paper_marks(name)}
@@ -115,8 +117,11 @@ async def _find(ctx: DeskContext, name: str, text: str = "", *, login: str = "")
 @desk_page
 async def voters(ctx: DeskContext) -> Response:
     """List an election's voters. With `one`, a search that finds one person shows their page."""
-    name, wanted, show = ctx.query("name"), ctx.query("q").strip(), ctx.query("show")
-    status, people = await read_status(ctx, name), await _find(ctx, name, wanted)
+    name = ctx.query("name")
+    wanted = ctx.query("q").strip()
+    show = ctx.query("show")
+    status = await read_status(ctx, name)
+    people = await _find(ctx, name, wanted)
     named = [each for each in people if each.display_name.casefold() == wanted.casefold()] or people
     if ctx.query("one") and wanted and len(named) == 1:
         return redirect("/election/member", name=name, member=named[0].login_id)
@@ -148,7 +153,8 @@ async def _show_member(
     errors: Sequence[FieldError] = (),
     problem: Text | None = None,
 ) -> Response:
-    status, found = await read_status(ctx, name), login and await _find(ctx, name, login=login)
+    status = await read_status(ctx, name)
+    found = login and await _find(ctx, name, login=login)
     if not found:
         raise NotFound(f"{name} has no such voter")
     return ctx.render_desk(
@@ -186,7 +192,8 @@ def _member_page(
 @desk_page
 async def admit(ctx: DeskContext) -> Response:
     """Add a forgotten member, first to the member list if they are new, and invite them."""
-    name, login = ctx.form.value("name"), ctx.form.value("member")
+    name = ctx.form.value("name")
+    login = ctx.form.value("member")
     is_unwarned = bool(login) and "knows-ballots" not in ctx.filled
     if is_unwarned and await ctx.desk.run(lambda client: bool(kept_ballots(client, login))):
         return _member_page(name, login, "")  # which names them, and asks again
@@ -223,7 +230,8 @@ async def resend(ctx: DeskContext) -> Response:
 @desk_page
 async def replace(ctx: DeskContext) -> Response:
     """Replace a member's codes and send the new ones, to a corrected address if one is given."""
-    name, login = ctx.form.value("name"), ctx.form.value("member")
+    name = ctx.form.value("name")
+    login = ctx.form.value("member")
 
     def work(client: Client, codes: CodeList) -> corrections.NewCode:
         return corrections.replace_code(
@@ -262,7 +270,8 @@ async def replace(ctx: DeskContext) -> Response:
 @desk_page
 async def dispute(ctx: DeskContext) -> Response:
     """Record that a member did not cast the ballot under their name."""
-    name, login = ctx.form.value("name"), ctx.form.value("member")
+    name = ctx.form.value("name")
+    login = ctx.form.value("member")
     act = await ctx.desk.run(
         lambda client: corrections.record_dispute(client, ctx.desk.codes(), name, login)
     )
@@ -272,7 +281,8 @@ async def dispute(ctx: DeskContext) -> Response:
 @desk_page
 async def notice(ctx: DeskContext) -> Response:
     """Put a notice on the ballot."""
-    name, text = ctx.form.value("name"), ctx.form.value("notice")
+    name = ctx.form.value("name")
+    text = ctx.form.value("notice")
     work = partial(corrections.post_notice, election=name, text=text, act_id=ctx.action_id)
     try:
         act = await ctx.desk.run(work)

@@ -30,6 +30,7 @@ async def save(ctx: DeskContext) -> Response:
 @desk_page
 async def take_over(ctx: DeskContext) -> Response:
     """Transfer a voter's election to another voter, or to the officers."""
-    name, to = ctx.form.value("name"), ctx.form.text("to")
+    name = ctx.form.value("name")
+    to = ctx.form.text("to")
     act = await ctx.client.take_over_election(name, to=to, act_id=ctx.action_id)
     return ctx.after_action(act, lambda: redirect("/election", name=name))

@@ -39,7 +39,8 @@ async def withdraw(ctx: DeskContext) -> Response:
 @desk_page
 async def casting_vote(ctx: DeskContext) -> Response:
     """Record the chair's casting vote."""
-    question, vote = ctx.form.value("question"), ctx.form.value("vote")
+    question = ctx.form.value("question")
+    vote = ctx.form.value("vote")
     if vote not in {"yes", "no"}:
         return await show_error(ctx, lazy("Choose how the chair has voted."))
     if not confirmed(ctx):
@@ -75,14 +76,18 @@ async def runoff(ctx: DeskContext) -> Response:
 
 async def _announce(ctx: DeskContext, planned: WrittenElection) -> Response:
     """Announce a plain run-off. If it will hit a limit, stop at its draft, which says so."""
-    name, desk, query = planned.name, ctx.desk, urlencode({"name": planned.name})
+    name = planned.name
+    desk = ctx.desk
+    query = urlencode({"name": planned.name})
     act: ActionResult | Response
     warnings = await desk.run(lambda it: capacity_warnings(it, desk.folder, planned.definition))
     if warnings and not (await desk.run(lambda it: drafting.progress(it, planned))).is_announced:
         save = partial(drafting.save_draft, folder=desk.folder, written=planned, replaces=b"")
-        act, page = (await desk.run(save)).act, "/draft"
+        act = (await desk.run(save)).act
+        page = "/draft"
     else:
-        job, page = progress.Announcing(name, f"/draft?{query}", f"/election?{query}"), "/election"
+        job = progress.Announcing(name, f"/draft?{query}", f"/election?{query}")
+        page = "/election"
         act = await progress.run(
             ctx, job, lambda it, step: drafting.create(it, planned, codes=desk.codes(), report=step)
         )

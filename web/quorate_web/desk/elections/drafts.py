@@ -86,7 +86,8 @@ async def new(ctx: DeskContext) -> Response:
     """Show the form for a new election: from a template, or as a copy with new dates."""
     clock = await ctx.client.cluster_clock()
     filled = new_election(ctx.query("template"), clock, ctx.zone)
-    sizes, repeats = await count_groups(ctx), ctx.query("repeat")
+    sizes = await count_groups(ctx)
+    repeats = ctx.query("repeat")
     if original := ctx.query("copy"):
         read = _fields_of_repeat if repeats else _fields_of_election
         copied = await read(ctx, original)
@@ -100,7 +101,8 @@ async def new(ctx: DeskContext) -> Response:
 
 
 async def _fields_of_election(ctx: DeskContext, name: str) -> FormFields:
-    now, terms = await ctx.client.get_election_details(name), None
+    now = await ctx.client.get_election_details(name)
+    terms = None
     if e := now.election.sealed:
         terms = sealed_terms((await ctx.client.get_sealed_election(name, e=e)).definition)
     statements = await long_statements(ctx, now.definition)
@@ -163,7 +165,8 @@ async def write(ctx: DeskContext) -> Response:
     """Handle the form: add or remove a question, or save the draft."""
     if errors := await take_photos(ctx):
         return await _form(ctx, ctx.filled, 422, errors=errors)
-    filled, command = ctx.filled, ctx.form.value("do")
+    filled = ctx.filled
+    command = ctx.form.value("do")
     if command != "save":
         filled, focus = apply_command(filled, command)
         return await _form(ctx, filled, focus=focus)
@@ -229,7 +232,8 @@ async def _show_conflict(ctx: DeskContext, there: Path) -> Response:
         )
         return await _form(ctx, ctx.filled, 409, errors=[FieldError("title", error)])
     file = there.name
-    seen, other = {**ctx.filled, "file": [file]}, f"/sealed?{urlencode({'file': file})}"
+    seen = {**ctx.filled, "file": [file]}
+    other = f"/sealed?{urlencode({'file': file})}"
     return await _form(ctx, seen, 409, errors=[FieldError("title", _OTHER)], other=other)
 
 
@@ -263,7 +267,8 @@ async def announce(ctx: DeskContext) -> Response:
 @desk_page
 async def discard(ctx: DeskContext) -> Response:
     """Delete a draft."""
-    name, seen = ctx.form.value("name"), _seen_hash(ctx.filled)
+    name = ctx.form.value("name")
+    seen = _seen_hash(ctx.filled)
     act = await ctx.desk.run(
         lambda client: drafting.discard(client, ctx.desk.codes(), name, seen, act_id=ctx.action_id)
     )
@@ -296,7 +301,8 @@ async def find_definition(ctx: DeskContext, name: str) -> tuple[Definition, str]
 
 
 async def _draft(ctx: DeskContext, found: Draft, status: int = 200) -> Response:
-    definition, sizes = definition_of(found), await count_groups(ctx)
+    definition = definition_of(found)
+    sizes = await count_groups(ctx)
     voters = sum(sizes.get(group, 0) for group in definition.groups)
     page = f"/draft?{urlencode({'name': found.name})}"
     limits = await ctx.desk.run(lambda it: capacity_warnings(it, ctx.desk.folder, definition))
@@ -326,7 +332,9 @@ async def _form(
 
     `hints` may have `other`, the page of a draft that it would replace, and `focus`, a field.
     """
-    sizes, has_weights, has_lasting_codes = dict[str, int](), False, False
+    sizes = dict[str, int]()
+    has_weights = False
+    has_lasting_codes = False
     with suppress(QuorateError):  # the form must not be lost
         sizes = await count_groups(ctx)
         has_weights = await ctx.desk.members(lambda it: it.counts(sizes).is_weighted)

@@ -73,7 +73,8 @@ HELD_MIN_CLASS = "held_min_class"
 """The field for `min_class` if the officer holds the key, where it has another default."""
 TRUSTEES_FIELDS = {flag: f"trustees_{flag}" for flag in ("close_by_hand", "officers_see_voters")}
 """The fields for these flags if there are trustees, where they are not ticked at first."""
-OPEN_DAYS, EVENING = 7, 20
+OPEN_DAYS = 7
+EVENING = 20
 MAX_DERIVED_NAME_CHARS = 40
 QUESTION_TEMPLATES: Mapping[str, Mapping[str, str]] = {
     "person": {"method": "plurality", "seats": "1"},
@@ -244,7 +245,8 @@ def apply_command(filled: FormFields, command: str) -> tuple[FormFields, str]:
     `add` adds a question, and `add-motion` one from that template. `drop-2` removes one (from 0),
     and `details-2` gives each of its choices the fields for a statement, a link and a photo.
     """
-    questions, focus = list(questions_in(filled)), ""
+    questions = list(questions_in(filled))
+    focus = ""
     what, _, which = command.partition("-")
     number = int(which) if re.fullmatch("[0-9]{1,3}", which) else len(questions)
     if what == "add" and len(questions) < MAX_QUESTIONS:
@@ -347,7 +349,8 @@ def _table(filled: FormFields) -> Table:
     table |= {flag: True for flag in FLAGS if form_value(filled, fields.get(flag, flag))}
     if text := form_value(filled, "latecomers").strip():
         table["latecomers"] = read_number("latecomers", text)
-    audience, days = form_value(filled, "audience"), form_value(filled, "paper_days").strip()
+    audience = form_value(filled, "audience")
+    days = form_value(filled, "paper_days").strip()
     optional = {
         "codes": form_value(filled, "codes"),
         "paper": form_value(filled, "paper") and (f"{days}d" if days.isdecimal() else days or True),

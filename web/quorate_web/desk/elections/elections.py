@@ -82,7 +82,9 @@ async def _show(
     found = await read_status(ctx, name)
     if ctx.query("then") == found.next_step == "invite" and not ctx.desk.sign_in_with:
         return redirect("/mail", election=name, opened=found.state)
-    now, publication, turnout = found.details, found.publication, found.details.election.turnout
+    now = found.details
+    publication = found.publication
+    turnout = found.details.election.turnout
     samples = (
         await asyncio.to_thread(history, ctx.desk.folder, now) if found.state == "OPEN" else []
     )
@@ -145,7 +147,8 @@ async def _affected(ctx: DeskContext, status: ElectionStatus) -> restores.Affect
 
 async def _title(ctx: DeskContext, now: ElectionDetails) -> str:
     """Return what members call it. Of a secret vote, only its meeting knows that."""
-    election, vote = now.election, None
+    election = now.election
+    vote = None
     if election.meeting and election.sealed:
         vote = (await ctx.client.get_meeting(election.meeting)).vote(election.name)
     return vote.draft.title if vote else election.title or now.definition.title
@@ -219,7 +222,8 @@ async def show_error(
 
 def _quorums(now: ElectionDetails) -> dict[QuorumCheck, list[int]]:
     """Return the turnout against each quorum, with the numbers of the questions that have it."""
-    checks, sharing = now.quorums, dict[QuorumCheck, list[int]]()
+    checks = now.quorums
+    sharing = dict[QuorumCheck, list[int]]()
     for number, question in enumerate(now.definition.questions, 1):
         if question.id in checks:
             sharing.setdefault(checks[question.id], []).append(number)
@@ -285,7 +289,8 @@ async def close(ctx: DeskContext) -> Response:
 @desk_page
 async def annul(ctx: DeskContext) -> Response:
     """Annul the election with a reason. One without ballots is deleted."""
-    name, reason = ctx.form.value("name"), ctx.form.text("reason")
+    name = ctx.form.value("name")
+    reason = ctx.form.text("reason")
     work = partial(manage.annul, folder=ctx.desk.folder, reason=reason, act_id=ctx.action_id)
     try:
         manage.check_reason(reason)

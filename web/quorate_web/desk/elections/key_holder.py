@@ -56,7 +56,8 @@ async def _show_draft(
         return redirect("/sealed", file=file)
     if page := progress.progress_page(ctx, written.name):
         return page
-    found, problem = None, None
+    found = None
+    problem = None
     try:
         found = await ctx.desk.run(lambda client: announcing.review(client, setup))
         limits = await ctx.desk.run(lambda client: setup_warnings(client, setup))
@@ -65,7 +66,8 @@ async def _show_draft(
         problem = describe_error(error)
     if found and found.is_done:
         return redirect("/election", name=found.definition.title)
-    key, lacks_key = setups.key_of(setup), setups.lacks_key(setup)
+    key = setups.key_of(setup)
+    lacks_key = setups.lacks_key(setup)
     if ctx.query("saved") and not key and not lacks_key:
         errors = [_UNSAVED]
     voters = sum(each.holders for each in found.definition.classes) if found else None
@@ -103,7 +105,8 @@ async def save_backup(ctx: DeskContext) -> Response:
         _, held = await _held(ctx, name)
         back = f"/secret/key?{urlencode({'name': name})}"
         return await send_backup(ctx, name, held.read, held, back=back)
-    file, passphrase = ctx.form.value("file"), ctx.form.value("suggested")
+    file = ctx.form.value("file")
+    passphrase = ctx.form.value("suggested")
     setup, written = load_setup(ctx.desk.folder, file)
     key = setups.key_of(setup)
 
@@ -126,7 +129,8 @@ async def announce(ctx: DeskContext) -> Response:
     setup, written = load_setup(ctx.desk.folder, file)
     if not confirmed(ctx):
         return await _show_draft(ctx, file, 422)
-    page, work = f"/secret?{urlencode({'file': file})}", partial(announcing.announce, seen=seen)
+    page = f"/secret?{urlencode({'file': file})}"
+    work = partial(announcing.announce, seen=seen)
     try:
         act = await progress.run(
             ctx,
@@ -148,7 +152,8 @@ async def announce(ctx: DeskContext) -> Response:
 @desk_page
 async def start_again(ctx: DeskContext) -> Response:
     """Give up a draft's key, and unfreeze the roll. With `discard`, delete the draft too."""
-    file, discard = ctx.form.value("file"), ctx.form.is_set("discard")
+    file = ctx.form.value("file")
+    discard = ctx.form.is_set("discard")
     setup, _ = load_setup(ctx.desk.folder, file)
     sealed.check_confirmed(ctx)
     act = await ctx.desk.run(lambda client: setups.thaw(client, setup, discard=discard))
@@ -176,7 +181,9 @@ async def key_page(ctx: DeskContext) -> Response:
     """Offer an announced election's backup, and test the passphrase if one is sent."""
     name = ctx.form.value("name") or ctx.query("name")
     _, key = await _held(ctx, name)
-    file, verdict, errors = key.read(), None, list[FieldError]()
+    file = key.read()
+    verdict = None
+    errors = list[FieldError]()
     if ctx.request.method == "POST":
         try:
             await asyncio.to_thread(unlock_file, file, ctx.form.value("passphrase"))
@@ -197,7 +204,8 @@ async def key_page(ctx: DeskContext) -> Response:
 @desk_page
 async def restore(ctx: DeskContext) -> Response:
     """Put the key back from its backup."""
-    name, passphrase = ctx.form.value("name"), ctx.form.value("passphrase")
+    name = ctx.form.value("name")
+    passphrase = ctx.form.value("passphrase")
     election, key = await _held(ctx, name)
     try:
         backup = parse_backup(sent_backup(ctx))
@@ -210,7 +218,8 @@ async def restore(ctx: DeskContext) -> Response:
 @desk_page
 async def restore_for_draft(ctx: DeskContext) -> Response:
     """Put the key that another desk has made for a draft here, from its backup."""
-    file, passphrase = ctx.form.value("file"), ctx.form.value("passphrase")
+    file = ctx.form.value("file")
+    passphrase = ctx.form.value("passphrase")
     setup, _ = load_setup(ctx.desk.folder, file)
     try:
         backup = parse_backup(sent_backup(ctx))
@@ -223,7 +232,8 @@ async def restore_for_draft(ctx: DeskContext) -> Response:
 @desk_page
 async def open_ballots(ctx: DeskContext) -> Response:
     """Open the ballots, check the count and publish it, or finish an interrupted attempt."""
-    name, passphrase = ctx.form.value("name"), ctx.form.value("passphrase")
+    name = ctx.form.value("name")
+    passphrase = ctx.form.value("passphrase")
     here = f"/election?{urlencode({'name': name})}"
     work = partial(key_holder.open_and_publish, never_opened=confirmed(ctx))
     respond = partial(_after_count, name)
@@ -247,7 +257,8 @@ async def _after_count(name: str, ctx: DeskContext, result: ActionResult | Local
         page = redirect("/election", name=name)  # it says what the election waits for
         is_open = result.outcome == ActionOutcome.ELECTION_OPEN
         return page if is_open else ctx.after_action(result, lambda: page)
-    code, reason = getattr(message_of(result), "code", ""), describe_error(result)
+    code = getattr(message_of(result), "code", "")
+    reason = describe_error(result)
     if code == "passphrase-wrong":
         return await show_error(ctx, FieldError("passphrase", reason))
     return await show_error(ctx, reason, is_stuck=code not in _KEY_ERRORS)

@@ -85,7 +85,8 @@ def _work(
     ctx: DeskContext, job: Announcing, work: Callable[[Client, Progress], ActionResult], stop: Event
 ) -> None:
     def report(done: int, total: int) -> None:
-        job.done, job.total = done, total
+        job.done = done
+        job.total = total
         if stop.is_set():
             raise NotDone("the desk is stopping")
 

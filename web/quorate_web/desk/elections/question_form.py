@@ -79,7 +79,8 @@ def question_table(prefix: str, fields: Fields) -> Table:
 
 def rule_table(name: str, fields: Fields) -> Table:
     """Convert the fields of a quorum, a majority or a threshold. Empty if there is no rule."""
-    amount, rule = fields.get(name, "").strip(), Table()
+    amount = fields.get(name, "").strip()
+    rule = Table()
     if percent := re.fullmatch(r"([0-9]+) ?%", amount):
         amount = f"{percent[1]}/100"
     if amount:
@@ -137,7 +138,8 @@ def _details_table(row: Fields) -> Table:
 def _details(prefix: str, fields: Fields) -> Table:
     details = Table()
     for number, row in details_in(fields).items():
-        field, name = f"{prefix}c{number}_choice", row.get("choice", "").strip()
+        field = f"{prefix}c{number}_choice"
+        name = row.get("choice", "").strip()
         if not (table := _details_table(row)):
             continue
         if name in details:
@@ -200,7 +202,8 @@ def question_fields(question: Question, statements: Mapping[str, str]) -> dict[s
             for choice, each in zip(question.choices, question.details, strict=True)
         ]
         fields |= _numbered(rows)
-    choices, none = question.choices, question.none_of_the_above
+    choices = question.choices
+    none = question.none_of_the_above
     if "choices" not in members:
         choices = ()
     elif choices[-1] in (none, question.default_option):  # its option adds it again

@@ -69,7 +69,8 @@ async def record(ctx: DeskContext) -> Response:
 @desk_page
 async def upload_opening(ctx: DeskContext) -> Response:
     """Submit a trustee's opening, or a trustee's statement that they still have their key."""
-    name, sent = ctx.form.value("name"), required_file(ctx, "opened")
+    name = ctx.form.value("name")
+    sent = required_file(ctx, "opened")
     try:
         taken = await asyncio.to_thread(read_trustee_file, sent.content)
     except ValueError:
@@ -154,7 +155,8 @@ async def show_setup(
     warnings = [*warnings, *await ctx.desk.run(lambda it: setup_warnings(it, setup, definition))]
     has_electorate = written.definition.has_electorate(sealed=True)
     needed, command = _COMMANDS.get(step, ("", ""))
-    here, preflight = f"/sealed?{urlencode({'file': file})}", None
+    here = f"/sealed?{urlencode({'file': file})}"
+    preflight = None
     if step in {Step.DRAFT, Step.FREEZE, Step.ANNOUNCE}:
         preflight = await preflight_for(ctx, written.definition.groups, here, is_secret=True)
     return ctx.render_desk(
@@ -259,7 +261,8 @@ async def discard(ctx: DeskContext) -> Response:
 @desk_page
 async def extend_opening(ctx: DeskContext) -> Response:
     """Give the trustees more days."""
-    name, days = ctx.form.value("name"), ctx.form.text("days")
+    name = ctx.form.value("name")
+    days = ctx.form.text("days")
     most = opening.MAX_OPENING_DAYS
     if not (days.isascii() and days.isdecimal() and 0 < int(days[:9]) <= most):
         raise DeskError(
@@ -302,7 +305,8 @@ async def declare_key_lost(ctx: DeskContext) -> Response:
 @desk_page
 async def override_evidence(ctx: DeskContext) -> Response:
     """Let the opening continue despite evidence. The record names the officer."""
-    name, file = ctx.form.value("name"), ctx.files.get("evidence")
+    name = ctx.form.value("name")
+    file = ctx.files.get("evidence")
     check_confirmed(ctx)
     try:
         known = [hash_of_evidence(file.content)] if file is not None and file.content else []

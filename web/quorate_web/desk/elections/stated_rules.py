@@ -28,16 +28,19 @@ class StatedRules(NamedTuple):
 
 def stated_rules(ctx: DeskContext, definition: Definition, voters: int | None) -> StatedRules:
     """Return the methods and rules in the officer's language, each of them once."""
-    gettext, unit = ctx.gettext, definition.weight_unit
+    gettext = ctx.gettext
+    unit = definition.weight_unit
     localizer = ctx.site.renderer.localizers[ctx.language]
-    stated, quorum = StatedRules([], []), common_quorum(definition.questions)
+    stated = StatedRules([], [])
+    quorum = common_quorum(definition.questions)
     if quorum:
         entitled = Headcount(voters, voters) if voters and quorum.by == "heads" else None
         stated.common.extend(describe_quorum(quorum, entitled, gettext, unit))
     elif not any(each.quorum for each in definition.questions):
         stated.common.append(gettext("No quorum is required."))
     for question in definition.questions:
-        method, sentences = question.counting_method, list[str]()
+        method = question.counting_method
+        sentences = list[str]()
         if not method.is_motion:
             if not (method is PLURALITY and question.majority):  # most votes may not be enough
                 sentences.append(f"{gettext(method.summary)}.")

@@ -140,7 +140,8 @@ class ElectionStatus(AnnouncedElection):
 async def read_status(ctx: DeskContext, name: str) -> ElectionStatus:
     """Return an election's status. Raises NotFound."""
     details = await ctx.client.get_election_details(name, as_officer=True)
-    election, sealed = details.election, None
+    election = details.election
+    sealed = None
     if election.sealed:
         sealed = await ctx.client.get_sealed_election(name, e=election.sealed)
     state, publication = await _state(ctx, details, sealed)
@@ -179,7 +180,8 @@ async def _state(
     ctx: DeskContext, details: ElectionDetails, sealed: SealedElection | None
 ) -> tuple[str, Publication | None]:
     """Return the state's name, or COUNTING; once published, the result."""
-    name, state = details.election.name, ElectionState(details.election.state)
+    name = details.election.name
+    state = ElectionState(details.election.state)
     if state not in {ElectionState.CLOSED, ElectionState.PUBLISHED}:
         return state.name, None
     if details.election.paper.awaited or (sealed is not None and state == ElectionState.CLOSED):

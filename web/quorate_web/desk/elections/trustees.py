@@ -18,7 +18,9 @@ from quorate_web.server.request import redirect
 @desk_page
 async def invite(ctx: DeskContext) -> Response:
     """Store the trustees' addresses and make their links. A job sends the mails."""
-    relay, errors, typed = _relay(ctx), list[FieldError](), dict[str, str]()
+    relay = _relay(ctx)
+    errors = list[FieldError]()
+    typed = dict[str, str]()
     names = ctx.filled.get("trustee", ())
     fields = {f"email{number}": parse_email for number in range(len(names))}
     for field, parse in (fields | {"site": parse_root_url}).items():
@@ -48,7 +50,8 @@ async def remind(ctx: DeskContext) -> Response:
 @desk_page
 async def renew_link(ctx: DeskContext) -> Response:
     """Replace a trustee's link."""
-    relay, name = _relay(ctx), ctx.form.value("trustee")
+    relay = _relay(ctx)
+    name = ctx.form.value("trustee")
     await ctx.desk.run(lambda client: relay.renew_link(client, name))
     return _back(ctx)
 
@@ -57,7 +60,8 @@ async def renew_link(ctx: DeskContext) -> Response:
 async def declare_lost(ctx: DeskContext) -> Response:
     """Accept an offer to stand in. If it is no longer waiting, show the election."""
     check_confirmed(ctx)
-    relay, chosen = _relay(ctx), ctx.form.value("offer")
+    relay = _relay(ctx)
+    chosen = ctx.form.value("offer")
     offers = (await ctx.desk.run(relay.progress)).offers
     offer = next((each for each in offers if each.takes.action_id.hex() == chosen), None)
     if offer is None:

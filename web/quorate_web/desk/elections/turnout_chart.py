@@ -29,7 +29,8 @@ def turnout_chart(samples: Sequence[Sample], details: ElectionDetails) -> Turnou
     checks = [check for question_id, check in details.quorums.items() if question_id in of_ballots]
     needed = sorted({check.heads.needed for check in checks if check.heads})
     top = max(1, details.election.turnout.eligible, samples[-1].voted, *needed)
-    first, last = samples[0].at_s, samples[-1].at_s
+    first = samples[0].at_s
+    last = samples[-1].at_s
 
     def height(voted: int) -> float:
         return round(100 - 100 * voted / top, 1)

@@ -193,7 +193,8 @@ async def _announce(
     origin = access.party.origin
 
     def set_addresses(accounts: Accounts) -> None:
-        accounts.public_url, accounts.site_url = origin, site
+        accounts.public_url = origin
+        accounts.site_url = site
         accounts.portal_url = portal.origin if portal else ""
 
     access.store.note(set_addresses)

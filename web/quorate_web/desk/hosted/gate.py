@@ -75,7 +75,8 @@ class SessionMiddleware:
     async def _choose(self, scope: Scope) -> ASGIApp:
         if is_public(scope["method"], scope["path"]):
             return self._public_post if scope["method"] == "POST" else self._public
-        headers, is_post = Headers(scope=scope), scope["method"] == "POST"
+        headers = Headers(scope=scope)
+        is_post = scope["method"] == "POST"
         is_navigation = headers.get("sec-fetch-mode", "navigate") == "navigate"
         is_own = headers.get("sec-fetch-site", "none") in {"none", "same-origin"}
         try:

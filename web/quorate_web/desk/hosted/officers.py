@@ -99,14 +99,16 @@ async def officers(ctx: DeskContext) -> Response:
 @offline_page
 async def confirmation_options(ctx: DeskContext) -> Response:
     """Issue the challenge for the form that will be sent to the route in `path`."""
-    party, me = access_of(ctx).party, signed_in(ctx).officer
+    party = access_of(ctx).party
+    me = signed_in(ctx).officer
     purpose = f"confirm {me.id} {ctx.form.value('path')}"
     return json_text(party.request_options(purpose, me.passkeys_at(party.host)))
 
 
 async def _confirmed(ctx: DeskContext, change: Callable[[Accounts, Officer], T]) -> T:
     """Apply a change as the signed-in officer, if their passkey has confirmed this form."""
-    access, me = access_of(ctx), signed_in(ctx).officer
+    access = access_of(ctx)
+    me = signed_in(ctx).officer
     purpose = f"confirm {me.id} {ctx.request.scope['path']}"
     if not (credential := ctx.form.value("credential")):
         raise DeskError(REFUSED)
@@ -150,7 +152,8 @@ def _read_rights(ctx: DeskContext) -> Rights:
 @desk_page
 async def change_role(ctx: DeskContext) -> Response:
     """Change an officer's role."""
-    other, host = ctx.form.value("officer"), access_of(ctx).party.host
+    other = ctx.form.value("officer")
+    host = access_of(ctx).party.host
     if not ctx.form.value("role"):
         raise HTTPException(400)
     rights = _read_rights(ctx)
@@ -161,7 +164,8 @@ async def change_role(ctx: DeskContext) -> Response:
 @desk_page
 async def invite(ctx: DeskContext) -> Response:
     """Invite a new officer, and show the link."""
-    name, rights = ctx.form.value("invitee"), _read_rights(ctx)
+    name = ctx.form.value("invitee")
+    rights = _read_rights(ctx)
     try:
         issued = await _confirmed(ctx, lambda accounts, me: accounts.invite(name, me, rights))
     except LocalError as error:
@@ -181,7 +185,8 @@ async def reset(ctx: DeskContext) -> Response:
 @desk_page
 async def remove(ctx: DeskContext) -> Response:
     """Remove an officer."""
-    other, host = ctx.form.value("officer"), access_of(ctx).party.host
+    other = ctx.form.value("officer")
+    host = access_of(ctx).party.host
     await _confirmed(ctx, lambda accounts, me: accounts.remove(accounts.officer(other), me, host))
     if ctx.form.value("shut-out"):
         return redirect("/settings/shut-out", done="removed")
@@ -191,7 +196,8 @@ async def remove(ctx: DeskContext) -> Response:
 @desk_page
 async def cancel(ctx: DeskContext) -> Response:
     """End an invitation. That needs no confirmation, since it is easily made again."""
-    digest, me = ctx.form.value("invitation"), signed_in(ctx).officer
+    digest = ctx.form.value("invitation")
+    me = signed_in(ctx).officer
     await access_of(ctx).change(lambda accounts: accounts.cancel(digest, me))
     return redirect(PATH)
 
@@ -199,8 +205,10 @@ async def cancel(ctx: DeskContext) -> Response:
 @desk_page
 async def new_passkey(ctx: DeskContext) -> Response:
     """Offer to make a further passkey. The challenge on that page proves the confirmation."""
-    party, me = access_of(ctx).party, await _confirmed(ctx, lambda _, me: me)
-    organisation, known = ctx.site.settings.organisation, me.passkeys_at(party.host)
+    party = access_of(ctx).party
+    me = await _confirmed(ctx, lambda _, me: me)
+    organisation = ctx.site.settings.organisation
+    known = me.passkeys_at(party.host)
     options = party.creation_options(f"add {me.id}", me, organisation, known)
     return ctx.render_desk("hosted/new_passkey.html", options=options, max_label=MAX_NAME_CHARS)
 
@@ -208,7 +216,8 @@ async def new_passkey(ctx: DeskContext) -> Response:
 @desk_page
 async def add_passkey(ctx: DeskContext) -> Response:
     """Save a further passkey."""
-    access, me = access_of(ctx), signed_in(ctx).officer
+    access = access_of(ctx)
+    me = signed_in(ctx).officer
 
     def add(accounts: Accounts) -> None:
         if accounts.owner_of(signed_in(ctx).passkey.id) is None:  # revoked just now
@@ -226,7 +235,8 @@ async def add_passkey(ctx: DeskContext) -> Response:
 @desk_page
 async def remove_passkey(ctx: DeskContext) -> Response:
     """Remove one of the officer's own passkeys, which ends its sessions."""
-    passkey, host = ctx.form.value("passkey"), access_of(ctx).party.host
+    passkey = ctx.form.value("passkey")
+    host = access_of(ctx).party.host
     await _confirmed(ctx, lambda accounts, me: accounts.remove_passkey(me, passkey, host))
     return redirect(PATH)
 

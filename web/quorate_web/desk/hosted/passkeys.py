@@ -27,7 +27,8 @@ from quorate_web.server.i18n import lazy
 
 CHALLENGE_S = 600
 MAX_CREDENTIAL_CHARS = 16 << 10
-_EXPIRY_BYTES, _NONCE_BYTES = 8, 16
+_EXPIRY_BYTES = 8
+_NONCE_BYTES = 16
 _REQUIRED = structs.UserVerificationRequirement.REQUIRED
 
 REFUSED = lazy("The passkey's answer was not accepted. Please try again.")

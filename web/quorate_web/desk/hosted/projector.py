@@ -17,13 +17,16 @@ from quorate_web.desk.request import DeskContext, desk_page, offline_page
 from quorate_web.server.i18n import lazy
 
 PATH = "/projector"
-_OPEN, _COOKIE = f"{PATH}/open", "projector"
+_OPEN = f"{PATH}/open"
+_COOKIE = "projector"
 
 
 @desk_page
 async def make_link(ctx: DeskContext) -> Response:
     """Show a new link. The meeting's earlier one stops working."""
-    meeting, access, me = await read_meeting(ctx), access_of(ctx), signed_in(ctx).officer
+    meeting = await read_meeting(ctx)
+    access = access_of(ctx)
+    me = signed_in(ctx).officer
     token = await access.change(lambda it: it.link_projector(meeting.terms.meeting_id, me))
     link = f"{access.party.origin}{_OPEN}?{urlencode({'name': meeting.name})}#{token}"
     return ctx.render_desk("hosted/projector_link.html", link=link, meeting=meeting)
@@ -46,10 +49,12 @@ async def open_link(ctx: DeskContext) -> Response:
 @offline_page
 async def keep_token(ctx: DeskContext) -> Response:
     """Put a token that works into the cookie."""
-    access, token = access_of(ctx), ctx.form.value("token")
+    access = access_of(ctx)
+    token = ctx.form.value("token")
     if not (await access.accounts()).projected(token):
         return Response(status_code=403)
-    response, secure = Response(status_code=204), access.party.origin.startswith("https:")
+    response = Response(status_code=204)
+    secure = access.party.origin.startswith("https:")
     response.set_cookie(_COOKIE, token, path=PATH, secure=secure, httponly=True, samesite="strict")
     return response
 
@@ -57,7 +62,8 @@ async def keep_token(ctx: DeskContext) -> Response:
 @offline_page
 async def screen(ctx: DeskContext) -> Response:
     """Show the projector page of the meeting that the cookie's token is for."""
-    token, name = ctx.request.cookies.get(_COOKIE, ""), ctx.query("name")
+    token = ctx.request.cookies.get(_COOKIE, "")
+    name = ctx.query("name")
     meeting_id = (await access_of(ctx).accounts()).projected(token)
     if meeting_id and ctx.is_unreachable:
         return ctx.render_desk("unreachable.html", 503)

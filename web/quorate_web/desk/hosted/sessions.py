@@ -43,7 +43,8 @@ class Sessions:
 
     def begin(self, passkey_id: str, response: Response, *, is_sign_in: bool) -> None:
         """Start a session, and set its cookie. The account log shows a sign-in."""
-        token, now = secrets.token_urlsafe(), self._clock()
+        token = secrets.token_urlsafe()
+        now = self._clock()
         session = Session(hash_token(token), now, now)
 
         def add(accounts: Accounts) -> None:

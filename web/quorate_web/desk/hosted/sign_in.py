@@ -94,7 +94,8 @@ def json_text(document: str) -> Response:
 
 
 async def _start_session(ctx: DeskContext, passkey_id: str, *, is_sign_in: bool) -> Response:
-    access, response = access_of(ctx), JSONResponse({})
+    access = access_of(ctx)
+    response = JSONResponse({})
     access.sessions.end(ctx.request.headers)
     access.sessions.begin(passkey_id, response, is_sign_in=is_sign_in)
     await access.save()
@@ -119,7 +120,8 @@ async def sign_in_options(ctx: DeskContext) -> Response:
 @_public
 async def sign_in(ctx: DeskContext) -> Response:
     """Start a session for the passkey that has answered."""
-    access, credential = access_of(ctx), ctx.form.value("credential")
+    access = access_of(ctx)
+    credential = ctx.form.value("credential")
     known = (await access.accounts()).owner_of(passkey_id(credential))
     _count_attempt(ctx, known[1].id if known else "")
     if known is None:
@@ -157,7 +159,8 @@ async def invitation_options(ctx: DeskContext) -> Response:
     """Check the name, and issue the challenge for the invited officer's passkey."""
     accounts, invitation = await _invitation(ctx)
     officer = accounts.invitee(invitation, ctx.form.value("name"))
-    purpose, organisation = f"enrol {invitation.digest}", ctx.site.settings.organisation
+    purpose = f"enrol {invitation.digest}"
+    organisation = ctx.site.settings.organisation
     return json_text(access_of(ctx).party.creation_options(purpose, officer, organisation))
 
 

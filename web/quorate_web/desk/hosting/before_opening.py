@@ -84,7 +84,8 @@ async def submit(ctx: DeskContext) -> Response:
 
 
 def _rows(desk: DeskSite, wait_s: float, *, is_secret: bool, again: bool = False) -> list[Row]:
-    preflight, probes = desk.state.of(Preflight), _probes(desk, is_secret=is_secret)
+    preflight = desk.state.of(Preflight)
+    probes = _probes(desk, is_secret=is_secret)
     runs = {topic: preflight.start(topic, probe, again=again) for topic, probe in probes.items()}
     findings = {topic: run.finding(wait_s) for topic, run in runs.items()}
     return [Row(topic, it, it and error_text(it.message)) for topic, it in findings.items()]
@@ -97,7 +98,8 @@ def _probes(desk: DeskSite, *, is_secret: bool) -> Mapping[Topic, Probe]:
     login = 0
     with suppress(LocalError):  # the test of the mail reports it
         login = hash((load_password(desk.folder), mailer_for(desk).sign_in_problem()))
-    mail, probes = desk.organisation.mail, {Topic.SITE: Probe((url, is_secret, is_lan), site)}
+    mail = desk.organisation.mail
+    probes = {Topic.SITE: Probe((url, is_secret, is_lan), site)}
     if provider := desk.sign_in_with and load_provider(desk.folder):
         probes[Topic.SIGN_IN] = Probe(provider, partial(check_sign_in, provider, desk.portal_url))
     if mail.is_set_up or not provider:

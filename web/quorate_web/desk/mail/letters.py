@@ -49,7 +49,8 @@ class _Unopened(dict[str, Printed]):
 @desk_page
 async def letters(ctx: DeskContext) -> Response:
     """Show the form for letters, filled in from the organisation's settings."""
-    organisation, name = ctx.desk.organisation, ctx.query("election")
+    organisation = ctx.desk.organisation
+    name = ctx.query("election")
     groups = (await subject_of(ctx, name)).groups if name else ()
     fields = {
         "election": name,
@@ -64,7 +65,8 @@ async def letters(ctx: DeskContext) -> Response:
 
 
 async def _form(ctx: DeskContext, filled: FormFields, *errors: FieldError) -> Response:
-    name, only = form_value(filled, "election"), form_value(filled, "only")
+    name = form_value(filled, "election")
+    only = form_value(filled, "only")
     election = await subject_of(ctx, name) if name else None
     letter = (await asyncio.to_thread(ctx.desk.codes)).get(only) if only else None
     return ctx.render_desk(
@@ -83,11 +85,13 @@ async def _form(ctx: DeskContext, filled: FormFields, *errors: FieldError) -> Re
 @desk_page
 async def write(ctx: DeskContext) -> Response:
     """Write the letters, and offer to print them."""
-    desk, filled = ctx.desk, ctx.filled
+    desk = ctx.desk
+    filled = ctx.filled
     if missing := [name for name in REQUIRED if not form_value(filled, name).strip()]:
         return await _form(ctx, filled, *(FieldError(name, REQUIRED[name]) for name in missing))
     try:
-        done, folder = await _prepare(desk, filled), None
+        done = await _prepare(desk, filled)
+        folder = None
         if not desk.hosted:
             folder = await asyncio.to_thread(lambda: done.write_new_folder(desk.codes()))
     except LocalError as failure:

@@ -121,7 +121,8 @@ async def _show(
     active = await asyncio.to_thread(sender.runs, election.name, kind)
     problem = await asyncio.to_thread(sender.problem, election.name, kind)
     state = await mail_state(ctx, election)
-    batch, again = state.latest(kind), kind == Kind.REMINDER and bool(_parameter(ctx, "again"))
+    batch = state.latest(kind)
+    again = kind == Kind.REMINDER and bool(_parameter(ctx, "again"))
     plan, obstacle = (None, None) if active else await _plan(ctx, topic, again=again)
     may_begin = again or batch is None or kind in {Kind.EXTENSION, Kind.RESTORE, Kind.CORRECTION}
     is_new = plan is not None and plan.batch is None and may_begin
@@ -149,10 +150,8 @@ async def _show(
             "mail/write.html", status, plan=plan, tested=tested, words=words, **variables
         )
     plan = plan if plan is not None and plan.batch is not None else None
-    shown, wanted = (
-        (plan.batch if plan else batch and batch.id) or 0,
-        (ctx.query("q"), ctx.query("show")),
-    )
+    shown = (plan.batch if plan else batch and batch.id) or 0
+    wanted = (ctx.query("q"), ctx.query("show"))
     page = await asyncio.to_thread(
         fetch_page, ctx, lambda *span: mailer.listing(shown, Search(*wanted, *span), plan)
     )
@@ -187,7 +186,8 @@ async def _plan(ctx: DeskContext, topic: Topic, *, again: bool) -> tuple[Plan | 
 @desk_page
 async def write(ctx: DeskContext) -> Response:
     """Store the organisation's words. Then `do` a preview, a test, or the sending."""
-    topic, do = await _topic(ctx), ctx.form.value("do")
+    topic = await _topic(ctx)
+    do = ctx.form.value("do")
     election, kind, mailer, _ = topic
     try:
         if "text" in ctx.filled:
@@ -231,7 +231,8 @@ async def _test(ctx: DeskContext, topic: Topic) -> Response:
 @desk_page
 async def pause(ctx: DeskContext) -> Response:
     """Stop sending after the current mail."""
-    topic, sender = await _topic(ctx), sender_of(ctx.desk)
+    topic = await _topic(ctx)
+    sender = sender_of(ctx.desk)
     for run in await asyncio.to_thread(sender.pause, topic.election.name, topic.kind):
         await asyncio.to_thread(run.ended.wait, _SETTLE_S)
     return topic.page()
@@ -240,7 +241,8 @@ async def pause(ctx: DeskContext) -> Response:
 @desk_page
 async def resend(ctx: DeskContext) -> Response:
     """Send one member their mail once more, with the code that they have now."""
-    topic, login = await _topic(ctx), ctx.form.value("name")
+    topic = await _topic(ctx)
+    login = ctx.form.value("name")
     if not topic.is_ready:
         return topic.page()
     if topic.is_local and not confirmed(ctx):
@@ -257,7 +259,9 @@ async def resend(ctx: DeskContext) -> Response:
 async def schedule(ctx: DeskContext) -> Response:
     """Schedule a reminder for the time `at`, or take the one at `drop` off the schedule."""
     topic = await _topic(ctx)
-    name, mailer, dropped = topic.election.name, topic.mailer, ctx.form.value("drop")
+    name = topic.election.name
+    mailer = topic.mailer
+    dropped = ctx.form.value("drop")
     try:
         if dropped:
             for at in await asyncio.to_thread(mailer.reminders, name):

@@ -104,7 +104,8 @@ async def save(ctx: DeskContext) -> Response:
         return _form(ctx, filled, failure=describe_error(failure))
     if problem:
         return _form(ctx, filled, failure=error_text(problem))
-    election, kind = form_value(filled, "election"), form_value(filled, "kind")
+    election = form_value(filled, "election")
+    kind = form_value(filled, "kind")
     path = "/mail" if election else "/settings/mail"
     return redirect(path, election=election, kind=kind, done="tested" if is_test else "saved")
 

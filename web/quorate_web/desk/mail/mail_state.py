@@ -126,11 +126,13 @@ async def mail_state(ctx: DeskContext, election: Election | str) -> MailState:
     sender = sender_of(ctx.desk)
 
     def read() -> MailState:
-        mailer, running = Mailer(ctx.desk.folder, ctx.desk.organisation), bool(sender.runs(name))
+        mailer = Mailer(ctx.desk.folder, ctx.desk.organisation)
+        running = bool(sender.runs(name))
         state = MailState(name, mailer.batches(election), mailer.reminders(name), running)
         if isinstance(election, str) or not (election.state in CURRENT or election.meeting):
             return state
-        invitation, signs_in = state.latest(Kind.INVITATION), bool(mailer.organisation.sign_in)
+        invitation = state.latest(Kind.INVITATION)
+        signs_in = bool(mailer.organisation.sign_in)
         printed, due = count_letters(ctx.desk.folder, election, invitation, signs_in=signs_in)
         return state._replace(letters_printed=printed, letters_due=due)
 

@@ -38,7 +38,8 @@ class _Outcomes(dict[str, _Outcome]):
 
 async def once(ctx: DeskContext, replace: Callable[[Client, CodeList], T]) -> T:
     """Run a form's replacement. A double click gets the same report, and no further codes."""
-    known, key = ctx.desk.state.of(_Outcomes), ctx.action_id.hex()
+    known = ctx.desk.state.of(_Outcomes)
+    key = ctx.action_id.hex()
 
     def run(client: Client) -> T:
         with intents.changing(client, codes := ctx.desk.codes()):

@@ -83,13 +83,15 @@ async def _result(
     ctx: DeskContext, vote: MeetingVote, *, cached: bool = True
 ) -> CountedVote | None:
     """Return a published result. It is kept, unless a casting vote can still change it."""
-    kept, key = ctx.desk.state.of(_Results), (vote.name, vote.opened_us)
+    kept = ctx.desk.state.of(_Results)
+    key = (vote.name, vote.opened_us)
     if cached and key in kept:
         return kept[key]
     results = await ctx.client.get_results(vote.name)
     if results.outcome != GetResultsOutcome.AVAILABLE:
         return None
-    details, e = await ctx.client.get_election_details(vote.name), vote.sealed
+    details = await ctx.client.get_election_details(vote.name)
+    e = vote.sealed
     sealed = await ctx.client.get_sealed_election(vote.name, e=e) if e else None
     found = read_publication(vote.name, results, details, sealed=sealed)
     result = CountedVote(found, sealed)
@@ -136,9 +138,11 @@ async def chair(ctx: DeskContext) -> Response:
     """Show the current vote with the chair's next step, and the list of votes."""
     meeting = await read_meeting(ctx)
     items = {vote.name: await _item(ctx, meeting, vote) for vote in meeting.agenda}
-    current, upcoming = votes.current_vote(meeting), votes.upcoming_vote(meeting)
+    current = votes.current_vote(meeting)
+    upcoming = votes.upcoming_vote(meeting)
     is_planned = meeting.state == MeetingState.PLANNED
-    here, terms = f"/meeting?{urlencode({'name': meeting.name})}", meeting.terms
+    here = f"/meeting?{urlencode({'name': meeting.name})}"
+    terms = meeting.terms
     preflight = None
     if is_planned:
         preflight = await preflight_for(ctx, terms.groups, here, is_secret=bool(terms.charter))
@@ -186,7 +190,8 @@ async def projector_page(ctx: DeskContext, name: str, *, read_only: bool = False
     """Respond with a meeting's projector page. A `read_only` one names nobody and starts no job."""
     meeting = await ctx.client.get_meeting(name)
     ctx.language = ctx.document_language
-    vote, url = _on_screen(ctx, meeting), lan_url(ctx.desk.folder)
+    vote = _on_screen(ctx, meeting)
+    url = lan_url(ctx.desk.folder)
     return ctx.render_desk(
         "meetings/projector.html",
         counts={} if read_only else counts_of(ctx.desk).start(meeting),
@@ -227,7 +232,8 @@ async def begin(ctx: DeskContext) -> Response | None:
 async def end(ctx: DeskContext) -> None:
     """End the meeting, and make its secret votes final."""
     require_confirmed(ctx)
-    desk, name = ctx.desk, meeting_name(ctx)
+    desk = ctx.desk
+    name = meeting_name(ctx)
     await desk.run(lambda it: chairing.end_meeting(it, desk.folder, desk.codes(), name))
 
 
@@ -303,7 +309,8 @@ async def annul(ctx: DeskContext) -> None:
 @meeting_action("/meeting")
 async def casting_vote(ctx: DeskContext) -> None:
     """Record the chair's casting vote."""
-    name, question = ctx.form.value("vote"), ctx.form.value("question")
+    name = ctx.form.value("vote")
+    question = ctx.form.value("question")
     answer = ctx.form.value("answer")
     if answer not in {"yes", "no"}:
         raise DeskError(lazy("Choose how the chair has voted."))
@@ -331,6 +338,8 @@ def _vote_name(ctx: DeskContext) -> str:
 
 
 async def _on_vote(ctx: DeskContext, step: Callable[..., object]) -> None:
-    folder, name, vote = ctx.desk.folder, meeting_name(ctx), _vote_name(ctx)
+    folder = ctx.desk.folder
+    name = meeting_name(ctx)
+    vote = _vote_name(ctx)
     step = partial(step, review=review_of(ctx))
     await ctx.desk.run(lambda client: step(client, folder, name, vote, letters=letters_of(ctx)))

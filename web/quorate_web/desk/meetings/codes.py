@@ -101,7 +101,9 @@ async def act(ctx: DeskContext) -> Response:
     except LocalError as error:
         at = "email" if isinstance(error, MemberError) else field
         return _show(ctx, meeting, [FieldError(at, describe_error(error))])
-    name, texts, warnings = member.display_name, list[Text](), list[Text]()
+    name = member.display_name
+    texts = list[Text]()
+    warnings = list[Text]()
     if done:
         texts = await _send_others(ctx, done)
         warnings = [*unreplaced_texts(done.others), *used_texts(done.others)]

@@ -47,7 +47,8 @@ from quorate_web.server.i18n.errors import error_text
 from quorate_web.server.request import redirect
 
 T = TypeVar("T")
-DOOR, PROXIES = "/meeting/door", "/meeting/proxies"
+DOOR = "/meeting/door"
+PROXIES = "/meeting/proxies"
 MAX_SEARCH_CHARS = 1000
 _NUMBER = re.compile("[0-9]{1,18}")
 _UNKNOWN = lazy("This person is not on the member list.")
@@ -114,7 +115,8 @@ async def find(ctx: DeskContext) -> Response:
 @meeting_action(DOOR)
 async def check(ctx: DeskContext) -> Response:
     """Check a member in or out."""
-    name, present = meeting_name(ctx), "arrives" in ctx.filled
+    name = meeting_name(ctx)
+    present = "arrives" in ctx.filled
     number = _number(ctx, "arrives" if present else "leaves")
     moved = await ctx.members(lambda it: steps.set_attendance(it, name, number, present=present))
     return _report(ctx, moved, present=present)
@@ -123,7 +125,8 @@ async def check(ctx: DeskContext) -> Response:
 @meeting_action(DOOR)
 async def show_code(ctx: DeskContext) -> Response:
     """Show one person's code. No copy of the page is kept, so the audit log has each showing."""
-    meeting, number = await read_meeting(ctx), _number(ctx, "member")
+    meeting = await read_meeting(ctx)
+    number = _number(ctx, "member")
 
     def read(directory: Directory) -> tuple[Member, str, str]:
         member = MeetingMembers(directory, meeting.terms, guests=True).get(number)
@@ -156,11 +159,14 @@ def _number(ctx: DeskContext, field: str) -> int:
 
 def _report(ctx: DeskContext, moved: steps.Movement, *, present: bool) -> Response:
     if not present:
-        tone, title = "info", lazy("%(name)s is checked out", name=moved.name)
+        tone = "info"
+        title = lazy("%(name)s is checked out", name=moved.name)
     elif moved.is_new:
-        tone, title = "good", lazy("%(name)s is checked in", name=moved.name)
+        tone = "good"
+        title = lazy("%(name)s is checked in", name=moved.name)
     else:
-        tone, title = "warn", lazy("%(name)s is checked in already", name=moved.name)
+        tone = "warn"
+        title = lazy("%(name)s is checked in already", name=moved.name)
     return back_to(ctx, DOOR, tone, [title, *map(error_text, moved.notes)])
 
 
@@ -195,7 +201,8 @@ async def _show_proxies(ctx: DeskContext, errors: Sequence[FieldError] = ()) -> 
 @desk_page
 async def suggest(ctx: DeskContext) -> Response:
     """Return the names of a few members who match what has been typed."""
-    meeting, text = await read_meeting(ctx), ctx.query("q")[:MAX_SEARCH_CHARS]
+    meeting = await read_meeting(ctx)
+    text = ctx.query("q")[:MAX_SEARCH_CHARS]
     return JSONResponse({"names": await _with_people(ctx, meeting, lambda it: it.suggest(text))})
 
 
@@ -216,7 +223,8 @@ async def give_proxy(ctx: DeskContext) -> Response:
 
 
 def _give_proxy(ctx: DeskContext, meeting: Meeting, directory: Directory) -> tuple[str, list[Text]]:
-    members, warnings = MeetingMembers(directory, meeting.terms, guests=True), list[Text]()
+    members = MeetingMembers(directory, meeting.terms, guests=True)
+    warnings = list[Text]()
     if ctx.form.value("guest"):
         [member], name = _find_each(ctx, members, "member"), ctx.form.value("holder")
         try:
@@ -247,7 +255,8 @@ def _give_proxy(ctx: DeskContext, meeting: Meeting, directory: Directory) -> tup
 
 def _find_each(ctx: DeskContext, members: MeetingMembers, *fields: str) -> list[Member]:
     """Return the person whom each field names. Raises FormError."""
-    found, errors = list[Member](), list[FieldError]()
+    found = list[Member]()
+    errors = list[FieldError]()
     for field in fields:
         try:
             found.append(members.find(ctx.form.text(field)))

@@ -96,7 +96,8 @@ def _vote_name(ctx: DeskContext) -> str:
 
 
 async def _plan(ctx: DeskContext, held_us: int) -> HandsPlan:
-    name, vote = meeting_name(ctx), _vote_name(ctx)
+    name = meeting_name(ctx)
+    vote = _vote_name(ctx)
     return await ctx.desk.run(lambda client: plan_hands(client, name, vote, held_us=held_us))
 
 
@@ -132,7 +133,8 @@ async def _add_up(ctx: DeskContext, plan: HandsPlan) -> Hands:
 
 async def _read_hands(ctx: DeskContext, plan: HandsPlan) -> Hands:
     """Return the totals, of which an empty one is 0. Raises FormError."""
-    totals, errors = {measure: list[int]() for measure in Hands._fields}, list[FieldError]()
+    totals = {measure: list[int]() for measure in Hands._fields}
+    errors = list[FieldError]()
     scale = await asyncio.to_thread(lambda: scale_of(plan, letters_of(ctx)))
     mark = get_decimal_symbol(ctx.language)
     for measure in plan.measures:

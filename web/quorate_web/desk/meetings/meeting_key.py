@@ -45,7 +45,8 @@ _UNSAVED = lazy("Save the backup first.")
 @desk_page
 async def secret_votes(ctx: DeskContext) -> Response:
     """Show the setup, or the fingerprint with the key's backup or its restoring."""
-    meeting, folder = await read_meeting(ctx), ctx.desk.folder
+    meeting = await read_meeting(ctx)
+    folder = ctx.desk.folder
     terms = meeting.terms
 
     def read(client: Client) -> tuple[list[Teller], bool]:
@@ -95,15 +96,18 @@ async def invite_tellers(ctx: DeskContext) -> None:
     """Make a link for each teller. Without names, do without tellers."""
     names = [line for line in ctx.form.value("tellers").splitlines() if line.strip()]
     site = parse_root_url(ctx.form.text("site")) if names else ""
-    name, folder = meeting_name(ctx), ctx.desk.folder
+    name = meeting_name(ctx)
+    folder = ctx.desk.folder
     await ctx.desk.run(lambda it: secret.invite_tellers(it, folder, name, names, site, renew=True))
 
 
 @meeting_action(PATH)
 async def save_backup(ctx: DeskContext) -> Response:
     """Send the key, encrypted under the words that the page shows or once showed."""
-    meeting, words = await read_meeting(ctx), ctx.form.value("words")
-    folder, terms = ctx.desk.folder, meeting.terms
+    meeting = await read_meeting(ctx)
+    words = ctx.form.value("words")
+    folder = ctx.desk.folder
+    terms = meeting.terms
     if secret.needs_key(folder, terms) or not terms.charter:
         raise DeskError(lazy("The key is not at this desk"))
 
@@ -137,7 +141,8 @@ async def renew_passphrase(ctx: DeskContext) -> None:
 @meeting_action("/meeting")
 async def restore(ctx: DeskContext) -> Response:
     """Put the key on this machine, from its backup."""
-    terms, words = (await read_meeting(ctx)).terms, ctx.form.value("passphrase")
+    terms = (await read_meeting(ctx)).terms
+    words = ctx.form.value("passphrase")
     backup = sent_backup(ctx)
     await asyncio.to_thread(secret.restore_key, ctx.desk.folder, terms, backup, words)
     return back_to(ctx, "/meeting", "good", [lazy("This desk can now hold secret votes")])
@@ -147,6 +152,7 @@ async def restore(ctx: DeskContext) -> Response:
 async def delete_key(ctx: DeskContext) -> None:
     """Make the votes of a meeting that has ended final, and delete the key from this machine."""
     require_confirmed(ctx)
-    name, folder = meeting_name(ctx), ctx.desk.folder
+    name = meeting_name(ctx)
+    folder = ctx.desk.folder
     if await ctx.desk.run(lambda client: secret.finish(client, folder, name)):
         raise DeskError(lazy("A secret vote is not counted yet. Wait for it, or annul it."))

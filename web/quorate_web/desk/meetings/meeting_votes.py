@@ -142,7 +142,8 @@ async def _show(
 @meeting_action("/meeting")
 async def save(ctx: DeskContext) -> Response:
     """Save a vote, and open it if the officer asks. A refused form keeps what was typed."""
-    meeting, filled = await read_meeting(ctx), ctx.filled
+    meeting = await read_meeting(ctx)
+    filled = ctx.filled
     if ctx.query("options"):
         return await _show(ctx, meeting, filled)
     old = meeting.item(form_value(filled, "vote"))
@@ -157,9 +158,11 @@ async def save(ctx: DeskContext) -> Response:
     except (MeetingRefused, LocalError) as error:
         text = refusal_text(error)
         if old and getattr(error, "outcome", None) is ActionOutcome.DRAFT_CHANGED:
-            filled, text = {**filled, "replaces": [old.draft.digest.hex()]}, _CHANGED
+            filled = {**filled, "replaces": [old.draft.digest.hex()]}
+            text = _CHANGED
         return await _show(ctx, meeting, filled, [FieldError("save", text)])
-    opens, risk = form_value(filled, "do") == "open", weighting.secrecy_risk(put.warnings)
+    opens = form_value(filled, "do") == "open"
+    risk = weighting.secrecy_risk(put.warnings)
     is_chosen = opens and risk == "secrecy-rare-weights"  # "Count every ballot" has said so
     if risk and not is_chosen:
         title = lazy("The vote is saved, but not open") if opens else lazy("Please check")
@@ -246,5 +249,6 @@ def _read_weighting(filled: FormFields, meeting: Meeting, draft: VoteDraft) -> V
 async def delete(ctx: DeskContext) -> None:
     """Delete a vote that has not been opened."""
     require_confirmed(ctx)
-    meeting, vote = await read_meeting(ctx), ctx.form.value("vote")
+    meeting = await read_meeting(ctx)
+    vote = ctx.form.value("vote")
     await ctx.desk.run(lambda client: agenda.remove_vote(client, meeting, vote, ctx.desk.folder))

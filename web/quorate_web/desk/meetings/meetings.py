@@ -76,7 +76,8 @@ async def settings(ctx: DeskContext) -> Response:
 
 
 def _fields_of(meeting: Meeting, zone: str) -> FormFields:
-    terms, quorum = meeting.terms, meeting.terms.quorum
+    terms = meeting.terms
+    quorum = meeting.terms.quorum
     fields = {
         **rule_fields("quorum", quorum.as_json() if quorum else {}),
         "check_in": "self" if terms.self_check_in else "door",
@@ -199,7 +200,8 @@ def _read_terms(ctx: DeskContext) -> MeetingTerms:
     if most > MAX_PROXIES_HELD:
         error = lazy("Enter a whole number from 0 to %(most)s.", most=MAX_PROXIES_HELD)
         raise FormError(FieldError("max_proxies", error))
-    starts_us, codes = 0, form_value(filled, "codes")
+    starts_us = 0
+    codes = form_value(filled, "codes")
     if starts := form_value(filled, "starts"):
         moment = parse_time(read_timestamp("starts", starts, ctx.zone))
         starts_us = timestamp(moment, "starts").ToMicroseconds()

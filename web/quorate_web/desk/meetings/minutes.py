@@ -24,12 +24,15 @@ from quorate_web.server.request import redirect
 @desk_page
 async def minutes(ctx: DeskContext) -> Response:
     """Show the minutes so far, as a document to print or to save."""
-    name, gettext, language = meeting_name(ctx), ctx.gettext, ctx.document_language
+    name = meeting_name(ctx)
+    gettext = ctx.gettext
+    language = ctx.document_language
 
     def read(client: Client) -> Minutes:
         return read_minutes(client, ctx.desk.folder, ctx.desk.codes(), name, language=language)
 
-    found, query = await ctx.desk.run(read), urlencode({"name": name})
+    found = await ctx.desk.run(read)
+    query = urlencode({"name": name})
     chosen = f"&language={language}" if ctx.chosen else ""
     links = [(gettext("Save as a file"), f"/meeting/minutes?{query}&download=yes{chosen}")]
     if not found.meeting.is_attendance_deleted:
@@ -56,7 +59,9 @@ async def notes(ctx: DeskContext) -> Response:
 @desk_page
 async def save_notes(ctx: DeskContext) -> Response:
     """Save the fields that this officer has changed, so that another's changes stay."""
-    meeting, changed, errors = await read_meeting(ctx), dict[str, str](), list[FieldError]()
+    meeting = await read_meeting(ctx)
+    changed = dict[str, str]()
+    errors = list[FieldError]()
     for field in filter(ctx.filled.__contains__, minutes_notes.max_lengths(meeting)):
         text = minutes_notes.tidy_note(field, ctx.form.value(field))
         if _digest(text) != ctx.form.value(f"seen-{field}"):

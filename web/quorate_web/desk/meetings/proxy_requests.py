@@ -31,7 +31,8 @@ from quorate_web.server.form import form_value
 from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.i18n.errors import error_text
 
-LIST, FORM = "/meeting/requests", "/meeting/request"
+LIST = "/meeting/requests"
+FORM = "/meeting/request"
 MAX_DECIDED_AT_ONCE = 200
 _EXISTS = lazy(
     "Not saved: this member has a request already, shown here. Save again to replace it."
@@ -111,14 +112,16 @@ async def blank_form(ctx: DeskContext) -> Response:
 async def accept(ctx: DeskContext) -> Response:
     """Accept the ticked requests, oldest first. One that fails does not hold up the others."""
     (meeting, requests), value = await _settled(ctx), partial(form_value, ctx.filled)
-    errors, warnings = list[FieldError](), list[Text]()
+    errors = list[FieldError]()
+    warnings = list[Text]()
     ticked = {it.partition("-")[0]: it for it in ctx.filled.get("accept", ())[:MAX_DECIDED_AT_ONCE]}
 
     def work(directory: Directory) -> None:
         for number in (each for each in requests if str(each) in ticked):
             row = ticked[str(number)]
             field = row if value(row).strip() or requests[number].holder else "chair"
-            seen, is_guest = row.partition("-")[2], bool(value(f"guest-{field}"))
+            seen = row.partition("-")[2]
+            is_guest = bool(value(f"guest-{field}"))
             try:
                 given = absence.accept(
                     directory, meeting, number, seen, value(field), is_guest=is_guest
@@ -138,7 +141,8 @@ async def accept(ctx: DeskContext) -> Response:
 async def refuse(ctx: DeskContext) -> Response:
     """Refuse a request, with the reason that the member reads."""
     (meeting, requests), value = await _settled(ctx), partial(form_value, ctx.filled)
-    number, seen = _request_of(requests, value("number")).member, value("seen")
+    number = _request_of(requests, value("number")).member
+    seen = value("seen")
     await ctx.members(lambda it: absence.refuse(it, meeting, number, seen, value("reason")))
     return back_to(ctx, LIST, "info", [lazy("The request is refused")])
 
@@ -158,7 +162,8 @@ async def paper_form(ctx: DeskContext) -> Response:
         member = MeetingMembers(directory, meeting.terms).find(ctx.form.value("member"))
         require_entry(directory, meeting, member)
         request = requests.get(member.number, request)
-        wanted, seen = read_request(meeting, ctx.filled), ctx.form.value("seen")
+        wanted = read_request(meeting, ctx.filled)
+        seen = ctx.form.value("seen")
         sender = absence.Sender(member.number, member.login_id)
         submit = partial(absence.submit, directory.client, ctx.desk.folder, meeting.name)
         submit(sender, seen, *wanted, is_edit=ctx.form.value("edits") == str(member.number))

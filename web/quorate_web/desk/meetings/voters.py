@@ -54,7 +54,8 @@ async def read_missing(ctx: DeskContext, meeting: Meeting) -> Missing | None:
     now = await ctx.client.get_meeting(meeting.name, numbers=True)
     if (entitled := now.entitled) is None:
         return Missing()
-    kept, key = ctx.desk.state.of(_NotVoted), f"{vote.name} {vote.opened_us}"
+    kept = ctx.desk.state.of(_NotVoted)
+    key = f"{vote.name} {vote.opened_us}"
     ballots, numbers = kept.get(key, (0, set(entitled.voters)))
     if ballots != vote.ballots:
         look = partial(turnout.not_voted, meeting=meeting, vote=vote.name, among=numbers)

@@ -20,7 +20,8 @@ from quorate_web.desk.weights import typed_weight
 from quorate_web.server.i18n import lazy
 from quorate_web.server.request import redirect
 
-PATH, _DOOR = "/meeting/add", "/meeting/door"
+PATH = "/meeting/add"
+_DOOR = "/meeting/door"
 
 
 class _Added(dict[str, int]):
@@ -80,11 +81,13 @@ def _add(ctx: DeskContext, directory: Directory, meeting: Meeting) -> int | list
     name, group, number = (
         ctx.form.value(field) for field in ("display_name", "group", "member_number")
     )
-    groups, weight = meeting.terms.groups, typed_weight(ctx, directory.client)
+    groups = meeting.terms.groups
+    weight = typed_weight(ctx, directory.client)
     new = WalkIn(name, groups[0] if len(groups) == 1 else group, number, weight)
     seen = ctx.filled.get("none_of", ())
     ruled_out = {int(each[:18]) for each in seen if each.isdecimal()}
-    added, key = ctx.desk.state.of(_Added), ctx.action_id.hex()
+    added = ctx.desk.state.of(_Added)
+    key = ctx.action_id.hex()
     with directory.codes.locked():
         if key not in added:
             found = add_walk_in(directory, meeting, new, is_none_of=ruled_out)

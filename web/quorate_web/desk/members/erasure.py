@@ -62,7 +62,8 @@ async def _ask(ctx: DeskContext, login: str) -> Response:
 @desk_page
 async def erase(ctx: DeskContext) -> Response:
     """Erase a person, and list what remains."""
-    desk, login = ctx.desk, ctx.form.value("name")
+    desk = ctx.desk
+    login = ctx.form.value("name")
     if not confirmed(ctx):
         return await _ask(ctx, login)
     try:

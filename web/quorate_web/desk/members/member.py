@@ -142,14 +142,17 @@ async def save(ctx: DeskContext) -> Response:
     except RollRefused as refusal:
         return ctx.show_message(*roll_error(refusal.result), status=409)
     except FormError as failure:
-        errors, is_namesake = failure.errors, False
+        errors = failure.errors
+        is_namesake = False
     except MemberError as failure:
         field = "display_name" if failure.field == "name" else failure.field
         is_namesake = getattr(failure.args[0], "code", "").startswith("namesake")
         errors = (FieldError("namesake" if is_namesake else field, describe_error(failure)),)
     else:
-        login, affected = edited.member.login_id, "\n".join(edited.elections)
-        is_new, spoken = not ctx.form.value("name"), ctx.form.value("spoken")
+        login = edited.member.login_id
+        affected = "\n".join(edited.elections)
+        is_new = not ctx.form.value("name")
+        spoken = ctx.form.value("spoken")
         if spoken or ("spoken" in ctx.filled and not is_new):  # a returning member keeps theirs
             await _with_codes(ctx, lambda _, codes: set_language(codes, login, spoken))
         unlinked = await _save_account(ctx, edited.member)
@@ -170,7 +173,8 @@ async def save(ctx: DeskContext) -> Response:
 
 async def _save_account(ctx: DeskContext, member: Member) -> Renewals:
     """Store a changed account. The former one loses its link to the member, and their codes."""
-    account, login = ctx.form.text("account"), member.login_id
+    account = ctx.form.text("account")
+    login = member.login_id
     former = await _with_codes(ctx, lambda _, codes: account_of(codes, login))
     if "account" not in ctx.filled or account == former:
         return Renewals()
@@ -211,7 +215,8 @@ def _save(ctx: DeskContext, client: Client, letters: CodeList) -> members.Edited
 @desk_page
 async def reissue(ctx: DeskContext) -> Response:
     """Replace every unused code of a member. Submitting the form again makes no others."""
-    login, seen = ctx.form.value("name"), ctx.form.value("replaces")
+    login = ctx.form.value("name")
+    seen = ctx.form.value("replaces")
     replaces = int(seen) if _NUMBER.fullmatch(seen) else 0
     work = partial(members.reissue_code, login=login, replaces=replaces)
     try:

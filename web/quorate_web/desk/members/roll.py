@@ -58,7 +58,8 @@ async def frozen_until(ctx: DeskContext) -> datetime | None:
 @offline_page
 async def roll(ctx: DeskContext) -> Response:
     """Show the members who match the query, or ask for a list if there are none yet."""
-    wanted, group = ctx.query("q").strip(), ctx.query("group")
+    wanted = ctx.query("q").strip()
+    group = ctx.query("group")
 
     def read(directory: Directory) -> _Listing:
         search = partial(

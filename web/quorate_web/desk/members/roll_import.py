@@ -130,7 +130,9 @@ class _Upload:
 
     def read(self, desk: DeskSite) -> importing.MemberList:
         """Return it with the options of its form. `keep` has "column.value" by position."""
-        filled, named, suggested = self.filled, _named(self.filled), list[str]()
+        filled = self.filled
+        named = _named(self.filled)
+        suggested = list[str]()
         filters = [Filter.parse(t) for t in form_value(filled, "where").split(";") if t.strip()]
         if "chosen" in filled:
             (overview, last), kept = self.inspect(desk), filled.get("keep", ())
@@ -272,7 +274,8 @@ async def preview_import(ctx: DeskContext) -> Response:
 
     The form has the columns or answers to a question, or brings a file and typed headings.
     """
-    sent, own = ctx.files.get("file"), ctx.own.of(_Importing)
+    sent = ctx.files.get("file")
+    own = ctx.own.of(_Importing)
     if sent is not None and sent.content:
         own.file = _Upload(sent.name, sent.content)
     if (file := own.file) is None:
@@ -305,7 +308,8 @@ async def _preview(ctx: DeskContext, file: _Upload) -> Response:
         preview = await _compare(ctx.desk, file)
     except LocalError as failure:
         return await _ask_for_columns(ctx, file, _field_error(failure))
-    plan, doubtful = preview.plan, {each.entry.line for each in preview.plan.doubts}
+    plan = preview.plan
+    doubtful = {each.entry.line for each in preview.plan.doubts}
     if doubtful and all(each.line in doubtful for each in plan.wrong):
         is_conflict = not doubtful.isdisjoint(preview.choices.answers)
         doubts = plan.doubts[:MAX_SHOWN]
@@ -316,7 +320,9 @@ async def _preview(ctx: DeskContext, file: _Upload) -> Response:
 
 
 async def _show_plan(ctx: DeskContext, file: _Upload, preview: importing.Preview) -> Response:
-    plan, key, frozen = preview.plan, "", await frozen_until(ctx)
+    plan = preview.plan
+    key = ""
+    frozen = await frozen_until(ctx)
     asks_removal = plan.absent and not (preview.removed or preview.refusal or frozen)
     if (preview.has_work or asks_removal) and not _running(ctx):
         ctx.own.of(_Importing).previews[key := secrets.token_hex(16)] = preview
@@ -324,7 +330,8 @@ async def _show_plan(ctx: DeskContext, file: _Upload, preview: importing.Preview
     asked_later = {each.finding for each in plan.doubts}
     found = summarize(f for f in plan.findings if f not in asked_later and f.code not in hidden)
     codes = {each.code: each.text for each in reversed(found)}
-    unclear, twofold = codes.get("share-ambiguous"), codes.get(UNCLEAR)
+    unclear = codes.get("share-ambiguous")
+    twofold = codes.get(UNCLEAR)
     return ctx.render_desk(
         "members/plan.html",
         422 if plan.wrong else 200,
@@ -375,7 +382,8 @@ def _named(filled: FormFields) -> dict[str, str]:
 @desk_page
 async def start_import(ctx: DeskContext) -> Response:
     """Start the import that was previewed. A second click finds it started."""
-    own, key = ctx.own.of(_Importing), ctx.form.value("plan")
+    own = ctx.own.of(_Importing)
+    key = ctx.form.value("plan")
     seen = own.previews.get(key)
     if seen and seen.risks_second_ballot and not ctx.form.value("new-people"):
         return ctx.show_message(
@@ -405,7 +413,8 @@ async def start_import(ctx: DeskContext) -> Response:
 
 async def _add_removals(ctx: DeskContext, key: str) -> Response | None:
     """Add the chosen removals to a preview. If anything else would differ, show the new one."""
-    own, answer = ctx.own.of(_Importing), _REMOVALS.get(ctx.form.value("absent"))
+    own = ctx.own.of(_Importing)
+    answer = _REMOVALS.get(ctx.form.value("absent"))
     if not (answer and (seen := own.previews.get(key)) and (file := own.file)):
         return None
     file.filled = {**file.filled, **answer}
@@ -500,7 +509,9 @@ def _messages(job: ImportJob) -> tuple[Text, ...]:
     if job.outcome is None:
         reason = [describe_error(job.error)] if job.error else []
         return lazy("The import was interrupted and may be incomplete"), *reason, _AGAIN
-    changes, new_codes, problems = job.outcome.changes, job.outcome.new_codes, list[Text]()
+    changes = job.outcome.changes
+    new_codes = job.outcome.new_codes
+    problems = list[Text]()
     kept = lazy("Not all codes were replaced, so old links still work. Try each member's page.")
     if new_codes.outcome != PutRollBatchOutcome.DONE:
         problems = [kept, *roll_error(new_codes)[1:]]

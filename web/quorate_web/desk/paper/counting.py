@@ -99,13 +99,15 @@ class _Fields:
 
 
 def _read_paper(ctx: DeskContext, poll: Poll) -> list[Papers]:
-    fields, vote = _Fields(ctx), list[typed.Given]()
+    fields = _Fields(ctx)
+    vote = list[typed.Given]()
     weight = member = 0
     if poll.definition.roll_call:
         marks = [it for it in poll.marks if str(it.member) == ctx.form.value("member")]
         if not marks:
             raise FormError(FieldError("member", lazy("Choose the member named on the paper.")))
-        weight, member = marks[0].weight, marks[0].member
+        weight = marks[0].weight
+        member = marks[0].member
     else:
         weight = fields.read("share", lambda text: typed.read_weight(poll, text), 1)
     for at, question in enumerate(poll.definition.questions):
@@ -116,7 +118,8 @@ def _read_paper(ctx: DeskContext, poll: Poll) -> list[Papers]:
 
 
 def _read_totals(ctx: DeskContext, poll: Poll) -> list[Papers]:
-    fields, choices = _Fields(ctx), range(len(poll.definition.questions[0].choices))
+    fields = _Fields(ctx)
+    choices = range(len(poll.definition.questions[0].choices))
     weight = fields.read("share", lambda text: typed.read_weight(poll, text), 1)
     votes = [fields.read(f"total{at}", typed.read_count, 0) for at in choices]
     others = {key: fields.read(key, typed.read_count, 0) for key in ("blank", "spoilt", "valid")}

@@ -92,8 +92,11 @@ def _marked_in(answers: list[Answer]) -> list[Person]:
 
 
 async def _mark(ctx: DeskContext, identify: Callable[[Poll], list[Person]]) -> Response:
-    name, attempts, people = poll_name(ctx), ctx.own.of(_OpenAttempts), list[Person]()
-    form_id, answers = ctx.form.value("id") or secrets.token_hex(), list[Answer]()
+    name = poll_name(ctx)
+    attempts = ctx.own.of(_OpenAttempts)
+    people = list[Person]()
+    form_id = ctx.form.value("id") or secrets.token_hex()
+    answers = list[Answer]()
     from_chair = ctx.form.value("then") == "meeting"
 
     def work(poll: Poll) -> tuple[Poll, str | None]:

@@ -51,7 +51,8 @@ def _without_mail(mailer: Mailer, poll: Poll, people: list[Person]) -> list[Pers
 
 def _chosen(ctx: DeskContext, poll: Poll, people: list[Person]) -> list[Person]:
     """Return the members whom the query names. Raises LocalError."""
-    who, text = ctx.query("who"), ctx.query("q").strip()[:MAX_SEARCH_CHARS]
+    who = ctx.query("who")
+    text = ctx.query("q").strip()[:MAX_SEARCH_CHARS]
     if who == "named":
         parts = filter(None, map(str.strip, text.split(";")))
         logins = {each.login for part in parts for each in _named(poll, part)}
@@ -74,7 +75,8 @@ def _named(poll: Poll, text: str) -> list[Person]:
 
 def _organisation(ctx: DeskContext) -> Organisation:
     """Return the settings, with the time zone of the desk's pages and the chosen language."""
-    known, chosen = mailer_for(ctx.desk).organisation, ctx.query("in")
+    known = mailer_for(ctx.desk).organisation
+    chosen = ctx.query("in")
     return replace(known, language=chosen) if chosen in LANGUAGES else known
 
 

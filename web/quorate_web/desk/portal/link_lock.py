@@ -16,7 +16,9 @@ from starlette.responses import Response
 from quorate_office.sign_in.flow import FLOW_S
 from quorate_proto.signing.encoding import to_base64
 
-_PROBE_COOKIE, _KEY_COOKIE, _KEY_S = "link-probe", "link-key", 120
+_PROBE_COOKIE = "link-probe"
+_KEY_COOKIE = "link-key"
+_KEY_S = 120
 
 
 def set_probe(request: Request, response: Response, site: str) -> None:
@@ -32,7 +34,9 @@ def lock_link(request: Request, response: Response, *, is_list: bool) -> None:
     """
     link, mark, codes = response.headers["Location"].partition("&also=")
     if codes and request.cookies.get(_PROBE_COOKIE) == (domain := _domain(request, link)):
-        key, nonce, secure = os.urandom(32), os.urandom(12), link.startswith("https:")
+        key = os.urandom(32)
+        nonce = os.urandom(12)
+        secure = link.startswith("https:")
         locked = nonce + AESGCM(key).encrypt(nonce, (mark + codes).encode(), None)
         link = re.sub("&code=[^&]*", "", link) if is_list else link
         response.headers["Location"] = f"{link}&locked={to_base64(locked)}"
@@ -42,7 +46,8 @@ def lock_link(request: Request, response: Response, *, is_list: bool) -> None:
 
 def _domain(request: Request, site: str) -> str:
     """Return the longest domain that has both the portal and the site, or ""."""
-    domain, other = request.url.hostname or "", urlsplit(site).hostname
+    domain = request.url.hostname or ""
+    other = urlsplit(site).hostname
     while domain and not f".{other}".endswith(f".{domain}"):
         domain = domain.partition(".")[2]
     return domain

@@ -90,10 +90,12 @@ def read_request(
     """Return the holder and the instructions, for `absence.submit`. Raises FormError."""
     if "withdraw" in filled:
         return None, {}
-    holder, errors = form_value(filled, "holder").strip(), list[FieldError]()
+    holder = form_value(filled, "holder").strip()
+    errors = list[FieldError]()
     if bool(holder) == bool(form_value(filled, "chair")) or len(holder) > MAX_TEXT_CHARS:
         errors.append(FieldError("holder", _NO_HOLDER))
-    votes, given = {_prefix(it): it for it in instructable(meeting)}, dict[str, Instruction]()
+    votes = {_prefix(it): it for it in instructable(meeting)}
+    given = dict[str, Instruction]()
     if votes.keys() != (shown := set(filled.get("item", ()))):
         errors += [FieldError(it, _CHANGED) for it in sorted(votes.keys() - shown) or ["items"]]
     for prefix, vote in votes.items():

@@ -49,7 +49,8 @@ class Visit:
     def __init__(self, request: Request) -> None:
         self.request, self.desk = request, current_site(request)
         self.client = client_network(request.client.host[:100]) if request.client else ""
-        query, accepted = request.query_params, request.headers.get("accept-language", "")[:200]
+        query = request.query_params
+        accepted = request.headers.get("accept-language", "")[:200]
         chosen = (query.get("language") or query.get("lang") or "")[:5]
         self.language = negotiate_language(chosen, accepted, self.desk.settings.language)
 

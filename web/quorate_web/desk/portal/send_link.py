@@ -62,7 +62,8 @@ async def ask(visit: Visit) -> Response:
         parse_email(typed)
     except LocalError:
         return _form(visit, 422, _INVALID, typed)
-    folder, queue = visit.desk.folder, visit.desk.state.of(_Queue)
+    folder = visit.desk.folder
+    queue = visit.desk.state.of(_Queue)
     if queue.waiting >= MAX_WAITING:
         return _form(visit, 503, BUSY, typed)
 

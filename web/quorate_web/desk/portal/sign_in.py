@@ -51,7 +51,9 @@ _STATUS = {
     "incomplete": 404,
 }
 _WRONG_ANSWER = 502
-OTHERS_PATH, _OTHERS_COOKIE, OTHERS_S = f"{PAGE_PATH}/others", "others", 120
+OTHERS_PATH = f"{PAGE_PATH}/others"
+_OTHERS_COOKIE = "others"
+OTHERS_S = 120
 """A member who gets no ballot for one link can go on to their others: once, and for this long."""
 _FOR_ONE_LINK = {"not_entitled", "on_paper", "own_keys", "no_code", "over"}
 _SHOWN_NAME = re.compile(r"(?!.*\.[^\W\d]{2})[^@*]{1,100}")
@@ -65,7 +67,8 @@ class _Step:
     """One request of a sign-in. `settings` is None if it is off, or they cannot be read."""
 
     def __init__(self, visit: Visit, target: str) -> None:
-        self.visit, self.target = visit, target
+        self.visit = visit
+        self.target = target
         self.service: SignInService = visit.request.app.state.sign_in
         self.cookie_prefix = "__Host-sign-in-" if self.service.is_secure else "sign-in-"
         self.settings: Settings | None = None
@@ -83,7 +86,8 @@ class _Step:
         self.service.log.warning(f"a member could not sign in: {said}")  # noqa: G004 - it takes no arguments
 
     def render(self, template: str, status: int = 200, **variables: object) -> Response:
-        provider, to = self.settings and self.settings.provider, urlencode({"to": self.target})
+        provider = self.settings and self.settings.provider
+        to = urlencode({"to": self.target})
         response = self.visit.render(
             template,
             status,
@@ -96,7 +100,8 @@ class _Step:
         return response
 
     def refuse(self, outcome: str, account: str = "", others: str = "") -> Response:
-        status, outcome = _STATUS.get(outcome, _WRONG_ANSWER), outcome.replace("_", "-")
+        status = _STATUS.get(outcome, _WRONG_ANSWER)
+        outcome = outcome.replace("_", "-")
         is_answer = self.target and self.visit.request.scope["path"] == CALLBACK_PATH
         site = self.visit.desk.served_site if is_answer else ""
         picture = site and f"{site}/refused-sign-in"  # ends the last member's login there
@@ -116,7 +121,9 @@ class _Step:
 
     def set_cookie(self, response: Response, flow_id: str, value: str = "") -> None:
         """An empty value deletes it. Lax, since the browser comes back from another site."""
-        name, age_s, secure = self.cookie_prefix + flow_id, value and FLOW_S, self.service.is_secure
+        name = self.cookie_prefix + flow_id
+        age_s = value and FLOW_S
+        secure = self.service.is_secure
         response.set_cookie(name, value, age_s or 0, secure=secure, httponly=True, samesite="lax")
 
 
@@ -178,7 +185,8 @@ async def callback(visit: Visit) -> Response:
 
 
 async def _finish(step: _Step, settings: Settings, flow: Flow) -> Response:
-    query, service = step.visit.request.query_params, step.service
+    query = step.visit.request.query_params
+    service = step.service
     try:
         identity = await service.at_provider(settings.provider, lambda it: it.identify(flow, query))
     except (SignInError, TimeoutError) as error:
@@ -191,7 +199,8 @@ async def _finish(step: _Step, settings: Settings, flow: Flow) -> Response:
 @sign_in_page
 async def others(visit: Visit) -> Response:
     """Lead a member who has just got no ballot for one link to their list of elections."""
-    step, identity = _Step(visit, ALL), None
+    step = _Step(visit, ALL)
+    identity = None
     if (settings := step.settings) is None:
         return step.refuse(step.unavailable)
     cookie = visit.request.cookies.get(step.cookie_prefix + _OTHERS_COOKIE, "")

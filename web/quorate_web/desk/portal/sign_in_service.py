@@ -22,7 +22,8 @@ PROVIDER_THREADS = 32
 STEP_TIMEOUT_S = 25.0
 """For the provider, and again for the cluster. It includes the wait for a thread."""
 MAX_REMEMBERED_FLOWS = 50_000
-BATCH_S, MAX_BATCH = 0.05, 32
+BATCH_S = 0.05
+MAX_BATCH = 32
 """Sign-ins to one election wait this long for others, and then go to the cluster together."""
 TITLES_S = 2.0
 """The elections' titles are kept, and waited for, this long."""

@@ -37,7 +37,8 @@ async def save(ctx: DeskContext) -> Response:
     except SettingError as error:
         return _form(ctx, filled, FieldError(error.field, describe_error(error)))
     await asyncio.to_thread(change, ctx.desk.folder)
-    watch, is_test = watch_of(ctx.desk), form_value(filled, "do") == "test"
+    watch = watch_of(ctx.desk)
+    is_test = form_value(filled, "do") == "test"
     watch.refusal = watch.heartbeat_problem = ""
     try:
         if is_test:
@@ -50,7 +51,8 @@ async def save(ctx: DeskContext) -> Response:
 def _form(
     ctx: DeskContext, filled: FormFields | None, *errors: FieldError, failure: Text | None = None
 ) -> Response:
-    watch, settings = watch_of(ctx.desk), AlertSettings()
+    watch = watch_of(ctx.desk)
+    settings = AlertSettings()
     recipients: tuple[str, ...] = ()
     with suppress(LocalError):  # saving replaces damaged settings
         settings, recipients = load_alerts(ctx.desk.folder), watch.recipients()

@@ -25,7 +25,8 @@ class AuditLogRow(NamedTuple):
 @desk_page
 async def log(ctx: DeskContext) -> Response:
     """Show what officers did, the latest first."""
-    found, wanted = await _read(ctx), ctx.query("election")
+    found = await _read(ctx)
+    wanted = ctx.query("election")
     shown = [a for a in found.actions if not wanted or a.object.get("name") == wanted]
     rows = [AuditLogRow(action, _describe(action)) for action in reversed(shown[-MAX_SHOWN:])]
     return ctx.render_desk(

@@ -106,7 +106,8 @@ async def welcome(ctx: DeskContext) -> Response:
 @desk_page
 async def assume_zone(ctx: DeskContext) -> Response:
     """Take the time zone of the officer's browser, unless the organisation has one."""
-    stored, zone = Organisation.load(ctx.desk.folder), ctx.form.value("zone")
+    stored = Organisation.load(ctx.desk.folder)
+    zone = ctx.form.value("zone")
     if stored.time_zone or zone not in available_timezones():
         return Response(status_code=409)
     await asyncio.to_thread(change_settings, ctx.desk.folder, partial(replace, time_zone=zone))

@@ -52,7 +52,8 @@ async def handover(ctx: DeskContext) -> Response:
 @desk_page
 async def resume(ctx: DeskContext) -> Response:
     """Put a restored office into service. If two copies differ, `keep` names the one that stays."""
-    folder, keep = ctx.desk.folder, ctx.form.value("keep")
+    folder = ctx.desk.folder
+    keep = ctx.form.value("keep")
     state = sharing.status(folder).state
     if state is sharing.State.RESTORED:
         await asyncio.to_thread(sharing.put_into_service, folder)

@@ -60,7 +60,8 @@ async def show(ctx: DeskContext) -> Response:
 @desk_page
 async def link(ctx: DeskContext) -> Response:
     """Link an attempt's account to a member. Replacing their linked account needs confirming."""
-    attempt, login = ctx.form.value("attempt"), ctx.form.value("member")
+    attempt = ctx.form.value("attempt")
+    login = ctx.form.value("member")
     member, pin = await ctx.members(lambda it: (it.get(login), sign_in.pin_of(it.codes, login)))
     if member is None:
         raise NotFound("there is no such member")
@@ -71,7 +72,8 @@ async def link(ctx: DeskContext) -> Response:
 
 async def link_to(ctx: DeskContext, attempt: str, member: Member) -> Response:
     """Link an attempt's account to a member, and go to their page."""
-    desk, login = ctx.desk, member.login_id
+    desk = ctx.desk
+    login = member.login_id
     await asyncio.to_thread(lambda: sign_in.get_attempt(desk.codes(), attempt))  # may be gone
     await record_link(ctx, member)
     renewals = await desk.run(lambda it: sign_in.link_attempt(it, desk.codes(), attempt, login))
@@ -86,7 +88,8 @@ async def record_link(ctx: DeskContext, member: Member) -> None:
 @desk_page
 async def unpin(ctx: DeskContext) -> Response:
     """Unlink a member's account, and replace the codes that it could have got."""
-    desk, login = ctx.desk, ctx.form.value("name")
+    desk = ctx.desk
+    login = ctx.form.value("name")
     member = await ctx.members(lambda it: it.get(login))
     if member is None or not confirmed(ctx):
         return redirect("/voter", name=login)

@@ -60,7 +60,8 @@ def _as_fields(provider: Provider) -> FormFields:
 async def _form(
     ctx: DeskContext, filled: FormFields, *errors: FieldError, failure: Text | None = None
 ) -> Response:
-    folder, portal = ctx.desk.folder, ctx.desk.portal_url
+    folder = ctx.desk.folder
+    portal = ctx.desk.portal_url
     provider = await asyncio.to_thread(sign_in.load_provider, folder)
     is_on = bool(provider and portal)
     test = await asyncio.to_thread(sign_in.last_test, folder) if is_on else None
@@ -109,7 +110,8 @@ def _read_provider(filled: FormFields, secret: str) -> Provider:
     def value(name: str) -> str:
         return form_value(filled, name).strip()
 
-    key, tenant = value("provider"), value("tenant").lower()
+    key = value("provider")
+    tenant = value("tenant").lower()
     if key not in _NAMES:
         raise FormError(FieldError("provider", lazy("Choose your provider.")))
     if key == "entra" and not _TENANT.fullmatch(tenant):

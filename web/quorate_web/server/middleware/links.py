@@ -15,7 +15,8 @@ from quorate_record.formats.booth_manifest import PATH
 
 _PAGES = ("/", f"/{PATH}")
 _ESCAPED_FRAGMENT = re.compile(r"%(?:25)?23(?=(?:name|code)(?:=|%3[Dd]|%253[Dd]))")
-_QUERY_FIELDS, _FRAGMENT_FIELDS = ("link", "next", "meeting"), ("name", "code", "number", "e", "m")
+_QUERY_FIELDS = ("link", "next", "meeting")
+_FRAGMENT_FIELDS = ("name", "code", "number", "e", "m")
 _RESULT_LINK = re.compile(
     r"(/result\?name=[\w.~%+-]+)%(?:25)?23([te][\w=&%-]{44,120}ballot[\w=&%-]{110,130})"
 )
@@ -32,7 +33,8 @@ class LinkRepairMiddleware:
         """Redirect a damaged link, and pass on any other request."""
         link = ""
         if scope["type"] == "http" and scope["method"] in ("GET", "HEAD"):
-            path, query = scope.get("raw_path", b"").partition(b"?")[0], scope["query_string"]
+            path = scope.get("raw_path", b"").partition(b"?")[0]
+            query = scope["query_string"]
             if b"code" in path or b"code" in query or path == b"/result":
                 link = repair_link((path + b"?" + query).decode("latin-1").rstrip("?"))
         await (RedirectResponse(link, 303) if link else self._app)(scope, receive, send)

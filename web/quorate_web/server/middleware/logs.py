@@ -30,7 +30,8 @@ class AccessLogMiddleware:
         if scope["type"] != "http":
             await self._app(scope, receive, send)
             return
-        began, status = time.monotonic(), 0
+        began = time.monotonic()
+        status = 0
 
         async def tracking_send(message: Message) -> None:
             nonlocal status

@@ -183,7 +183,8 @@ class BodyLimitMiddleware:
             await self._app(scope, receive, send)
             return
         deadline = time.monotonic() + (self._timeout_s or BODY_TIMEOUT_S)
-        received, complete = 0, False
+        received = 0
+        complete = False
 
         async def limited_receive() -> Message:
             nonlocal received, complete

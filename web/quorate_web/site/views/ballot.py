@@ -338,7 +338,8 @@ async def check_ballot(ctx: RequestContext) -> Response:
 
 async def review(ctx: RequestContext, session: Session) -> Response:
     """Show the review page under this session, or the receipt if the ballot is already cast."""
-    name, ballot_id = ctx.form.value("election"), form_id(ctx)
+    name = ctx.form.value("election")
+    ballot_id = form_id(ctx)
     if ballot_id is not None:
         checked = await ctx.client.check_ballot(name, voter=session.voter, ballot_id=ballot_id)
         if checked.outcome in _FOUND:
@@ -417,7 +418,8 @@ async def time_left(ctx: RequestContext) -> Response:
 @page
 async def cast(ctx: RequestContext) -> Response:
     """Cast a ballot, and show the outcome."""
-    session, ballot_id = ctx.session, form_id(ctx)
+    session = ctx.session
+    ballot_id = form_id(ctx)
     if session is None:
         return ctx.require_login()
     if ballot_id is None:

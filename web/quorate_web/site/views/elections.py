@@ -91,7 +91,8 @@ async def _of_all_logins(
     ctx: RequestContext, session: Session
 ) -> tuple[list[MyElection], list[MyElection], list[MeetingSummary]]:
     """Return the voter's elections, those that need another code, and their meetings."""
-    listed, locked = dict[str, MyElection](), dict[str, MyElection]()
+    listed = dict[str, MyElection]()
+    locked = dict[str, MyElection]()
     meetings = dict[str, MeetingSummary]()
 
     async def read(login: Session) -> bool:
@@ -125,7 +126,8 @@ async def next_ballot(ctx: RequestContext, done: str) -> dict[str, str]:
     except (QuorateError, TimeoutError):
         return {}
     for mine in sorted(listed, key=lambda each: each.election.end_time.seconds):
-        row, election = election_row(mine), mine.election
+        row = election_row(mine)
+        election = mine.election
         is_done = row.voted or row.on_paper or done in {row.name, to_base64(election.sealed)}
         if row.state == "OPEN" and not (is_done or mine.excluded or election.meeting):
             return {"title": row.title, "address": f"/ballot?name={quote(row.name)}"}
@@ -228,7 +230,8 @@ async def site_certificate(ctx: RequestContext) -> Response:
 @page
 async def result_file(ctx: RequestContext) -> Response:
     """Hand a result out as a file: the same bytes as from `quorate election result`."""
-    name, form = ctx.query("name"), ctx.request.path_params["form"]
+    name = ctx.query("name")
+    form = ctx.request.path_params["form"]
     results = await ctx.client.get_results(name)
     if results.outcome != GetResultsOutcome.AVAILABLE or form not in _FILES:
         return redirect("/result", name=name)
@@ -309,7 +312,8 @@ def _next_step(election: SealedElection) -> MessageTexts:
 def _next_trustee(election: SealedElection) -> Text:
     response = election.response
     who = response.waits_for
-    begins, until = from_microseconds(response.may_open_us), from_microseconds(response.overdue_us)
+    begins = from_microseconds(response.may_open_us)
+    until = from_microseconds(response.overdue_us)
     if begins > datetime.now(UTC):
         return lazy(
             "Next is %(who)s, from %(begins)s until %(until)s.", who=who, begins=begins, until=until

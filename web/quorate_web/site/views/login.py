@@ -133,7 +133,9 @@ async def _ballot_with_login(ctx: RequestContext, session: Session) -> Response 
     """Return the ballot in place of a redirect, if login.js asks for it and it can be shown now."""
     if not ctx.prefers_page or ctx.logins:
         return None
-    name, ctx.filled, ctx.session = ctx.form.value("next"), {}, session
+    name = ctx.form.value("next")
+    ctx.filled = {}
+    ctx.session = session
     ctx.read_as(session)
     with suppress(QuorateError):
         if (response := await open_ballot(ctx, name)).status_code == HTTPStatus.OK:
@@ -161,7 +163,8 @@ def _targets(filled: FormFields) -> dict[str, str]:
 @page
 async def switch(ctx: RequestContext) -> Response:
     """Go on under another login of this browser. If the voter has none, no login acts any more."""
-    voter, targets = ctx.form.value("voter"), _targets(ctx.filled)
+    voter = ctx.form.value("voter")
+    targets = _targets(ctx.filled)
     for session, key in ctx.logins:
         if session.voter == voter:
             response = redirect("/welcome", **targets)

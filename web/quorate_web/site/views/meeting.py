@@ -161,7 +161,8 @@ def _favour_connection(ctx: RequestContext) -> None:
 async def _follow(ctx: RequestContext, member: Member) -> LiveMeeting:
     """Return the meeting, with a snapshot that shows all that the member has done."""
     _favour_connection(ctx)
-    site, read_token = ctx.site, member.mine.read_token
+    site = ctx.site
+    read_token = member.mine.read_token
     live = await site.meetings.get(ctx.client, site.attachments, _name(ctx), read_token)
     if member.is_ahead_of(live.snapshot):
         await live.read(cached=False)
@@ -178,7 +179,8 @@ def _extended(session: Session, member: Member) -> Session:
 
 def _variables(ctx: RequestContext, snapshot: Snapshot, standing: Standing) -> dict[str, object]:
     """Return what `meeting_now.html` needs."""
-    scene, vote = snapshot.scene, snapshot.vote
+    scene = snapshot.scene
+    vote = snapshot.vote
     election = scene.election if standing.ballots else None
     questions = election.definition.questions if election else ()
     papers = lay_out(election.definition, standing.seed, election.withdrawn) if election else []
@@ -210,7 +212,8 @@ def _to_check(vote: MeetingVote | None, result: Publication | None) -> dict[str,
     """Return the attributes by which `meeting-check.js` finds a secret vote's result."""
     if not (vote and vote.sealed and result) or vote.deleted:
         return {}
-    e, content = to_base64(vote.sealed), result.content.decode()
+    e = to_base64(vote.sealed)
+    content = result.content.decode()
     return {"data-e": e, "data-result": content, "data-title": vote.draft.title}
 
 
@@ -224,10 +227,12 @@ def _subject(draft: VoteDraft) -> str:
 
 def _agenda(ctx: RequestContext, snapshot: Snapshot) -> Agenda:
     """Return the agenda, which is rendered once for all members of a language."""
-    scene, renderer = snapshot.scene, ctx.site.renderer
+    scene = snapshot.scene
+    renderer = ctx.site.renderer
     if ctx.language not in scene.agenda:
         gettext = renderer.localizers[ctx.language].catalogue.gettext
-        items, numbers = list[str](), vote_numbers(snapshot.meeting)
+        items = list[str]()
+        numbers = vote_numbers(snapshot.meeting)
         for vote in snapshot.meeting.agenda:
             found = scene.outcomes.get(vote.name)
             outcomes = sections(found, gettext) if found else ()
@@ -333,7 +338,9 @@ async def _stream(
         storage_key=storage_key(ctx) if is_own_cookie else "",
         voter=member.mine.name,
     )
-    sent, checked_at, version = set[bytes](), time.monotonic(), ctx.client.feed_version
+    sent = set[bytes]()
+    checked_at = time.monotonic()
+    version = ctx.client.feed_version
     agenda: list[bytes] = []
     with live.subscribe(member.mine.number) as phone:
         while not phone.is_ended and not ctx.site.meetings.is_closed:
@@ -345,12 +352,15 @@ async def _stream(
                 except QuorateError:
                     return
             if live.is_stale:
-                news, sent = [_STALE], set()
+                news = [_STALE]
+                sent = set()
             else:
                 now = _view_event(ctx, snapshot, member), _status_event(ctx, snapshot)
-                news, sent = [each for each in now if each not in sent], set(now)
+                news = [each for each in now if each not in sent]
+                sent = set(now)
                 if (items := _agenda(ctx, snapshot).events) is not agenda:
-                    known, agenda = set(agenda), items
+                    known = set(agenda)
+                    agenda = items
                     news += [each for each in items if each not in known]
             yield hello + (b"".join(news) or _BEAT)
             hello = b""
@@ -377,7 +387,9 @@ def _event(name: str, **data: object) -> bytes:
 
 
 def _view_event(ctx: RequestContext, snapshot: Snapshot, member: Member) -> bytes:
-    standing, vote, rendered = member.standing(snapshot), snapshot.vote, snapshot.scene.rendered
+    standing = member.standing(snapshot)
+    vote = snapshot.vote
+    rendered = snapshot.scene.rendered
     key = ctx.language, standing
     if key not in rendered:
         variables = _variables(ctx, snapshot, standing)
@@ -447,7 +459,8 @@ def _localize(ctx: RequestContext, text: Text) -> str:
 @_member_view
 async def cast(ctx: RequestContext, session: Session) -> Response:
     """Cast the same answers for each `card`: 0 is the member's own ballot, any other a proxy."""
-    name, paper = ctx.form.value("vote"), form_id(ctx)
+    name = ctx.form.value("vote")
+    paper = form_id(ctx)
     cards = [*dict.fromkeys(map(_roll_number, ctx.filled.get("card", ())))]
     if paper is None or not 0 < len(cards) <= 1 + MAX_PROXIES_HELD:
         raise HTTPException(400)

@@ -134,7 +134,8 @@ async def relay_files(call: _Call) -> Response:
 
 async def relay_upload(call: _Call) -> Response:
     """Store one of the trustee's small files."""
-    client, content = call.ctx.client, await _read_body(call.ctx.request, MAX_FILE_BYTES)
+    client = call.ctx.client
+    content = await _read_body(call.ctx.request, MAX_FILE_BYTES)
     if kind_of(content) == LossObjection.NAME:  # it counts only once it is in the audit log
         await client.put_note("here", LossObjection.read(content).payload)
     if await client.put_relay_file(call.token, content):
@@ -146,7 +147,8 @@ async def relay_upload(call: _Call) -> Response:
 
 async def relay_record(call: _Call) -> Response:
     """Return the current record."""
-    client, definition = call.ctx.client, call.definition()
+    client = call.ctx.client
+    definition = call.definition()
     _check_restore(await client.get_sealed_election("", e=definition.e))
     if known := call.ctx.request.headers.get("if-none-match"):
         tag = f'"{(await client.get_record_digest(definition.e)).hex()}"'

@@ -250,7 +250,8 @@ async def cast(ctx: RequestContext) -> Response:
 
     If its voter has `seen` too few notices and withdrawals, a new ballot gets the status instead.
     """
-    filled, number = ctx.filled, ctx.form.value("number")
+    filled = ctx.filled
+    number = ctx.form.value("number")
     if (
         not number.isascii()
         or not number.isdecimal()
@@ -453,7 +454,8 @@ async def now(ctx: RequestContext) -> Response:
 
 async def _status_json(cached: CachedElection) -> dict[str, object]:
     election = await cached.election.get()
-    response, is_deleted = election.response, await cached.is_deleted()
+    response = election.response
+    is_deleted = await cached.is_deleted()
     is_open = election.stage.name == "OPEN"
     may_await_paper = election.stage.name == "CLOSED" and election.definition.paper_s > 0
     listed = await cached.listed.get() if is_open or may_await_paper else Election()

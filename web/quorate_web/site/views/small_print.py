@@ -23,7 +23,8 @@ async def small_print_page(ctx: RequestContext) -> Response:
 
     Without such an election, show what holds for all, and list the current ones.
     """
-    name, fingerprint = ctx.query("name"), ctx.query("e").replace("-", "").upper()
+    name = ctx.query("name")
+    fingerprint = ctx.query("e").replace("-", "").upper()
     ballot = await _election(ctx, name) if name else None
     elections = []
     if ballot is None:
