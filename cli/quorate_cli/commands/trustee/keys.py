@@ -7,7 +7,7 @@ from typing import Annotated
 import typer
 
 from quorate_cli.commands.trustee.workdir import (
-    SECRET,
+    KEY_SUFFIX,
     KeyOption,
     RecordArgument,
     Refused,
@@ -63,7 +63,7 @@ def new(
     seed = _typed_secret() if paper else secrets.token_bytes(SEED_BYTES)
     words = new_passphrase()
     file = KeyFile.lock(seed, asked.election_id, asked.title, name, words)
-    workdir = Workdir(Path(f"{_stem(name)}{SECRET}"), file)
+    workdir = Workdir(Path(f"{_stem(name)}{KEY_SUFFIX}"), file)
     _require_no_other_key(workdir, again=paper)
     if not as_json:
         _show_secrets(words, "" if paper else grouped(encode_backup_code(seed)))

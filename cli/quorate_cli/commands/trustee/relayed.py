@@ -11,8 +11,8 @@ import typer
 from quorate_cli.commands.trustee import keys
 from quorate_cli.commands.trustee import open as opening
 from quorate_cli.commands.trustee.workdir import (
+    KEY_SUFFIX,
     LINK_FILE,
-    SECRET,
     Refused,
     WordsOption,
     Workdir,
@@ -134,7 +134,7 @@ def _connect(link_from: Path | None) -> tuple[RelayLink, RelayView]:
     )
     link = RelayLink.parse(typed)
     view = link.view()
-    if any(Path().glob(f"*{SECRET}")):
+    if any(Path().glob(f"*{KEY_SUFFIX}")):
         key = Workdir.find(None).file
         if (key.election_id, key.trustee.name) != (view.draft.election_id, view.name):
             raise LocalError("the key in this folder is not for this link; use an empty folder")
@@ -224,7 +224,7 @@ def _have_key_step(link: RelayLink, view: RelayView, options: _Options) -> Step:
 
 def _due_step(view: RelayView, options: _Options) -> Step:
     words_from, yes, as_json = options
-    if not any(Path().glob(f"*{SECRET}")):
+    if not any(Path().glob(f"*{KEY_SUFFIX}")):
         has_keys = any(each.trustee.name == view.name for each in view.parsed(PublicKeys.read))
         if view.closed:
             return "the election is over, and your key is no longer here"

@@ -38,8 +38,8 @@ from quorate_record.trustees.session import (
     open_signing_log,
 )
 
-SECRET = ".secret"
-SIGNED = ".signed"
+KEY_SUFFIX = ".secret"
+SIGNING_LOG_SUFFIX = ".signed"
 LINK_FILE = "trustee.link"
 MAX_TRIES = 3
 
@@ -47,7 +47,7 @@ Read = TypeVar("Read")
 
 KeyOption = Annotated[
     Path | None,
-    file_option("--key", f"Your key file. Default: the only {SECRET} file in this folder."),
+    file_option("--key", f"Your key file. Default: the only {KEY_SUFFIX} file in this folder."),
 ]
 WordsOption = Annotated[
     Path | None,
@@ -75,7 +75,7 @@ class Workdir:
     def find(cls, key: Path | None) -> "Workdir":
         """Load `key`, or the only key in the current folder. Raises LocalError."""
         if key is None:
-            found = sorted(Path().glob(f"*{SECRET}"))
+            found = sorted(Path().glob(f"*{KEY_SUFFIX}"))
             if len(found) != 1:
                 names = ", ".join(map(str, found)) or "none is here"
                 raise LocalError(f"which key? {names}; give --key FILE, or go to its folder")
@@ -85,7 +85,7 @@ class Workdir:
     @property
     def signed(self) -> Path:
         """The path of the key's signing log."""
-        return self.secret.with_suffix(SIGNED)
+        return self.secret.with_suffix(SIGNING_LOG_SUFFIX)
 
     def write_output(self, ending: str, content: bytes) -> Path:
         """Write a file for others beside the key."""
