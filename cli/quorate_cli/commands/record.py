@@ -11,7 +11,7 @@ import typer
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
 from quorate_cli.commands.election.restored import restore_note
-from quorate_cli.commands.trustee.workdir import SECRET, WordsOption, Workdir
+from quorate_cli.commands.trustee.workdir import KEY_SUFFIX, WordsOption, Workdir
 from quorate_cli.commands.vote_sealed import find
 from quorate_cli.options.access import HINT
 from quorate_cli.options.common import (
@@ -66,7 +66,8 @@ def fetch(  # noqa: PLR0913 - one argument per option
     key: Annotated[
         Path | None,
         file_option(
-            "--key", f"If it is for members only: your key as a trustee ({SECRET}) or an auditor."
+            "--key",
+            f"If it is for members only: your key as a trustee ({KEY_SUFFIX}) or an auditor.",
         ),
     ] = None,
     words_from: WordsOption = None,
@@ -148,7 +149,7 @@ def witness(
 
 def _signing_keys(file: Path, words_from: Path | None) -> list[Ed25519PrivateKey]:
     """Return the keys in a trustee's or an auditor's file."""
-    if file.suffix == SECRET:
+    if file.suffix == KEY_SUFFIX:
         return [Workdir.find(file).unlock(words_from).signing]
     return list(filter(None, load_private_keys(file)))
 
