@@ -93,6 +93,18 @@ def test_later_changes_of_the_roll_leave_the_minutes_alone(client, club):
     assert club.minutes().meeting.presence == presence
 
 
+def test_member_who_is_removed_and_added_again_keeps_their_name_in_the_minutes(client, club):
+    remove_member(client, club.ben.login_id)
+    assert "Ben" in dict(club.listed())
+    returned = add_member(
+        client, club.letters, club.ben.display_name, group=club.name, namesake=True
+    )
+    assert (returned.login_id, returned.number != club.ben.number) == (club.ben.login_id, True)
+    assert "Ben" in dict(club.listed())
+    club.end()
+    assert club.listed() == EVERYBODY
+
+
 def test_an_ending_that_dies_after_the_cluster_has_it_keeps_the_names(client, club, monkeypatch):
     def end_and_die(_, name, end=client.end_meeting):
         end(name)

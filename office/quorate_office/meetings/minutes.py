@@ -35,6 +35,7 @@ from quorate_office.paper_tellers import tellers_of
 from quorate_office.publishing import find_publication
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.directory import Directory, Member
+from quorate_office.roll.former_names import stored_names
 from quorate_proto.signing.confusables import name_key
 from quorate_proto.signing.electorate import GUEST
 from quorate_proto.signing.encoding import FieldReader, from_json, to_base64, to_json
@@ -131,10 +132,24 @@ def read_attendance(
             *(each._replace(group=group) for each in fixed.members),
             *(each for each in roll if each.number not in numbers),
         ]
+    else:
+        removed = numbers_in(meeting, events) - {member.number for member in roll}
+        roll = [*roll, *_removed_members(directory, removed)]
     named = {each.number for each in roll if each.login_id != str(each.number)}
     guests = _guests(directory, meeting, numbers_in(meeting, events) - named)
     roll = [*(each for each in roll if each.number not in guests), *guests.values()]
     return meeting, attendees(roll, meeting.terms, events)
+
+
+def _removed_members(directory: Directory, numbers: Collection[int]) -> list[Member]:
+    """Return those of these numbers who were on the roll, with the names that they had."""
+    names = stored_names(directory.codes, directory.head.cluster, numbers)
+    return by_name(
+        unnamed_member(name.number)._replace(
+            login_id=name.login, display_name=name.display_name, member_number=name.member_number
+        )
+        for name in names.values()
+    )
 
 
 def _guests(directory: Directory, meeting: Meeting, numbers: Collection[int]) -> dict[int, Member]:

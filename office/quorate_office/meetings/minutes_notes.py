@@ -11,8 +11,8 @@ from pathlib import Path
 from quorate_client import Client, LocalError, Meeting, MeetingVote, VoteDraft
 from quorate_client.errors import local_error
 from quorate_counting.display import visible
-from quorate_office.meetings.participants import meeting_row
 from quorate_office.roll.credentials import CODES_FILE
+from quorate_office.roll.former_names import meeting_row
 from quorate_office.store.database import STORE_FILE, Store
 
 CHAIR = "chair"

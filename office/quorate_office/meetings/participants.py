@@ -22,6 +22,7 @@ from quorate_counting.rules import Headcount, Presence
 from quorate_office.meetings.attendance import attendees, by_name, unnamed_member
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.directory import Directory, Member
+from quorate_office.roll.former_names import NamedNumber, meeting_row, stored_names
 from quorate_office.roll.roll_copy import voters_by_number
 from quorate_office.store.database import STORE_FILE, Store
 from quorate_proto.signing.electorate import MEMBER, OWN_KEYS
@@ -127,29 +128,17 @@ def _open(folder: Path) -> Store:
     return Store(folder, create=os.access(folder, os.W_OK))
 
 
-def meeting_row(store: Store, cluster: bytes, meeting: Meeting) -> int:
-    """Return the id of a meeting's row, which is added if it is missing."""
-    [(key,)] = store.query(
-        "INSERT INTO meetings (cluster, meeting_id, name) VALUES (?, ?, ?) "
-        "ON CONFLICT DO UPDATE SET name = excluded.name RETURNING id",
-        (cluster, meeting.terms.meeting_id, meeting.name),
-    )
-    return int(key)
-
-
 def names_of(
     client: Client, letters: CodeList | None, numbers: Collection[int]
-) -> list[tuple[int, str, str, str]]:
-    """Return the rows of `meeting_names`. Those of former members come from the code list."""
+) -> list[NamedNumber]:
+    """Return the names of these numbers. Those of former members come from the officers' store."""
     directory = Directory(client, letters)
-    sql = """SELECT number, login, iif(shown_as = '', login, shown_as), member_number
-        FROM json_each(?) CROSS JOIN codes ON number = value WHERE +list = ?"""
-    rows = {
-        it[0]: it for it in directory.store.query(sql, (json.dumps([*numbers]), directory.list))
-    }
-    for number, each in directory.by_numbers(numbers).items():
-        rows[number] = number, each.login_id, each.display_name, each.member_number
-    return list(rows.values())
+    names = stored_names(directory.codes, directory.head.cluster, numbers)
+    for number, member in directory.by_numbers(numbers).items():
+        names[number] = NamedNumber(
+            number, member.login_id, member.display_name, member.member_number
+        )
+    return list(names.values())
 
 
 def replay_weights(

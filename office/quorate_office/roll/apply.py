@@ -28,6 +28,7 @@ from quorate_office.roll import intents
 from quorate_office.roll.cards import end_proxies, leave_meetings, unended_meetings
 from quorate_office.roll.credentials import CodeList, Letter
 from quorate_office.roll.csv_import import Entry
+from quorate_office.roll.former_names import keep_for_meetings
 from quorate_office.roll.plan import Plan
 from quorate_office.roll.roll_copy import CodeState, accepts, code_state, voters_by_number
 from quorate_office.roll.stored_codes import Intent
@@ -276,8 +277,15 @@ class RollUpdater:
             if self._is_overtaken(new):  # a batch that was in doubt has arrived
                 return RollChanged(PutRollBatchOutcome.NAME_TAKEN, before + done)
             # The number or code was a removed voter's. Others may be returning too, so renew all.
+            self._keep_former_names(new)
             with self._code_list.saving():
                 self._issue(new, fresh=True)
+
+    def _keep_former_names(self, new: Sequence[Entry]) -> None:
+        """Let meetings keep the names of returning voters, who are about to get new numbers."""
+        codes = self._code_list
+        returning = [entry.name for entry in new if intents.is_established(codes, entry.name)]
+        keep_for_meetings(self.client, codes, [codes[login].number for login in returning])
 
     def _report_progress(self, before: int, done: int) -> None:
         self.progress(before + done)
