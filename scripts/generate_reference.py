@@ -23,7 +23,8 @@ from pydantic import BaseModel
 from typer.core import TyperGroup
 
 import quorate_client
-from quorate_cli.app import OLD_COMMANDS, OLD_OPTIONS, ROLES, build
+from quorate_cli.app import build
+from quorate_cli.command_table import OLD_COMMANDS, OLD_OPTIONS, ROLES
 from quorate_common.compat import MOVED_MODULES, MOVED_NAMES
 from quorate_node import __main__ as node_main
 from quorate_node.config import NodeConfig

@@ -1,4 +1,4 @@
-"""`python -m quorate_cli`: the `quorate` command of this Python, wherever its script lies."""
+"""Lets `python -m quorate_cli` run `quorate`, even if the script is not on the PATH."""
 
 import sys
 

@@ -1,14 +1,8 @@
-"""The command table of `quorate`.
+"""Builds the parser of `quorate` from `command_table.py`.
 
 A command's module is imported only when the command is used, and its parser is built once in a
-process. `quorate --help` needs only this table, so nothing here imports the client library before a
+process. `quorate --help` needs only the table, so nothing here imports the client library before a
 command does.
-
-To add a command, write it in `commands/` and list it in `ROLES`. If it needs Linux, also list it in
-`linux_only.py`.
-
-Older names of commands and options keep working, and `--help` lists them in panels of their own.
-Help texts and hints use only the current names.
 """
 
 import functools
@@ -25,160 +19,20 @@ from typer.main import get_command, get_group
 from typer.models import CommandInfo, TyperInfo
 
 from quorate_cli import streams
+from quorate_cli.command_table import (
+    COMMANDS,
+    FIRST_COMMANDS,
+    OLD_COMMANDS,
+    OLD_OPTIONS,
+    ROLE_BY_COMMAND,
+)
 from quorate_cli.options.root import add_common_options
 from quorate_common.startup import importing
 
-OLD_COMMANDS = {
-    "election": {
-        "collect": "accepts",
-        "declare-lost": "lost",
-        "proceed": "go-on",
-        "extend-opening": "lengthen",
-    },
-    "roll": {"remove": "strike"},
-    "trustee": {"stand-in": "takes", "give-share": "help", "have-key": "here"},
-}
-"""For each command group, the older name of a command by its current name."""
-
-OLD_OPTIONS = {
-    "--site": "--entrance",
-    "--fingerprint": "--election",
-    "--remove-absent": "--strike-absent",
-    "--allow-mass-removal": "--even-most",
-    "--share": "--help-from",
-}
-"""The older name of an option by its current name."""
-
-
-def add_old_options(command: TyperCommand | TyperGroup) -> None:
-    """Let a command accept the older names of its options."""
-    for option in list(command.params):
-        if isinstance(option, TyperOption) and (name := option.opts[0]) in OLD_OPTIONS:
-            alias = copy(option)  # it keeps the parameter's name, so both fill the same value
-            alias.opts = [OLD_OPTIONS[name]]
-            alias.help = f"Same as {name}."
-            alias.rich_help_panel = "Older option names"
-            alias.expose_value = False
-            alias.callback = None
-            command.params.append(alias)
-
-
-def add_old_commands(name: str, group: TyperGroup) -> None:
-    """Let the group `name` accept the older names of its commands."""
-    for current, old in OLD_COMMANDS.get(name, {}).items():
-        alias = copy(group.commands[current])
-        alias.name = old
-        alias.short_help = f"Same as {current}."
-        if isinstance(alias, TyperCommand):
-            alias.rich_help_panel = "Older command names"
-        group.commands[old] = alias
-
-
-# The commands by role, in the order of the help. Each has a module of `commands/`, a function or a
-# group in it, and the first paragraph of its help. A test holds that equal to the command's own.
-ROLES = {
-    "Commands for voters": {
-        "vote": ("vote", "vote", "Cast a ballot, or check one with --check."),
-        "verify": ("verify", "verify", "Check that your sealed ballot was counted."),
-        "complain": ("verify", "complain", "Save evidence that your sealed ballot was dropped."),
-        "key": ("key", "app", "Make, show or replace your voting key."),
-    },
-    "Commands for officers": {
-        "start": ("start", "start", "Start here: run Quorate on this machine, and open your desk."),
-        "move": (
-            "move",
-            "move",
-            "Move from this computer to a server, and print the link to your desk there.",
-        ),
-        "desk": ("desk", "app", "Manage the roll and elections in your browser."),
-        "organisation": (
-            "organisation",
-            "app",
-            "Set your organisation's name, voting site and mail account once.",
-        ),
-        "practice": ("practice", "app", "Try an election with sample members."),
-        "election": ("election", "app", "Create and manage elections, and see their results."),
-        "meeting": ("meeting", "app", "Hold a general meeting, with votes by phone."),
-        "paper": ("paper", "app", "Mark members for paper ballots, and count the papers."),
-        "roll": ("roll", "app", "Import and export the roll: the list of who may vote."),
-        "voter": ("voter", "app", "Add, remove and list single voters who have their own keys."),
-        "mail": ("mail", "app", "E-mail invitations, reminders and results to voters."),
-        "letters": ("letters", "letters", "Write voters' letters, ready to print or mail-merge."),
-        "code": ("voter", "code_app", "Replace the code of a voter who lost their letter."),
-        "ballots": (
-            "ballots",
-            "app",
-            "Cast many ballots at once, such as those of a polling station.",
-        ),
-        "count": ("count", "count", "Count ballot files from another election. Needs no cluster."),
-        "log": ("audit_log", "log", "Show the audit log: what officers did, oldest first."),
-    },
-    "Commands for trustees and auditors": {
-        "trustee": (
-            "trustee",
-            "app",
-            "Make your trustee key and open ballots. Only `next` needs a network.",
-        ),
-        "record": ("record", "app", "Download or witness the record of a sealed election."),
-        "audit": (
-            "record",
-            "audit_record",
-            "Check the record of a sealed election. Needs no cluster.",
-        ),
-        "page": ("page", "app", "Check that a sealed election's voting page is genuine."),
-    },
-    "Commands for operators": {
-        "server": ("server", "app", "Install, upgrade and restore your rented servers."),
-        "init": ("cluster", "init", "Create a cluster's folder: keys, certificates and settings."),
-        "up": ("cluster", "up", "Run a cluster's nodes on this machine until Ctrl-C."),
-        "down": ("cluster", "down", "Stop a cluster's nodes and web servers on this machine."),
-        "status": ("status", "status", "Show each node's role and whether it is ready."),
-        "doctor": ("doctor", "doctor", "Find problems in a cluster or node, and suggest fixes."),
-        "member": ("member", "app", "List, add, remove, move and replace the cluster's nodes."),
-        "node": ("node", "app", "Add, list or remove nodes, or run and check one."),
-        "certificate": ("certificate", "app", "List, renew, issue and revoke certificates."),
-        "secret": ("certificate", "secret_app", "Rotate the secret that signs login tokens."),
-        "clock": ("clock", "app", "Set the cluster's clock back after a wrong time."),
-        "backup": ("backup", "backup", "Back up a running cluster to a file."),
-        "backups": ("backups", "app", "Make, list and check scheduled, encrypted backups."),
-        "restore": ("backup", "restore", "Create a new cluster from a backup."),
-        "recover": (
-            "backup",
-            "recover",
-            "Rebuild a cluster that has lost most of its disks for good.",
-        ),
-        "deploy": ("deploy", "app", "Run single steps of the Ansible playbooks."),
-        "compose": (
-            "compose",
-            "compose_app",
-            "Print a Docker Compose override for a larger new cluster.",
-        ),
-        "chaos": ("chaos", "app", "Test fault tolerance: kill, pause or cut off nodes."),
-        "demo": ("demo", "demo", "Run a demo election that survives a crash of the leader."),
-    },
-    "Commands for everyone": {
-        "help": ("help", "show_help", "Explain a command, as -h or --help after it does."),
-        "completion": (
-            "help",
-            "completion",
-            "Print the script that lets Tab complete commands and options.",
-        ),
-    },
-}
-COMMANDS = {name: (role, *at) for role, names in ROLES.items() for name, at in names.items()}
-
-FIRST_COMMANDS = {
-    "quorate start": "Run Quorate here, and open your desk",
-    "quorate demo --live": "Watch an election while you kill nodes",
-    "quorate status": "See which nodes run, and which one leads",
-    "quorate vote ELECTION": "Cast a ballot",
-    "quorate election result ELECTION": "Read the result",
-}
-"""What the help begins with."""
-
 _HELP_OPTIONS = ["--help", "-h"]
-_SEARCHED_GROUPS = ("election", "chaos")  # for a command that was typed without its group
-_SIMILAR = 0.8
+_SEARCHED_GROUPS = ("election", "chaos")
+"""The groups in which an unknown command is looked for, in case the user left the group out."""
+_MIN_SIMILARITY = 0.8  # difflib's ratio, from 0 to 1
 
 Command = TyperCommand | TyperGroup
 
@@ -202,9 +56,8 @@ def build() -> TyperGroup:
 
 def print_help() -> None:
     """Print what `quorate --help` prints, without the parser, which imports pydantic."""
-    typer.echo(
-        typer.Context(build(), info_name="quorate", help_option_names=_HELP_OPTIONS).get_help()
-    )
+    context = typer.Context(build(), info_name="quorate", help_option_names=_HELP_OPTIONS)
+    typer.echo(context.get_help())
 
 
 def run_completion(instruction: str) -> int:
@@ -216,40 +69,53 @@ def run_completion(instruction: str) -> int:
 
 
 class _Root(TyperGroup):
-    """The `quorate` command, whose help lists the commands from `ROLES`."""
+    """The `quorate` command, whose help lists the commands of the table."""
 
     def format_help(self, ctx: Any, formatter: Any) -> None:  # noqa: ANN401 - private in typer
         listing = self._listing()
         width = max(map(len, FIRST_COMMANDS))
-        first = "\n".join(f"  {line:{width}}  {what}" for line, what in FIRST_COMMANDS.items())
-        listing.help = f"{self.help} Begin with these:\n\n{first}"
+        examples = "\n".join(
+            f"  {command:{width}}  {purpose}" for command, purpose in FIRST_COMMANDS.items()
+        )
+        listing.help = f"{self.help} Begin with these:\n\n{examples}"
         listing.help += "\n\n  To read a page of the manual: quorate help docs/index.md"
         TyperGroup.format_help(listing, ctx, formatter)
 
     def shell_complete(self, ctx: Any, incomplete: str) -> list[Any]:  # noqa: ANN401 - as above
-        ctx.command = listing = self._listing()
+        listing = self._listing()
+        ctx.command = listing
         return TyperGroup.shell_complete(listing, ctx, incomplete)
 
     def resolve_command(self, ctx: Any, args: list[str]) -> tuple[Any, Any, list[str]]:  # noqa: ANN401
         typed = args[0]
-        if not (ctx.resilient_parsing or get_close_matches(typed, COMMANDS, cutoff=_SIMILAR)):
-            for group in _SEARCHED_GROUPS:
-                names = cast("TyperGroup", _load(group)).commands
-                for name in get_close_matches(typed, names, n=1, cutoff=_SIMILAR):
-                    ctx.fail(f"No such command {typed!r}. Did you mean '{group} {name}'?")
+        is_completing = ctx.resilient_parsing
+        if not is_completing and not get_close_matches(typed, COMMANDS, cutoff=_MIN_SIMILARITY):
+            suggestion = _find_in_groups(typed)
+            if suggestion is not None:
+                ctx.fail(f"No such command {typed!r}. Did you mean '{suggestion}'?")
         return super().resolve_command(ctx, args)
 
     def _listing(self) -> "_Root":
         """Return a copy whose commands have only a name and a summary, and import nothing."""
         listing = copy(self)
         listing.commands = {
-            name: TyperCommand(name, help=summary, rich_help_panel=role)
-            for name, (role, _, _, summary) in COMMANDS.items()
+            name: TyperCommand(name, help=entry.summary, rich_help_panel=ROLE_BY_COMMAND[name])
+            for name, entry in COMMANDS.items()
         }
         return listing
 
 
-def _version(wanted: bool) -> None:
+def _find_in_groups(typed: str) -> str | None:
+    """Return a group's command that resembles `typed`, such as "election result" for "result"."""
+    for group in _SEARCHED_GROUPS:
+        names = cast("TyperGroup", _load(group)).commands
+        matches = get_close_matches(typed, names, n=1, cutoff=_MIN_SIMILARITY)
+        if matches:
+            return f"{group} {matches[0]}"
+    return None
+
+
+def _show_version(wanted: bool) -> None:
     if wanted:
         from quorate_cli.version import VERSION_LINE  # noqa: PLC0415 - it is slow to load
 
@@ -261,7 +127,8 @@ def _version(wanted: bool) -> None:
 def _root(
     ctx: typer.Context,
     _version: Annotated[
-        bool, typer.Option("--version", help="Show the version.", is_eager=True, callback=_version)
+        bool,
+        typer.Option("--version", help="Show the version.", is_eager=True, callback=_show_version),
     ] = False,
     **common: object,
 ) -> None:
@@ -286,34 +153,64 @@ class _LazyCommands(Mapping[str, Command]):
 
 @functools.cache
 def _load(name: str) -> Command:
-    role, module, attribute, _ = COMMANDS[name]
+    """Import a command's module, and build its parser."""
+    entry = COMMANDS[name]
     with importing():
         from quorate_cli.linux_only import disable_unless_linux  # noqa: PLC0415 - slow to load
 
-        found: object = getattr(import_module(f"quorate_cli.commands.{module}"), attribute)
-    if isinstance(found, typer.Typer):
-        _reflow(found)
-        command: Command = get_group(found)
-    else:
-        single = typer.Typer(add_completion=False)
-        single.command()(found)  # type: ignore[type-var]
-        _reflow(single)
-        command = cast("TyperCommand", get_command(single))
+        module = import_module(f"quorate_cli.commands.{entry.module}")
+    command = _build_parser(getattr(module, entry.attribute))
     command.name = name
-    command.rich_help_panel = role
+    command.rich_help_panel = ROLE_BY_COMMAND[name]
     disable_unless_linux(name, command)
     _prepare(command)
     if isinstance(command, TyperGroup):
-        add_old_commands(name, command)
+        _add_old_commands(name, command)
         if name == "node":
             command.commands = {**_member_commands(), **command.commands}
     return command
 
 
+def _build_parser(declaration: typer.Typer | Callable[..., None]) -> Command:
+    """Build the parser of a group of commands, or of a single command's function."""
+    if isinstance(declaration, typer.Typer):
+        _reflow(declaration)
+        return get_group(declaration)
+    single = typer.Typer(add_completion=False)
+    single.command()(declaration)
+    _reflow(single)
+    return cast("TyperCommand", get_command(single))
+
+
+def _add_old_options(command: Command) -> None:
+    """Let a command accept the older names of its options."""
+    for option in list(command.params):
+        name = option.opts[0]
+        if isinstance(option, TyperOption) and name in OLD_OPTIONS:
+            alias = copy(option)  # it keeps the parameter's name, so both fill the same value
+            alias.opts = [OLD_OPTIONS[name]]
+            alias.help = f"Same as {name}."
+            alias.rich_help_panel = "Older option names"
+            alias.expose_value = False
+            alias.callback = None
+            command.params.append(alias)
+
+
+def _add_old_commands(name: str, group: TyperGroup) -> None:
+    """Let the group `name` accept the older names of its commands."""
+    for current_name, old_name in OLD_COMMANDS.get(name, {}).items():
+        alias = copy(group.commands[current_name])
+        alias.name = old_name
+        alias.short_help = f"Same as {current_name}."
+        if isinstance(alias, TyperCommand):
+            alias.rich_help_panel = "Older command names"
+        group.commands[old_name] = alias
+
+
 def _member_commands() -> dict[str, Any]:
     """Return the commands of `quorate member`, which `quorate node` has too."""
-    members = cast("TyperGroup", _load("member")).commands
-    commands = {name: copy(command) for name, command in members.items()}
+    originals = cast("TyperGroup", _load("member")).commands
+    commands = {name: copy(command) for name, command in originals.items()}
     for command in commands.values():
         command.help = (command.help or "").replace("quorate member ", "quorate node ")
     return commands
@@ -321,13 +218,13 @@ def _member_commands() -> dict[str, Any]:
 
 def _prepare(command: Command) -> None:
     """Add older option names, tidy the help, and enable interrupts once the command starts."""
-    add_old_options(command)
+    _add_old_options(command)
     _hide_flag_metavars(command)
-    if any(each.secondary_opts for each in command.params):
+    if any(parameter.secondary_opts for parameter in command.params):
         command.format_help = functools.partial(_format_stacked, command)  # type: ignore[method-assign]
     if isinstance(command, TyperGroup):
-        for inner in command.commands.values():
-            _prepare(inner)  # type: ignore[arg-type]
+        for subcommand in command.commands.values():
+            _prepare(subcommand)  # type: ignore[arg-type]
         if not command.invoke_without_command:
             return
     if command.callback is not None:
@@ -345,7 +242,7 @@ def _hide_flag_metavars(command: Command) -> None:
 def _format_stacked(command: Command, ctx: Any, formatter: Any) -> None:  # noqa: ANN401 - private in typer
     """List `--no-x` below `--x`. Beside it, a terminal of 80 columns cuts off names and paths."""
     listing = copy(command)
-    listing.params = [copy(each) for each in command.params]
+    listing.params = [copy(parameter) for parameter in command.params]
     for option in listing.params:
         if isinstance(option, TyperOption) and option.secondary_opts:
             option.opts = ["\n".join([*option.opts, *option.secondary_opts])]
@@ -354,6 +251,8 @@ def _format_stacked(command: Command, ctx: Any, formatter: Any) -> None:  # noqa
 
 
 def _with_interrupts(function: Callable[..., object]) -> Callable[..., object]:
+    """Wrap a command so that Ctrl-C reaches it, and no longer ends the process at once."""
+
     @functools.wraps(function)
     def wrapper(*args: object, **kwargs: object) -> object:
         streams.enable_interrupts()
@@ -368,8 +267,8 @@ def _reflow(group: typer.Typer) -> None:
     if group.registered_callback and group.info.invoke_without_command is True:
         commands.append(group.registered_callback)
     for command in commands:
-        paragraphs = inspect.getdoc(command.callback) or ""
-        command.help = "\n\n".join(" ".join(p.split()) for p in paragraphs.split("\n\n"))
-    for inner in group.registered_groups:
-        if inner.typer_instance is not None:
-            _reflow(inner.typer_instance)
+        paragraphs = (inspect.getdoc(command.callback) or "").split("\n\n")
+        command.help = "\n\n".join(" ".join(paragraph.split()) for paragraph in paragraphs)
+    for subgroup in group.registered_groups:
+        if subgroup.typer_instance is not None:
+            _reflow(subgroup.typer_instance)

@@ -1,4 +1,7 @@
-"""Adds the flag that cures an error. The library's errors name none, since programs have none."""
+"""Adds to an error the command-line flag that fixes it.
+
+The libraries' errors name no flags, because the desk and other programs show them too.
+"""
 
 from quorate_common.messages import Message, message_of
 
@@ -12,12 +15,16 @@ _HINTS = {
     "store-foreign": _CLUSTER,
     "store-refused": "give its folder with --cluster",
 }
-"""By the code of the error's message."""
+"""The hint for an error, by the code of its message."""
 
 
 def with_flag_hint(error: BaseException) -> str:
     """Return an error's text for the terminal."""
-    message = message_of(error)
-    hint = _HINTS.get(message.code, "") if isinstance(message, Message) else ""
     text = str(error).strip().replace("`namesake=True`", "--namesake")
-    return f"{text}; {hint}" if hint and hint not in text else text
+    message = message_of(error)
+    if not isinstance(message, Message):
+        return text
+    hint = _HINTS.get(message.code)
+    if hint is None or hint in text:
+        return text
+    return f"{text}; {hint}"

@@ -40,7 +40,7 @@ INSTEAD = {
     "chaos": _HAS_THE_FOLDER,
     "chaos run": ON_A_LINUX_MACHINE,
 }
-"""What to do instead, by command. A group's entry covers all its commands."""
+"""The advice that a refusal gives, by command. A group's entry covers all its commands."""
 
 
 def require_linux(command: str, instead: str = ON_A_LINUX_MACHINE) -> None:
@@ -53,15 +53,17 @@ def disable_unless_linux(name: str, command: TyperCommand | TyperGroup) -> None:
     """Make the command `name`, or those in that group, refuse if they need Linux."""
     if LINUX:
         return
-    if instead := INSTEAD.get(name) or INSTEAD.get(name.partition(" ")[0]):
+    group_name = name.partition(" ")[0]
+    instead = INSTEAD.get(name) or INSTEAD.get(group_name)
+    if instead:
         if not isinstance(command, TyperGroup) or command.invoke_without_command:
             command.callback = lambda **_: _refuse(name, instead)
         for parameter in command.params:  # asking for a missing argument first would mislead
             parameter.required = False
             parameter.callback = None
     if isinstance(command, TyperGroup):
-        for word, inner in command.commands.items():
-            disable_unless_linux(f"{name} {word}", inner)  # type: ignore[arg-type]
+        for word, subcommand in command.commands.items():
+            disable_unless_linux(f"{name} {word}", subcommand)  # type: ignore[arg-type]
 
 
 def _refuse(command: str, instead: str) -> NoReturn:

@@ -37,10 +37,10 @@ def main(arguments: Sequence[str] | None = None) -> int:
         with importing():
             from quorate_cli.program import run  # noqa: PLC0415
 
-        code = run(words)
+        exit_status = run(words)
     if arguments is None:  # the process ends now: keep the command's exit status
         signal.signal(signal.SIGINT, signal.SIG_IGN)
-    return code
+    return exit_status
 
 
 def _print_version() -> bool:

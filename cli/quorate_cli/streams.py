@@ -27,18 +27,20 @@ from typing import TextIO
 
 from quorate_common.system import TERMINATION_SIGNALS, WINDOWS
 
+INTERRUPTED = 130
+"""The exit status after Ctrl-C. By the shells' convention, it is 128 plus SIGINT's number."""
 _STDERR = 2
 
 
 def prepare_streams() -> None:
     """Establish rules 1 to 4."""
+    # `open` returns the lowest free descriptor, so this fills those of closed streams.
     while (descriptor := os.open(os.devnull, os.O_RDWR)) <= _STDERR:
         os.set_inheritable(descriptor, True)
     os.close(descriptor)
-    sys.stdout = _escaping(sys.stdout)
-    sys.stderr = _escaping(sys.stderr)
-    typed: object = sys.stdin
-    reconfigure: Callable[..., None] | None = getattr(typed, "reconfigure", None)
+    sys.stdout = _prepare_output(sys.stdout)
+    sys.stderr = _prepare_output(sys.stderr)
+    reconfigure: Callable[..., None] | None = getattr(sys.stdin, "reconfigure", None)
     if reconfigure is not None:
         reconfigure(encoding="utf-8" if WINDOWS else None, errors="surrogateescape")
 
@@ -66,12 +68,12 @@ def is_reader_gone(stream: TextIO) -> bool:
         return False  # it never had a reader
     if not hasattr(select, "poll"):
         return False  # on Windows only a write finds out
-    watched = select.poll()
+    poller = select.poll()
     try:
-        watched.register(stream.fileno(), 0)
+        poller.register(stream.fileno(), 0)
     except OSError:  # no descriptor: someone else's stream
         return False
-    return any(event & (select.POLLERR | select.POLLHUP) for _, event in watched.poll(0))
+    return any(event & (select.POLLERR | select.POLLHUP) for _, event in poller.poll(0))
 
 
 def is_file(stream: TextIO) -> bool:
@@ -81,7 +83,8 @@ def is_file(stream: TextIO) -> bool:
     return False
 
 
-def _escaping(stream: TextIO | None) -> TextIO:
+def _prepare_output(stream: TextIO | None) -> TextIO:
+    """Apply rules 1, 2 and 4 to an output stream. Python sets a closed one to None."""
     if stream is None:
         return _open_devnull()
     # Somebody else's stream may have no such method.
@@ -97,21 +100,19 @@ def _open_devnull() -> TextIO:
     return Path(os.devnull).open("w", encoding="utf-8" if WINDOWS else None)
 
 
-INTERRUPTED = 130
-
-
 class StartupInterruptGuard:
     """Context manager in which Ctrl-C exits with one line, until `enable_interrupts`."""
 
     def __enter__(self) -> None:
-        self._before = {n: signal.getsignal(n) for n in (signal.SIGINT, *TERMINATION_SIGNALS)}
+        numbers = (signal.SIGINT, *TERMINATION_SIGNALS)
+        self._former_handlers = {number: signal.getsignal(number) for number in numbers}
         # Any other handler belongs to the parent process or to an embedding program.
-        if self._before[signal.SIGINT] is signal.default_int_handler:
+        if self._former_handlers[signal.SIGINT] is signal.default_int_handler:
             signal.signal(signal.SIGINT, _exit_at_once)
 
     def __exit__(self, *_: object) -> None:
-        for number, handler in self._before.items():
-            if handler is not None:  # not Python's to restore
+        for number, handler in self._former_handlers.items():
+            if handler is not None:  # None means that it was not installed from Python
                 signal.signal(number, handler)
 
 

@@ -7,7 +7,8 @@ from typing import Annotated
 
 import typer
 
-from quorate_cli.app import COMMANDS, build, run_completion
+from quorate_cli.app import build, run_completion
+from quorate_cli.command_table import COMMANDS
 from quorate_operations.deploy.bootstrap import shipped
 
 

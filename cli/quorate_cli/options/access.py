@@ -1,4 +1,8 @@
-"""`--read-with` and `QUORATE_READ_TOKEN`: reading an election that is for members only."""
+"""`--read-with` and `QUORATE_READ_TOKEN`: reading an election that is for members only.
+
+Such an election is shown to a voter or auditor who has a key, and to anyone who has its read token.
+The option's file may hold a voter's code, a link, a read token, or a ballot file with that token.
+"""
 
 import json
 import os
@@ -18,37 +22,38 @@ from quorate_record.voters.ballot_file import MAX_BYTES
 
 TOKEN_VARIABLE = "QUORATE_READ_TOKEN"  # noqa: S105 - a name
 HINT = "if it is for members only, give a file with your code or link: --read-with FILE"
+_TOKEN_FIELD = "t"  # noqa: S105 - the name of the read token in a link
 
 
 @dataclass(slots=True)
 class Access:
-    """What the user has shown so far, for every client of one command."""
+    """The credentials for reading that a command has collected. All its clients share them."""
 
     readers: list[VoterKey | Ed25519PrivateKey] = field(default_factory=list)
     read_token: bytes = field(default=b"", repr=False)
     is_loaded: bool = False
+    """Whether the file or variable has been read. A pipe can be read only once."""
 
     def grant(self, client: Client, file: Path | None) -> None:
-        """Let a client read with all of it. `file` is read once. Raises LocalError."""
+        """Give the credentials to a client. The first call also reads `file`. Raises LocalError."""
         if not self.is_loaded:
             if file is not None:
                 self._load(client, read_file_or_pipe(file, MAX_BYTES), str(file))
-            elif given := os.environ.get(TOKEN_VARIABLE):
-                self._load(client, os.fsencode(given), TOKEN_VARIABLE)
+            elif value := os.environ.get(TOKEN_VARIABLE):
+                self._load(client, os.fsencode(value), TOKEN_VARIABLE)
             self.is_loaded = True
         if self.read_token:
             client.use_read_token(self.read_token)
-        for each in self.readers:
-            client.read_as(each)
+        for reader in self.readers:
+            client.read_as(reader)
 
     def _load(self, client: Client, content: bytes, source: str) -> None:
-        is_utf16 = content.startswith((b"\xff\xfe", b"\xfe\xff"))  # as PowerShell writes it
-        text = content.decode("utf-16" if is_utf16 else "utf-8-sig", "replace").strip()
-        fields = _fields(text)
-        with suppress(ValueError):
-            if len(token := from_base64(fields.get("t", ""))) == READ_TOKEN_BYTES:
-                self.read_token = self.read_token or token
-                return
+        """Take a read token or a voter's code from `content`. `source` names it in errors."""
+        fields = _parse_fields(_decode(content))
+        token = _parse_token(fields.get(_TOKEN_FIELD, ""))
+        if token is not None:
+            self.read_token = self.read_token or token
+            return
         try:
             code = read_code(fields.get("code", ""))
         except ValueError:
@@ -59,11 +64,27 @@ class Access:
         self.readers.append(client.voter_by_code(fields.get("name", ""), code))
 
 
-def _fields(text: str) -> dict[str, str]:
-    """Return a link's fields. A ballot file has a token `t`; other text may be that or a code."""
-    if text.startswith("{"):
+def _decode(content: bytes) -> str:
+    is_utf16 = content.startswith((b"\xff\xfe", b"\xfe\xff"))  # as PowerShell writes it
+    encoding = "utf-16" if is_utf16 else "utf-8-sig"
+    return content.decode(encoding, "replace").strip()
+
+
+def _parse_fields(text: str) -> dict[str, str]:
+    """Return the fields after a link's `#`. Other input is converted to the same fields."""
+    if text.startswith("{"):  # a ballot file
         with suppress(ValueError, RecursionError):
-            return {"t": str(json.loads(text).get("read_token", ""))}
+            ballot = json.loads(text)
+            return {_TOKEN_FIELD: str(ballot.get("read_token", ""))}
     if "#" in text:
-        return dict(parse_qsl(text.partition("#")[2]))
-    return {"t": text, "code": text}
+        fragment = text.partition("#")[2]
+        return dict(parse_qsl(fragment))
+    return {_TOKEN_FIELD: text, "code": text}  # a bare text may be either
+
+
+def _parse_token(text: str) -> bytes | None:
+    try:
+        token = from_base64(text)
+    except ValueError:
+        return None
+    return token if len(token) == READ_TOKEN_BYTES else None

@@ -38,15 +38,17 @@ def action_id(value: str | None) -> bytes | None:
     return decoded
 
 
-def require_done(act: ActionResult) -> str:
+def require_done(result: ActionResult) -> str:
     """Return the outcome's name if the action was done. Otherwise raise Rejected."""
-    reason = act.annulled_because or act.refused_because
-    if act.outcome == ActionOutcome.ELECTION_OPEN:  # only about a result
-        words = "there is no result yet: it is open, or being counted; try again in a moment"
-        raise Rejected("ELECTION_OPEN", words)
-    if act.outcome == ActionOutcome.ELECTION_DELETED:
-        raise Rejected(act.outcome.name, "its ballots are deleted, so it cannot change any more")
-    return require_outcome(act.outcome, ActionOutcome.DONE, ActionOutcome.ANNULLED, reason=reason)
+    reason = result.annulled_because or result.refused_because
+    if result.outcome == ActionOutcome.ELECTION_OPEN:  # only actions on a result get this outcome
+        message = "there is no result yet: it is open, or being counted; try again in a moment"
+        raise Rejected("ELECTION_OPEN", message)
+    if result.outcome == ActionOutcome.ELECTION_DELETED:
+        raise Rejected(result.outcome.name, "its ballots are deleted, so it cannot change any more")
+    return require_outcome(
+        result.outcome, ActionOutcome.DONE, ActionOutcome.ANNULLED, reason=reason
+    )
 
 
 def print_warnings(warnings: Sequence[str]) -> None:
@@ -61,18 +63,23 @@ def retry_hint(settings: Settings, check_command: Sequence[str], *words: str) ->
 
     This is for commands that depend on the clock or send several actions. Retyping one of those
     unchanged would be a different request.
+
+    `words` are the command to repeat. Its first two are the group and the subcommand.
     """
     with interrupt_hint([*check_command, *settings.flags()]):
         try:
             yield
         except Unknown as error:
-            again = command_line("quorate", *words[:2], *settings.flags(), *words[2:])
-            raise RetryableError(str(error), error.request_id, again) from error
+            retry_command = command_line("quorate", *words[:2], *settings.flags(), *words[2:])
+            raise RetryableError(str(error), error.request_id, retry_command) from error
 
 
 def offer_correction_mail(settings: Settings, name: str) -> None:
     """Name the command that tells the voters of a withdrawal or a notice. A meeting needs none."""
-    with suppress(QuorateError), settings.client() as client:  # the action is done
-        if not (settings.json or client.get_election(name).meeting):
-            words = "quorate", "mail", "correction", *console.with_names(settings.flags(), name)
-            console.print_note(f"Tell the voters: {console.command_line(*words)}")
+    # The action has succeeded, so a failure here must not become the command's error.
+    with suppress(QuorateError), settings.client() as client:
+        if settings.json or client.get_election(name).meeting:
+            return
+        arguments = console.with_names(settings.flags(), name)
+        command = command_line("quorate", "mail", "correction", *arguments)
+        console.print_note(f"Tell the voters: {command}")

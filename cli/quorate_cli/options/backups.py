@@ -1,4 +1,8 @@
-"""Options of the commands that read scheduled backups."""
+"""Options of the commands that read scheduled backups.
+
+Backups are in a local folder, or at an off-site target: a URL that may contain a password. To keep
+that off the command line, users write the word `off-site` (`LABEL`) in place of a folder.
+"""
 
 import os
 from collections.abc import Collection, Mapping
@@ -50,7 +54,7 @@ MoreTimeOption = Annotated[
         "2d, so that members can cast lost ballots again. Also if their end has passed.",
     ),
 ]
-_MOST_TIME = timedelta(days=365)
+_MAX_MORE_TIME = timedelta(days=365)
 
 
 def parse_more_time(text: str | None) -> timedelta | None:
@@ -58,7 +62,8 @@ def parse_more_time(text: str | None) -> timedelta | None:
     if text is None:
         return None
     with suppress(ValueError, OverflowError):
-        if timedelta() < (length := parse_duration(text)) <= _MOST_TIME:
+        length = parse_duration(text)
+        if timedelta() < length <= _MAX_MORE_TIME:
             return length
     problem = f"must be a duration from 1s to 365d, such as 12h or 2d, got {text!r}"
     raise typer.BadParameter(problem, param_hint="--more-time")
@@ -86,24 +91,29 @@ def backup_source(text: str) -> Source:
         return OffSiteFolder(ask_target(), path.name)
     if not is_target(text):
         return path
-    file = NAME.search(text)
-    chosen = file[0] if file else ""
-    return OffSiteFolder(Target.parse(text.replace(f"/{chosen}", "") if file else text), chosen)
+    backup_name = NAME.search(text)
+    if backup_name is None:
+        return OffSiteFolder(Target.parse(text), "")
+    folder_url = text.replace(f"/{backup_name[0]}", "")
+    return OffSiteFolder(Target.parse(folder_url), backup_name[0])
 
 
 def shown_path(path: Path) -> str:
-    """Return a backup's path for JSON, as a command takes it from any folder."""
-    return str(path if path.parent == LABEL and not LABEL.exists() else path.absolute())
+    """Return a backup's path for JSON, in a form that commands accept in any current folder."""
+    is_off_site = path.parent == LABEL and not LABEL.exists()
+    return str(path if is_off_site else path.absolute())
 
 
 def receipt_keys_for(
     directory: Path, names: Collection[str], backups: str | None, key: Path | None
 ) -> Mapping[str, bytes]:
-    """Return the private receipt keys of those nodes that the backups have.
+    """Return the private receipt keys that the backups have for the nodes `names`.
 
-    Raises LocalError if the backups were named, and have none of them.
+    `backups` and `key` are the values of `--backups` and `--key`. Raises LocalError if `--backups`
+    was given, and has none of the keys.
     """
-    source = KeySource.find(directory, None if backups is None else backup_source(backups), key)
+    named_backups = None if backups is None else backup_source(backups)
+    source = KeySource.find(directory, named_backups, key)
     if source is None or not names:
         return {}
     try:
@@ -111,7 +121,8 @@ def receipt_keys_for(
     except LocalError as error:
         if backups is not None or key is not None:
             raise
-        console.warn(f"no receipt key is restored: {error}")  # the repair matters more
+        # The user did not ask for these backups, so they must not stop the node's repair.
+        console.warn(f"no receipt key is restored: {error}")
         return {}
     if backups is not None and not keys:
         raise LocalError(

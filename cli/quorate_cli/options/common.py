@@ -1,14 +1,17 @@
-"""Options, arguments, value parsers and usage errors that many commands share."""
+"""The settings that select a cluster, and the options and arguments that many commands share.
+
+A command with `@with_settings` takes the common options of `root.py`, before or after its name,
+and receives them as one `Settings` object.
+"""
 
 import functools
 import os
-import re
 from collections.abc import Callable, Generator, Mapping
 from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import dataclass, field, fields
 from datetime import datetime, timedelta
 from pathlib import Path
-from typing import Annotated, Any, Concatenate, ParamSpec, TypeVar
+from typing import Annotated, Concatenate, ParamSpec, TypeVar
 
 import typer
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
@@ -35,10 +38,12 @@ from quorate_office.cluster_choice import KEY_FILE, using_cluster
 from quorate_record.formats.definition import parse_fingerprint
 
 DEFAULT_FOLDER = Path("cluster")
-MAX_NAME_BYTES = 256  # what the cluster takes; a test compares both with the cluster's own
+# These two repeat the cluster's limits, which this package may not import. A test compares them.
+MAX_NAME_BYTES = 256
 MAX_TEXTS = 200  # groups, or choices, of an election
 _OFFICE_COMMANDS = {"election", "letters", "mail", "meeting", "paper", "practice"}
-_NAME_PREVIEW = 20  # characters of a name that is too long
+"""The commands before which a shared officers' folder is brought up to date."""
+_NAME_PREVIEW = 20  # characters that an error shows of a name that is too long
 
 P = ParamSpec("P")
 Options = TypeVar("Options")
@@ -59,12 +64,12 @@ class Settings:
 
     @property
     def readers(self) -> list[VoterKey | Ed25519PrivateKey]:
-        """The keys with which later clients read what is for members only. Append to it."""
+        """The keys that open members-only elections. Later clients use any that you append."""
         return self.access.readers
 
     @property
     def timeout_s(self) -> float:
-        """How many seconds a whole call may take."""
+        """The time limit of one call, including its retries."""
         return self.timeout or DEFAULT_TIMEOUT_S
 
     def profile(self) -> Profile:
@@ -72,7 +77,8 @@ class Settings:
         if self.endpoints is not None:
             if self.cluster is not None:
                 raise typer.BadParameter("give --cluster or --endpoints, not both")
-            if self.plaintext == (self.ca is not None):
+            has_ca = self.ca is not None
+            if self.plaintext == has_ca:
                 raise typer.BadParameter(
                     "--endpoints needs either the CA's certificate (--ca), or --plaintext for a "
                     "lab cluster"
@@ -101,10 +107,16 @@ class Settings:
 
     def flags(self) -> list[str]:
         """Return the flags that select the same cluster in another command."""
-        non_empty = {"--cluster": self.cluster, "--endpoints": self.endpoints, "--ca": self.ca}
-        non_empty["--read-with"] = self.read_with
-        flags = [f for name, value in non_empty.items() if value for f in (name, str(value))]
-        return [*flags, "--plaintext"] if self.plaintext else flags
+        options = {
+            "--cluster": self.cluster,
+            "--endpoints": self.endpoints,
+            "--ca": self.ca,
+            "--read-with": self.read_with,
+        }
+        flags = option_words(options)
+        if self.plaintext:
+            flags.append("--plaintext")
+        return flags
 
     def election_command(self, command: str, name: str) -> list[str]:
         """Return the arguments of `quorate election COMMAND NAME`, for the same cluster."""
@@ -115,8 +127,17 @@ class Settings:
         with ExitStack() as stack:
             client = stack.enter_context(Client(self.profile(), timeout_s=self.timeout_s))
             self.access.grant(client, self.read_with)
-            stack.pop_all()
+            stack.pop_all()  # the client is closed here only if `grant` fails
         return client
+
+
+def option_words(options: Mapping[str, object]) -> list[str]:
+    """Return options and their values as the words of a command. Those without one are left out."""
+    words = []
+    for option, value in options.items():
+        if value:
+            words += [option, str(value)]
+    return words
 
 
 def file_option(names: str, description: str, metavar: str = "FILE") -> object:
@@ -162,20 +183,24 @@ def with_settings(command: Callable[Concatenate[Settings, P], None]) -> Callable
 
     @functools.wraps(command)
     def wrapper(ctx: typer.Context, *args: P.args, **kwargs: P.kwargs) -> None:
-        settings = apply_settings(ctx, {name: kwargs.pop(name) for name in COMMON})
+        common_options = {name: kwargs.pop(name) for name in COMMON}
+        settings = apply_settings(ctx, common_options)
         if ctx.find_root().invoked_subcommand in _OFFICE_COMMANDS:
-            paths = [each for each in kwargs.values() if isinstance(each, Path)]
-            catch_up(Path(), *paths, *(each.parent for each in paths))
-        typed = kwargs.get("election") or kwargs.get("name")
-        with suggesting(typed, settings.profile, settings.access):
+            # Any path may be an officers' folder, or a file in one.
+            paths = [value for value in kwargs.values() if isinstance(value, Path)]
+            parents = [path.parent for path in paths]
+            catch_up(Path(), *paths, *parents)
+        typed_name = kwargs.get("election") or kwargs.get("name")
+        with suggesting(typed_name, settings.profile, settings.access):
             command(settings, *args, **kwargs)
 
     return add_common_options(wrapper)
 
 
-def apply_settings(ctx: typer.Context, given: Mapping[str, object]) -> Settings:
+def apply_settings(ctx: typer.Context, options: Mapping[str, object]) -> Settings:
     """Add common options to those given earlier, and use their cluster until `ctx` closes."""
-    settings = with_defaults(Settings(**given), outer_settings(ctx))  # type: ignore[arg-type] # typer saw to it
+    new_settings = Settings(**options)  # type: ignore[arg-type] # typer has parsed each value
+    settings = with_defaults(new_settings, outer_settings(ctx))
     ctx.find_root().obj = settings
     ctx.with_resource(using_cluster(settings.profile))
     return settings
@@ -191,11 +216,12 @@ def catch_up(*folders: Path) -> None:
                 sharing.catch_up(folder)
 
 
-def with_defaults(own: Options, outer: Options) -> Options:
+def with_defaults(options: Options, earlier: Options) -> Options:
     """Complete a dataclass of options by those that were given earlier on the command line."""
-    given: Any = own
-    merged = {f.name: getattr(own, f.name) or getattr(outer, f.name) for f in fields(given)}
-    return type(own)(**merged)
+    merged = {}
+    for option in fields(options):  # type: ignore[arg-type] # it is a dataclass
+        merged[option.name] = getattr(options, option.name) or getattr(earlier, option.name)
+    return type(options)(**merged)
 
 
 def check_names(values: list[str] | None) -> list[str]:
@@ -203,8 +229,9 @@ def check_names(values: list[str] | None) -> list[str]:
     values = values or []
     if len(values) > MAX_TEXTS:
         raise typer.BadParameter(f"there are {len(values)}, and {MAX_TEXTS} are allowed")
-    if twice := [value for value in dict.fromkeys(values) if values.count(value) > 1]:
-        raise typer.BadParameter(f"{twice[0]!r} is given twice")
+    for value in values:
+        if values.count(value) > 1:
+            raise typer.BadParameter(f"{value!r} is given twice")
     return [check_name(value) for value in values]
 
 
@@ -255,11 +282,12 @@ def folder_of(profile: Path) -> Path:
     return profile.parent if profile.suffix == ".toml" else profile
 
 
-def check_node_names(cluster: Path, given: list[str], option: str) -> None:
-    """Refuse a name that is not that of one of the cluster's nodes."""
-    names = [node.name for node in Profile.load(cluster).nodes]
-    if unknown := [name for name in given if name not in names]:
-        message = f"{cluster} has no node {unknown[0]!r}; it has {', '.join(names)}"
+def check_node_names(cluster: Path, names: list[str], option: str) -> None:
+    """Raise a usage error about `option` unless the cluster has a node of each name."""
+    node_names = [node.name for node in Profile.load(cluster).nodes]
+    unknown = [name for name in names if name not in node_names]
+    if unknown:
+        message = f"{cluster} has no node {unknown[0]!r}; it has {', '.join(node_names)}"
         raise typer.BadParameter(message, param_hint=option)
 
 
@@ -291,36 +319,6 @@ JsonOption = Annotated[
 """True if `--json` was given, before or after the command's name."""
 
 
-_INVALID = r"Invalid value for '(.*?)': "
-_REWORDINGS = (  # typer's and pydantic's messages, and ours
-    (r"Missing (?:option|argument) '(.*)'", r"\1 is missing"),
-    (r"Missing command", r"the command is missing"),
-    (r"No such command ('.*?')", r"there is no command \1"),
-    (r"No such command ('.{0,99}?')\. Did you mean (.*)\?", r"there is no command \1 (perhaps \2)"),
-    (r"No such option: (\S+)", r"there is no option \1"),
-    (r"No such option: (\S+) \(Possible options: (.*)\)", r"there is no option \1 (perhaps \2)"),
-    (r"Got unexpected extra arguments? \((.*)\)", r"too many arguments: \1"),
-    (r"Got unexpected extra argument\(s\) \((.*)\)", r"too many arguments: \1"),
-    (r"Option '(.*)' requires an argument", r"\1 needs a value"),
-    (r"Option '(.*)' does not take a value", r"\1 takes no value"),
-    (_INVALID + r"Input should be a valid integer.*", r"\1 must be a whole number"),
-    (_INVALID + r"Input should be a valid number.*", r"\1 must be a number"),
-    (_INVALID + r"Input should be greater than or equal to (.*)", r"\1 must be \2 or more"),
-    (_INVALID + r"Input should be less than or equal to (.*)", r"\1 must be \2 or less"),
-    (_INVALID + r"(?:Value error, )?(.*)", r"\1: \2"),
-    (r"Invalid value(?: for (.*?))?: (.*)", r"\1: \2"),
-)
-
-
-def reword_usage_error(message: str) -> str:
-    """Return a shorter form of typer's message."""
-    message = message.rstrip(".")
-    for theirs, ours in _REWORDINGS:
-        if found := re.fullmatch(theirs, message, re.DOTALL):
-            return found.expand(ours).removeprefix(": ")
-    return message
-
-
 @contextmanager
 def as_usage_error() -> Generator[None]:
     """Report a LocalError as a usage error, where only the arguments can cause it."""
@@ -331,7 +329,7 @@ def as_usage_error() -> Generator[None]:
 
 
 _YEAR_LIMIT = 2255
-"""The year of `definition.LATEST_US`."""
+"""The year of the latest time that an election's definition can hold (`definition.LATEST_US`)."""
 
 
 def end_time(end: str | None, duration: str | None, now: datetime) -> datetime:
@@ -340,8 +338,8 @@ def end_time(end: str | None, duration: str | None, now: datetime) -> datetime:
         raise typer.BadParameter("give the end of the election: either --for or --end")
     try:
         if duration is not None:
-            return now + _duration(duration)
-        return _timestamp(end or "")
+            return now + _parse_for_option(duration)
+        return _parse_end_option(end or "")
     except OverflowError as error:
         raise typer.BadParameter("that is after the year 9999") from error
 
@@ -349,18 +347,18 @@ def end_time(end: str | None, duration: str | None, now: datetime) -> datetime:
 def future_end_time(client: Client, end: str | None, duration: str | None) -> datetime:
     """Return the end time by the cluster's clock. Refuses one in the past or too far ahead."""
     now = client.cluster_clock()
-    ends = end_time(end, duration, now)
-    if ends <= now:
+    ends_at = end_time(end, duration, now)
+    if ends_at <= now:
         raise typer.BadParameter(
             f"{end!r} has passed, so nobody could vote: it is {format_time(now)}; nothing was sent",
             param_hint="--end",
         )
-    if ends.year >= _YEAR_LIMIT:
+    if ends_at.year >= _YEAR_LIMIT:
         raise typer.BadParameter(f"elections end before {_YEAR_LIMIT}", param_hint="--end or --for")
-    return ends
+    return ends_at
 
 
-def _duration(text: str) -> timedelta:
+def _parse_for_option(text: str) -> timedelta:
     try:
         length = parse_duration(text)
     except ValueError as problem:
@@ -373,7 +371,7 @@ def _duration(text: str) -> timedelta:
     return length
 
 
-def _timestamp(text: str) -> datetime:
+def _parse_end_option(text: str) -> datetime:
     try:
         return parse_time(text)
     except ValueError as problem:

@@ -1,4 +1,4 @@
-"""The options of `quorate count` for a body's rules: majorities, quorums and the like."""
+"""The options of `quorate count` for an organisation's rules, such as majorities and quorums."""
 
 import functools
 import re
@@ -15,9 +15,10 @@ from quorate_counting.formats.rule_options import CountRules
 P = ParamSpec("P")
 _SHARE = re.compile(
     r"(?:(?P<at_least>at.?least|>=)|(?P<more_than>more.?than|>))?[ :=]*"
-    r"(?P<top>[0-9]{1,9})(?:/(?P<bottom>[0-9]{1,6})|(?P<percent>%))?"
+    r"(?P<numerator>[0-9]{1,9})(?:/(?P<denominator>[0-9]{1,6})|(?P<percent>%))?"
 )
-_FLAGS = {"ratios": "ratio", "list_sizes": "list-size"}
+_FLAG_BY_FIELD = {"ratios": "ratio", "list_sizes": "list-size"}
+"""The question's fields whose flags have another name."""
 
 
 def _option(name: str, metavar: str, description: str) -> object:
@@ -56,7 +57,7 @@ _OPTIONS: dict[str, object] = {
         int | None, _number("--entitled", "The number of votes that could have been cast.")
     ],
     "invalid": Annotated[
-        int | None, _number("--invalid", "Spoilt ballots that are not in the file.", 0)
+        int | None, _number("--invalid", "Spoilt ballots that are not in the file.", least=0)
     ],
     "casting_vote": Annotated[
         Literal["yes", "no", "pending"] | None,
@@ -68,7 +69,9 @@ _OPTIONS: dict[str, object] = {
     ],
     "runoff": Annotated[
         int | None,
-        _number("--runoff", "Candidates in a run-off for each open seat, or 0. Default: 2.", 0),
+        _number(
+            "--runoff", "Candidates in a run-off for each open seat, or 0. Default: 2.", least=0
+        ),
     ],
     "none_of_the_above": Annotated[
         str | None, _option("--none-of-the-above", "NAME", "The choice that leaves seats vacant.")
@@ -106,36 +109,38 @@ def with_rules(command: Callable[Concatenate[CountRules, P], None]) -> Callable[
 
     @functools.wraps(command)
     def wrapper(ctx: typer.Context, *args: P.args, **kwargs: P.kwargs) -> None:  # noqa: ARG001
-        command(_rules({name: kwargs.pop(name) for name in _OPTIONS}), *args, **kwargs)
+        rule_options = {name: kwargs.pop(name) for name in _OPTIONS}
+        command(_parse_rules(rule_options), *args, **kwargs)
 
-    return add_options(wrapper, _OPTIONS, SimpleNamespace(**dict.fromkeys(_OPTIONS)))
+    defaults = SimpleNamespace(**dict.fromkeys(_OPTIONS))
+    return add_options(wrapper, _OPTIONS, defaults)
 
 
 def usage_error(error: QuestionError) -> typer.BadParameter:
     """Return an error in the rules, with the option's name instead of the question's field."""
     field, _, reason = str(error).partition(": ")
     name = field.removesuffix(".at_least").removesuffix(".more_than")
-    flag = _FLAGS.get(name, re.sub("[._]", "-", name))
+    flag = _FLAG_BY_FIELD.get(name, re.sub("[._]", "-", name))
     return typer.BadParameter(reason, param_hint=f"--{flag}")
 
 
-def _rules(given: dict[str, Any]) -> CountRules:
-    base = {"of": given["majority_of"]} if given["majority_of"] else {}
-    sizes = _pairs(given["list_size"] or (), "--list-size", "[0-9]{1,9}", "Green=5")
+def _parse_rules(options: dict[str, Any]) -> CountRules:
+    base = {"of": options["majority_of"]} if options["majority_of"] else {}
+    sizes = _parse_pairs(options["list_size"] or (), "--list-size", "[0-9]{1,9}", "Green=5")
     return CountRules(
-        majority=parse_share(given["majority"], "--majority") | base,
-        quorum=parse_share(given["quorum"], "--quorum"),
-        threshold=parse_share(given["threshold"], "--threshold"),
-        casting_vote=given["casting_vote"],
-        runoff=given["runoff"],
-        none_of_the_above=given["none_of_the_above"] or "",
-        default_option=given["default_option"] or "",
-        ratios=_pairs(given["ratio"] or (), "--ratio", ".+", "Merge=3:1"),
-        option_quorum=given["option_quorum"] or 0,
+        majority=parse_share(options["majority"], "--majority") | base,
+        quorum=parse_share(options["quorum"], "--quorum"),
+        threshold=parse_share(options["threshold"], "--threshold"),
+        casting_vote=options["casting_vote"],
+        runoff=options["runoff"],
+        none_of_the_above=options["none_of_the_above"] or "",
+        default_option=options["default_option"] or "",
+        ratios=_parse_pairs(options["ratio"] or (), "--ratio", ".+", "Merge=3:1"),
+        option_quorum=options["option_quorum"] or 0,
         list_sizes={name: int(size) for name, size in sizes.items()},
-        entitled=given["entitled"] or 0,
-        withdrawn=tuple(given["withdrawn"] or ()),
-        invalid=given["invalid"] or 0,
+        entitled=options["entitled"] or 0,
+        withdrawn=tuple(options["withdrawn"] or ()),
+        invalid=options["invalid"] or 0,
     )
 
 
@@ -143,21 +148,29 @@ def parse_share(text: str | None, flag: str) -> dict[str, object]:
     """Parse "more than 1/2", "at least 2/3", "5%" or "20". The default is "at least"."""
     if text is None:
         return {}
-    found = _SHARE.fullmatch(text.strip().lower())
-    if found is None:
+    share = _SHARE.fullmatch(text.strip().lower())
+    if share is None:
         raise typer.BadParameter('write it like "at least 2/3" or "more than 1/2"', param_hint=flag)
-    top = int(found["top"])
-    bottom = 100 if found["percent"] else found["bottom"]
-    if bottom and top * 2 == int(bottom) and not (found["at_least"] or found["more_than"]):
+    comparison = "more_than" if share["more_than"] else "at_least"
+    numerator = int(share["numerator"])
+    denominator = "100" if share["percent"] else share["denominator"]
+    if denominator is None:
+        return {comparison: numerator}
+
+    # With exactly half, the comparison decides what a tie means, so the user must state it.
+    is_half = numerator * 2 == int(denominator)
+    if is_half and not (share["at_least"] or share["more_than"]):
         raise typer.BadParameter('say "more than 1/2" or "at least 1/2"', param_hint=flag)
-    comparison = "more_than" if found["more_than"] else "at_least"
-    return {comparison: f"{top}/{bottom}" if bottom else top}
+    return {comparison: f"{numerator}/{denominator}"}
 
 
-def _pairs(texts: Sequence[str], flag: str, pattern: str, example: str) -> dict[str, str]:
+def _parse_pairs(texts: Sequence[str], flag: str, pattern: str, example: str) -> dict[str, str]:
+    """Parse the values of a repeatable option NAME=VALUE. Each VALUE must match `pattern`."""
     pairs: dict[str, str] = {}
     for text in texts:
-        name, _, value = (part.strip() for part in text.rpartition("="))
+        name, _, value = text.rpartition("=")
+        name = name.strip()
+        value = value.strip()
         if not name or name in pairs or not re.fullmatch(pattern, value):
             raise typer.BadParameter(f"write it like {example}, once for a name", param_hint=flag)
         pairs[name] = value

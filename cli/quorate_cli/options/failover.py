@@ -15,38 +15,51 @@ from quorate_client.transport.trace import Trace, tracing
 
 @contextmanager
 def showing_failover(settings: Settings, first: str | None) -> Generator[None]:
-    """Ask the node `first` before the others. In a terminal, say afterwards how each one did."""
+    """Ask the node `first` before the others. In a terminal, report afterwards which answered."""
     trace = Trace()
     if first is not None:
-        names = _names(settings)
-        trace.first = tuple(at for at, name in names.items() if first in {at, name})
-        if not trace.first:
-            known = ", ".join(dict.fromkeys(names.values()))
-            message = f"there is no node {first!r}; there are {known}"
-            raise typer.BadParameter(message, param_hint="--node")
+        trace.first = _endpoints_of(settings, first)
     try:
         with tracing(trace):
             yield
     except (Rejected, NotDone, Unknown):
-        _show(settings, trace)
+        _print_trace(settings, trace)
         raise
-    _show(settings, trace)
+    _print_trace(settings, trace)
 
 
-def _names(settings: Settings) -> Mapping[str, str]:
+def _endpoints_of(settings: Settings, node: str) -> tuple[str, ...]:
+    """Return the endpoints that `--node` selects: all of a named node, or the one that it is."""
+    names = _names_by_endpoint(settings)
+    endpoints = tuple(endpoint for endpoint, name in names.items() if node in {endpoint, name})
+    if not endpoints:
+        node_names = ", ".join(dict.fromkeys(names.values()))
+        message = f"there is no node {node!r}; there are {node_names}"
+        raise typer.BadParameter(message, param_hint="--node")
+    return endpoints
+
+
+def _names_by_endpoint(settings: Settings) -> Mapping[str, str]:
     """Return the nodes' names by endpoint. With --endpoints, each is its own name."""
-    nodes = settings.profile().nodes
-    return {at: node.name for node in nodes for at in (node.client, node.officer) if at}
+    names = {}
+    for node in settings.profile().nodes:
+        for endpoint in (node.client, node.officer):
+            if endpoint:
+                names[endpoint] = node.name
+    return names
 
 
-def _show(settings: Settings, trace: Trace) -> None:
+def _print_trace(settings: Settings, trace: Trace) -> None:
     if settings.json or not sys.stderr.isatty():
         return
-    with suppress(LocalError):  # the ballot's outcome matters more
-        names = _names(settings)
-        answered = sorted(names.get(at, at) for at in trace.answered)
-        failed = {names.get(at, at): reason for at, reason in trace.failed.items()}
-        lines = [
-            f"gave up on {name}: {why}" for name, why in failed.items() if name not in answered
-        ]
-        console.print_note(*lines, *([f"answered by {', '.join(answered)}"] if answered else []))
+    with suppress(LocalError):  # this note must not hide the ballot's outcome
+        names = _names_by_endpoint(settings)
+        answered = sorted(names.get(endpoint, endpoint) for endpoint in trace.answered)
+        failures = {
+            names.get(endpoint, endpoint): reason for endpoint, reason in trace.failed.items()
+        }
+        for name, reason in failures.items():
+            if name not in answered:
+                console.print_note(f"gave up on {name}: {reason}")
+        if answered:
+            console.print_note(f"answered by {', '.join(answered)}")

@@ -25,7 +25,7 @@ def check_zone(value: str | None) -> str | None:
 
 
 def document_language(folder: Path) -> str:
-    """Return the language of titles and documents. Unreadable settings stop no command."""
+    """Return the language of titles and documents. Unreadable settings give the default."""
     try:
         return Organisation.load(folder).document_language()
     except LocalError:

@@ -1,5 +1,8 @@
 """Defaults on a packaged server, for `status`, `doctor` and the desk's subcommands.
 
+A packaged server is one that `quorate server` or the playbooks have installed. Its cluster and its
+desk are in fixed folders, so these commands work there without `--cluster` or `--folder`.
+
 Rule 1. They apply only if neither an option, the environment nor the current folder has a cluster.
 Rule 2. Other commands have none: they would write members' codes into root's current folder.
 """
@@ -7,7 +10,7 @@ Rule 2. Other commands have none: they would write members' codes into root's cu
 import os
 import sys
 from collections.abc import Generator
-from contextlib import contextmanager, nullcontext
+from contextlib import AbstractContextManager, contextmanager, nullcontext
 from pathlib import Path
 
 from quorate_cli.options.common import CLUSTER_VARIABLE, DEFAULT_FOLDER, Settings
@@ -17,14 +20,21 @@ from quorate_operations import packaged
 from quorate_operations.cluster_folder import PROFILE
 
 
-def _is_default(settings: Settings) -> bool:
-    is_given = settings.cluster or settings.endpoints or os.environ.get(CLUSTER_VARIABLE)
-    return packaged.is_server() and not (is_given or os.access(DEFAULT_FOLDER, os.F_OK))
+def _defaults_apply(settings: Settings) -> bool:
+    """Return whether this is a packaged server and no other cluster is selected (rule 1)."""
+    if not packaged.is_server():
+        return False
+    if settings.cluster or settings.endpoints or os.environ.get(CLUSTER_VARIABLE):
+        return False
+    return not os.access(DEFAULT_FOLDER, os.F_OK)
 
 
 def uses_server(settings: Settings) -> bool:
-    """Apply rule 1. Raises LocalError if the server is meant, and its profile cannot be read."""
-    if not _is_default(settings):
+    """Return whether the command is meant for this server's own cluster.
+
+    Raises LocalError if it is, and the cluster's profile cannot be read.
+    """
+    if not _defaults_apply(settings):
         return False
     try:
         (packaged.path(packaged.OPERATOR) / PROFILE).stat()
@@ -48,18 +58,21 @@ def as_owner_of(folder: Path, settings: Settings) -> Generator[None]:
     if sys.platform == "win32" or os.geteuid() != 0 or not folder.is_dir():
         yield
         return
-    is_servers = _is_default(settings) and is_servers_desk(folder)
-    registrar = Settings(cluster=packaged.path(packaged.REGISTRAR))
-    status = folder.stat()
-    group = os.getegid()
+    cluster_choice: AbstractContextManager[object] = nullcontext()
+    if _defaults_apply(settings) and is_servers_desk(folder):
+        registrar = Settings(cluster=packaged.path(packaged.REGISTRAR))
+        cluster_choice = using_cluster(registrar.profile)
+    owner = folder.stat()
+    former_group = os.getegid()
     try:
         try:
-            os.setegid(status.st_gid)
-            os.seteuid(status.st_uid)
+            # The group comes first: only root may change it.
+            os.setegid(owner.st_gid)
+            os.seteuid(owner.st_uid)
         except OSError:
             raise LocalError(f"{folder}: run this as the user who owns the folder") from None
-        with using_cluster(registrar.profile) if is_servers else nullcontext():
+        with cluster_choice:
             yield
     finally:
         os.seteuid(0)
-        os.setegid(group)
+        os.setegid(former_group)

@@ -24,7 +24,7 @@ from quorate_common.files.reading import MIB, format_size
 from quorate_proto.signing.codes import read_code
 from quorate_proto.signing.confusables import lookalikes, spellings
 
-_MAX_INPUT = 1 << 20  # characters that are taken from anywhere
+_MAX_INPUT = 1 << 20  # characters of a typed line, a file or standard input
 
 
 def in_terminal() -> bool:
@@ -57,9 +57,9 @@ def ask_secret(question: str) -> str:
         raise typer.Abort from None
 
 
-def require_or_terminal(words: Mapping[str, object]) -> None:
-    """Raise a usage error if a value is None and there is no terminal to ask on."""
-    missing = [name for name, value in words.items() if value is None]
+def require_or_terminal(arguments: Mapping[str, object]) -> None:
+    """Raise a usage error if an argument's value is None and there is no terminal to ask on."""
+    missing = [name for name, value in arguments.items() if value is None]
     if missing and not in_terminal():
         raise typer.BadParameter(f"to vote, you must also give {', '.join(missing)}")
 
@@ -79,7 +79,10 @@ def read_key_backup(source: Path) -> bytes:
     if not in_terminal():
         return read_text(source).encode()
     console.print_note("Type the lines of the backup sheet, or scan it. End with an empty line.")
-    return "\n".join(iter(lambda: ask_once("> "), "")).encode()
+    lines = []
+    while line := ask_once("> "):
+        lines.append(line)
+    return "\n".join(lines).encode()
 
 
 def read_text(source: Path) -> str:
@@ -150,12 +153,18 @@ def ask_code(source: Path | None) -> str:
 
 
 def resolve_voter_name(settings: Settings, typed: VoterKey) -> VoterKey:
-    """Return the voter under the roll's spelling of a name that may only look the same."""
-    voters = [replace(typed, name=name) for name in lookalikes(typed.name)]
-    for voter in voters if len(voters) > 1 else ():
-        with settings.client() as client, suppress(Unauthenticated):
-            client.get_my_entry(by=voter)
-            return voter
+    """Return the voter with their name as the roll spells it.
+
+    Names that look the same can differ in their Unicode characters. If the typed name has several
+    such forms, each is tried until the cluster accepts one.
+    """
+    names = lookalikes(typed.name)
+    if len(names) > 1:
+        for name in names:
+            voter = replace(typed, name=name)
+            with settings.client() as client, suppress(Unauthenticated):
+                client.get_my_entry(by=voter)
+                return voter
     return replace(typed, name=spellings(typed.name)[-1])
 
 
@@ -172,9 +181,10 @@ def load_voter(
     Asks for the name only with a key file, or with a code that the cluster cannot find. The command
     then reads elections as this voter.
     """
-    found = _load_voter(settings, voter, key, code_from, use_code=use_code or code_from is not None)
-    settings.readers.append(found[0])
-    return found
+    use_code = use_code or code_from is not None
+    voter_key, key_file = _load_voter(settings, voter, key, code_from, use_code=use_code)
+    settings.readers.append(voter_key)
+    return voter_key, key_file
 
 
 def _load_voter(
@@ -191,16 +201,21 @@ def _load_voter(
         typed = ask_once("your private key file (press Enter to use the code on your letter):  ")
         key = Path(typed) if typed else None
     if key is not None:
-        return resolve_voter_name(settings, VoterKey.load(voter or _ask_name(), key)), key
-    code = ask_code(code_from)
+        name = voter or _ask_name()
+        return resolve_voter_name(settings, VoterKey.load(name, key)), key
+    return _voter_by_code(settings, voter, ask_code(code_from)), None
+
+
+def _voter_by_code(settings: Settings, voter: str | None, code: str) -> VoterKey:
+    """Derive a voter's keys from their code. Ask for their name if the code is not enough."""
     with settings.client() as client:
         try:
-            return client.voter_by_code(voter or "", code), None
+            return client.voter_by_code(voter or "", code)
         except Unauthenticated as error:
             if not in_terminal():
                 raise Unauthenticated(f"{error}; give it with --as") from error
             console.print_note(str(error))
-        return client.voter_by_code(_ask_name(), code), None
+        return client.voter_by_code(_ask_name(), code)
 
 
 def _ask_name() -> str:

@@ -14,7 +14,7 @@ import typer
 
 CLUSTER_VARIABLE = "QUORATE_CLUSTER"
 DEFAULT_TIMEOUT_S = 30.0
-MIN_TIMEOUT_S = 0.1  # a call
+MIN_TIMEOUT_S = 0.1
 
 
 def check_timeout(seconds: float | None) -> float | None:
@@ -105,18 +105,24 @@ def add_common_options(wrapper: Callable[..., None]) -> Callable[..., None]:
 def add_options(
     wrapper: Callable[..., None], options: Mapping[str, object], defaults: object
 ) -> Callable[..., None]:
-    """Make typer pass its context, and `options`, instead of a command's first argument."""
-    own = list(inspect.signature(wrapper).parameters.values())[1:]
-    keyword = inspect.Parameter.KEYWORD_ONLY
-    rest = inspect.Parameter.VAR_KEYWORD
+    """Rewrite a wrapper's signature, from which typer builds the command's parser.
+
+    The first parameter becomes typer's context, and `options` are appended. `options` has the
+    annotation of each new parameter by its name, and `defaults` an attribute of that name.
+    """
+    keyword_only = inspect.Parameter.KEYWORD_ONLY
     parameters = [
-        inspect.Parameter("ctx", inspect.Parameter.POSITIONAL_OR_KEYWORD, annotation=typer.Context),
-        *(parameter.replace(kind=keyword) for parameter in own if parameter.kind != rest),
-        *(
-            inspect.Parameter(name, keyword, default=getattr(defaults, name), annotation=kind)
-            for name, kind in options.items()
-        ),
+        inspect.Parameter("ctx", inspect.Parameter.POSITIONAL_OR_KEYWORD, annotation=typer.Context)
     ]
+    command_parameters = list(inspect.signature(wrapper).parameters.values())
+    for parameter in command_parameters[1:]:
+        if parameter.kind != inspect.Parameter.VAR_KEYWORD:
+            parameters.append(parameter.replace(kind=keyword_only))  # noqa: PERF401
+    for name, annotation in options.items():
+        default = getattr(defaults, name)
+        parameters.append(
+            inspect.Parameter(name, keyword_only, default=default, annotation=annotation)
+        )
     wrapper.__annotations__ = {parameter.name: parameter.annotation for parameter in parameters}
     vars(wrapper)["__signature__"] = inspect.Signature(parameters)
     return wrapper

@@ -17,8 +17,8 @@ from quorate_operations.pki.store import read_certificates
 from quorate_operations.server import recovery_file
 from quorate_operations.server.recovery_file import Recovery, WrongWordsError
 
-_OTHER_CA = "Another certificate authority than Let's Encrypt"
-_ATTEMPTS = 3
+_OTHER_CA = "Another certificate authority than Let's Encrypt"  # a heading in the help
+_WORD_ATTEMPTS = 3
 
 DeskDomainOption = Annotated[
     str | None,
@@ -63,8 +63,10 @@ def check_acme(directory: str | None, root: Path | None) -> None:
 
 
 def domain_name(typed: str | None) -> str | None:
-    """Return a DNS name that may have been typed as an address."""
-    return typed and typed.lower().removeprefix("https://").rstrip("/.")
+    """Return the DNS name in what the user typed, which may be a URL."""
+    if typed is None:
+        return None
+    return typed.lower().removeprefix("https://").rstrip("/.")
 
 
 def off_site_target(typed: str | None) -> Target | None:
@@ -80,8 +82,10 @@ def ask_or_read(question: str) -> str:
     """Prompt without echo, or take the next line of standard input."""
     if in_terminal():
         return ask_secret(question)
-    if line := sys.stdin.readline(recovery_file.MAX_BYTES).removeprefix("\ufeff").rstrip("\r\n"):
-        return line
+    line = sys.stdin.readline(recovery_file.MAX_BYTES)
+    answer = line.removeprefix("\ufeff").rstrip("\r\n")
+    if answer:
+        return answer
     raise LocalError(f"cannot ask {question.rstrip(': ')!r}: run this in a terminal, or pipe it in")
 
 
@@ -91,26 +95,28 @@ def open_recovery(file: Path | None) -> Recovery:
         raise LocalError(
             f"{file} would be lost with this server; give the copy that you have saved"
         )
-    body = recovery_file.parse(
-        read_file_or_pipe(file, recovery_file.MAX_BYTES) if file else _paste()
-    )
+    content = read_file_or_pipe(file, recovery_file.MAX_BYTES) if file else _read_pasted_file()
+    body = recovery_file.parse(content)
     question = "The recovery file's words (they are not shown): "
-    for _ in range(_ATTEMPTS - 1 if in_terminal() else 0):
+    retries = _WORD_ATTEMPTS - 1 if in_terminal() else 0
+    for _ in range(retries):
         try:
-            # The Enter after a paste may be one too many.
-            return Recovery.unlock(body, ask_secret(question) or ask_secret(question))
+            # An extra Enter after pasting the file gives an empty answer, which is no attempt.
+            words = ask_secret(question) or ask_secret(question)
+            return Recovery.unlock(body, words)
         except WrongWordsError as error:
             console.print_note(f"Try again: {error}.")
     return Recovery.unlock(body, ask_or_read(question))
 
 
-def _paste() -> bytes:
+def _read_pasted_file() -> bytes:
     if not in_terminal():
         raise typer.BadParameter("this needs your recovery file; name it with --recovery-file")
     console.print_note("Paste the whole text of your recovery file, and press Enter:")
     text = ""
-    while "END QUORATE" not in text and (
-        line := sys.stdin.readline(recovery_file.MAX_BYTES - len(text))
-    ):
+    while "END QUORATE" not in text:
+        line = sys.stdin.readline(recovery_file.MAX_BYTES - len(text))
+        if not line:  # the input has ended, or the limit is reached
+            break
         text += line
     return text.encode(errors="replace")

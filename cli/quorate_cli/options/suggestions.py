@@ -12,10 +12,11 @@ from quorate_cli.options.access import Access
 from quorate_cli.output.outcomes import Rejected
 from quorate_client import Client, NotFound, Profile, QuorateError, VoterKey
 
-_ONLY_MISSING = re.compile("there is no (such )?(election|meeting)")
+_KIND_BY_OUTCOME = {"ELECTION_NOT_FOUND": "election", "MEETING_NOT_FOUND": "meeting"}
+_PLAIN_NOT_FOUND = re.compile("there is no (such )?(election|meeting)")
 _TIMEOUT_S = 3.0
 _PAGE_SIZE = 1000
-_HIDDEN = "If it is for members only, add --read-with FILE, with your code in that file"
+_MEMBERS_ONLY_HINT = "If it is for members only, add --read-with FILE, with your code in that file"
 
 
 @contextmanager
@@ -24,44 +25,62 @@ def suggesting(typed: object, profile: Callable[[], Profile], access: Access) ->
     try:
         yield
     except (NotFound, Rejected) as error:
-        if isinstance(typed, str) and (kind := _missing_kind(error)):
-            with suppress(QuorateError):  # the first error stands
-                _reword(error, kind, typed, _visible_names(profile(), access, kind))
+        kind = _missing_kind(error)
+        if kind is not None and isinstance(typed, str):
+            with suppress(QuorateError):  # the first error is then raised unchanged
+                names = _visible_names(profile(), access, kind)
+                _add_suggestions(error, kind, typed, names)
         raise
 
 
 def _missing_kind(error: NotFound | Rejected) -> str | None:
+    """Return "election" or "meeting" if the error says that one was not found."""
     if isinstance(error, Rejected):
-        kinds = {"ELECTION_NOT_FOUND": "election", "MEETING_NOT_FOUND": "meeting"}
-        return kinds.get(error.outcome)
-    return next(
-        (kind for kind in ("election", "meeting") if f" {kind} of that" in str(error)), None
-    )
+        return _KIND_BY_OUTCOME.get(error.outcome)
+    for kind in ("election", "meeting"):
+        if f" {kind} of that" in str(error):  # as in "there is no election of that name"
+            return kind
+    return None
 
 
 def _visible_names(profile: Profile, access: Access, kind: str) -> Mapping[str, str]:
     """Return the names that the caller may see, each by its name and title in lower case."""
-    voters = [each for each in access.readers if isinstance(each, VoterKey)]
+    voters = [reader for reader in access.readers if isinstance(reader, VoterKey)]
     with Client(profile, timeout_s=_TIMEOUT_S) as client:
         if kind == "meeting":
-            lists = (client.list_meetings(page_size=_PAGE_SIZE, by=by) for by in (None, *voters))
-            return {each.name.casefold(): each.name for listed in lists for each in listed}
-        elections = client.list_elections(page_size=_PAGE_SIZE)
-        for by in voters:
-            mine = client.list_my_elections(by=by, page_size=_PAGE_SIZE)
-            elections += [each.election for each in mine]
-    titles = {each.title.casefold(): each.name for each in elections}
-    return titles | {each.name.casefold(): each.name for each in elections}
+            return _meeting_names(client, voters)
+        return _election_names(client, voters)
 
 
-def _reword(error: QuorateError, kind: str, typed: str, names: Mapping[str, str]) -> None:
+def _meeting_names(client: Client, voters: list[VoterKey]) -> dict[str, str]:
+    names = {}
+    for voter in (None, *voters):
+        for meeting in client.list_meetings(page_size=_PAGE_SIZE, by=voter):
+            names[meeting.name.casefold()] = meeting.name
+    return names
+
+
+def _election_names(client: Client, voters: list[VoterKey]) -> dict[str, str]:
+    elections = client.list_elections(page_size=_PAGE_SIZE)
+    for voter in voters:
+        entries = client.list_my_elections(by=voter, page_size=_PAGE_SIZE)
+        elections += [entry.election for entry in entries]
+    by_title = {election.title.casefold(): election.name for election in elections}
+    by_name = {election.name.casefold(): election.name for election in elections}
+    return by_title | by_name
+
+
+def _add_suggestions(error: QuorateError, kind: str, typed: str, names: Mapping[str, str]) -> None:
+    """Rewrite the error's message in place, so that its type and exit status stay."""
     if typed in names.values():
         return  # something else is missing
-    close = dict.fromkeys(names[each] for each in get_close_matches(typed.casefold(), names))
-    perhaps = f"perhaps {' or '.join(map(repr, close))}"
-    if not _ONLY_MISSING.search(str(error)):  # it says more, such as that a code is for another
-        error.args = (f"{error}; {perhaps}" if close else str(error),)
+    matches = get_close_matches(typed.casefold(), names)
+    similar_names = dict.fromkeys(names[match] for match in matches)
+    suggestion = f"perhaps {' or '.join(map(repr, similar_names))}"
+    if not _PLAIN_NOT_FOUND.search(str(error)):
+        # Keep a message that says more, such as that the code is for another election.
+        error.args = (f"{error}; {suggestion}" if similar_names else str(error),)
         return
-    advice = perhaps if close else f"see `quorate {kind} list`"
-    message = f"there is no {kind} {typed!r}; {advice}. {_HIDDEN}"
+    advice = suggestion if similar_names else f"see `quorate {kind} list`"
+    message = f"there is no {kind} {typed!r}; {advice}. {_MEMBERS_ONLY_HINT}"
     error.args = (f"rejected ({message})" if isinstance(error, Rejected) else message,)

@@ -20,6 +20,8 @@ from quorate_proto.v1.ballot_pb2 import Receipt
 from quorate_record.formats.definition import Definition, format_fingerprint
 from quorate_record.formats.tally import is_weighted
 
+_MAX_STEM_LENGTH = 60  # characters of a title that go into a file's name
+
 
 @dataclass(frozen=True, slots=True)
 class FollowUpCommands:
@@ -38,32 +40,39 @@ class FollowUpCommands:
 
     def check(self, ballot: SavedBallot) -> str:
         """Return the command that asks whether `ballot` was counted."""
-        return self._vote(ballot, ["--check"])
+        return self._vote_command(ballot, ["--check"])
 
     def cast(self, ballot: SavedBallot) -> str:
         """Return the command that resends `ballot` under the same id."""
-        options = [] if self.key is None else ["--key", str(self.key)]
-        if self.code_from is not None and str(self.code_from) != "-":
-            options = ["--code-from", str(self.code_from)]
-        elif self.code:
-            options = ["--code"]
-        if self.file is not None:
-            return self._vote(ballot, options)
-        for option, file in {
-            "--choice-from": self.choice_from,
-            "--answers": self.answers_from,
-        }.items():
-            if file is not None and str(file) != "-":
-                options += [option, str(file)]
-        return self._vote(ballot, options)
+        options = self._credential_options()
+        if self.file is None:  # otherwise the ballot file has the answers
+            options += _file_option("--choice-from", self.choice_from)
+            options += _file_option("--answers", self.answers_from)
+        return self._vote_command(ballot, options)
 
-    def _vote(self, ballot: SavedBallot, options: Sequence[str]) -> str:
+    def _credential_options(self) -> list[str]:
+        if code_option := _file_option("--code-from", self.code_from):
+            return code_option
+        if self.code:
+            return ["--code"]
+        if self.key is not None:
+            return ["--key", str(self.key)]
+        return []
+
+    def _vote_command(self, ballot: SavedBallot, options: Sequence[str]) -> str:
         if self.file is not None:
             words = [*self.flags, *options, "--ballot", str(self.file)]
         else:
-            which = ["--as", ballot.voter, "--request-id", ballot.ballot_id.hex()]
-            words = with_names([*self.flags, *options, *which], ballot.election)
+            ballot_options = ["--as", ballot.voter, "--request-id", ballot.ballot_id.hex()]
+            words = with_names([*self.flags, *options, *ballot_options], ballot.election)
         return command_line("quorate", "vote", *words)
+
+
+def _file_option(option: str, file: Path | None) -> list[str]:
+    """Return an option with its file. Standard input is left out: it cannot be read again."""
+    if file is None or str(file) == "-":
+        return []
+    return [option, str(file)]
 
 
 def show_receipt(
@@ -82,9 +91,9 @@ def show_receipt(
             "cluster_time": receipt.cluster_time.ToJsonString(),
         },
     }
-    counted = f"counted: ballot {receipt.ballot_id.hex()}"
-    at = f"as of {format_time(receipt.cluster_time.ToDatetime(UTC))}, by the cluster's clock"
-    console.print_result(document, counted, at, *more, as_json=as_json)
+    id_line = f"counted: ballot {receipt.ballot_id.hex()}"
+    time_line = f"as of {format_time(receipt.cluster_time.ToDatetime(UTC))}, by the cluster's clock"
+    console.print_result(document, id_line, time_line, *more, as_json=as_json)
 
 
 def heading(election: SealedElection) -> Iterator[str]:
@@ -94,38 +103,19 @@ def heading(election: SealedElection) -> Iterator[str]:
     yield "     Compare it with your letter, from the first to the last character."
 
 
-def notice_lines(now: ElectionDetails) -> Iterator[str]:
-    """Yield what the officers have put on a ballot, and whether they see who has voted."""
-    for notice in now.election.corrections.notices:
+def notice_lines(details: ElectionDetails) -> Iterator[str]:
+    """Yield the officers' notices on a ballot, and whether they see who has voted."""
+    for notice in details.election.corrections.notices:
         yield f"Notice from the officers: {' '.join(notice.text.split())}"
-    if now.definition.roll_call:
+    if details.definition.roll_call:
         yield "This is a roll call: your name and your answer go into the minutes."
-    elif now.definition.officers_see_voters:
+    elif details.definition.officers_see_voters:
         yield "The officers can see whether you have voted."
 
 
 def introduction(definition: Definition, weight: int, file: Path) -> Iterator[str]:
     """Yield what a voter with this weight should know before sealing a ballot."""
-    unit = WeightUnit(definition.weight_unit)
-    times = "once" if weight == 1 else f"{weight:,} times"
-    published = f"share, {unit.format(weight)}" if unit else f"weight, {weight:,}"
-    if unit:
-        times = f"with a share of {unit.format(weight)}"
-    holders = _format_holders(definition, weight)
-    weighted = [is_weighted(question) for question in definition.questions]
-    if all(weighted):
-        yield f"  Your ballot counts {times}{holders}."
-    elif any(weighted):
-        yield f"  On weighted questions your ballot counts {times}{holders}."
-    elif len(definition.classes) == 1:
-        yield "  Every ballot counts once."
-    else:
-        yield f"  Every ballot counts once. Yours is still published with its {published}."
-    is_weight_shown = len(definition.classes) > 1 or (
-        definition.small == "accept" and any(weighted)
-    )
-    if is_weight_shown and not definition.withheld({weight: 1}):
-        yield "  If nobody else of your weight votes, your vote can be read from the record."
+    yield from _weight_lines(definition, weight)
     yield from _trustee_lines(definition)
     if definition.paper_s:
         yield "  Some may vote on paper. The tellers know those papers, so only the other online"
@@ -133,8 +123,8 @@ def introduction(definition: Definition, weight: int, file: Path) -> Iterator[st
     if definition.close_by_hand:
         yield "  The officers may end voting early."
     if definition.small == "withhold" and definition.min_cast > 1:
-        which = "have the same weight" if len(definition.classes) > 1 else "are cast"
-        yield f"  Where fewer than {definition.min_cast} ballots {which}, they stay sealed."
+        condition = "have the same weight" if len(definition.classes) > 1 else "are cast"
+        yield f"  Where fewer than {definition.min_cast} ballots {condition}, they stay sealed."
         yield "  Those ballots are not counted."
     yield "  Keep your ballot file private. With the published record it shows how you"
     yield f"  voted: {file}"
@@ -149,9 +139,10 @@ def signature_status(cast: SealedCast) -> str:
 
 
 def file_named_after(definition: Definition, suffix: str) -> Path:
-    """Return the file of an election in the current folder, where its title allows it."""
+    """Return a path in the current folder, made from the safe characters of an election's title."""
     title = re.sub(r"[^\w.-]+", "-", definition.title).strip("-.")
-    return Path(f"{title[:60] or 'sealed'}{suffix}")
+    stem = title[:_MAX_STEM_LENGTH] or "sealed"
+    return Path(f"{stem}{suffix}")
 
 
 def sealed_ballot_json(definition: Definition, cast: SealedCast, file: Path) -> dict[str, object]:
@@ -166,8 +157,43 @@ def sealed_ballot_json(definition: Definition, cast: SealedCast, file: Path) -> 
     }
 
 
+def _weight_lines(definition: Definition, weight: int) -> Iterator[str]:
+    """Yield how much a ballot counts, and whether its weight can reveal the vote.
+
+    Sealed ballots are published in classes of equal weight, so a rare weight can identify a voter.
+    """
+    unit = WeightUnit(definition.weight_unit)
+    if unit:
+        how_much = f"with a share of {unit.format(weight)}"
+        published = f"share, {unit.format(weight)}"
+    else:
+        how_much = "once" if weight == 1 else f"{weight:,} times"
+        published = f"weight, {weight:,}"
+    holders = _format_holders(definition, weight)
+    weighted = [is_weighted(question) for question in definition.questions]
+    if all(weighted):
+        yield f"  Your ballot counts {how_much}{holders}."
+    elif any(weighted):
+        yield f"  On weighted questions your ballot counts {how_much}{holders}."
+    elif len(definition.classes) == 1:
+        yield "  Every ballot counts once."
+    else:
+        yield f"  Every ballot counts once. Yours is still published with its {published}."
+
+    has_several_classes = len(definition.classes) > 1
+    opens_small_classes = definition.small == "accept"
+    is_weight_shown = has_several_classes or (opens_small_classes and any(weighted))
+    is_lone_ballot_withheld = bool(definition.withheld({weight: 1}))
+    if is_weight_shown and not is_lone_ballot_withheld:
+        yield "  If nobody else of your weight votes, your vote can be read from the record."
+
+
 def _format_holders(definition: Definition, weight: int) -> str:
-    holders = next((of.holders for of in definition.classes if of.weight == weight), 1)
+    """Return the end of a sentence that says how many voters have this weight."""
+    holders_by_weight = {
+        weight_class.weight: weight_class.holders for weight_class in definition.classes
+    }
+    holders = holders_by_weight.get(weight, 1)
     if holders == 1:
         return ", and nobody else's does"
     return f", as do those of {holders:,} voters in all"

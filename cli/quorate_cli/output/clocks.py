@@ -1,4 +1,4 @@
-"""What `quorate status` says about a wrong clock."""
+"""The text and JSON with which `quorate status` reports wrong clocks."""
 
 from collections.abc import Iterator, Sequence
 
@@ -7,7 +7,7 @@ from quorate_proto.v1.cluster_pb2 import NodeStatus
 
 
 def clock_lines(nodes: Sequence[NodeStatus]) -> Iterator[str]:
-    """Yield a line for each node that waits, and one if the cluster clock is ahead."""
+    """Yield a line for each node that waits after a clock jump, and if the cluster is ahead."""
     for wait in clock_waits(nodes):
         yield f"{wait.node}: {wait}"
     ahead = ClockAhead.of(nodes)
@@ -16,7 +16,7 @@ def clock_lines(nodes: Sequence[NodeStatus]) -> Iterator[str]:
 
 
 def clock_fields(nodes: Sequence[NodeStatus]) -> dict[str, object]:
-    """Return the same for `--json`."""
+    """Return the facts of `clock_lines` as JSON data."""
     ahead = ClockAhead.of(nodes)
     return {
         "cluster_clock_ahead_s": None if ahead is None else ahead.by.total_seconds(),

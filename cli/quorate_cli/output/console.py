@@ -33,7 +33,7 @@ from quorate_client import LocalError
 from quorate_common.system import quote_word
 from quorate_counting.display import visible
 
-MAX_PADDING = 24  # what one column pads the others to, at most
+MAX_PADDING = 24  # a cell that is wider than this does not widen its column
 _GAP = "  "
 
 
@@ -44,37 +44,51 @@ def format_table(
     numbers: Sequence[str] = (),
     header: bool = True,
 ) -> list[str]:
-    """Return the lines; the columns named in `numbers` are aligned to the right."""
-    lines = [[name.upper() for name in columns], *rows] if header else list(rows)
-    widths = [
-        max((width for row in lines if (width := cell_len(row[place])) <= MAX_PADDING), default=0)
-        for place in range(len(columns))
-    ]
-    right = [name in numbers for name in columns]
-    return [_GAP.join(map(_padded, row, widths, right)).rstrip() for row in lines]
+    """Return a table's lines. The columns named in `numbers` are aligned to the right."""
+    all_rows = list(rows)
+    if header:
+        all_rows.insert(0, [name.upper() for name in columns])
+    widths = [_column_width(all_rows, index) for index in range(len(columns))]
+    lines = []
+    for row in all_rows:
+        cells = [
+            _pad(cell, width, align_right=column in numbers)
+            for cell, width, column in zip(row, widths, columns, strict=False)
+        ]
+        lines.append(_GAP.join(cells).rstrip())
+    return lines
 
 
-def _padded(cell: str, width: int, right: bool) -> str:
+def _column_width(rows: Sequence[Sequence[str]], index: int) -> int:
+    cell_widths = (cell_len(row[index]) for row in rows)
+    return max((width for width in cell_widths if width <= MAX_PADDING), default=0)
+
+
+def _pad(cell: str, width: int, *, align_right: bool) -> str:
     spaces = " " * (width - cell_len(cell))
-    return spaces + cell if right else cell + spaces
+    return spaces + cell if align_right else cell + spaces
 
 
 def print_result(document: Mapping[str, object], *lines: str, as_json: bool) -> None:
     """Report a completed change: `document` as JSON, or `lines` as text."""
     text = _as_text(lines)
-    discarded = streams.is_discarded(sys.stdout)
-    if _write_output(_json(document) if as_json else text) is not None or discarded:
+    was_discarded = streams.is_discarded(sys.stdout)
+    error = _write_output(_as_json(document) if as_json else text)
+    if error is not None or was_discarded:  # rule 3
         _write_error(text)
 
 
 def print_preview(*lines: str, as_json: bool) -> None:
     """Print lines and a blank one; on standard error if standard output carries JSON."""
-    (print_note if as_json else print_line)(*lines, "")
+    if as_json:
+        print_note(*lines, "")
+    else:
+        print_line(*lines, "")
 
 
 def print_json(document: Mapping[str, object] | Sequence[object]) -> None:
     """Print the one JSON document on standard output."""
-    print_text(_json(document))
+    print_text(_as_json(document))
 
 
 def print_line(*lines: str) -> None:
@@ -96,15 +110,15 @@ def print_table(
 
 
 def print_text(text: str) -> None:
-    """Print text as it is on standard output: a file for programs."""
-    failed = _write_output(text)
-    if failed is not None and not isinstance(failed, BrokenPipeError):
-        raise LocalError(f"standard output: {failed.strerror or failed}") from failed
+    """Print text unescaped on standard output, such as a file for programs."""
+    error = _write_output(text)
+    if error is not None and not isinstance(error, BrokenPipeError):
+        raise LocalError(f"standard output: {error.strerror or error}") from error
 
 
 def print_bytes(content: bytes) -> None:
     """Print bytes as they are on standard output, whatever its encoding."""
-    print_text("")
+    flush()  # earlier text must come first
     try:
         sys.stdout.buffer.write(content)
         sys.stdout.buffer.flush()
@@ -126,9 +140,11 @@ def warn(*warnings: str) -> None:
 
 def print_error(line: str) -> None:
     """Print an error on standard error; where that fails, on standard output."""
-    discarded = streams.is_discarded(sys.stderr)
-    if not _write_error(f"{escape_for_output(line)}\n") or discarded:
-        _write_output(f"{escape_for_output(line)}\n")
+    text = _as_text([line])
+    was_discarded = streams.is_discarded(sys.stderr)
+    is_written = _write_error(text)
+    if not is_written or was_discarded:  # rule 5
+        _write_output(text)
 
 
 def print_prompt(question: str) -> None:
@@ -148,18 +164,18 @@ def discard_unwritten() -> None:
 
 def escape_for_output(text: str) -> str:
     """Escape what is not printable, and what standard output or error has no characters for."""
-    shown = visible(text)
+    escaped = visible(text)
     for stream in (sys.stdout, sys.stderr):
         encoding = getattr(stream, "encoding", None) or "utf-8"
-        shown = shown.encode(encoding, "backslashreplace").decode(encoding)
-    return shown
+        escaped = escaped.encode(encoding, "backslashreplace").decode(encoding)
+    return escaped
 
 
 def _as_text(lines: Iterable[str]) -> str:
     return "".join(f"{escape_for_output(line)}\n" for line in lines)
 
 
-def _json(document: object) -> str:
+def _as_json(document: object) -> str:
     return json.dumps(document, indent=2) + "\n"
 
 
@@ -175,6 +191,7 @@ def _write_output(text: str) -> OSError | None:
 
 
 def _write_error(text: str) -> bool:
+    """Write to standard error, and return whether that worked. A failed stream is abandoned."""
     try:
         sys.stderr.write(text)
         sys.stderr.flush()
@@ -184,7 +201,7 @@ def _write_error(text: str) -> bool:
     return True
 
 
-PIPE_WIDTH = 1000  # columns, where no terminal gives one: programs want whole lines
+PIPE_WIDTH = 1000  # columns without a terminal, so that programs get whole lines
 
 _DISK_FULL = (errno.ENOSPC, errno.EDQUOT)
 
@@ -198,12 +215,12 @@ class TolerantConsole(Console):
         super().__init__(file=tolerant, width=width, emoji=False, highlight=False)
 
     def print_line(self, line: str, style: str = "") -> None:
-        """Print a line, whatever is in it, exactly."""
+        """Print a line without interpreting markup. Control characters are escaped."""
         self.show(Text(visible(line), style))
 
-    def show(self, what: RenderableType) -> None:
-        """Print `what` with lines as long as they come."""
-        self.print(what, soft_wrap=True)
+    def show(self, renderable: RenderableType) -> None:
+        """Print a text or table without wrapping its lines."""
+        self.print(renderable, soft_wrap=True)
 
     def write_raw(self, line: str) -> None:
         """Write a line for programs as it is."""
@@ -224,7 +241,7 @@ class _TolerantStream(io.TextIOBase):
 
     @property
     def encoding(self) -> str:  # type: ignore[override]  # a property there, too
-        """The stream's."""
+        """The encoding of the wrapped stream."""
         return self._stream.encoding or "utf-8"
 
     def isatty(self) -> bool:
@@ -236,56 +253,57 @@ class _TolerantStream(io.TextIOBase):
         return self._stream.fileno()
 
     def write(self, text: str) -> int:
-        """Write what can be written."""
-        shown = text.encode(self.encoding, "backslashreplace").decode(self.encoding)
-        self._try(lambda: self._stream.write(shown))
+        """Write the text if possible, and report all of it as written."""
+        escaped = text.encode(self.encoding, "backslashreplace").decode(self.encoding)
+        self._try(lambda: self._stream.write(escaped))
         return len(text)
 
     def flush(self) -> None:
         """Flush the stream."""
         self._try(self._stream.flush)
 
-    def _try(self, do: Callable[[], object]) -> None:
+    def _try(self, operation: Callable[[], object]) -> None:
         if self._gone or self._stream.closed:
             return
         try:
-            do()
+            operation()
         except OSError as error:
             if error.errno in _DISK_FULL:
                 return  # the stream keeps what it has room for, and tries it again
             self._gone = True
             # Python flushes the buffer at exit, so send it to /dev/null.
-            nothing = os.open(os.devnull, os.O_WRONLY)
-            os.dup2(nothing, self._stream.fileno())
-            os.close(nothing)
+            devnull = os.open(os.devnull, os.O_WRONLY)
+            os.dup2(devnull, self._stream.fileno())
+            os.close(devnull)
 
 
 def command_line(*words: str) -> str:
     """Join words into a quoted shell command."""
-    return " ".join(map(_quoted, words))
+    return " ".join(map(_quote, words))
 
 
 def with_names(options: Sequence[str], *names: str) -> list[str]:
-    """Put a command's arguments beside its options, behind `--` where one looks like an option."""
+    """Return a command's names and options as words. A name like `-x` puts all behind `--`."""
     if any(name.startswith("-") for name in names):
         return [*options, "--", *names]
     return [*names, *options]
 
 
-def _quoted(word: str) -> str:
+def _quote(word: str) -> str:
     if escape_for_output(word) == word:
         return quote_word(word)
-    return "$'" + "".join(map(_by_bytes, word)) + "'"
+    return "$'" + "".join(map(_escape_for_shell, word)) + "'"
 
 
-def _by_bytes(char: str) -> str:
+def _escape_for_shell(char: str) -> str:
+    """Return a character as it is written inside $'...'."""
     if char in "\\'":
         return "\\" + char
     if char.isascii() and char.isprintable():
         return char
     try:
         raw = os.fsencode(char)  # as the shell hands it on
-    except UnicodeEncodeError:  # this machine could not have been given it
+    except UnicodeEncodeError:  # the file system's encoding lacks the character
         raw = char.encode()
     # Always three digits: a digit that follows is a character of its own.
     return "".join(f"\\{byte:03o}" for byte in raw)

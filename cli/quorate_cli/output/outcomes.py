@@ -18,7 +18,7 @@ class Rejected(QuorateError):  # noqa: N818 - an outcome, shown as one
 
 
 class NotCounted(Rejected):
-    """A ballot that was asked for is not counted, and never will be."""
+    """A check has shown that a ballot is not counted, and never will be."""
 
     code = "not_counted"
 
@@ -28,14 +28,17 @@ class NotCounted(Rejected):
 
 
 class Deleted(Rejected):
-    """The election's ballots were deleted. That is no verdict on any ballot."""
+    """The election's ballots were deleted, so nobody can tell whether one was counted."""
 
     exit_code = 8
     code = "deleted"
 
     def __init__(self, hint: str = "") -> None:
         super().__init__("ELECTION_DELETED", "")
-        self.args = (f"deleted: {MESSAGES[self.outcome]}{hint and f'. {hint}'}",)
+        message = f"deleted: {MESSAGES[self.outcome]}"
+        if hint:
+            message += f". {hint}"
+        self.args = (message,)
 
 
 class CommandInterrupted(QuorateError):  # noqa: N818 - an outcome, shown as one
@@ -162,22 +165,24 @@ MESSAGES = {
     "ELECTION_OVER": "voting has ended, so its voters cannot change",
     "VOTER_NOT_FOUND": "there is no such voter on the roll; see `quorate voter list`",
 }
-
+"""The message for each outcome, by the outcome's name."""
 
 VOTER_MESSAGES = {"NAME_TAKEN": "there is a voter of that name already"}
 """Messages for outcomes that mean something else when the subject is a voter."""
 
 
 def outcome_message(name: str, reason: str = "", *, of_voter: bool = False) -> str:
-    """Return an outcome's words, with an officer's reason if there is one."""
-    message = (VOTER_MESSAGES if of_voter else {}).get(name) or MESSAGES.get(name, name)
-    if reason == CLUSTER_CLOCK_AHEAD:  # the outcome's own words would blame the officer's time
+    """Return an outcome's message, with an officer's reason if there is one."""
+    if reason == CLUSTER_CLOCK_AHEAD:  # the outcome's own message would blame the officer's time
         return reason
+    message = MESSAGES.get(name, name)
+    if of_voter:
+        message = VOTER_MESSAGES.get(name, message)
     return f"{message}: {reason}" if reason else message
 
 
 def rejected(name: str, reason: str = "") -> Rejected:
-    """Return the error for an outcome, in its usual words."""
+    """Return the error for an outcome, with its usual message."""
     if name == "ELECTION_DELETED":
         return Deleted()
     return Rejected(name, outcome_message(name, reason))

@@ -17,30 +17,38 @@ from rich.progress import (
 )
 
 
+def _has_terminal() -> bool:
+    return sys.stderr is not None and sys.stderr.isatty()
+
+
 @contextmanager
 def count_progress(what: str, total: int, *, shown: bool) -> Generator[Callable[[int], None]]:
     """Yield a callback that takes the number of items done, out of `total`."""
-    if not shown or sys.stderr is None or not sys.stderr.isatty():
+    if not shown or not _has_terminal():
         yield lambda _: None
         return
     columns = (TextColumn(what), BarColumn(), MofNCompleteColumn(), TimeElapsedColumn())
     with Progress(*columns, console=Console(stderr=True), transient=True) as progress:
         task = progress.add_task("", total=total)
-        yield lambda done: progress.update(task, completed=done)
+        yield lambda completed: progress.update(task, completed=completed)
 
 
 @contextmanager
 def electorate_progress(
     what: str = "voters", *, shown: bool
 ) -> Generator[Callable[[int, int], None]]:
-    """Yield a callback that takes the items done and their total. The first shows the bar."""
-    with ExitStack() as stack:
-        bars = list[Callable[[int], None]]()
+    """Yield a callback that takes the number of items done, and their total.
 
-        def step(done: int, total: int) -> None:
-            if not bars:
-                bars.append(stack.enter_context(count_progress(what, total, shown=shown)))
-            bars[0](done)
+    The bar appears at the first call, because the total is not known earlier.
+    """
+    with ExitStack() as stack:
+        update_bar: Callable[[int], None] | None = None
+
+        def step(completed: int, total: int) -> None:
+            nonlocal update_bar
+            if update_bar is None:
+                update_bar = stack.enter_context(count_progress(what, total, shown=shown))
+            update_bar(completed)
 
         yield step
 
@@ -48,7 +56,7 @@ def electorate_progress(
 @contextmanager
 def download_progress(*, shown: bool) -> Generator[Callable[[int], None] | None]:
     """Yield a callback that takes the bytes received, or None if no bar is shown."""
-    if not shown or sys.stderr is None or not sys.stderr.isatty():
+    if not shown or not _has_terminal():
         yield None
         return
     columns = (

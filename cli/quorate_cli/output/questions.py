@@ -1,4 +1,4 @@
-"""What the terminal shows beside a question: its description, rules and candidates' details."""
+"""The texts beside a question in the terminal: its description, rules and candidates' details."""
 
 from collections.abc import Callable, Iterator
 

@@ -21,20 +21,26 @@ from quorate_counting.publishing.sentences import CountWording, Translate, count
 from quorate_counting.publishing.turnout import describe_counting, describe_turnout
 from quorate_counting.publishing.verdict import brief_verdict
 
-_WIDTH = 80
-_NAME = 40
-_RULED_NAME = 30  # leaves room for a percentage and the votes needed
-_SHORT_NAME = 24
-_FIGURE = 15
-_COLUMN = 7  # the narrowest
+# Widths, in cells of the terminal.
+_LINE_WIDTH = 80
+_NAME_WIDTH = 40
+_NAME_WIDTH_BESIDE_SHARE = 30  # leaves room for a percentage and the votes needed
+_FIGURE_WIDTH = 15
+_MATRIX_NAME_WIDTH = 24
+_MIN_MATRIX_COLUMN = 7
+_ROOMY_MATRIX_COLUMN = 14
 
 
 class CountTable:
-    """A count in lines.
+    """The count of one question, as lines of text.
 
-    `names`: the choices as they are to be shown. `decimals`: how many of the digits of votes are
-    decimals, where weights had some. `words`: the count's wording with these names, if it has more
-    to say than question and result do.
+    Args:
+        question: the question that was counted.
+        result: its result.
+        names: the choices' names, as they are to be shown.
+        decimals: the number of decimal places in votes, where weights had some.
+        words: the count's wording with these names. By default it is built from the other
+            arguments, and knows nothing of the election around the question.
     """
 
     def __init__(
@@ -51,140 +57,173 @@ class CountTable:
         self._words = words or CountWording(question, result, self._names, decimals)
 
     def lines(self) -> Iterator[str]:
-        """Yield everything: ballots, what each choice has, rounds, and ties."""
-        yield self._ballots()
+        """Yield the whole count: the ballots, each choice's votes or the rounds, and any ties."""
+        yield self._ballots_line()
         if self._result.rounds:
-            yield from self._rounds()
+            yield from self._rounds_lines()
         elif self._result.order:
-            yield from self._order()
+            yield from self._order_lines()
         else:
-            yield from self._counts(self._words, self._words.measured(counts_label(self._question)))
+            label = self._words.measured(counts_label(self._question))
+            yield from self._totals_lines(self._words, label)
         if by_heads := self._words.by_heads():
-            yield from self._counts(by_heads, "votes by heads")
+            yield from self._totals_lines(by_heads, "votes by heads")
         if self._result.grades:
-            columns = [row[::-1] for row in self._result.grades]
+            # Grades are stored worst first, and shown best first.
+            grades = self._question.grades[::-1]
+            rows = [row[::-1] for row in self._result.grades]
             title = "votes" if self._question.counting_method.yes_or_no else "grades"
-            yield from self._matrix(title, self._question.grades[::-1], columns)
+            yield from self._matrix_lines(title, grades, rows)
         if self._result.pairs:
             numbers = [f"{number}" for number in range(1, len(self._names) + 1)]
-            yield from self._matrix("preferred to", numbers, self._result.pairs)
+            yield from self._matrix_lines("preferred to", numbers, self._result.pairs)
         if self._result.ties:
             yield ""
             yield from map(self._words.tie, self._result.ties)
 
-    def _ballots(self) -> str:
+    def _ballots_line(self) -> str:
         question = self._question
         words = self._words
         seats = "" if question.counting_method.is_motion else f", {words.seats(question.seats)}"
         return f"{question.method}{seats}: {words.counted_by(words.ballots())}"
 
-    def _counts(self, words: CountWording, label: str) -> Iterator[str]:
+    def _totals_lines(self, words: CountWording, label: str) -> Iterator[str]:
         """Yield each choice's total, and its share where a rule depends on that."""
         result = words.result
         chart = totals_chart(words)
         has_shares = bool(result.decision or self._question.counting_method.lists)
+        has_majority_per_choice = bool(result.needed_by_choice) and not result.needed
+        width = _NAME_WIDTH_BESIDE_SHARE if has_shares else _NAME_WIDTH
         yield ""
-        width = _RULED_NAME if has_shares else _NAME
         yield from _row("", label, width=width)
         for choice, row in zip(best_first(self._words), chart.rows, strict=True):
             share = f"{row.aside:>7}  " if has_shares else ""
-            notes = [*row.marks]
-            if result.needed_by_choice and not result.needed and row.figure:
-                notes.insert(0, f"needed {self._words.figure(result.needed_by_choice[choice])}")
+            notes = list(row.marks)
+            if has_majority_per_choice and row.figure:
+                needed = self._words.figure(result.needed_by_choice[choice])
+                notes.insert(0, f"needed {needed}")
             yield from _row(row.name, row.figure, mark=share + ", ".join(notes), width=width)
         if has_shares and chart.key:
             yield f"{chart.key}."
 
-    def _order(self) -> Iterator[str]:
+    def _order_lines(self) -> Iterator[str]:
+        """Yield the choices by their place, for a method that ranks them without totals."""
         yield ""
         for choice in best_first(self._words):
-            place = f"{place}." if (place := self._result.place(choice)) else ""
+            place = self._result.place(choice)
+            label = f"{place}." if place else ""
             mark = ", ".join(marks(self._words, choice))
-            yield from _row(f"{place:>5} {self._names[choice]}", mark=mark)
+            yield from _row(f"{label:>5} {self._names[choice]}", mark=mark)
 
-    def _rounds(self) -> Iterator[str]:
-        before: Round | None = None
-        heads = ("", "")
-        for number, each in enumerate(self._result.rounds, 1):
+    def _rounds_lines(self) -> Iterator[str]:
+        """Yield every round. The columns' headings are repeated only when they change."""
+        previous_round: Round | None = None
+        previous_headings = ("", "")
+        for number, round_ in enumerate(self._result.rounds, 1):
+            subject = truncate(self._names[round_.of], _NAME_WIDTH - 2)
             yield ""
-            yield self._words.round(number, each, truncate(self._names[each.of], _NAME - 2))
-            step = round_step(self._question, each)
-            moved_from = before if step.moves_votes else None
-            if heads != (heads := ("transferred" if moved_from else "", step.heading)):
-                yield from _row("", *heads)
-            yield from self._round(each, moved_from)
-            yield from self._quota(each)
-            before = each
+            yield self._words.round(number, round_, subject)
+            step = round_step(self._question, round_)
+            moved_from = previous_round if step.moves_votes else None
+            headings = ("transferred" if moved_from else "", step.heading)
+            if headings != previous_headings:
+                yield from _row("", *headings)
+            yield from self._choice_rows(round_, moved_from)
+            yield from self._remainder_rows(round_, moved_from or round_)
+            yield from self._quota_rows(round_)
+            previous_round = round_
+            previous_headings = headings
 
-    def _round(self, now: Round, before: Round | None) -> Iterator[str]:
-        """Yield what each choice has, and what it got since `before`, if votes were moved."""
+    def _choice_rows(self, round_: Round, moved_from: Round | None) -> Iterator[str]:
+        """Yield each choice's total, and its gain since `moved_from` if votes were transferred."""
+        transfers = round_.transfers(moved_from or round_)
+        for choice, (votes, transfer) in enumerate(zip(round_.votes, transfers, strict=True)):
+            if choice in self._result.withdrawn:
+                continue
+            mark = self._words.round_mark(round_, choice)
+            if choice in round_.elected and choice not in self._result.elected:
+                mark = "vacant"
+            is_empty = not (votes or transfer or mark)
+            if is_empty and moved_from is not None:
+                continue
+            yield from self._transfer_row(self._names[choice], transfer, votes, mark)
+
+    def _remainder_rows(self, round_: Round, earlier: Round) -> Iterator[str]:
+        """Yield the votes that no choice has: those that cannot be transferred, and decimals."""
+        if round_.lost:
+            label = round_step(self._question, round_).remainder
+            yield from self._transfer_row(label, max(0, round_.lost - earlier.lost), round_.lost)
+        if round_.cut:
+            label = "(decimals cut off)"
+            yield from self._transfer_row(label, max(0, round_.cut - earlier.cut), round_.cut)
+
+    def _transfer_row(self, label: str, transfer: int, total: int, mark: str = "") -> Iterator[str]:
         unit = self._result.unit
-        then = before or now
-        for choice, (votes, got) in enumerate(zip(now.votes, now.transfers(then), strict=True)):
-            mark = self._words.round_mark(now, choice)
-            mark = (
-                "vacant" if choice in now.elected and choice not in self._result.elected else mark
-            )
-            if (votes or got or mark or before is None) and choice not in self._result.withdrawn:
-                moved = self._words.figure(got, unit, "+") if got else ""
-                yield from _row(
-                    self._names[choice], moved, self._words.figure(votes, unit), mark=mark
-                )
-        left = round_step(self._question, now).remainder
-        rest = ((left, now.lost, then.lost), ("(decimals cut off)", now.cut, then.cut))
-        for name, amount, earlier in rest:
-            if amount:
-                moved = self._words.figure(amount - earlier, unit, "+") if amount > earlier else ""
-                yield from _row(name, moved, self._words.figure(amount, unit))
+        transfer_cell = self._words.figure(transfer, unit, "+") if transfer else ""
+        return _row(label, transfer_cell, self._words.figure(total, unit), mark=mark)
 
-    def _quota(self, each: Round) -> Iterator[str]:
-        """Yield a round's own quota, and the keep factors of those who pass votes on."""
-        if each.quota:
-            yield from _row("(quota)", "", self._words.figure(each.quota, self._result.unit))
-        for name, keep in zip(self._names, each.keep, strict=False):
+    def _quota_rows(self, round_: Round) -> Iterator[str]:
+        """Yield a round's own quota, and the keep factors of the choices that pass votes on."""
+        if round_.quota:
+            yield from _row("(quota)", "", self._words.figure(round_.quota, self._result.unit))
+        for name, keep in zip(self._names, round_.keep, strict=False):
             if 0 < keep < self._result.unit:
                 yield from _row(f"(keep factor of {name})", "", self._words.factor(keep))
 
-    def _matrix(
-        self, title: str, heads: Sequence[str], rows: Sequence[Sequence[int]]
+    def _matrix_lines(
+        self, title: str, headings: Sequence[str], rows: Sequence[Sequence[int]]
     ) -> Iterator[str]:
-        """Yield a column for each head, in as many parts as the width requires."""
-        heads = [visible(head) for head in heads]
+        """Yield a row for each choice and a column for each heading, in parts that fit a line."""
+        headings = [visible(heading) for heading in headings]
         figures = [[self._words.figure(votes) for votes in row] for row in rows]
-        needed = 1 + max(cell_len(cell) for row in (heads, *figures) for cell in row)
-        room = _WIDTH - _SHORT_NAME
-        width = max(needed, _COLUMN, min(room // len(heads), 2 * _COLUMN))
-        most = max(room // width, 1)
-        for start in range(0, len(heads), most):
+        widest_cell = max(cell_len(cell) for row in (headings, *figures) for cell in row)
+        room = _LINE_WIDTH - _MATRIX_NAME_WIDTH
+        preferred_width = min(room // len(headings), _ROOMY_MATRIX_COLUMN)
+        width = max(widest_cell + 1, _MIN_MATRIX_COLUMN, preferred_width)
+        columns_per_part = max(room // width, 1)
+        for start in range(0, len(headings), columns_per_part):
+            part = slice(start, start + columns_per_part)
             yield ""
-            yield from _labelled(title, _SHORT_NAME, _columns(heads[start : start + most], width))
+            yield from _labelled(title, _MATRIX_NAME_WIDTH, _align_right(headings[part], width))
             for number, (name, row) in enumerate(zip(self._names, figures, strict=True), 1):
                 label = f"{number}. {name}" if self._result.pairs else name
-                yield from _labelled(label, _SHORT_NAME, _columns(row[start : start + most], width))
+                yield from _labelled(label, _MATRIX_NAME_WIDTH, _align_right(row[part], width))
 
 
-def _row(name: str, *figures: str, mark: str = "", width: int = _NAME) -> Iterator[str]:
-    cells = _columns(figures, _FIGURE)
-    overflow = len(cells) - _FIGURE * len(figures)  # very large figures take room from the name
+def _row(name: str, *figures: str, mark: str = "", width: int = _NAME_WIDTH) -> Iterator[str]:
+    """Yield a name in a column of `width` cells, then its figures and a mark such as "elected"."""
+    cells = _align_right(figures, _FIGURE_WIDTH)
+    # Very large figures take room from the name.
+    overflow = len(cells) - _FIGURE_WIDTH * len(figures)
     return _labelled(name, width - overflow, f"{cells}  {mark}")
 
 
-def _columns(cells: Sequence[str], width: int) -> str:
-    return "".join(" " * max(width - cell_len(cell), 1) + cell for cell in cells)
+def _align_right(cells: Sequence[str], width: int) -> str:
+    """Join cells in columns of `width`, with at least one space before each."""
+    line = ""
+    for cell in cells:
+        padding = max(width - cell_len(cell), 1)
+        line += " " * padding + cell
+    return line
 
 
 def _labelled(label: str, width: int, rest: str) -> Iterator[str]:
     """Yield a row; a label that is wider than its column stands on a line of its own."""
     if cell_len(label) >= width:
-        yield from chop_cells(label, _WIDTH)
+        yield from chop_cells(label, _LINE_WIDTH)
         label = ""
-    if line := f"{label}{' ' * (width - cell_len(label))}{rest}".rstrip():
+    padding = " " * (width - cell_len(label))
+    line = f"{label}{padding}{rest}".rstrip()
+    if line:
         yield line
 
 
 def truncate(text: str, width: int) -> str:
-    """Return a text that is not wider than `width` cells."""
-    return text if cell_len(text) <= width else f"{set_cell_size(text, width - 3).rstrip()}..."
+    """Shorten a text to `width` cells, ending with "..." if it was too wide."""
+    if cell_len(text) <= width:
+        return text
+    start = set_cell_size(text, width - len("..."))
+    return f"{start.rstrip()}..."
 
 
 def fit_width(text: str, width: int) -> str:
@@ -194,40 +233,52 @@ def fit_width(text: str, width: int) -> str:
 
 def result_lines(publication: Publication) -> Iterator[str]:
     """Yield a whole result as lines of text."""
-    counted = publication.counted
-
-    def words(question: Question, result: Result, name: Translate = str) -> CountWording:
-        return wording(publication, question, result, name=name, neutral=False)
-
-    if len(counted) > 1:
-        yield publication.title
-        for number, (question, result) in enumerate(counted, 1):
-            asked = _one_line(question.text)
-            summary = words(question, result).outcome()
-            yield f"{number:>3}. {asked}{'' if asked.endswith(('?', '.', '!')) else ':'} {summary}"
-    for number, (question, result) in enumerate(counted, 1):
-        if len(counted) > 1:
+    has_several_questions = len(publication.counted) > 1
+    if has_several_questions:
+        yield from _overview_lines(publication)
+    for number, (question, result) in enumerate(publication.counted, 1):
+        if has_several_questions:
             yield ""
             yield from f"{number}. {question.text}".splitlines()
-        yield brief_verdict(words(question, result))
+        yield brief_verdict(_wording(publication, question, result))
         if dispute := describe_dispute(publication, question, result):
             yield dispute
-        shown = words(question, result, visible)
-        yield from CountTable(question, result, question.choices, words=shown).lines()
+        escaped_wording = _wording(publication, question, result, visible)
+        yield from CountTable(question, result, question.choices, words=escaped_wording).lines()
     yield ""
     yield from _election_lines(publication)
 
 
+def _wording(
+    publication: Publication, question: Question, result: Result, name: Translate = str
+) -> CountWording:
+    return wording(publication, question, result, name=name, neutral=False)
+
+
+def _overview_lines(publication: Publication) -> Iterator[str]:
+    """Yield the title, and one line with the outcome of each question."""
+    yield publication.title
+    for number, (question, result) in enumerate(publication.counted, 1):
+        text = _one_line(question.text)
+        if not text.endswith(("?", ".", "!")):
+            text += ":"
+        outcome = _wording(publication, question, result).outcome()
+        yield f"{number:>3}. {text} {outcome}"
+
+
 def _election_lines(publication: Publication) -> Iterator[str]:
-    counted = publication.counted
-    if len(counted) == 1:  # the outcome came first; what was asked comes here
-        if publication.title != _one_line(counted[0][0].text):
+    """Yield the closing lines about the whole election: turnout, corrections and digest."""
+    if len(publication.counted) == 1:  # its outcome was the first line, so its text comes here
+        question, _ = publication.counted[0]
+        if publication.title != _one_line(question.text):
             yield publication.title
-        yield from counted[0][0].text.splitlines()
+        yield from question.text.splitlines()
     if not publication.definition.by_hands:
         yield f"{publication.voted} {'ballot' if publication.voted == 1 else 'ballots'}"
-    has_electorate = publication.electorate and publication.electorate.voters
-    yield from (describe_turnout if has_electorate else describe_counting)(publication)
+    if publication.electorate and publication.electorate.voters:
+        yield from describe_turnout(publication)
+    else:
+        yield from describe_counting(publication)
     yield from describe_corrections(publication, name=str)
     yield from publication.about_sealed
     if publication.digest:
@@ -246,12 +297,12 @@ def require_available(results: Results) -> None:
 
 
 def counts_of(results: Results) -> list[dict[str, object]]:
-    """Return the counts, in ballot order; Rejected if there are none yet."""
+    """Return the counts in ballot order. Raises Rejected if there are none yet."""
     require_available(results)
     return [{"choice": tally.choice, "count": tally.count} for tally in results.counts]
 
 
 def show_counts(counts: Sequence[Mapping[str, object]]) -> None:
-    """Print them as a table."""
+    """Print the result of `counts_of` as a table."""
     rows = [(str(tally["choice"]), str(tally["count"])) for tally in counts]
     console.print_table(("choice", "count"), rows, numbers=("count",))

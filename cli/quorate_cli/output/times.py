@@ -4,51 +4,57 @@ from collections.abc import Sequence
 from datetime import datetime, timedelta
 
 
-def format_iso(at: datetime) -> str:
+def format_iso(time: datetime) -> str:
     """Format a UTC time as ISO 8601, at full precision."""
-    return at.isoformat().replace("+00:00", "Z")
+    return time.isoformat().replace("+00:00", "Z")
 
 
-def format_minute(at: datetime) -> str:
+def format_minute(time: datetime) -> str:
     """Format a UTC time as ISO 8601, to the minute."""
-    return at.isoformat(timespec="minutes").replace("+00:00", "Z")
+    return time.isoformat(timespec="minutes").replace("+00:00", "Z")
 
 
-def format_time(at: datetime) -> str:
+def format_time(time: datetime) -> str:
     """Write a time for people: `2030-01-31T20:00:00Z (21:00 CET)`."""
-    utc = format_iso(at.replace(microsecond=0))
-    here = to_local(at)
-    if here is None:
+    utc = format_iso(time.replace(microsecond=0))
+    local = to_local(time)
+    if local is None:
         return utc
-    day = "" if here.date() == at.date() else f"{here.date()} "
-    clock = f"{here:%H:%M:%S}" if here.second else f"{here:%H:%M}"
-    return f"{utc} ({day}{clock} {here.tzname()})"
+    day = "" if local.date() == time.date() else f"{local.date()} "
+    clock = f"{local:%H:%M:%S}" if local.second else f"{local:%H:%M}"
+    return f"{utc} ({day}{clock} {local.tzname()})"
 
 
-def event_timestamp(at: datetime) -> str:
+def event_timestamp(time: datetime) -> str:
     """Format the UTC time of an event for JSON and logs, to the millisecond."""
-    return at.isoformat(timespec="milliseconds").replace("+00:00", "Z")
+    return time.isoformat(timespec="milliseconds").replace("+00:00", "Z")
 
 
-def with_event_time(line: str, at: datetime) -> str:
+def with_event_time(line: str, time: datetime) -> str:
     """Put the local time of day before a line, for somebody who watches a terminal."""
-    return f"{at.astimezone():%H:%M:%S} {line}"
+    return f"{time.astimezone():%H:%M:%S} {line}"
 
 
 def time_columns(times: Sequence[datetime]) -> list[tuple[str, ...]]:
     """Write times for a table, to the minute: in UTC and, if that is another, the reader's zone."""
-    here = [to_local(at) for at in times]
-    in_utc = [format_minute(at) for at in times]
-    if not any(here):
-        return [(text,) for text in in_utc]
-    in_zone = [f"{h.date()} {h:%H:%M} {h.tzname()}" if h else "" for h in here]
-    return list(zip(in_utc, in_zone, strict=True))
+    local_times = [to_local(time) for time in times]
+    utc_cells = [format_minute(time) for time in times]
+    if not any(local_times):
+        return [(cell,) for cell in utc_cells]
+    local_cells = [_local_cell(local) for local in local_times]
+    return list(zip(utc_cells, local_cells, strict=True))
 
 
-def to_local(at: datetime) -> datetime | None:
-    """Return the time in the reader's zone; None if that is UTC, or cannot have it."""
+def _local_cell(local: datetime | None) -> str:
+    if local is None:
+        return ""
+    return f"{local.date()} {local:%H:%M} {local.tzname()}"
+
+
+def to_local(time: datetime) -> datetime | None:
+    """Return the time in the reader's zone. Return None if that is UTC, or if conversion fails."""
     try:
-        here = at.astimezone()
+        local = time.astimezone()
     except (OverflowError, ValueError, OSError):  # at the ends of the calendar
         return None
-    return here if here.utcoffset() != timedelta(0) else None
+    return local if local.utcoffset() != timedelta(0) else None

@@ -9,7 +9,8 @@ from pathlib import Path
 import pytest
 
 from quorate_cli import app
-from quorate_cli.app import COMMANDS, OLD_COMMANDS, OLD_OPTIONS, ROLES, build
+from quorate_cli.app import build
+from quorate_cli.command_table import COMMANDS, OLD_COMMANDS, OLD_OPTIONS, ROLES
 from support.processes.quickstart import Session
 
 

@@ -14,7 +14,7 @@ from typing import Any
 import pytest
 from google.protobuf.duration_pb2 import Duration
 
-from quorate_cli.app import COMMANDS
+from quorate_cli.command_table import COMMANDS
 from quorate_cli.commands import status
 from quorate_cli.main import main
 from quorate_cli.output.outcomes import MESSAGES

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from quorate_cli.commands import vote
-from quorate_cli.options import ballot, prompts
+from quorate_cli.options import ballot_prompts, prompts
 from quorate_client import ElectionDetails, NotDone
 from quorate_counting import Question
 from quorate_counting.definition import Definition
@@ -85,7 +85,7 @@ def test_the_ballots_own_texts_take_priority_over_numbers(
 ) -> None:
     asked = Question("1", "How?", ("Ann", "Ben"), "majority-judgment", max=2, grades=grades)
     type_in(monkeypatch, *typed_lines, "yes")
-    assert ballot.fill_in([asked], title="") == (scores,)
+    assert ballot_prompts.fill_in([asked], title="") == (scores,)
     assert "0 6" not in capsys.readouterr().err
 
 
@@ -94,11 +94,11 @@ def test_numbers_follow_the_voters_order_and_skip_withdrawn_candidates(
 ) -> None:
     fee, chair, board, audit, *_ = informed.QUESTIONS
     withdrawn = {"board": (0,), "audit": (0,)}
-    paper = ballot.Paper(informed.DESCRIPTION, "ada", withdrawn, informed.FILES.__getitem__)
+    paper = ballot_prompts.Paper(informed.DESCRIPTION, "ada", withdrawn, informed.FILES.__getitem__)
     first = display_order(chair, "ada")[0]
     assert first != 0
     type_in(monkeypatch, "no", "?", "1", "Ann Ben Cyn", "3 1 2", "1", "yes", "yes")
-    vote = ballot.fill_in([fee, chair, board, audit], title="", paper=paper)
+    vote = ballot_prompts.fill_in([fee, chair, board, audit], title="", paper=paper)
     assert vote == ((1,), (first,), ((3,), (1,), (2,), (0,)), (-1, 2))
     shown = capsys.readouterr().err
     assert "Read the report (https://example.org/report) first." in shown
@@ -115,7 +115,9 @@ def test_a_withdrawal_during_the_prompt_shows_before_the_cast(
         Election(withdrawn={"q": {"choices": [0]}}), Definition("", asked, (), 0), None
     )
     type_in(monkeypatch, "Ann", "yes", "1", "Ben", "yes")
-    assert ballot.fill_in(asked, title="", paper=ballot.Paper(look=lambda: now)) == ((1,),)
+    assert ballot_prompts.fill_in(
+        asked, title="", paper=ballot_prompts.Paper(reload=lambda: now)
+    ) == ((1,),)
     assert "the ballot has changed.\nWithdrawn: Ann" in capsys.readouterr().err
 
 

@@ -1,0 +1,196 @@
+"""The table of `quorate`'s commands, and the older names of commands and options.
+
+`quorate --help` needs only this table, so it imports no command.
+
+To add a command, write it in `commands/` and list it in `ROLES`. If it needs Linux, also list it in
+`linux_only.py`.
+
+Older names of commands and options keep working, and `--help` lists them in panels of their own.
+Help texts and hints use only the current names.
+"""
+
+from typing import NamedTuple
+
+
+class CommandEntry(NamedTuple):
+    """The location of a command's code, and its line in the help."""
+
+    module: str
+    """A module of `commands/`."""
+    attribute: str
+    """The function or the `typer.Typer` group in that module."""
+    summary: str
+    """The first paragraph of the command's own help. A test keeps the two equal."""
+
+
+ROLES = {
+    "Commands for voters": {
+        "vote": CommandEntry("vote", "vote", "Cast a ballot, or check one with --check."),
+        "verify": CommandEntry("verify", "verify", "Check that your sealed ballot was counted."),
+        "complain": CommandEntry(
+            "verify", "complain", "Save evidence that your sealed ballot was dropped."
+        ),
+        "key": CommandEntry("key", "app", "Make, show or replace your voting key."),
+    },
+    "Commands for officers": {
+        "start": CommandEntry(
+            "start", "start", "Start here: run Quorate on this machine, and open your desk."
+        ),
+        "move": CommandEntry(
+            "move",
+            "move",
+            "Move from this computer to a server, and print the link to your desk there.",
+        ),
+        "desk": CommandEntry("desk", "app", "Manage the roll and elections in your browser."),
+        "organisation": CommandEntry(
+            "organisation",
+            "app",
+            "Set your organisation's name, voting site and mail account once.",
+        ),
+        "practice": CommandEntry("practice", "app", "Try an election with sample members."),
+        "election": CommandEntry(
+            "election", "app", "Create and manage elections, and see their results."
+        ),
+        "meeting": CommandEntry("meeting", "app", "Hold a general meeting, with votes by phone."),
+        "paper": CommandEntry(
+            "paper", "app", "Mark members for paper ballots, and count the papers."
+        ),
+        "roll": CommandEntry(
+            "roll", "app", "Import and export the roll: the list of who may vote."
+        ),
+        "voter": CommandEntry(
+            "voter", "app", "Add, remove and list single voters who have their own keys."
+        ),
+        "mail": CommandEntry("mail", "app", "E-mail invitations, reminders and results to voters."),
+        "letters": CommandEntry(
+            "letters", "letters", "Write voters' letters, ready to print or mail-merge."
+        ),
+        "code": CommandEntry(
+            "voter", "code_app", "Replace the code of a voter who lost their letter."
+        ),
+        "ballots": CommandEntry(
+            "ballots",
+            "app",
+            "Cast many ballots at once, such as those of a polling station.",
+        ),
+        "count": CommandEntry(
+            "count", "count", "Count ballot files from another election. Needs no cluster."
+        ),
+        "log": CommandEntry(
+            "audit_log", "log", "Show the audit log: what officers did, oldest first."
+        ),
+    },
+    "Commands for trustees and auditors": {
+        "trustee": CommandEntry(
+            "trustee",
+            "app",
+            "Make your trustee key and open ballots. Only `next` needs a network.",
+        ),
+        "record": CommandEntry(
+            "record", "app", "Download or witness the record of a sealed election."
+        ),
+        "audit": CommandEntry(
+            "record",
+            "audit_record",
+            "Check the record of a sealed election. Needs no cluster.",
+        ),
+        "page": CommandEntry(
+            "page", "app", "Check that a sealed election's voting page is genuine."
+        ),
+    },
+    "Commands for operators": {
+        "server": CommandEntry(
+            "server", "app", "Install, upgrade and restore your rented servers."
+        ),
+        "init": CommandEntry(
+            "cluster", "init", "Create a cluster's folder: keys, certificates and settings."
+        ),
+        "up": CommandEntry("cluster", "up", "Run a cluster's nodes on this machine until Ctrl-C."),
+        "down": CommandEntry(
+            "cluster", "down", "Stop a cluster's nodes and web servers on this machine."
+        ),
+        "status": CommandEntry(
+            "status", "status", "Show each node's role and whether it is ready."
+        ),
+        "doctor": CommandEntry(
+            "doctor", "doctor", "Find problems in a cluster or node, and suggest fixes."
+        ),
+        "member": CommandEntry(
+            "member", "app", "List, add, remove, move and replace the cluster's nodes."
+        ),
+        "node": CommandEntry("node", "app", "Add, list or remove nodes, or run and check one."),
+        "certificate": CommandEntry(
+            "certificate", "app", "List, renew, issue and revoke certificates."
+        ),
+        "secret": CommandEntry(
+            "certificate", "secret_app", "Rotate the secret that signs login tokens."
+        ),
+        "clock": CommandEntry("clock", "app", "Set the cluster's clock back after a wrong time."),
+        "backup": CommandEntry("backup", "backup", "Back up a running cluster to a file."),
+        "backups": CommandEntry(
+            "backups", "app", "Make, list and check scheduled, encrypted backups."
+        ),
+        "restore": CommandEntry("backup", "restore", "Create a new cluster from a backup."),
+        "recover": CommandEntry(
+            "backup",
+            "recover",
+            "Rebuild a cluster that has lost most of its disks for good.",
+        ),
+        "deploy": CommandEntry("deploy", "app", "Run single steps of the Ansible playbooks."),
+        "compose": CommandEntry(
+            "compose",
+            "compose_app",
+            "Print a Docker Compose override for a larger new cluster.",
+        ),
+        "chaos": CommandEntry(
+            "chaos", "app", "Test fault tolerance: kill, pause or cut off nodes."
+        ),
+        "demo": CommandEntry(
+            "demo", "demo", "Run a demo election that survives a crash of the leader."
+        ),
+    },
+    "Commands for everyone": {
+        "help": CommandEntry(
+            "help", "show_help", "Explain a command, as -h or --help after it does."
+        ),
+        "completion": CommandEntry(
+            "help",
+            "completion",
+            "Print the script that lets Tab complete commands and options.",
+        ),
+    },
+}
+"""The commands by name, under the headings and in the order of the help."""
+
+COMMANDS = {name: entry for entries in ROLES.values() for name, entry in entries.items()}
+ROLE_BY_COMMAND = {name: role for role, entries in ROLES.items() for name in entries}
+
+FIRST_COMMANDS = {
+    "quorate start": "Run Quorate here, and open your desk",
+    "quorate demo --live": "Watch an election while you kill nodes",
+    "quorate status": "See which nodes run, and which one leads",
+    "quorate vote ELECTION": "Cast a ballot",
+    "quorate election result ELECTION": "Read the result",
+}
+"""The examples at the top of the help, with what each does."""
+
+OLD_COMMANDS = {
+    "election": {
+        "collect": "accepts",
+        "declare-lost": "lost",
+        "proceed": "go-on",
+        "extend-opening": "lengthen",
+    },
+    "roll": {"remove": "strike"},
+    "trustee": {"stand-in": "takes", "give-share": "help", "have-key": "here"},
+}
+"""For each command group, the older name of a command by its current name."""
+
+OLD_OPTIONS = {
+    "--site": "--entrance",
+    "--fingerprint": "--election",
+    "--remove-absent": "--strike-absent",
+    "--allow-mass-removal": "--even-most",
+    "--share": "--help-from",
+}
+"""The older name of an option by its current name."""
