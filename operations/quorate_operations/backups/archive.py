@@ -45,7 +45,7 @@ class EncryptedKey:
     encrypted: bytes = field(repr=False)
 
     def as_json(self) -> dict[str, str]:
-        """Return it as JSON data."""
+        """Return the key as a JSON object, for the manifest and the schedule's file."""
         return {
             "cluster_id": self.cluster_id,
             "node": self.node,
@@ -67,7 +67,11 @@ class EncryptedKey:
 
 
 class ArchiveEncoder(BackupEncoder):
-    """A context manager that makes an archive in memory, as `content`. Raises LocalError."""
+    """A context manager that makes an archive in memory, as `content`. Raises LocalError.
+
+    The client feeds it a node's backup stream. If that node fails, the client asks another, and the
+    archive starts again. `_write`, `_restart` and `_commit` decide where the ciphertext goes.
+    """
 
     def __init__(self, recipient: age.Recipient) -> None:
         BackupEncoder.__init__(self)
@@ -89,7 +93,7 @@ class ArchiveEncoder(BackupEncoder):
         files: Iterable[tuple[str, bytes]],
     ) -> str:
         """Add the manifest and `files`, and complete the archive. Return its SHA-256."""
-        attempt = self._started()
+        attempt = self._current_attempt()
         self._end()
         attempt.cluster.close()
         manifest = {
@@ -114,9 +118,9 @@ class ArchiveEncoder(BackupEncoder):
         self._attempt = _Attempt(age.Encryptor(self._recipient, self._store))
 
     def _output(self, data: bytes) -> None:
-        self._started().cluster.write(data)
+        self._current_attempt().cluster.write(data)
 
-    def _started(self) -> "_Attempt":
+    def _current_attempt(self) -> "_Attempt":
         if self._attempt is None:
             raise LocalError("a node sent a backup without its header")
         return self._attempt
@@ -180,6 +184,7 @@ class Archive:
     receipt_keys: tuple[EncryptedKey, ...] = ()
     """Of several keys of one node, the first is the one to restore."""
     files: Mapping[str, bytes] = field(default_factory=dict[str, bytes], repr=False)
+    """The remaining files, such as the desk's, by their names in the archive."""
 
 
 def is_encrypted(path: Path) -> bool:
@@ -194,15 +199,16 @@ def is_encrypted(path: Path) -> bool:
 def read_archive(path: Path, identity: age.Identity, content: bytes | None = None) -> Archive:
     """Decrypt and verify a whole archive, from `content` if that is given. Raises LocalError."""
     with _archive_errors(path):
-        members = _decrypt(path.open("rb") if content is None else io.BytesIO(content), identity)
-        manifest = parse_json(members.pop(MANIFEST))
+        source = path.open("rb") if content is None else io.BytesIO(content)
+        entries = _decrypt(source, identity)
+        manifest = parse_json(entries.pop(MANIFEST))
         if manifest["version"] > FORMAT_VERSION:
             raise LocalError(f"{path}: made by a newer version of Quorate; update this one")
         return Archive(
-            parse_backup(path, members.pop(CLUSTER)),
-            tuple(map(str, manifest["cluster_ids"])),
-            tuple(map(EncryptedKey.from_json, manifest["receipt_keys"])),
-            members,
+            backup=parse_backup(path, entries.pop(CLUSTER)),
+            cluster_ids=tuple(map(str, manifest["cluster_ids"])),
+            receipt_keys=tuple(map(EncryptedKey.from_json, manifest["receipt_keys"])),
+            files=entries,
         )
 
 
@@ -223,6 +229,7 @@ def unpack_files(path: Path, identity: age.Identity, content: bytes) -> dict[str
 
 @contextmanager
 def _archive_errors(path: Path) -> Generator[None]:
+    """Turn any failure to read the archive at `path` into a LocalError."""
     try:
         yield
     except OSError as error:
@@ -234,10 +241,11 @@ def _archive_errors(path: Path) -> Generator[None]:
 
 
 def _decrypt(file: BinaryIO, identity: age.Identity) -> dict[str, bytes]:
+    """Return the contents of an encrypted archive's entries, by name."""
     plaintext = io.BytesIO()
     with file:
         plaintext.writelines(age.decrypt(identity, file))
     with zipfile.ZipFile(plaintext) as archive:
-        if any(each.compress_type != zipfile.ZIP_STORED for each in archive.infolist()):
-            raise zipfile.BadZipFile  # it could expand without limit
+        if any(entry.compress_type != zipfile.ZIP_STORED for entry in archive.infolist()):
+            raise zipfile.BadZipFile  # a compressed entry could expand without limit
         return {name: archive.read(name) for name in archive.namelist()}

@@ -39,23 +39,36 @@ def check_backups(
     folder cannot be read.
     """
     now = datetime.now(UTC)
-    backups = [] if isinstance(folder, Path) and not folder.exists() else backups_in(folder)
+    is_missing = isinstance(folder, Path) and not folder.exists()
+    backups = [] if is_missing else backups_in(folder)
     if not backups:
         return CheckReport((), [f"{folder} has no backup; start `quorate backups run`"])
-    backups = backups[:1] if latest_only else backups
-    schedule = load_schedule(backups[0].path.parent)[0] if isinstance(folder, Path) else Schedule()
-    problems = list(_age_problems(backups[0], now, limit or max_age(schedule.every)))
-    newest = None
-    for each in backups:
+    if latest_only:
+        backups = backups[:1]
+
+    newest = backups[0]
+    schedule = Schedule()
+    if isinstance(folder, Path):
+        schedule, _ = load_schedule(newest.path.parent)
+    problems = list(_age_problems(newest, now, limit or max_age(schedule.every)))
+
+    newest_archive = None
+    for backup in backups:
         try:
-            archive = _verify(folder, each, identity)
+            archive = _verify(folder, backup, identity)
         except LocalError as error:
-            exists = each.path.exists() if isinstance(folder, Path) else folder.has(each)
-            if exists:  # or else it was pruned meanwhile
+            if _still_exists(folder, backup):  # a scheduler may have pruned it meanwhile
                 problems.append(str(error))
-        else:
-            newest = archive if each == backups[0] else newest
-    return CheckReport(backups, problems, newest)
+            continue
+        if backup == newest:
+            newest_archive = archive
+    return CheckReport(backups, problems, newest_archive)
+
+
+def _still_exists(folder: Source, backup: StoredBackup) -> bool:
+    if isinstance(folder, Path):
+        return backup.path.exists()
+    return folder.has(backup)
 
 
 def _age_problems(newest: StoredBackup, now: datetime, limit: timedelta) -> Iterator[str]:
@@ -69,6 +82,7 @@ def _age_problems(newest: StoredBackup, now: datetime, limit: timedelta) -> Iter
 
 
 def _verify(folder: Source, backup: StoredBackup, identity: age.Identity | None) -> Archive | None:
+    """Check a backup's checksum. With `identity`, decrypt it and its receipt keys as well."""
     try:
         content = verify(folder, backup)
     except DamagedError as error:

@@ -17,9 +17,10 @@ from quorate_office.folder_backup import backup_files, is_backed_up, store_in_th
 from quorate_office.sharing import KEY_FILE, recover_handover
 from quorate_operations.cluster_folder import PROFILE, WEB_SETTINGS, file_errors, to_toml
 
+# The folders in an archive.
 DESK = "desk/"
 REGISTRAR = "registrar/"
-"""The folders in an archive."""
+
 SITE_SETTINGS = f"site/{WEB_SETTINGS}"
 """The voting site's settings in an archive. Mailed links depend on its address."""
 _REGISTRAR_FILES = (
@@ -49,24 +50,36 @@ def registrar_files(profile: Profile) -> Iterator[tuple[str, bytes]]:
         "cluster_id": profile.cluster_id,
         "former_ids": list(profile.former_ids),
         "ca": "ca.pem",
-        "nodes": [
-            {"name": node.name, "client": node.client}
-            | ({"officer": node.officer} if node.officer else {})
-            for node in profile.nodes
-        ],
+        "nodes": _node_entries(profile),
         "officers": {"registrar": {"certificate": "registrar.pem", "key": "registrar.key"}},
     }
-    credentials = read_file(registrar.certificate), read_file(registrar.key)
-    former = registrar.key.with_name(FORMER_REGISTRAR_KEY)
-    former_key = read_file(former) if former.exists() else b""
-    contents = (to_toml(table), profile.ca, profile.former_cas, *credentials, former_key)
-    for name, content in zip(_REGISTRAR_FILES, contents, strict=True):
-        if content:
-            yield REGISTRAR + name, content
+    former_key = registrar.key.with_name(FORMER_REGISTRAR_KEY)
+    contents = {
+        PROFILE: to_toml(table),
+        "ca.pem": profile.ca,
+        FORMER_CAS: profile.former_cas,
+        "registrar.pem": read_file(registrar.certificate),
+        "registrar.key": read_file(registrar.key),
+        FORMER_REGISTRAR_KEY: read_file(former_key) if former_key.exists() else b"",
+    }
+    for name in _REGISTRAR_FILES:
+        if contents[name]:
+            yield REGISTRAR + name, contents[name]
+
+
+def _node_entries(profile: Profile) -> list[dict[str, str]]:
+    """Return the nodes' addresses as `cluster.toml` lists them."""
+    entries = []
+    for node in profile.nodes:
+        entry = {"name": node.name, "client": node.client}
+        if node.officer:
+            entry["officer"] = node.officer
+        entries.append(entry)
+    return entries
 
 
 def has_desk(archived: Mapping[str, bytes]) -> bool:
-    """Return whether an archive has any of the desk's files."""
+    """Return whether an archive has files from a desk's folder, or the registrar's key."""
     return any(name.startswith((DESK, REGISTRAR)) for name in archived)
 
 
@@ -76,7 +89,11 @@ def has_desk_folder(archived: Mapping[str, bytes]) -> bool:
 
 
 def office_files(recovery_key: bytes, identity: age.Identity | None) -> dict[str, bytes]:
-    """Return a desk's folder that fills itself from the cluster, if `identity` opens the key."""
+    """Return the one file from which a desk's folder can refill itself from the cluster.
+
+    `recovery_key` is the office's key, encrypted to the backups' key. The result is empty if there
+    is none, or if `identity` does not open it.
+    """
     with suppress(LocalError):
         if recovery_key and identity is not None:
             return {DESK + KEY_FILE: recover_handover(recovery_key, [identity])}
@@ -95,12 +112,15 @@ def files_to_restore(
         for name, content in archived.items()
         if name.startswith(DESK) and is_backed_up(name.removeprefix(DESK))
     }
-    other = store_in_the_way(folder, files)
-    for name in _REGISTRAR_FILES if with_registrar else ():
-        with suppress(KeyError):
-            files[folder / REGISTRAR / name] = archived[REGISTRAR + name]
-    if path := next((path for path in files if _differs(path, files[path])), other):
-        raise LocalError(f"{path} exists and differs from the backup; name an empty folder")
+    other_store = store_in_the_way(folder, files)
+    if with_registrar:
+        for name in _REGISTRAR_FILES:
+            if REGISTRAR + name in archived:
+                files[folder / REGISTRAR / name] = archived[REGISTRAR + name]
+    differing = (path for path, content in files.items() if _differs(path, content))
+    conflict = next(differing, other_store)
+    if conflict is not None:
+        raise LocalError(f"{conflict} exists and differs from the backup; name an empty folder")
     return files
 
 

@@ -10,7 +10,6 @@ import hashlib
 import os
 import re
 from collections.abc import Collection, Iterable
-from contextlib import suppress
 from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
@@ -22,7 +21,7 @@ from quorate_operations.cluster_folder import file_errors
 from quorate_proto.v1.backup_pb2 import BackupHeader
 
 DEFAULT_NAME = "backups"
-"""Of the folder beside a cluster's, where commands look for backups unless told otherwise."""
+"""The name of the folder beside a cluster's, where commands look for backups by default."""
 INCOMING = ".quorate-incoming"
 """The name of a backup until it is verified."""
 CLOCK_SLACK = timedelta(minutes=5)
@@ -31,9 +30,15 @@ _CLUSTER_DIGITS = 8
 _CHECKSUM_DIGITS = 16
 _TIME = "%Y%m%dT%H%M%SZ"
 NAME = re.compile(
-    r"quorate-(\d{8}T\d{6}Z)-([0-9a-f]{8})-(\d{1,20})(-open)?(-interim)?-([0-9a-f]{16})\.zip\.age",
+    r"quorate-(?P<made>\d{8}T\d{6}Z)"
+    r"-(?P<cluster>[0-9a-f]{8})"
+    r"-(?P<forgotten>\d{1,20})"
+    r"(?P<open>-open)?"
+    r"(?P<interim>-interim)?"
+    r"-(?P<checksum>[0-9a-f]{16})\.zip\.age",
     re.ASCII,
 )
+"""A backup's file name. Its groups are the fields of `StoredBackup`."""
 
 
 @dataclass(frozen=True, slots=True, order=True)
@@ -44,8 +49,9 @@ class StoredBackup:
     cluster: str
     """The first digits of the cluster's id."""
     forgotten: int
-    """The state's forgetting counter."""
+    """The state's forgetting counter. It rises when data goes that older backups still hold."""
     plain_election_open: bool
+    """Whether an election that is not sealed was open."""
     checksum: str
     """The first digits of the file's SHA-256."""
     path: Path
@@ -57,10 +63,15 @@ class StoredBackup:
         cls, folder: Path, header: BackupHeader, sha256: str, made: datetime, *, interim: bool
     ) -> Self:
         """Give a new backup its name in `folder`. Raises LocalError."""
+        # An older node does not say whether one is open, so assume the worse case.
         is_open = header.plain_election_open or not header.HasField("plain_election_open")
         cluster = header.cluster_id[:_CLUSTER_DIGITS]
         checksum = sha256[:_CHECKSUM_DIGITS]
-        state = f"{header.forgotten}{'-open' * is_open}{'-interim' * interim}"
+        state = str(header.forgotten)
+        if is_open:
+            state += "-open"
+        if interim:
+            state += "-interim"
         stored = cls.parse(folder / f"quorate-{made:{_TIME}}-{cluster}-{state}-{checksum}.zip.age")
         if stored is None:
             raise LocalError(f"{header.node_name} sent a backup without a valid cluster id")
@@ -69,16 +80,26 @@ class StoredBackup:
     @classmethod
     def parse(cls, path: Path) -> Self | None:
         """Return the backup that a file's name describes, or None for any other name."""
-        if found := NAME.fullmatch(path.name):
-            with suppress(ValueError):
-                made = datetime.strptime(found[1], _TIME).replace(tzinfo=UTC)
-                is_open, is_interim = bool(found[4]), bool(found[5])
-                return cls(made, found[2], int(found[3]), is_open, found[6], path, is_interim)
-        return None
+        match = NAME.fullmatch(path.name)
+        if match is None:
+            return None
+        try:
+            made = datetime.strptime(match["made"], _TIME).replace(tzinfo=UTC)
+        except ValueError:
+            return None
+        return cls(
+            made=made,
+            cluster=match["cluster"],
+            forgotten=int(match["forgotten"]),
+            plain_election_open=bool(match["open"]),
+            checksum=match["checksum"],
+            path=path,
+            is_interim=bool(match["interim"]),
+        )
 
     def is_of(self, cluster_ids: Collection[str]) -> bool:
         """Return whether it is a backup of one of these clusters."""
-        return any(each.startswith(self.cluster) for each in cluster_ids)
+        return any(cluster_id.startswith(self.cluster) for cluster_id in cluster_ids)
 
     def is_from_future(self) -> bool:
         """Return whether this machine's clock is wrong, or was wrong where the backup was made."""
@@ -97,7 +118,7 @@ class StoredBackup:
 def list_backups(folder: Path) -> list[StoredBackup]:
     """Return the backups in a folder, the oldest first. Raises LocalError."""
     with file_errors(f"{folder} cannot be read as a folder of backups"):
-        return sorted(filter(None, map(StoredBackup.parse, folder.iterdir())))
+        return sorted(_parse_all(folder.iterdir()))
 
 
 def find_backups(folder: Path) -> list[StoredBackup]:
@@ -105,13 +126,18 @@ def find_backups(folder: Path) -> list[StoredBackup]:
 
     Subfolders may hold copies from several machines.
     """
-    backups = [*list_backups(folder), *filter(None, map(StoredBackup.parse, folder.glob("*/*")))]
-    return newest_first(backups)
+    return newest_first(list_backups(folder) + _parse_all(folder.glob("*/*")))
+
+
+def _parse_all(paths: Iterable[Path]) -> list[StoredBackup]:
+    """Return the backups among these files."""
+    parsed = (StoredBackup.parse(path) for path in paths)
+    return [backup for backup in parsed if backup is not None]
 
 
 def newest_first(backups: Iterable[StoredBackup]) -> list[StoredBackup]:
-    """Sort backups. Those from the future come last."""
-    return sorted(backups, key=lambda each: (not each.is_from_future(), each), reverse=True)
+    """Sort backups, the newest first. Those that are dated in the future come last."""
+    return sorted(backups, key=lambda backup: (not backup.is_from_future(), backup), reverse=True)
 
 
 def remove_unfinished(folder: Path) -> None:
@@ -124,8 +150,8 @@ def remove_unfinished(folder: Path) -> None:
 def accept_incoming(folder: Path, header: BackupHeader, sha256: str, now: datetime) -> StoredBackup:
     """Read the incoming backup back, and give it its name. Raises LocalError."""
     made = now.replace(microsecond=0)
-    times = {each.made for each in list_backups(folder)}
-    while made in times:  # keep the order of backups that were made within a second
+    taken_times = {backup.made for backup in list_backups(folder)}
+    while made in taken_times:  # keep the order of backups that were made within a second
         made += timedelta(seconds=1)
     stored = StoredBackup.named(folder, header, sha256, made, interim=False)
     with file_errors(f"{folder} cannot be written"):

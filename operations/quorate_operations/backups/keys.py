@@ -40,7 +40,7 @@ def ensure_backup_key(directory: Path) -> list[Path]:
 
     Returns the files that were written. Raises LocalError.
     """
-    nodes = [directory / NODES / node.name for node in Profile.load(directory).nodes]
+    node_folders = [directory / NODES / node.name for node in Profile.load(directory).nodes]
     private = directory / BACKUP_KEY
     public = directory / BACKUP_RECIPIENT
     files: list[NewContent] = []
@@ -55,10 +55,10 @@ def ensure_backup_key(directory: Path) -> list[Path]:
             identity = age.Identity.generate()
             recipient = identity.recipient
             files.append(NewContent(private, identity.written, secret=True))
-        files += [
-            NewContent(copy, recipient.written)
-            for copy in (public, *(node / BACKUP_RECIPIENT for node in nodes if node.is_dir()))
-            if not copy.exists() or read_file(copy) != recipient.written
-        ]
+        node_copies = [folder / BACKUP_RECIPIENT for folder in node_folders if folder.is_dir()]
+        for copy in (public, *node_copies):
+            is_current = copy.exists() and read_file(copy) == recipient.written
+            if not is_current:
+                files.append(NewContent(copy, recipient.written))
         replace_files(files)
     return [file.path for file in files]

@@ -45,7 +45,7 @@ from quorate_operations.pki.inventory import unfinished_sealed_elections
 from quorate_proto.v1.cluster_pb2 import GetClusterStatusResponse, NodeStatus
 
 SETTLED_TIMEOUT_S = 2.0
-"""Without a majority there is no answer, and the backup must not wait for one."""
+"""How long to wait for the list of restores. Without a majority there is no answer."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -68,24 +68,27 @@ class Connection:
 
     @property
     def own_ids(self) -> tuple[str, ...]:
-        """The cluster's id, and then those from before a recovery."""
+        """The cluster's id, and then its ids from before a recovery."""
         ids = (self.status.cluster_id, self.profile.cluster_id, *self.profile.former_ids)
-        return tuple(dict.fromkeys(ids))
+        return tuple(dict.fromkeys(ids))  # without repeats, and in order
 
     @property
     def restored_from(self) -> tuple[str, ...]:
-        """The ids of the clusters from whose backups it descends."""
-        return tuple(each for each in self.profile.restored_from if each not in self.own_ids)
+        """The ids of the clusters from whose backups this one descends."""
+        own_ids = self.own_ids
+        return tuple(former for former in self.profile.restored_from if former not in own_ids)
 
-    async def members(self) -> Sequence[NodeStatus]:
-        """Return each member's own report. One that is cut off still hands out its key."""
+    async def survey_nodes(self) -> Sequence[NodeStatus]:
+        """Ask each node for its own status. A node that is cut off still hands out its key."""
         return (await self.client.survey_nodes(self.status)).nodes
 
     async def is_restore_settled(self) -> bool:
-        """Return whether it was restored, and no restore is known to wait for the officers."""
+        """Return whether the cluster was restored, and officers have dealt with every restore."""
+        if not self.restored_from:
+            return False
         with suppress(QuorateError, TimeoutError):
             async with asyncio.timeout(SETTLED_TIMEOUT_S):
-                return bool(self.restored_from) and not await self.client.list_restores()
+                return not await self.client.list_restores()
         return False
 
 
@@ -111,7 +114,7 @@ class BackupMaker:
         recipient = load_recipient(self.recipient_file)
         folder = self.folder
         is_settled = await cluster.is_restore_settled()
-        nodes = await cluster.members()
+        nodes = await cluster.survey_nodes()
         with lock_folder(folder):
             remove_unfinished(folder)
             keys = await self._gather_keys(cluster, nodes, recipient)
@@ -122,17 +125,20 @@ class BackupMaker:
             save_schedule(folder, self.schedule, keys)
         usable = [key for key in keys if key.recipient == str(recipient)]
         await cluster.client.record_backup(self.schedule.every, [key.public_key for key in usable])
-        names = tuple(sorted({key.node for key in usable}))
-        lacking = _missing_keys(nodes, usable)
+        warnings = (*_missing_keys(nodes, usable), *self._missing_registrar(cluster.profile))
         return BackupMade(
-            new, names, deleted, (*lacking, *self._missing_registrar(cluster.profile))
+            backup=new,
+            receipt_keys=tuple(sorted({key.node for key in usable})),
+            deleted=deleted,
+            warnings=warnings,
         )
 
     async def make_interim(self, cluster: Connection) -> tuple[StoredBackup, bytes]:
         """Return a backup and its content, without writing to a disk. Raises QuorateError."""
         recipient = load_recipient(self.recipient_file)
         now = datetime.now(UTC)
-        keys = await self._gather_keys(cluster, await cluster.members(), recipient)
+        nodes = await cluster.survey_nodes()
+        keys = await self._gather_keys(cluster, nodes, recipient)
         with ArchiveEncoder(recipient) as encoder:
             sha256 = await self._fill(encoder, cluster, keys)
         backup = StoredBackup.named(LABEL, encoder.header, sha256, now, interim=True)
@@ -145,6 +151,7 @@ class BackupMaker:
     async def _fill(
         self, encoder: ArchiveEncoder, cluster: Connection, keys: Sequence[EncryptedKey]
     ) -> str:
+        """Stream the cluster's state into `encoder`, add the rest, and return the SHA-256."""
         await cluster.client.stream_backup(encoder)
         ids = (*cluster.own_ids, *cluster.restored_from)
         return encoder.finish(ids, keys, self._officers_files(cluster.profile))
@@ -155,23 +162,33 @@ class BackupMaker:
         """Return the keys for a backup, by the rules in `receipt_keys`."""
         cluster_id = cluster.status.cluster_id
         in_use = {node.name: node.receipt_key for node in nodes}
-        earlier = [it for it in load_schedule(self.folder)[1] if it.cluster_id in cluster.own_ids]
-        fetched = (
-            EncryptedKey(cluster_id, it.node_name, it.receipt_key, it.recipient, it.encrypted)
-            for it in await cluster.client.get_receipt_keys()
-            if it.recipient == str(recipient) and in_use.get(it.node_name) == it.receipt_key
-        )
+        _, cached = load_schedule(self.folder)
+        earlier = [key for key in cached if key.cluster_id in cluster.own_ids]
+        fetched = []
+        for offer in await cluster.client.get_receipt_keys():
+            if offer.recipient != str(recipient):
+                continue
+            if in_use.get(offer.node_name) != offer.receipt_key:
+                continue
+            fetched.append(
+                EncryptedKey(
+                    cluster_id, offer.node_name, offer.receipt_key, offer.recipient, offer.encrypted
+                )
+            )
         keys = merge_keys(earlier, fetched)
-        if former := former_keys(keys, in_use.values()):
-            named = await asyncio.to_thread(_keys_of_unfinished_elections, cluster.profile)
-            return [key for key in keys if key not in former or key.public_key in named]
-        return keys
+        former = former_keys(keys, in_use.values())
+        if not former:
+            return keys
+        needed = await asyncio.to_thread(_keys_of_unfinished_elections, cluster.profile)
+        return [key for key in keys if key not in former or key.public_key in needed]
 
-    def _desk_profile(self, own: Profile) -> Profile:
-        cluster = self.schedule.desk_cluster
-        return own if cluster is None else Profile.load(cluster)
+    def _desk_profile(self, default: Profile) -> Profile:
+        """Return the profile that has the registrar's key."""
+        desk_cluster = self.schedule.desk_cluster
+        return default if desk_cluster is None else Profile.load(desk_cluster)
 
     def _officers_files(self, profile: Profile) -> Iterator[tuple[str, bytes]]:
+        """Yield the names and contents of the desk's files, if the schedule includes them."""
         if self.schedule.desk_folder is not None:
             yield from desk_files(self.schedule.desk_folder)
             yield from registrar_files(self._desk_profile(profile))
@@ -179,6 +196,7 @@ class BackupMaker:
                 yield SITE_SETTINGS, read_file(self.cluster / WEB_SETTINGS)
 
     def _missing_registrar(self, profile: Profile) -> Iterator[str]:
+        """Yield a warning if the backup should have the registrar's key, and lacks it."""
         is_expected = self.schedule.desk_folder is not None and not profile.lab
         if is_expected and not any(registrar_files(self._desk_profile(profile))):
             yield "the backup lacks the registrar's key; name its folder with --desk-cluster"
@@ -186,12 +204,13 @@ class BackupMaker:
     def _prune(
         self, new: StoredBackup, cluster: Connection, *, is_settled: bool
     ) -> tuple[Path, ...]:
+        """Delete the backups that `new` makes unnecessary, and return their paths."""
         backups = list_backups(self.folder)
-        own = [each for each in backups if each.is_of(cluster.own_ids)]
-        former = [each for each in backups if each.is_of(cluster.restored_from)]
-        since = min([new, *own]).made
-        own += inherited(former, since, new.made, self.schedule, is_settled=is_settled)
-        paths = tuple(each.path for each in expired(own, new, self.schedule.keep))
+        ours = [backup for backup in backups if backup.is_of(cluster.own_ids)]
+        former = [backup for backup in backups if backup.is_of(cluster.restored_from)]
+        oldest = min([new, *ours])
+        ours += inherited(former, oldest.made, new.made, self.schedule, is_settled=is_settled)
+        paths = tuple(backup.path for backup in expired(ours, new, self.schedule.keep))
         for path in paths:
             with file_errors(f"{path} cannot be deleted"):
                 path.unlink(missing_ok=True)
@@ -199,19 +218,26 @@ class BackupMaker:
 
 
 def _keys_of_unfinished_elections(profile: Profile) -> set[bytes]:
+    """Return the public receipt keys that unfinished sealed elections name."""
+    keys: set[bytes] = set()
     with Client(profile) as client:
-        return {node.key for each in unfinished_sealed_elections(client) for node in each.nodes}
+        for definition in unfinished_sealed_elections(client):
+            keys.update(node.key for node in definition.nodes)
+    return keys
 
 
 def _missing_keys(nodes: Sequence[NodeStatus], keys: Sequence[EncryptedKey]) -> Iterator[str]:
+    """Yield a warning for each node whose receipt key is not among `keys`."""
     for node in nodes:
-        held = {key.public_key for key in keys if key.node == node.name}
-        known_key = node.receipt_key or node.last_receipt_key
-        if known_key in held or (held and not known_key):
+        backed_up = {key.public_key for key in keys if key.node == node.name}
+        current_key = node.receipt_key or node.last_receipt_key
+        if current_key in backed_up:
+            continue
+        if backed_up and not current_key:  # nothing says that the key has changed
             continue
         if not node.reachable:
             why = "it does not answer"
-        elif not node.HasField("forgotten"):
+        elif not node.HasField("forgotten"):  # only an older version leaves that out
             why = "upgrade that node"
         else:
             why = f"it needs this {BACKUP_RECIPIENT} beside its node.toml, and an open officer port"

@@ -28,9 +28,9 @@ from quorate_operations.backups.target import Target
 from quorate_operations.cluster_folder import file_errors
 
 LABEL = Path("off-site")
-"""What commands take, and messages show, in place of the folder's path."""
+"""Stands for the off-site folder's path, in commands' arguments and in messages."""
 STATE = ".off-site"
-"""In the local folder of backups: pinned host keys, and the last problem."""
+"""A subfolder of the local backups, with pinned host keys and the last problem."""
 _PROBLEM = f"{STATE}/problem"
 DESK_PREFIX = "desk-"
 PART_SUFFIX = ".upload"
@@ -39,27 +39,38 @@ PART_SUFFIXES = (PART_SUFFIX, ".part")
 
 
 class Listing:
-    """The files that were at a target. Each list has the newest first."""
+    """The files that were at a target, by kind. Each list has the newest first.
+
+    `backups` are whole backups, `desks` have only the desk's files, and `parts` are unfinished
+    uploads. `sizes` has the size of every file, by name.
+    """
 
     def __init__(self, sizes: dict[str, int]) -> None:
         self.sizes = sizes
-        self.backups = _described(name for name in sizes if NAME.fullmatch(name))
-        self.desks = _described(
-            name
-            for name in sizes
-            if name.startswith(DESK_PREFIX) and NAME.fullmatch(name, len(DESK_PREFIX))
-        )
-        self.parts = _described(
-            name for name in sizes if name.startswith(".") and name.endswith(PART_SUFFIXES)
-        )
+        self.backups = _parse_names(name for name in sizes if NAME.fullmatch(name))
+        self.desks = _parse_names(name for name in sizes if _is_desk_archive(name))
+        self.parts = _parse_names(name for name in sizes if _is_unfinished_upload(name))
 
 
-def _described(names: Iterable[str]) -> list[StoredBackup]:
-    return newest_first(
-        replace(backup, path=LABEL / name)
-        for name in names
-        if (found := NAME.search(name)) and (backup := StoredBackup.parse(Path(found[0])))
-    )
+def _is_desk_archive(name: str) -> bool:
+    return name.startswith(DESK_PREFIX) and NAME.fullmatch(name, len(DESK_PREFIX)) is not None
+
+
+def _is_unfinished_upload(name: str) -> bool:
+    return name.startswith(".") and name.endswith(PART_SUFFIXES)
+
+
+def _parse_names(names: Iterable[str]) -> list[StoredBackup]:
+    """Describe each file by the backup's name that its own name contains."""
+    backups = []
+    for name in names:
+        match = NAME.search(name)
+        if match is None:
+            continue
+        backup = StoredBackup.parse(Path(match[0]))
+        if backup is not None:
+            backups.append(replace(backup, path=LABEL / name))
+    return newest_first(backups)
 
 
 async def prepare_folder(rclone: Rclone) -> Listing:
@@ -75,7 +86,8 @@ async def upload(rclone: Rclone, name: str, content: bytes, uploader: str) -> No
     """Write a file, read it back, and only then give it its name. Raises LocalError."""
     part = f".{name}.{uploader}{PART_SUFFIX}"
     await rclone.write(part, content)
-    if await rclone.read(part, len(content) + 1) != content:
+    read_back = await rclone.read(part, len(content) + 1)  # one more byte reveals a longer file
+    if read_back != content:
         raise LocalError(f"{rclone.target}: the file read back differs from what was written")
     await rclone.rename(part, name, len(content))
 
@@ -94,7 +106,9 @@ def check_target(target: Target, backups: Path | None = None) -> str:
         await rclone.delete(name)
         return await rclone.keeps_deleted(name)
 
-    if not asyncio.run(check(Rclone(target, backups / STATE if backups else _users_pins()))):
+    pins = backups / STATE if backups else _host_key_folder()
+    keeps_deleted = asyncio.run(check(Rclone(target, pins)))
+    if not keeps_deleted:
         return ""
     return (
         f"{target} takes backups, but keeps old versions of deleted files. Erased members stay"
@@ -106,7 +120,7 @@ def check_target(target: Target, backups: Path | None = None) -> str:
 
 
 def note_problem(backups: Path, problem: str) -> None:
-    """Note in the local folder why copying fails, or with "" that it does not."""
+    """Note in the local folder why copying fails. An empty `problem` removes the note."""
     with suppress(OSError, LocalError):
         if problem:
             (backups / STATE).mkdir(PRIVATE_FOLDER, exist_ok=True)
@@ -124,7 +138,7 @@ def noted_problem(backups: Path) -> str:
 
 
 class OffSiteFolder:
-    """A target's backups, for commands that read them. With `chosen`, it stands for that file.
+    """A target's backups, for commands that read them. `chosen` narrows them to one file name.
 
     The methods block, and raise LocalError.
     """
@@ -132,7 +146,7 @@ class OffSiteFolder:
     def __init__(self, target: Target, chosen: str = "") -> None:
         self.target = target
         self.chosen = chosen
-        self._rclone = Rclone(target, _users_pins())
+        self._rclone = Rclone(target, _host_key_folder())
         self._listing: Listing | None = None
 
     def __str__(self) -> str:
@@ -161,13 +175,14 @@ class OffSiteFolder:
         raise LocalError(f"{backup.path} was replaced by a newer backup just now; try again")
 
 
-def _users_pins() -> Path:
+def _host_key_folder() -> Path:
     """Return this user's folder for host keys, or a temporary one if there is no home."""
     with suppress(OSError, RuntimeError):
-        state = os.environ.get("XDG_STATE_HOME") or Path.home() / ".local/state"
-        if os.access(next(filter(Path.exists, (Path(state), *Path(state).parents))), os.W_OK):
-            return Path(state) / "quorate"
+        state = Path(os.environ.get("XDG_STATE_HOME") or Path.home() / ".local/state")
+        nearest_existing = next(path for path in (state, *state.parents) if path.exists())
+        if os.access(nearest_existing, os.W_OK):
+            return state / "quorate"
     with file_errors("no temporary folder can be made"):
-        spare = mkdtemp()
-    atexit.register(shutil.rmtree, spare, ignore_errors=True)
-    return Path(spare)
+        temporary = mkdtemp()
+    atexit.register(shutil.rmtree, temporary, ignore_errors=True)
+    return Path(temporary)

@@ -1,5 +1,8 @@
 """Which scheduled backups to delete once a new one is verified.
 
+A plain election is one that is not sealed. A predecessor is a cluster from whose backup this one
+was restored. `StoredBackup` explains the forgetting counter.
+
 Rule 1: the new backup always stays.
 Rule 2: a backup that was made while a plain election was open goes as soon as the forgetting
 counter has risen, or the same cluster has none open. Together with any other, it could reveal a
@@ -26,6 +29,7 @@ RECENT = 24
 DAILY = timedelta(days=7)
 SILENCE = timedelta(days=7)
 MIN_SILENCE = timedelta(hours=2)
+"""The shortest silence after which a predecessor counts as stopped, whatever the schedule."""
 
 
 def expired(
@@ -33,29 +37,32 @@ def expired(
 ) -> list[StoredBackup]:
     """Return those of a cluster's backups that `new` makes unnecessary, the oldest first."""
     allowed = sorted(
-        each for each in backups if new.made - each.made <= keep and not _is_replaced(each, new)
+        backup
+        for backup in backups
+        if new.made - backup.made <= keep and not _could_reveal_a_vote(backup, new)
     )
-    firsts: dict[object, StoredBackup] = {}
-    for each in allowed:
-        firsts.setdefault((each.made.isocalendar()[:2], each.plain_election_open), each)
-        if new.made - each.made <= DAILY:
-            firsts.setdefault((each.made.date(), each.plain_election_open), each)
-    past = [each for each in allowed if each <= new]  # the clock may have been set back
-    kept = {new, *allowed[-RECENT:], *past[-RECENT:], *firsts.values()}
-    return sorted(set(backups) - kept)
+    first_of_period: dict[object, StoredBackup] = {}
+    for backup in allowed:
+        year, week, _ = backup.made.isocalendar()
+        first_of_period.setdefault((year, week, backup.plain_election_open), backup)
+        if new.made - backup.made <= DAILY:
+            first_of_period.setdefault((backup.made.date(), backup.plain_election_open), backup)
+    past = [backup for backup in allowed if backup <= new]  # the clock may have been set back
+    staying = {new, *allowed[-RECENT:], *past[-RECENT:], *first_of_period.values()}
+    return sorted(set(backups) - staying)
 
 
 def expired_off_site(
     backups: Collection[StoredBackup], new: StoredBackup, keep: timedelta
 ) -> list[StoredBackup]:
-    """Like `expired`, with rule 5."""
-    replaced = {
-        each
-        for each in backups
-        if each != new
-        and (each.is_interim or (each.plain_election_open and new.plain_election_open))
-    }
-    return sorted([*replaced, *expired(set(backups) - replaced, new, keep)])
+    """Return the backups that `new` makes unnecessary off-site, where rule 5 holds as well."""
+    replaced = set()
+    for backup in backups:
+        are_both_open = backup.plain_election_open and new.plain_election_open
+        if backup != new and (backup.is_interim or are_both_open):
+            replaced.add(backup)
+    remaining = set(backups) - replaced
+    return sorted([*replaced, *expired(remaining, new, keep)])
 
 
 def inherited(
@@ -66,19 +73,25 @@ def inherited(
     *,
     is_settled: bool,
 ) -> Iterator[StoredBackup]:
-    """Apply rule 6 to the predecessors' backups. The restored cluster has run from `since`."""
-    if_open = max(max_age(schedule.every), MIN_SILENCE)
-    otherwise = max(min(SILENCE, schedule.keep), if_open)
+    """Yield the predecessors' backups that count as the restored cluster's own (rule 6).
+
+    The restored cluster has run from `since`.
+    """
+    wait_if_open = max(max_age(schedule.every), MIN_SILENCE)
+    wait_if_closed = max(min(SILENCE, schedule.keep), wait_if_open)
     if not is_settled:
-        if_open = otherwise = max(schedule.keep, SILENCE, if_open)
-    latest = {each.cluster: each.made for each in sorted(predecessors)}
-    for each in predecessors:
-        silence = now - max(latest[each.cluster], since)
-        if silence >= (if_open if each.plain_election_open else otherwise):
-            yield each
+        wait_if_open = max(schedule.keep, SILENCE, wait_if_open)
+        wait_if_closed = wait_if_open
+    last_made = {backup.cluster: backup.made for backup in sorted(predecessors)}
+    for backup in predecessors:
+        silence = now - max(last_made[backup.cluster], since)
+        wait = wait_if_open if backup.plain_election_open else wait_if_closed
+        if silence >= wait:
+            yield backup
 
 
-def _is_replaced(old: StoredBackup, new: StoredBackup) -> bool:
-    """Apply rule 2. A restored cluster may lack the election, so its counter alone decides."""
+def _could_reveal_a_vote(old: StoredBackup, new: StoredBackup) -> bool:
+    """Return whether `old` must go by rule 2."""
+    # A restored cluster may lack the election. So between clusters, only the counter decides.
     all_closed = old.cluster == new.cluster and not new.plain_election_open
     return old.plain_election_open and (old.forgotten < new.forgotten or all_closed)

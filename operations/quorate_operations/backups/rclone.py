@@ -41,7 +41,11 @@ _FLAGS = (
     "--s3-no-head",  # 1.60 asks for the upload's version, which R2 refuses; we read it back anyway
 )
 _INHERITED = re.compile(r"PATH|HOME|TMPDIR|SSL_CERT_(FILE|DIR)|(HTTPS?|NO)_PROXY", re.IGNORECASE)
+"""The environment variables that rclone may see (rule 2)."""
 _REGION = re.compile(r"s3[.-]([a-z]+(?:-[a-z]+)+-\d+)\.")
+"""The region in a host name such as `s3.eu-central-1.amazonaws.com`."""
+_LOG_PREFIX = re.compile(r"(?m)^[\d/]{10} [\d:]{8} (?:[A-Z]+ ?: )?")
+"""The date, time and level with which rclone begins each message."""
 _NOISE = re.compile(
     r"(?i)Attempt 1/1 failed with \d+ errors and:|(request|host) ?id: [^\s,]*,?"
     r"|(?<!\S)\S+\.upload\b\S*"
@@ -82,17 +86,18 @@ class Rclone:
 
     def __init__(self, target: Target, pins: Path) -> None:
         self.target = target
-        named = target.options.get("known_hosts")
-        pinned = pins / f"host-key-{quote(target.address, safe='')}"
-        self._known_hosts = Path(os.path.expanduser(named)) if named else pinned  # noqa: PTH111 - never raises
-        self._obscured = ""
+        if named := target.options.get("known_hosts"):
+            self._known_hosts = Path(os.path.expanduser(named))  # noqa: PTH111 - never raises
+        else:
+            self._known_hosts = pins / f"host-key-{quote(target.address, safe='')}"
+        self._obscured = ""  # the password in rclone's own encoding, once it is needed
 
     async def list(self, *more_flags: str) -> dict[str, int]:
         """Return the files' sizes by their names."""
         flags = ("--files-only", "--no-modtime", "--no-mimetype", *more_flags)
         output = await self._rclone("lsjson", *flags, self._path())
         try:
-            return {str(each["Name"]): int(each["Size"]) for each in json.loads(output)}
+            return {str(entry["Name"]): int(entry["Size"]) for entry in json.loads(output)}
         except (ValueError, LookupError, TypeError):
             raise self._error("rclone's list of its files cannot be read") from None
 
@@ -112,9 +117,15 @@ class Rclone:
     async def rename(self, name: str, new_name: str, size: int) -> None:
         """Rename a file. S3 copies it, which takes longer with its `size`."""
         folder = self._path()
-        await self._rclone(
-            *("rc", "--loopback", "--ignore-times", "operations/movefile"),  # moveto logs in twice
-            *(f"srcFs={folder}", f"srcRemote={name}", f"dstFs={folder}", f"dstRemote={new_name}"),
+        await self._rclone(  # not `moveto`, which logs in twice
+            "rc",
+            "--loopback",
+            "--ignore-times",
+            "operations/movefile",
+            f"srcFs={folder}",
+            f"srcRemote={name}",
+            f"dstFs={folder}",
+            f"dstRemote={new_name}",
             size=size,
         )
 
@@ -126,7 +137,8 @@ class Rclone:
             lines = "".join(f"{name}\n" for name in names).encode()
             await self._rclone("delete", "--files-from-raw=-", self._path(), stdin=lines)
         except LocalError:
-            if (await self.list()).keys() & names:  # or else another scheduler was quicker
+            remaining = await self.list()
+            if remaining.keys() & names:  # otherwise another scheduler has deleted them
                 raise
 
     async def keeps_deleted(self, name: str) -> bool:
@@ -134,18 +146,23 @@ class Rclone:
         if self.target.kind not in {"s3", OWN_REMOTE}:
             return False
         with suppress(LocalError):  # the provider may lack either call, or deny it to this key
-            return any(name in each for each in await self.list("--s3-versions", "--b2-versions"))
+            versions = await self.list("--s3-versions", "--b2-versions")
+            return any(name in version for version in versions)
         with suppress(LocalError):
             return b"Enabled" in await self._rclone("backend", "versioning", self._path())
         return False
 
     def _path(self, name: str = "") -> str:
+        """Return rclone's path of a file, or of the folder itself."""
         folder = self.target.path
         if self.target.kind == "sftp":
-            folder = folder[len("~/") :] if folder.partition("/")[0] == "~" else f"/{folder}"
+            is_in_home = folder.partition("/")[0] == "~"
+            folder = folder[len("~/") :] if is_in_home else f"/{folder}"
         if self.target.kind != OWN_REMOTE:
-            folder = f"offsite:{folder}"
-        return folder + name if folder.endswith((":", "/")) or not name else f"{folder}/{name}"
+            folder = f"offsite:{folder}"  # the remote that `_environment` defines
+        if not name or folder.endswith((":", "/")):
+            return folder + name
+        return f"{folder}/{name}"
 
     async def _rclone(self, *words: str, stdin: bytes = b"", size: int = 0) -> bytes:
         command = ("rclone", *_FLAGS, *words)
@@ -153,42 +170,54 @@ class Rclone:
         return await self._run(command, environment, stdin, DEADLINE_S + size / MIN_BYTES_PER_S)
 
     async def _environment(self) -> dict[str, str]:
+        """Return rclone's environment. For a URL, it defines the remote `offsite`."""
         if self.target.kind == OWN_REMOTE:
             return dict(os.environ)
         settings = {"type": self.target.kind, **await self._settings()}
-        return {
-            **_inherited(),
-            **{f"RCLONE_CONFIG_OFFSITE_{name.upper()}": each for name, each in settings.items()},
-            "RCLONE_S3_NO_CHECK_BUCKET": "true",  # a key for one bucket may not create it
-        }
+        environment = _bare_environment()
+        for name, value in settings.items():
+            environment[f"RCLONE_CONFIG_OFFSITE_{name.upper()}"] = value
+        environment["RCLONE_S3_NO_CHECK_BUCKET"] = "true"  # a key for one bucket may not create it
+        return environment
 
     async def _settings(self) -> dict[str, str]:
+        """Return the remote's settings, under the names of rclone's configuration."""
         target = self.target
-        server = f"{'http' if target.is_plaintext else 'https'}://{target.address}"
+        protocol = "http" if target.is_plaintext else "https"
+        url = f"{protocol}://{target.address}"
         if target.kind == "s3":
-            in_host = _REGION.match(target.host)
-            return {
-                "provider": "AWS" if target.host.endswith(".amazonaws.com") else "Other",
-                "endpoint": server,
-                "region": target.options.get("region") or (in_host[1] if in_host else "us-east-1"),
-                "env_auth": "false",
-                "access_key_id": target.user,
-                "secret_access_key": target.password,
-            }
+            return self._s3_settings(url)
         if target.password and not self._obscured:
             command = ("rclone", "obscure", "-")
-            password = target.password.encode()
-            self._obscured = (await self._run(command, _inherited(), password)).decode().strip()
+            output = await self._run(command, _bare_environment(), target.password.encode())
+            self._obscured = output.decode().strip()
         login = {"user": target.user, "pass": self._obscured}
         if target.kind == "webdav":
-            return {**login, "url": server}
+            return {**login, "url": url}
+        return {**login, **await self._sftp_settings()}
+
+    def _s3_settings(self, endpoint: str) -> dict[str, str]:
+        target = self.target
+        region_in_host = _REGION.match(target.host)
+        default_region = region_in_host[1] if region_in_host else "us-east-1"
+        return {
+            "provider": "AWS" if target.host.endswith(".amazonaws.com") else "Other",
+            "endpoint": endpoint,
+            "region": target.options.get("region") or default_region,
+            "env_auth": "false",
+            "access_key_id": target.user,
+            "secret_access_key": target.password,
+        }
+
+    async def _sftp_settings(self) -> dict[str, str]:
+        target = self.target
         if "known_hosts" not in target.options and not self._known_hosts.exists():
             await self._pin_host_key()
+        key_lines = target.private_key().splitlines()
         return {
-            **login,
             "host": f"[{target.host}]" if ":" in target.host else target.host,
             "port": str(target.port or _SSH_PORT),
-            "key_pem": "\\n".join([*target.private_key().splitlines(), ""]),
+            "key_pem": "".join(f"{line}\\n" for line in key_lines),  # rclone wants one line
             "known_hosts_file": str(self._known_hosts),
             "shell_type": "none",
             "disable_hashcheck": "true",
@@ -196,10 +225,11 @@ class Rclone:
         }
 
     async def _pin_host_key(self) -> None:
+        """Save the host keys that the SFTP server shows now (rule 4)."""
         port = str(self.target.port or _SSH_PORT)
         command = ("ssh-keyscan", "-T", str(IDLE_S), "-p", port, self.target.host)
         try:
-            keys = await self._run(command, _inherited())
+            keys = await self._run(command, _bare_environment())
         except _ExitError:
             keys = b""
         if not keys.strip():
@@ -215,6 +245,7 @@ class Rclone:
         stdin: bytes = b"",
         deadline_s: float = DEADLINE_S,
     ) -> bytes:
+        """Run a program until it ends or the deadline passes, and return its output."""
         program = command[0]
         try:
             process = await asyncio.create_subprocess_exec(
@@ -234,19 +265,23 @@ class Rclone:
                 process.kill()
             await process.wait()
         if process.returncode:
-            kind = NotFoundError if process.returncode in _NOT_FOUND else _ExitError
-            raise kind(f"{self.target}: {self._reason(errors.decode(errors='replace'))}")
+            error_class = NotFoundError if process.returncode in _NOT_FOUND else _ExitError
+            reason = self._reason(errors.decode(errors="replace"))
+            raise error_class(f"{self.target}: {reason}")
         return output
 
     def _reason(self, log: str) -> str:
+        """Return why rclone failed, in one line and without credentials."""
         for pattern, reason in _REASONS.items():
             if re.search(pattern, log):
                 return reason.format(known_hosts=self._known_hosts)
-        log = self.target.redact(log.replace(self._obscured, "***") if self._obscured else log)
-        last = re.split(r"(?m)^[\d/]{10} [\d:]{8} (?:[A-Z]+ ?: )?", log)[-1]
-        last = _NOISE.sub("", last)
-        words = "".join(each if each.isprintable() else " " for each in last).split()
-        return " ".join(words)[:MAX_REASON_LENGTH] or "rclone failed without a message"
+        if self._obscured:
+            log = log.replace(self._obscured, "***")
+        log = self.target.redact(log)
+        last_message = _NOISE.sub("", _LOG_PREFIX.split(log)[-1])
+        printable = "".join(char if char.isprintable() else " " for char in last_message)
+        one_line = " ".join(printable.split())
+        return one_line[:MAX_REASON_LENGTH] or "rclone failed without a message"
 
     def _error(self, reason: str) -> LocalError:
         return LocalError(f"{self.target}: {reason}")
@@ -256,7 +291,7 @@ class _ExitError(LocalError):
     """A program ran, and failed."""
 
 
-def _inherited() -> dict[str, str]:
-    """Apply rule 2."""
-    kept = {name: each for name, each in os.environ.items() if _INHERITED.fullmatch(name)}
-    return {**kept, "RCLONE_CONFIG": os.devnull, "AWS_EC2_METADATA_DISABLED": "true"}
+def _bare_environment() -> dict[str, str]:
+    """Return an environment in which rclone finds no configuration or credentials (rule 2)."""
+    inherited = {name: value for name, value in os.environ.items() if _INHERITED.fullmatch(name)}
+    return {**inherited, "RCLONE_CONFIG": os.devnull, "AWS_EC2_METADATA_DISABLED": "true"}

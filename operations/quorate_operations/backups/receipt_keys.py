@@ -1,5 +1,8 @@
 """The nodes' receipt keys in scheduled backups, and putting them back on a new disk.
 
+A node signs the receipts of sealed elections with its receipt key. An election's definition names
+those keys, so a node on a new disk needs its old key back.
+
 Rule 1: a node that is down keeps its key from the previous backup.
 Rule 2: a node's former key stays while an unfinished sealed election names it, and is then the one
 to restore. So starting a new disk without its key can be put right.
@@ -8,7 +11,7 @@ Rule 3: a data folder that has a key keeps it. A restored cluster's nodes make t
 
 import io
 import os
-from collections.abc import Collection, Iterable, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
@@ -24,7 +27,7 @@ from cryptography.hazmat.primitives.serialization import (
 from quorate_client import LocalError, Profile
 from quorate_common import age
 from quorate_common.files.staging import PRIVATE_FOLDER, NewContent
-from quorate_operations.backups.archive import EncryptedKey, read_archive
+from quorate_operations.backups.archive import Archive, EncryptedKey, read_archive
 from quorate_operations.backups.folder import DEFAULT_NAME
 from quorate_operations.backups.keys import load_identity
 from quorate_operations.backups.source import Source, backups_in, read_stored
@@ -44,13 +47,16 @@ def merge_keys(
     earlier: Iterable[EncryptedKey], fetched: Iterable[EncryptedKey]
 ) -> list[EncryptedKey]:
     """Return all keys in the order in which they first appeared, each in its latest form."""
-    return list({(key.node, key.public_key): key for key in (*earlier, *fetched)}.values())
+    merged = {(key.node, key.public_key): key for key in (*earlier, *fetched)}
+    return list(merged.values())
 
 
 def former_keys(keys: Sequence[EncryptedKey], in_use: Collection[bytes]) -> list[EncryptedKey]:
-    """Return the keys whose nodes use another one of `keys` now."""
-    replaced = {key.node for key in keys if key.public_key in in_use}
-    return [key for key in keys if key.node in replaced and key.public_key not in in_use]
+    """Return the keys that their nodes have since replaced by another one of `keys`."""
+    nodes_with_current_key = {key.node for key in keys if key.public_key in in_use}
+    return [
+        key for key in keys if key.node in nodes_with_current_key and key.public_key not in in_use
+    ]
 
 
 @dataclass(frozen=True, slots=True)
@@ -63,35 +69,41 @@ class KeySource:
     @classmethod
     def find(cls, directory: Path, backups: Source | None, key: Path | None) -> "KeySource | None":
         """Fill in the defaults of the cluster in `directory`. Return None if it has no backups."""
-        beside = directory.resolve().parent / DEFAULT_NAME
-        found = cls(backups or beside, key or directory / BACKUP_KEY)
+        default_folder = directory.resolve().parent / DEFAULT_NAME
         is_asked_for = backups is not None or key is not None
-        return found if is_asked_for or beside.is_dir() else None
+        if not is_asked_for and not default_folder.is_dir():
+            return None
+        return cls(backups or default_folder, key or directory / BACKUP_KEY)
 
     def read(self, profile: Profile, names: Collection[str]) -> dict[str, bytes]:
         """Return the private keys (PEM) of those nodes that the backups have. Raises LocalError."""
         identity = load_identity(self.key)
         ids = (profile.cluster_id, *profile.former_ids)
-        source = self.backups
-        if isinstance(source, Path) and not source.is_dir():
-            readers = {source: partial(read_archive, source)}
-        else:
-            own = (each for each in backups_in(source) if each.is_of(ids))
-            readers = {each.path: partial(read_stored, source, each) for each in own}
-        found: dict[str, bytes] = {}
+        pems: dict[str, bytes] = {}
         errors: list[LocalError] = []
-        for file, read in readers.items():
-            if found.keys() >= set(names):
+        for file, read in self._readers(ids).items():
+            if pems.keys() >= set(names):
                 break
             try:
                 for key in read(identity).receipt_keys:
-                    if key.node in names and key.node not in found and key.cluster_id in ids:
-                        found[key.node] = decrypt_key(key, identity, file)
+                    if key.node in names and key.node not in pems and key.cluster_id in ids:
+                        pems[key.node] = decrypt_key(key, identity, file)
             except LocalError as error:  # an older backup may do
                 errors.append(error)
-        if errors and not found:
+        if errors and not pems:
             raise errors[0]
-        return found
+        return pems
+
+    def _readers(self, ids: Collection[str]) -> dict[Path, Callable[[age.Identity], Archive]]:
+        """Return a function that decrypts each of the clusters' backups, the newest first."""
+        source = self.backups
+        if isinstance(source, Path) and not source.is_dir():
+            return {source: partial(read_archive, source)}
+        return {
+            backup.path: partial(read_stored, source, backup)
+            for backup in backups_in(source)
+            if backup.is_of(ids)
+        }
 
 
 def decrypt_key(key: EncryptedKey, identity: age.Identity, file: Path) -> bytes:
@@ -120,14 +132,15 @@ def data_folders(directory: Path, names: Iterable[str]) -> dict[str, Path]:
 
 def lacking_keys(folders: Mapping[str, Path]) -> dict[str, Path]:
     """Return those data folders that have no receipt key."""
-    return {name: at for name, at in folders.items() if not (at / RECEIPTS / RECEIPT_KEY).exists()}
+    return {
+        name: data for name, data in folders.items() if not (data / RECEIPTS / RECEIPT_KEY).exists()
+    }
 
 
 def key_files(pem: bytes) -> dict[str, bytes]:
     """Return a key's files in RECEIPTS: the node's note that a copy exists, and the key itself."""
-    public = (
-        load_pem_private_key(pem, None).public_key().public_bytes(Encoding.Raw, PublicFormat.Raw)
-    )
+    private = load_pem_private_key(pem, None)
+    public = private.public_key().public_bytes(Encoding.Raw, PublicFormat.Raw)
     return {f"exported-{public.hex()[:16]}": b"", RECEIPT_KEY: pem}
 
 
@@ -135,15 +148,23 @@ def install_keys(keys: Mapping[str, bytes], folders: Mapping[str, Path]) -> list
     """Give keys to the data folders that have none. Return the nodes' names. Raises LocalError."""
     targets = {name: data for name, data in lacking_keys(folders).items() if name in keys}
     for name, data in targets.items():
-        for folder in (data, data / RECEIPTS):
-            with file_errors(f"{folder} cannot be made"):
-                folder.mkdir(PRIVATE_FOLDER, exist_ok=True)
-                if os.geteuid() == 0:
-                    owner = folder.parent.stat()
-                    os.chown(folder, owner.st_uid, owner.st_gid, follow_symlinks=False)
-        files = key_files(keys[name]).items()
-        replace_files([NewContent(data / RECEIPTS / at, each, secret=True) for at, each in files])
+        _make_private_folder(data)
+        _make_private_folder(data / RECEIPTS)
+        files = [
+            NewContent(data / RECEIPTS / file_name, content, secret=True)
+            for file_name, content in key_files(keys[name]).items()
+        ]
+        replace_files(files)
     return list(targets)
+
+
+def _make_private_folder(folder: Path) -> None:
+    """Make a folder. Root gives it to the owner of its parent, so that the node can use it."""
+    with file_errors(f"{folder} cannot be made"):
+        folder.mkdir(PRIVATE_FOLDER, exist_ok=True)
+        if os.geteuid() == 0:
+            owner = folder.parent.stat()
+            os.chown(folder, owner.st_uid, owner.st_gid, follow_symlinks=False)
 
 
 def restore_receipt_keys(
@@ -153,4 +174,5 @@ def restore_receipt_keys(
 
     Returns the names of the nodes that got one. Raises LocalError.
     """
-    return install_keys(KeySource(source, key_file).read(profile, lacking_keys(folders)), folders)
+    keys = KeySource(source, key_file).read(profile, lacking_keys(folders))
+    return install_keys(keys, folders)

@@ -31,6 +31,7 @@ class Schedule:
     every: timedelta = timedelta(hours=1)
     keep: timedelta = timedelta(days=35)
     desk_folder: Path | None = None
+    """The desk's folder, if backups include it."""
     desk_cluster: Path | None = None
     """The cluster folder with the desk's registrar key, if it is not the scheduler's own."""
 
@@ -40,33 +41,43 @@ def load_schedule(folder: Path) -> tuple[Schedule, list[EncryptedKey]]:
     try:
         table = parse_json(read_file(folder / FILE_NAME, limit=MIB))
         schedule = Schedule(
-            timedelta(seconds=table["every_s"]),
-            timedelta(seconds=table["keep_s"]),
-            *(table[name] and Path(table[name]) for name in ("desk_folder", "desk_cluster")),
+            every=timedelta(seconds=table["every_s"]),
+            keep=timedelta(seconds=table["keep_s"]),
+            desk_folder=_parse_path(table["desk_folder"]),
+            desk_cluster=_parse_path(table["desk_cluster"]),
         )
-        return schedule, [EncryptedKey.from_json(each) for each in table["receipt_keys"]]
+        return schedule, [EncryptedKey.from_json(entry) for entry in table["receipt_keys"]]
     except (LocalError, LookupError, TypeError, ValueError, OverflowError):
         return Schedule(), []
 
 
 def save_schedule(folder: Path, schedule: Schedule, keys: Sequence[EncryptedKey]) -> None:
-    """Write the file. Raises LocalError."""
+    """Write the schedule and the receipt keys into a folder of backups. Raises LocalError."""
     table = {
         "every_s": int(schedule.every.total_seconds()),
         "keep_s": int(schedule.keep.total_seconds()),
-        "desk_folder": schedule.desk_folder and str(schedule.desk_folder.absolute()),
-        "desk_cluster": schedule.desk_cluster and str(schedule.desk_cluster.absolute()),
+        "desk_folder": _format_path(schedule.desk_folder),
+        "desk_cluster": _format_path(schedule.desk_cluster),
         "receipt_keys": [key.as_json() for key in keys],
     }
     write_file(folder / FILE_NAME, json.dumps(table, indent=2).encode())
 
 
+def _parse_path(text: str | None) -> Path | None:
+    return Path(text) if text else None
+
+
+def _format_path(path: Path | None) -> str | None:
+    return None if path is None else str(path.absolute())
+
+
 def scheduler_id(folder: Path) -> str:
-    """Return the id of the folder's scheduler. It lasts if the folder can be written."""
+    """Return the id of the folder's scheduler. A new one is saved if the folder can be written."""
     with suppress(LocalError, ValueError):
-        if known := bytes.fromhex(read_file(folder / ID_FILE, limit=64).decode()):
-            return known.hex()
-    new = secrets.token_hex(8)
+        saved_id = bytes.fromhex(read_file(folder / ID_FILE, limit=64).decode())
+        if saved_id:
+            return saved_id.hex()
+    new_id = secrets.token_hex(8)
     with suppress(LocalError):
-        write_file(folder / ID_FILE, new.encode())
-    return new
+        write_file(folder / ID_FILE, new_id.encode())
+    return new_id

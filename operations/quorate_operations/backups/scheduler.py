@@ -31,14 +31,17 @@ from quorate_proto.v1.cluster_pb2 import NodeStatus, OffSiteCopy, ReportSchedule
 __all__ = ["BackupMade", "CopyFailed", "CopyMade", "Scheduler"]
 
 POLL_S = 5.0
-"""Between two looks at the cluster. A close is followed by a backup within two of them."""
+"""The time between two polls of the cluster. A close is followed by a backup within two polls."""
 RETRY_S = 15.0
+"""The longest pause before a task that has failed starts again."""
 REPORT_POLLS = 6
+"""The polls between two reports to the nodes."""
 PROBE_POLLS = 8
+"""The polls between two listings of the off-site target."""
 RETRY_POLLS = 4
+"""The polls until a failed copy is tried again."""
 VOTING_POLLS = 2
-"""The polls between reports to the nodes, listings of the target, attempts after a failed copy, and
-listings of the elections."""
+"""The polls between two listings of the elections."""
 MAX_PROBLEM_BYTES = 600
 ONCE = "0"
 """The id and name of a scheduler that makes one backup. Every other name is greater."""
@@ -76,26 +79,29 @@ class Scheduler(BackupMaker):
         """Make one backup, and raise QuorateError if that fails. `report` learns of its copy."""
         profile = Profile.load(self.cluster)
         async with AsyncClient(profile, timeout_s=self.timeout_s) as client:
-            cluster = Connection(client, profile, await client.cluster_status())
+            status = await client.cluster_status()
+            cluster = Connection(client, profile, status)
             made = await self.back_up(cluster)
             run = _Run(self, ONCE, report)
             if run.copier is not None:
                 await run.copy(run.copier, cluster)
-                await client.report_scheduler(run.state())
+                await client.report_scheduler(run.status_report())
             return made
 
     async def _repeat(
         self,
         work: Callable[[Connection], Awaitable[None]],
-        failed: Callable[[QuorateError], None] = lambda _: None,
+        on_failure: Callable[[QuorateError], None] = lambda _: None,
     ) -> NoReturn:
+        """Run `work` again and again, each time with a new client (rule 2)."""
         while True:
             try:
                 profile = Profile.load(self.cluster)
                 async with AsyncClient(profile, timeout_s=self.timeout_s) as client:
-                    await work(Connection(client, profile, await client.cluster_status()))
+                    status = await client.cluster_status()
+                    await work(Connection(client, profile, status))
             except Exception as error:  # noqa: BLE001 - rule 2
-                failed(_as_quorate_error(error))
+                on_failure(_as_quorate_error(error))
                 await asyncio.sleep(min(RETRY_S, self.schedule.every.total_seconds()))
 
 
@@ -108,15 +114,18 @@ class _Run:
         self._report = report
         schedule = scheduler.schedule
         target = scheduler.off_site
-        self._name = ONCE if own_id == ONCE else f"{2 if schedule.desk_folder else 1}-{own_id}"
+        self._name = _copier_name(own_id, has_desk=schedule.desk_folder is not None)
         self.copier = Copier(target, scheduler.folder, schedule, own_id) if target else None
-        self._problem, self._copy = "", OffSiteCopy()
-        self._has_tried, self._has_changed = asyncio.Event(), asyncio.Event()
-        self._is_voting = self._is_restore_settled = False
+        self._problem = ""  # why the last local backup failed
+        self._copy = OffSiteCopy()  # the state of copying, as the nodes are told it
+        self._has_tried = asyncio.Event()  # the first backup has succeeded or failed
+        self._has_changed = asyncio.Event()  # the nodes have yet to be told something
+        self._is_voting = False
+        self._is_restore_settled = False
         self._voting_seen: datetime | None = None
 
     async def back_up(self, cluster: Connection) -> None:
-        """Make a backup, and return when the next is due."""
+        """Make a backup, and return when the next is due (rule 1)."""
         made = await self._scheduler.back_up(cluster)
         self._set_problem("")
         self._report(made)
@@ -124,20 +133,26 @@ class _Run:
         since = datetime.now(UTC)
         poll_s = self._scheduler.poll_s
         offered = _offered_keys(cluster.status.nodes)
-        # By the wall clock, which goes on while a laptop sleeps, and may be set back.
-        while 0 <= (age_s := (datetime.now(UTC) - since).total_seconds()) < every_s:
+        while True:
+            # By the wall clock, which goes on while a laptop sleeps, and may be set back.
+            age_s = (datetime.now(UTC) - since).total_seconds()
+            if not 0 <= age_s < every_s:
+                return
             await asyncio.sleep(min(poll_s, every_s - age_s))
-            nodes = (await cluster.client.cluster_status()).nodes
-            if any(node.forgotten > made.backup.forgotten for node in nodes):
+            status = await cluster.client.cluster_status()
+            if any(node.forgotten > made.backup.forgotten for node in status.nodes):
                 await asyncio.sleep(poll_s)  # an erasure also changes the desk's files
                 return
-            if _offered_keys(nodes) - offered:
+            has_new_key = bool(_offered_keys(status.nodes) - offered)
+            if has_new_key:
                 return
 
     def backup_failed(self, error: QuorateError) -> None:
-        if _shortened(error) != self._problem:
+        """Record a failed backup, and report it unless the last one failed in the same way."""
+        problem = _shortened(error)
+        if problem != self._problem:
             self._report(error)
-        self._set_problem(_shortened(error))
+        self._set_problem(problem)
 
     def _set_problem(self, problem: str) -> None:
         if problem != self._problem or not self._has_tried.is_set():
@@ -145,7 +160,8 @@ class _Run:
         self._problem = problem
         self._has_tried.set()
 
-    def state(self) -> ReportSchedulerRequest:
+    def status_report(self) -> ReportSchedulerRequest:
+        """Return this scheduler's report to the nodes."""
         return ReportSchedulerRequest(
             scheduler=self._id,
             problem=self._problem,
@@ -154,16 +170,18 @@ class _Run:
         )
 
     async def keep_reporting(self, cluster: Connection) -> NoReturn:
+        """Report to the nodes after each change, and every REPORT_POLLS without one."""
         await self._has_tried.wait()
         while True:
             self._has_changed.clear()
-            await cluster.client.report_scheduler(self.state())
+            await cluster.client.report_scheduler(self.status_report())
             with suppress(TimeoutError):
                 async with asyncio.timeout(REPORT_POLLS * self._scheduler.poll_s):
                     await self._has_changed.wait()
             await cluster.client.cluster_status()  # fails if the client must be recreated
 
     async def keep_copying(self, copier: Copier, cluster: Connection) -> None:
+        """Run a round of copying whenever one is due, unless another scheduler copies."""
         await self._has_tried.wait()
         clock = asyncio.get_running_loop().time
         poll_s = self._scheduler.poll_s
@@ -175,25 +193,30 @@ class _Run:
                 await self._look_for_voting(cluster.client)
                 if not self._is_restore_settled:
                     self._is_restore_settled = await cluster.is_restore_settled()
-            known = BackupStatus.of(cluster.status.nodes).off_site
-            if known is not None and known.copier > self._name:  # rule 4
+            if self._is_outranked(cluster):
                 self._set_copy(OffSiteCopy())
                 next_round = clock()
             elif clock() >= next_round or (not has_failed and copier.is_due(self._view(cluster))):
                 started = clock()
                 has_failed = not await self.copy(copier, cluster)
-                next_round = started + poll_s * (RETRY_POLLS if has_failed else PROBE_POLLS)
+                polls_to_wait = RETRY_POLLS if has_failed else PROBE_POLLS
+                next_round = started + poll_s * polls_to_wait
             elif not has_failed:
                 self._set_copy(self._working_copy(copier))
             await asyncio.sleep(poll_s)
 
+    def _is_outranked(self, cluster: Connection) -> bool:
+        """Return whether a scheduler with a greater name does the copying (rule 4)."""
+        off_site = BackupStatus.of(cluster.status.nodes).off_site
+        return off_site is not None and off_site.copier > self._name
+
     async def copy(self, copier: Copier, cluster: Connection) -> bool:
         """Run a round of copying, and return whether it worked."""
         scheduler = self._scheduler
-        desk = partial(scheduler.pack_desk, cluster.profile)
+        pack_desk = partial(scheduler.pack_desk, cluster.profile)
         sources = Sources(
-            partial(scheduler.make_interim, cluster),
-            desk if scheduler.schedule.desk_cluster else None,
+            interim=partial(scheduler.make_interim, cluster),
+            desk=pack_desk if scheduler.schedule.desk_cluster else None,
         )
         try:
             made = await copier.run_round(self._view(cluster), sources)
@@ -209,9 +232,11 @@ class _Run:
         return True
 
     async def _look_for_voting(self, client: AsyncClient) -> None:
+        """Find out whether an election is open, and update `_voting_seen`."""
         with suppress(QuorateError, TimeoutError):  # without a majority, nobody votes
             async with asyncio.timeout(POLL_S):
-                states = {each.state async for each in client.list_elections(page_size=1000)}
+                elections = client.list_elections(page_size=1000)
+                states = {election.state async for election in elections}
             was_voting = self._is_voting
             self._is_voting = ElectionState.OPEN in states
             if was_voting or self._is_voting:
@@ -219,15 +244,16 @@ class _Run:
 
     def _view(self, cluster: Connection) -> ClusterView:
         return ClusterView(
-            cluster.own_ids,
-            cluster.restored_from,
-            max(node.forgotten for node in cluster.status.nodes),
-            self._voting_seen,
+            own_ids=cluster.own_ids,
+            restored_from=cluster.restored_from,
+            forgotten=max(node.forgotten for node in cluster.status.nodes),
+            voting_seen=self._voting_seen,
             is_backup_failing=bool(self._problem),
             is_restore_settled=self._is_restore_settled,
         )
 
     def _working_copy(self, copier: Copier) -> OffSiteCopy:
+        """Return the state to report while copying works."""
         copy = OffSiteCopy(copier=self._name)
         every = self._scheduler.schedule.every
         copy.interval.FromTimedelta(min(every, INTERIM) if self._is_voting else every)
@@ -242,13 +268,23 @@ class _Run:
             note_problem(self._scheduler.folder, copy.problem)
 
 
+def _copier_name(scheduler: str, *, has_desk: bool) -> str:
+    """Return the name that ranks the scheduler with this id among the others (rule 4)."""
+    if scheduler == ONCE:
+        return ONCE
+    rank = 2 if has_desk else 1
+    return f"{rank}-{scheduler}"
+
+
 def _as_quorate_error(error: Exception) -> QuorateError:
     return error if isinstance(error, QuorateError) else QuorateError(repr(error))
 
 
 def _shortened(error: QuorateError) -> str:
+    """Return an error's text, cut to MAX_PROBLEM_BYTES without splitting a character."""
     return str(error).encode(errors="replace")[:MAX_PROBLEM_BYTES].decode(errors="ignore")
 
 
 def _offered_keys(nodes: Sequence[NodeStatus]) -> set[tuple[bytes, str]]:
+    """Return the receipt keys that nodes hand out, each with the key it is encrypted to."""
     return {(node.receipt_key, node.backup_recipient) for node in nodes if node.backup_recipient}

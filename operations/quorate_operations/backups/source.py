@@ -29,13 +29,19 @@ def backups_in(source: Source) -> list[StoredBackup]:
     """Return the backups in a folder, the newest first. Raises LocalError."""
     if isinstance(source, Path):
         return find_backups(source)
-    return [each for each in source.listing().backups if source.chosen in {"", each.path.name}]
+    backups = source.listing().backups
+    return [backup for backup in backups if source.chosen in {"", backup.path.name}]
 
 
 def verify(source: Source, backup: StoredBackup) -> bytes | None:
     """Check a backup's checksum. Return its content if that was downloaded. Raises LocalError."""
-    content = None if isinstance(source, Path) else source.download(backup)
-    if not (backup.is_intact() if content is None else backup.matches(content)):
+    if isinstance(source, Path):
+        content = None
+        is_intact = backup.is_intact()
+    else:
+        content = source.download(backup)
+        is_intact = backup.matches(content)
+    if not is_intact:
         raise DamagedError(f"{backup.path} is damaged")
     return content
 
@@ -55,7 +61,11 @@ def open_backup(source: Source, identity: age.Identity | None) -> Archive:
     if isinstance(source, Path) and not source.is_dir():
         if not is_encrypted(source):
             return Archive(read_backup(source))
-        return read_archive(source, _required(identity, source))
+        return read_archive(source, _require_key(identity, source))
+    return _open_newest(source, identity)
+
+
+def _open_newest(source: Source, identity: age.Identity | None) -> Archive:
     stored = backups_in(source)
     if not stored:
         raise LocalError(f"{source} has no scheduled backup; name another folder, or one file")
@@ -65,30 +75,35 @@ def open_backup(source: Source, identity: age.Identity | None) -> Archive:
             f"{stored[-1].path} is dated in the future, so the newest backup is unknown; correct"
             " this machine's clock, or choose a file with `quorate backups list` and name that"
         )
-    own = [each for each in stored if each.cluster == newest.cluster]
-    others = [each for each in stored if each.cluster != newest.cluster]
-    identity = _required(identity, newest.path)
+    same_cluster = [backup for backup in stored if backup.cluster == newest.cluster]
+    others = [backup for backup in stored if backup.cluster != newest.cluster]
+    identity = _require_key(identity, newest.path)
     try:
         archive = read_stored(source, newest, identity)
     except LocalError as error:
-        if isinstance(error, DamagedError) and own[1:]:
-            raise LocalError(f"{error}; name the one before it instead: {own[1].path}") from None
+        if isinstance(error, DamagedError) and len(same_cluster) > 1:
+            previous = same_cluster[1].path
+            raise LocalError(f"{error}; name the one before it instead: {previous}") from None
         if others:
             raise LocalError(f"{error}. {_several_clusters(source, stored)}") from None
         raise
-    if not all(each.is_of(archive.cluster_ids) and each.made <= own[-1].made for each in others):
-        raise LocalError(_several_clusters(source, stored))
+    # Other clusters must be this one's predecessors, and have stopped before its first backup.
+    first_made = same_cluster[-1].made
+    for backup in others:
+        if not backup.is_of(archive.cluster_ids) or backup.made > first_made:
+            raise LocalError(_several_clusters(source, stored))
     return archive
 
 
-def _required(identity: age.Identity | None, file: Path) -> age.Identity:
+def _require_key(identity: age.Identity | None, file: Path) -> age.Identity:
     if identity is None:
         raise LocalError(f"{file} is encrypted; name the cluster's {BACKUP_KEY} with --key")
     return identity
 
 
 def _several_clusters(source: Source, stored: Sequence[StoredBackup]) -> str:
-    newest = {each.cluster: str(each.path) for each in reversed(stored)}
+    """Return the message for a folder whose newest backup may be of the wrong cluster."""
+    newest = {backup.cluster: str(backup.path) for backup in reversed(stored)}
     return (
         f"{source} has backups of several clusters; choose a file with `quorate backups list`, and"
         f" name that. The newest of each, the oldest cluster first: {', '.join(newest.values())}"
@@ -104,11 +119,11 @@ def with_desk(
     files come from another subfolder's newest backup, or from the desk's own archive off-site,
     since not every machine runs a desk. Raises LocalError.
     """
-    found = _nearest_with_desk(archive, source, identity)
+    nearest = _nearest_with_desk(archive, source, identity)
     office = {} if has_desk_folder(archive.files) else office_files(recovery_key, identity)
     if not office:
-        return found
-    files = (found or archive).files
+        return nearest
+    files = (nearest or archive).files
     others = {name: content for name, content in files.items() if not name.startswith(DESK)}
     return replace(archive, files=others | office)
 
@@ -116,20 +131,23 @@ def with_desk(
 def _nearest_with_desk(
     archive: Archive, source: Source, identity: age.Identity | None
 ) -> Archive | None:
+    """Return `archive` if it has the desk's files, or else the newest archive that has them."""
     if has_desk(archive.files):
         return archive
     if identity is None or is_file(source):
         return None
     if isinstance(source, OffSiteFolder):
-        for each in source.listing().desks:
-            if each.is_of(archive.cluster_ids):
-                files = unpack_files(each.path, identity, source.download(each))
+        for desk in source.listing().desks:
+            if desk.is_of(archive.cluster_ids):
+                files = unpack_files(desk.path, identity, source.download(desk))
                 return replace(archive, files=files)
         return None
-    seen = {archive.backup.path.parent}
-    for each in find_backups(source):
-        if each.path.parent not in seen:
-            seen.add(each.path.parent)
-            if has_desk((other := read_archive(each.path, identity)).files):
-                return other
+    tried_folders = {archive.backup.path.parent}
+    for backup in find_backups(source):
+        if backup.path.parent in tried_folders:
+            continue
+        tried_folders.add(backup.path.parent)
+        other = read_archive(backup.path, identity)
+        if has_desk(other.files):
+            return other
     return None

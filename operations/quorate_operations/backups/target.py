@@ -22,7 +22,7 @@ ENVIRONMENT = "QUORATE_BACKUP_OFF_SITE"
 MAX_LENGTH = 16 * KIB
 OWN_REMOTE = "rclone"
 """The scheme of a remote in the operator's own rclone configuration."""
-_OPTIONS = {
+_OPTIONS = {  # the options after the ? that each scheme takes
     "s3": ("region",),
     "s3+http": ("region", "plaintext"),
     "sftp": ("key", "known_hosts"),
@@ -33,7 +33,9 @@ _FORMS = (
     "write s3://KEY:SECRET@HOST/BUCKET, sftp://USER:PASSWORD@HOST/FOLDER,"
     " webdav://USER:PASSWORD@HOST/FOLDER or rclone:REMOTE:FOLDER"
 )
-_SERVER = re.compile(r"@(\w[\w.-]*|\[[0-9A-Fa-f:.]+\])(?::(\d{1,5}))?(?=[/?]|$)", re.ASCII)
+_SERVER = re.compile(
+    r"@(?P<host>\w[\w.-]*|\[[0-9A-Fa-f:.]+\])(?::(?P<port>\d{1,5}))?(?=[/?]|$)", re.ASCII
+)
 _REMOTE = re.compile(r"\w[\w.+@ -]*:.*")
 _MAX_PORT = 65535
 
@@ -78,21 +80,21 @@ class Target:
         [server] = servers
         user, _, password = rest[len("//") : server.start()].partition(":")
         path, _, query = rest[server.end() :].partition("?")
-        pairs = (each.partition("=") for each in query.split("&") if each)
         target = cls(
-            value,
-            scheme,
-            unquote(path).strip("/"),
-            server[1].strip("[]"),
-            int(server[2]) if server[2] else None,
-            unquote(user),
-            unquote(password),
-            {name: unquote(option) for name, _, option in pairs},
+            value=value,
+            scheme=scheme,
+            path=unquote(path).strip("/"),
+            host=server["host"].strip("[]"),
+            port=int(server["port"]) if server["port"] else None,
+            user=unquote(user),
+            password=unquote(password),
+            options=_parse_options(query),
         )
         target._check()
         return target
 
     def _check(self) -> None:
+        """Raise LocalError if a part is missing or unknown, or credentials would travel openly."""
         allowed = _OPTIONS[self.scheme]
         if not self.options.keys() <= set(allowed):
             known = " and ".join(allowed) or "none"
@@ -121,7 +123,7 @@ class Target:
 
     @property
     def kind(self) -> str:
-        """`s3`, `sftp`, `webdav` or OWN_REMOTE."""
+        """The protocol: `s3`, `sftp`, `webdav` or OWN_REMOTE."""
         return self.scheme.partition("+")[0]
 
     @property
@@ -145,9 +147,10 @@ class Target:
                 pem = base64.b64decode(key, validate=True)
         except OSError as error:
             raise _invalid(f"names a key file that cannot be read: {error.strerror}") from None
-        except (ValueError, RuntimeError):
+        except (ValueError, RuntimeError):  # not base64, or an unknown user after the ~
             pem = b""
-        if key and not (b"PRIVATE KEY-----" in pem and pem.isascii()):
+        is_private_key = b"PRIVATE KEY-----" in pem and pem.isascii()
+        if key and not is_private_key:
             raise _invalid("needs a private key after key=: its full path, or the file in base64")
         return pem.decode()
 
@@ -161,14 +164,16 @@ class Target:
         options = dict(self.options)
         if key := self.private_key():
             options["key"] = base64.b64encode(key.encode()).decode()
-        login = ":".join(quote(each, safe="") for each in (self.user, self.password) if each)
+        login = ":".join(quote(part, safe="") for part in (self.user, self.password) if part)
         query = "&".join(f"{name}={quote(option)}" for name, option in options.items())
         url = f"{self.scheme}://{login}@{self.address}/{quote(self.path)}"
         return f"{url}?{query}" if query else url
 
     def redact(self, text: str) -> str:
         """Return another program's message without the credentials."""
-        secrets = (self.password, self.options.get("key"), self.user if self.kind == "s3" else "")
+        secrets = [self.password, self.options.get("key")]
+        if self.kind == "s3":
+            secrets.append(self.user)  # the access key's id
         for secret in filter(None, secrets):
             text = text.replace(secret, "***").replace(quote(secret, safe=""), "***")
         return text
@@ -177,6 +182,15 @@ class Target:
 def is_target(text: str) -> bool:
     """Return whether an argument is meant as a target, and not as a path."""
     return re.match(rf"[\w+]+://|{OWN_REMOTE}:", text) is not None
+
+
+def _parse_options(query: str) -> dict[str, str]:
+    options = {}
+    for pair in query.split("&"):
+        if pair:
+            name, _, value = pair.partition("=")
+            options[name] = unquote(value)
+    return options
 
 
 def _invalid(problem: str) -> LocalError:
