@@ -110,8 +110,10 @@ def has_initial_state(directory: Path, name: str) -> bool:
 
 
 def _marker_fields(directory: Path, name: str) -> Container[str]:
+    """Return the names of the fields in a node's bootstrap marker, or none if it has no marker."""
     try:
-        return set(parse_json(read_bytes(directory / "nodes" / name / "data" / BOOTSTRAP_MARKER)))
+        marker = directory / NODES / name / DATA / BOOTSTRAP_MARKER
+        return set(parse_json(read_bytes(marker)))
     except (OSError, ValueError, TypeError):  # the node reports a damaged marker itself
         return ()
 
@@ -123,31 +125,34 @@ def remote_hosts(directory: Path, profile: Profile) -> dict[str, str]:
     moment.
     """
     hosts = {node.name: parse_address(node.client)[0] for node in profile.nodes}
-    if len(set(hosts.values())) == 1 and not any(directory.glob(f"nodes/*/{UNIT}")):
+    distinct_hosts = set(hosts.values())
+    # Only nodes that were planned for machines of their own have a systemd unit.
+    if len(distinct_hosts) == 1 and not any(directory.glob(f"nodes/*/{UNIT}")):
         return {}
-    here = {host: _is_local(host) for host in set(hosts.values())}
-    return {name: host for name, host in hosts.items() if not here[host]}
+    local_hosts = {host for host in distinct_hosts if _is_local(host)}
+    return {name: host for name, host in hosts.items() if host not in local_hosts}
 
 
 def _is_local(host: str) -> bool:
     """Return whether `host` resolves to an address of this machine."""
     try:
-        found = socket.getaddrinfo(host, 0, type=socket.SOCK_STREAM)
+        resolved = socket.getaddrinfo(host, 0, type=socket.SOCK_STREAM)
     except OSError:  # the name does not resolve
         return False
-    return any(_can_listen(family, where) for family, _, _, _, where in found)
+    return any(_can_listen(family, address) for family, _, _, _, address in resolved)
 
 
-def _can_listen(family: socket.AddressFamily, where: tuple[object, ...]) -> bool:
+def _can_listen(family: socket.AddressFamily, address: tuple[object, ...]) -> bool:
     try:
         with socket.socket(family, socket.SOCK_STREAM) as probe:
-            probe.bind(where)
+            probe.bind(address)
     except OSError:
         return False
     return True
 
 
 _SECRET_LINE = re.compile(rf"[0-9A-Fa-f]{{{2 * SECRET_BYTES}}}( \S+ \S+)?", re.ASCII)
+"""A line of the secret file: a secret in hexadecimal, and optionally two timestamps."""
 
 
 def read_secrets(folder: Path) -> list[bytes]:

@@ -32,7 +32,9 @@ def parse_ip(host: str) -> ipaddress.IPv4Address | ipaddress.IPv6Address | None:
         address = ipaddress.ip_address(host)
     except ValueError:
         return None
-    return address.ipv4_mapped or address if isinstance(address, ipaddress.IPv6Address) else address
+    if isinstance(address, ipaddress.IPv6Address) and address.ipv4_mapped is not None:
+        return address.ipv4_mapped
+    return address
 
 
 def canonical_hosts(host: str) -> tuple[str, ...]:
@@ -70,8 +72,8 @@ def validate_host(host: str) -> str:
             raise LocalError(f"{host} is not an address that clients can connect to")
         return str(address)
     labels = host.removesuffix(".").split(".")
-    named = len(host) <= _MAX_HOST_LENGTH and all(_LABEL.fullmatch(label) for label in labels)
-    if not named or _NUMBER.fullmatch(labels[-1]):  # "127.0.0.256" is invalid (RFC 1123, 2.1)
+    is_dns_name = len(host) <= _MAX_HOST_LENGTH and all(_LABEL.fullmatch(label) for label in labels)
+    if not is_dns_name or _NUMBER.fullmatch(labels[-1]):  # "127.0.0.256" is invalid (RFC 1123, 2.1)
         raise LocalError(f"{host!r} is neither an IP address nor a DNS name")
     return host.removesuffix(".")
 

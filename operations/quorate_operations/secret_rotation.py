@@ -56,17 +56,24 @@ def rotate_secret(
     inventory.check_not_stale(directory, inventory.stale_secret, inventory.stale_members, also=also)
     begins += dt.timedelta(seconds=int(time.monotonic() - started))
     begins = begins.astimezone(dt.UTC).replace(microsecond=0)
-    old_end = begins + MAX_CLOCK_SKEW + (dt.timedelta() if stolen else TOKEN_LIFETIME)
+    old_end = begins + MAX_CLOCK_SKEW
+    if not stolen:
+        old_end += TOKEN_LIFETIME
+
     profile = Profile.load(directory)
     folders = {node.name: directory / "nodes" / node.name for node in profile.nodes}
-    here = [folder for folder in folders.values() if folder.is_dir()]
+    local_folders = [folder for folder in folders.values() if folder.is_dir()]
     remote = {} if also else remote_hosts(directory, profile)  # with `also`, the caller knows
     elsewhere = tuple(name for name in folders if name in remote or not folders[name].is_dir())
-    files = tuple(folder / SECRET for folder in (*here, *also))
+    files = tuple(folder / SECRET for folder in (*local_folders, *also))
     if not files:
         raise LocalError(f"{directory}: no node's folder is here; run this command where one is")
-    known = dict.fromkeys(line for file in files for line in read_secret_lines(file))
-    new = f"{secrets.token_hex(SECRET_BYTES)} {begins.isoformat()} {old_end.isoformat()}"
-    content = "".join(f"{line}\n" for line in [*known, new][-MAX_SECRETS:]).encode()
+
+    known_lines: list[str] = []
+    for file in files:  # rule 3
+        known_lines += read_secret_lines(file)
+    new_line = f"{secrets.token_hex(SECRET_BYTES)} {begins.isoformat()} {old_end.isoformat()}"
+    lines = [*dict.fromkeys(known_lines), new_line]
+    content = "".join(f"{line}\n" for line in lines[-MAX_SECRETS:]).encode()
     replace_files([NewContent(file, content, secret=True) for file in files])
     return SecretRotation(begins, old_end, files, elsewhere)

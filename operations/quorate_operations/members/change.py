@@ -1,5 +1,7 @@
 """Adding, removing, moving and replacing members from the cluster's folder.
 
+A member is a node of the cluster here, and not a person.
+
 Rule 1: every check that can refuse a change runs before anything is changed.
 Rule 2: the cluster decides first. Then the node's folder and the client profile are updated.
 
@@ -56,13 +58,11 @@ from quorate_record.formats.definition import Definition
 
 def member_settings(member: Member) -> Mapping[str, str]:
     """Return a member's `[[members]]` entry for `node.toml`."""
-    officer = {"officer": member.officer_endpoint} if member.officer_endpoint else {}
-    return {
-        "name": member.name,
-        "client": member.client_endpoint,
-        **officer,
-        "peer": member.peer_endpoint,
-    }
+    entry = {"name": member.name, "client": member.client_endpoint}
+    if member.officer_endpoint:
+        entry["officer"] = member.officer_endpoint
+    entry["peer"] = member.peer_endpoint
+    return entry
 
 
 def update_profile(directory: Path, members: Sequence[Member], *, moved: str = "") -> None:
@@ -74,11 +74,11 @@ def update_profile(directory: Path, members: Sequence[Member], *, moved: str = "
     file = directory / PROFILE
     profile = read_toml(file)
     known = {node["name"]: node for node in profile["nodes"] if node["name"] != moved}
-    listed = [member_settings(member) for member in members]
-    nodes = [
-        known.get(each["name"], {kind: at for kind, at in each.items() if kind != "peer"})
-        for each in listed
-    ]
+    nodes = []
+    for member in members:
+        reported = dict(member_settings(member))
+        del reported["peer"]  # clients have no use for it
+        nodes.append(known.get(member.name, reported))
     if nodes != profile["nodes"]:
         replace_files([NewContent(file, to_toml({**profile, "nodes": nodes}))])
 
@@ -92,10 +92,10 @@ def update_moved_node(
     """
     issue_node(directory, node.name, node.hosts, dt.datetime.now(dt.UTC))
     listen = dict(cast(Mapping[str, str], settings["listen"]))
-    listen |= {kind: at for kind, at in node.listening.items() if kind != METRICS}
-    new = {**settings, "listen": listen, "members": list(map(member_settings, members))}
+    listen |= {kind: address for kind, address in node.listening.items() if kind != METRICS}
+    updated = {**settings, "listen": listen, "members": list(map(member_settings, members))}
     folder = directory / "nodes" / node.name
-    replace_files([NewContent(folder / SETTINGS, to_toml(new))])
+    replace_files([NewContent(folder / SETTINGS, to_toml(updated))])
     return tuple(folder / file for file in ("node.key", NODE_CERTIFICATE, SETTINGS))
 
 
@@ -116,51 +116,56 @@ def signing_nodes(
 
 def check_removable(name: str, elections: Sequence[Definition], client: Client) -> None:
     """Raise LocalError if removing a member leaves an election with too few signing nodes."""
-    affected = [each for each in elections if any(node.name == name for node in each.nodes)]
+    affected = [election for election in elections if _is_signer(name, election)]
     if not affected:
         return
     status = client.cluster_status()
     keys = {node.name: node.receipt_key for node in status.nodes}
-    for each in affected:
-        signing = {node.name for node in each.nodes if keys.get(node.name) == node.key}
+    for election in affected:
+        signing = {node.name for node in election.nodes if keys.get(node.name) == node.key}
         may_sign = name in signing or not keys.get(name)  # a node that is down may return
-        if may_sign and len(signing - {name}) < each.majority:
+        if may_sign and len(signing - {name}) < election.majority:
             raise LocalError(
-                f"without {name}, {each.title!r} could not be finished: it is sealed, and needs"
-                f" {each.majority} of {_names(each)} with their receipt keys. Wait until it is"
-                " final or annulled; to remove the member anyway: --force sealed-election"
+                f"without {name}, {election.title!r} could not be finished: it is sealed, and needs"
+                f" {election.majority} of {_signer_names(election)} with their receipt keys. Wait"
+                " until it is final or annulled; to remove the member anyway: --force"
+                " sealed-election"
             )
 
 
-def needs(elections: Sequence[Definition], members: Sequence[str]) -> Iterator[str]:
+def signer_warnings(elections: Sequence[Definition], members: Sequence[str]) -> Iterator[str]:
     """Yield a warning for each election whose signing nodes differ from the members."""
-    for each in elections:
-        named = [node.name for node in each.nodes]
+    for election in elections:
+        named = [node.name for node in election.nodes]
         if set(named) != set(members):
-            left = ", ".join(name for name in named if name in members) or "none"
+            remaining = ", ".join(name for name in named if name in members) or "none"
             yield (
-                f"but {each.title!r} is sealed: until it is final it needs {each.majority} of the"
-                f" nodes that it names, of which these are members: {left}"
+                f"but {election.title!r} is sealed: until it is final it needs {election.majority}"
+                f" of the nodes that it names, of which these are members: {remaining}"
             )
 
 
 def receipt_key_warnings(name: str, elections: Sequence[Definition]) -> Iterator[str]:
     """Yield a warning for each election that needs the receipt key of a replaced member."""
-    for each in elections:
-        if any(node.name == name for node in each.nodes):
+    for election in elections:
+        if _is_signer(name, election):
             yield (
-                f"but {each.title!r} is sealed, and needs {each.majority} of {_names(each)} with"
-                " their receipt keys: repeat this with --backups, or run `quorate node"
-                " import-receipt-key` before the node starts"
+                f"but {election.title!r} is sealed, and needs {election.majority} of"
+                f" {_signer_names(election)} with their receipt keys: repeat this with --backups,"
+                " or run `quorate node import-receipt-key` before the node starts"
             )
 
 
-def _names(election: Definition) -> str:
+def _is_signer(name: str, election: Definition) -> bool:
+    return any(node.name == name for node in election.nodes)
+
+
+def _signer_names(election: Definition) -> str:
     return ", ".join(node.name for node in election.nodes)
 
 
 _WORDS = ("none", "one", "two", "three", "four", "five", "six", "seven")
-_NEXT = {2: "third", 4: "fifth", 6: "seventh", 8: "ninth"}  # else 11th, 13th, 15th
+_ORDINALS = {3: "third", 5: "fifth", 7: "seventh", 9: "ninth"}  # then 11th, 13th, 15th
 
 
 @dataclass(frozen=True, slots=True)
@@ -177,11 +182,19 @@ class FaultTolerance:
 def fault_tolerance(members: Sequence[Member]) -> FaultTolerance:
     """Return the fault tolerance of a cluster with these members, which may include learners."""
     count = len(members)
-    most = (count - 1) // 2
+    once_complete = _tolerated_failures(count)
     voters = [member for member in members if not member.learner]
-    now = sum(member.counts for member in voters) - (len(voters) // 2 + 1)
-    words = f"{count} member{'s' if count > 1 else ''}: {in_words(most)} may fail{_advice(count)}"
-    return FaultTolerance(count, most, now, words)
+    majority = len(voters) // 2 + 1
+    available = len([member for member in voters if member.counts])
+    noun = "members" if count > 1 else "member"
+    summary = f"{count} {noun}: {in_words(once_complete)} may fail{_advice(count)}"
+    return FaultTolerance(
+        members=count, once_complete=once_complete, now=available - majority, summary=summary
+    )
+
+
+def _tolerated_failures(count: int) -> int:
+    return (count - 1) // 2
 
 
 def in_words(count: int) -> str:
@@ -193,10 +206,12 @@ def _advice(count: int) -> str:
     """Return advice on a better number of members, or ""."""
     if count == 1:
         return "; add two"
-    if count % 2:
+    if count % 2 == 1:
         return ""
-    more = f"; add a {_NEXT.get(count, f'{count + 1}th')}"
-    return more if not (count - 1) // 2 else f"{more} or remove one"
+    ordinal = _ORDINALS.get(count + 1, f"{count + 1}th")
+    if _tolerated_failures(count) == 0:
+        return f"; add a {ordinal}"
+    return f"; add a {ordinal} or remove one"
 
 
 @dataclass(frozen=True, slots=True)
@@ -245,16 +260,15 @@ class Membership:
         the next free ports if all nodes share one host. `receipt_key` (PEM) goes into a replaced
         member's new folder.
         """
-        if inventory.can_sign(self._directory):
-            secret = () if purpose == "move" else (inventory.stale_secret,)
-            inventory.check_not_stale(self._directory, inventory.stale_trust, *secret)
+        self._check_not_stale(purpose)
         before = self._client.list_members()
         known = _find(before, name)
         if known is None and purpose != "add":
-            return _unknown(PutMemberOutcome.MEMBER_NOT_FOUND, before, name)
+            return _not_found(PutMemberOutcome.MEMBER_NOT_FOUND, before, name)
         unlisted = all(node.name != name for node in self._profile.nodes)
         if purpose == "add" and known is not None and unlisted and not _never_joined(known):
             return self._adopt_member(before, known, address)
+
         # An interrupted `add` may have left the folder of a removed member of that name.
         recreate = known is None or purpose == "replace" or (purpose == "add" and unlisted)
         node = self._plan_node(before, name, address, recreate=recreate)
@@ -263,6 +277,7 @@ class Membership:
         if recreate and name not in _reachable(before):  # else the cluster refuses it
             _check_unused(self._directory / "nodes" / name)
         sealed = self._unfinished_elections(before) if recreate else []
+
         answer = self._client.put_member(
             name,
             purpose,
@@ -273,17 +288,14 @@ class Membership:
         )
         if answer.outcome not in (PutMemberOutcome.PUT, PutMemberOutcome.UNCHANGED):
             return MembershipChange(answer.outcome, reason=answer.reason)
-        if purpose != "move":
-            done = self._create_node(answer, name, recreate=recreate, receipt_key=receipt_key)
-            if purpose == "replace":
-                lacking = () if receipt_key else receipt_key_warnings(name, sealed)
-                return replace(done, needs=tuple(lacking))
-            return _with_sealed_warnings(done, sealed)
-        files: tuple[Path, ...] = ()
-        if settings is not None:
-            files = update_moved_node(self._directory, node, settings, answer.members)
-        update_profile(self._directory, answer.members, moved=name)
-        return MembershipChange(answer.outcome, answer.members, files=files)
+        if purpose == "move":
+            return self._finish_move(answer, node, settings)
+        change = self._create_node(answer, name, recreate=recreate, receipt_key=receipt_key)
+        if purpose != "replace":
+            return _with_signer_warnings(change, sealed)
+        if receipt_key:
+            return change
+        return replace(change, needs=tuple(receipt_key_warnings(name, sealed)))
 
     def remove(
         self, name: str, *, even_without_majority: bool = False, even_if_needed: bool = False
@@ -296,8 +308,8 @@ class Membership:
         if _find(before, name) is None:
             listed = {node.name for node in self._profile.nodes}
             if name not in listed and not (self._directory / "nodes" / name).is_dir():
-                return _unknown(RemoveMemberOutcome.MEMBER_NOT_FOUND, before, name)
-            update_profile(self._directory, before)
+                return _not_found(RemoveMemberOutcome.MEMBER_NOT_FOUND, before, name)
+            update_profile(self._directory, before)  # completes an earlier removal
             return MembershipChange(RemoveMemberOutcome.REMOVED, before)
         check_writable(self._directory)
         sealed = self._unfinished_elections(before)
@@ -312,7 +324,26 @@ class Membership:
         if outcome != RemoveMemberOutcome.REMOVED:
             return MembershipChange(outcome, reason=answer.reason)
         update_profile(self._directory, members)
-        return _with_sealed_warnings(MembershipChange(outcome, members), sealed)
+        return _with_signer_warnings(MembershipChange(outcome, members), sealed)
+
+    def _check_not_stale(self, purpose: Purpose) -> None:
+        """Raise LocalError if the folder would give a node outdated credentials."""
+        if not inventory.can_sign(self._directory):
+            return
+        checks = [inventory.stale_trust]
+        if purpose != "move":  # a moved node keeps the secret that it has
+            checks.append(inventory.stale_secret)
+        inventory.check_not_stale(self._directory, *checks)
+
+    def _finish_move(
+        self, answer: PutMember, node: NodePlan, settings: Mapping[str, object] | None
+    ) -> MembershipChange:
+        """Update the profile, and the moved node's folder if its `settings` are here."""
+        files: tuple[Path, ...] = ()
+        if settings is not None:
+            files = update_moved_node(self._directory, node, settings, answer.members)
+        update_profile(self._directory, answer.members, moved=node.name)
+        return MembershipChange(answer.outcome, answer.members, files=files)
 
     def _adopt_member(
         self, members: Sequence[Member], known: Member, address: str | None
@@ -332,9 +363,12 @@ class Membership:
 
     def _check_writable(self, name: str, *, recreate: bool) -> None:
         """Raise LocalError if a folder that the change will write to is not writable."""
-        for below in ("", f"nodes/{name}", *(("nodes", "archives", FORMER) if recreate else ())):
-            if (self._directory / below).exists():
-                check_writable(self._directory / below)
+        subfolders = ["", f"nodes/{name}"]
+        if recreate:
+            subfolders += ["nodes", "archives", FORMER]
+        for subfolder in subfolders:
+            if (self._directory / subfolder).exists():
+                check_writable(self._directory / subfolder)
 
     def _plan_node(
         self, members: Sequence[Member], name: str, address: str | None, *, recreate: bool
@@ -360,9 +394,10 @@ class Membership:
     def _create_node(
         self, answer: PutMember, name: str, *, recreate: bool, receipt_key: bytes | None
     ) -> MembershipChange:
+        """Write the folder of a node that the cluster has admitted, and update the profile."""
         member = next(member for member in answer.members if member.name == name)
         members = list(map(member_settings, answer.members))
-        joiner = add_node(
+        new_node = add_node(
             self._directory,
             name,
             _format_address(member),
@@ -371,9 +406,9 @@ class Membership:
             receipt_key=receipt_key,
         )
         update_profile(self._directory, answer.members, moved=name)
-        if joiner.archive is not None:
-            return MembershipChange(answer.outcome, answer.members, files=(joiner.archive,))
-        settings = joiner.folder / "node.toml"
+        if new_node.archive is not None:
+            return MembershipChange(answer.outcome, answer.members, files=(new_node.archive,))
+        settings = new_node.folder / "node.toml"
         up_runs = lock_holder(self._directory / LOCK_FILE) is not None
         return MembershipChange(answer.outcome, answer.members, settings=settings, up_runs=up_runs)
 
@@ -382,8 +417,11 @@ def _never_joined(member: Member) -> bool:
     return member.learner and not member.reachable
 
 
-def _with_sealed_warnings(done: MembershipChange, sealed: Sequence[Definition]) -> MembershipChange:
-    return replace(done, needs=tuple(needs(sealed, [member.name for member in done.members])))
+def _with_signer_warnings(
+    change: MembershipChange, sealed: Sequence[Definition]
+) -> MembershipChange:
+    names = [member.name for member in change.members]
+    return replace(change, needs=tuple(signer_warnings(sealed, names)))
 
 
 def _check_unused(folder: Path) -> None:
@@ -409,7 +447,7 @@ def _format_address(member: Member) -> str:
     return f"{member.client_endpoint}{officer},peer={member.peer_endpoint}"
 
 
-def _unknown(
+def _not_found(
     outcome: PutMemberOutcome | RemoveMemberOutcome, members: Sequence[Member], name: str
 ) -> MembershipChange:
     names = ", ".join(member.name for member in members)

@@ -56,13 +56,20 @@ from quorate_operations.provision.layout import (
     with_archives,
 )
 from quorate_operations.provision.plan import (
+    METRICS_PORT_OFFSET,
+    OFFICER_PORT_OFFSET,
     PEER_HOSTS,
+    PEER_PORT_OFFSET,
     NodePlan,
     Plan,
     Ports,
     check_compatible,
     plan_machine,
 )
+
+MAX_MEMBERS = 15
+MemberEntries = Sequence[Mapping[str, Any]]
+"""The `[[members]]` of `node.toml`: name, client, peer and, except in lab mode, officer."""
 
 # A node's identity and paths. `voters_create` applies only to the initial members.
 _NOT_INHERITED = {
@@ -90,23 +97,24 @@ def inherited_settings(directory: Path, name: str, members: Sequence[str]) -> di
 
     Raises LocalError.
     """
-    here = [each for each in members if (directory / NODES / each / SETTINGS).exists()]
-    theirs = [local_settings(directory, each) or {} for each in here if each != name]
-    own: dict[str, Any] = {}
-    with suppress(LocalError):  # damaged settings may be the reason for the replacement
-        own = (local_settings(directory, name) if name in here else None) or {}
-    taken = {
-        key: it for key, it in (_common_values(theirs) | own).items() if key not in _NOT_INHERITED
-    }
-    if any(each.get("course_login") is False for each in theirs):
-        taken["course_login"] = False
-    return taken
+    local_nodes = [node for node in members if (directory / NODES / node / SETTINGS).exists()]
+    others = [local_settings(directory, node) or {} for node in local_nodes if node != name]
+    settings = _common_values(others)
+    if name in local_nodes:
+        with suppress(LocalError):  # damaged settings may be the reason for the replacement
+            settings |= local_settings(directory, name) or {}
+    inherited = {key: value for key, value in settings.items() if key not in _NOT_INHERITED}
+    if any(other.get("course_login") is False for other in others):
+        inherited["course_login"] = False
+    return inherited
 
 
 def _common_values(tables: Sequence[Any]) -> dict[str, Any]:
     """Return the entries on which all tables agree, recursively."""
+    if not tables:
+        return {}
     common: dict[str, Any] = {}
-    for key in tables[0] if tables else ():
+    for key in tables[0]:
         values = [table.get(key) for table in tables]
         if all(isinstance(value, dict) for value in values):
             common[key] = _common_values(values)
@@ -118,14 +126,9 @@ def _common_values(tables: Sequence[Any]) -> dict[str, Any]:
 def metrics_address(directory: Path, name: str) -> tuple[str, int] | None:
     """Return the metrics address in a node's local settings, or None."""
     with suppress(LocalError, LookupError, TypeError, ValueError, AttributeError):
-        return parse_address((local_settings(directory, name) or {})["listen"]["metrics"])
+        settings = local_settings(directory, name) or {}
+        return parse_address(settings["listen"]["metrics"])
     return None
-
-
-METRICS_PORT_OFFSET = 300  # as in `plan_cluster`
-MAX_MEMBERS = 15
-MemberEntries = Sequence[Mapping[str, Any]]
-"""The `[[members]]` of `node.toml`: name, client, peer and, except in lab mode, officer."""
 
 
 def known_nodes(
@@ -136,26 +139,35 @@ def known_nodes(
     Raises LocalError if no folder has some node's peer address.
     """
     if members is not None:
-        return tuple(_node_plan(directory, each) for each in members)
-    peers: dict[str, str] = {}
-    for settings in sorted(directory.glob("nodes/*/node.toml")):
-        try:
-            listed = read_node_settings(settings.parent)["members"]
-            peers |= {str(each["name"]): str(each["peer"]) for each in listed}
-        except (KeyError, TypeError):
-            raise invalid_settings(settings.parent) from None
+        return tuple(_node_plan(directory, entry) for entry in members)
+    peers = _peer_addresses(directory)
     if unknown := [node.name for node in profile.nodes if node.name not in peers]:
         raise LocalError(
             f"{directory}/nodes does not have the peer address of {unknown[0]}: copy the folder of"
             " a running node there, or its node.toml"
         )
-    return tuple(
-        _node_plan(
-            directory,
-            {"name": n.name, "client": n.client, "officer": n.officer, "peer": peers[n.name]},
-        )
-        for n in profile.nodes
-    )
+    entries = [
+        {
+            "name": node.name,
+            "client": node.client,
+            "officer": node.officer,
+            "peer": peers[node.name],
+        }
+        for node in profile.nodes
+    ]
+    return tuple(_node_plan(directory, entry) for entry in entries)
+
+
+def _peer_addresses(directory: Path) -> dict[str, str]:
+    """Return the peer addresses that the local nodes' settings list, by node name."""
+    peers: dict[str, str] = {}
+    for file in sorted(directory.glob("nodes/*/node.toml")):
+        try:
+            for entry in read_node_settings(file.parent)["members"]:
+                peers[str(entry["name"])] = str(entry["peer"])
+        except (KeyError, TypeError):
+            raise invalid_settings(file.parent) from None
+    return peers
 
 
 def plan_new_node(
@@ -176,51 +188,69 @@ def plan_new_node(
     if address is None:
         node = _plan_on_shared_host(others, name)
     else:
-        first = former or others[0]
-        officer = None if first.officer_port == first.client_port + 100 else first.officer_port
-        peer = None if first.peer_port == first.client_port + 200 else first.peer_port
-        node = plan_machine(f"{name}={address}", Ports(first.client_port, officer, peer), lab=lab)
-        node = replace(
-            node,
-            own_machine=not is_loopback(node.host)
-            if not others
-            else not all_on_host(others, node.host),
-            peer_host=node.peer_host or _free_peer_host(others, node.host),
-        )
-        if former is not None and former.metrics_port and is_same_host(former.host, node.host):
-            node = replace(node, metrics_host=former.metrics_host, metrics_port=former.metrics_port)
+        node = _plan_at_address(others, f"{name}={address}", former, lab=lab)
     check_compatible([*others, node])
-    node = _avoid_metrics_ports(
-        node, [each for each in others if is_same_host(each.host, node.host)]
-    )
-    Plan((*(replace(each, metrics_port=None) for each in others), node), lab=lab)  # checks ports
+    neighbours = [other for other in others if is_same_host(other.host, node.host)]
+    node = _avoid_metrics_ports(node, neighbours)
+    # `Plan` raises if two ports collide. The others' metrics ports were dealt with above.
+    without_metrics = [replace(other, metrics_port=None) for other in others]
+    Plan((*without_metrics, node), lab=lab)
     return node
 
 
+def _plan_at_address(
+    others: Sequence[NodePlan], option: str, former: NodePlan | None, *, lab: bool
+) -> NodePlan:
+    """Plan the node that `option` describes in the form of `quorate init --node`."""
+    node = plan_machine(option, _ports_like(former or others[0]), lab=lab)
+    shares_machine = all_on_host(others, node.host) if others else is_loopback(node.host)
+    node = replace(
+        node,
+        own_machine=not shares_machine,
+        peer_host=node.peer_host or _free_peer_host(others, node.host),
+    )
+    if former is not None and former.metrics_port and is_same_host(former.host, node.host):
+        node = replace(node, metrics_host=former.metrics_host, metrics_port=former.metrics_port)
+    return node
+
+
+def _ports_like(node: NodePlan) -> Ports:
+    """Return a node's ports as defaults. Those at the usual offsets follow a new client port."""
+    has_usual_officer_port = node.officer_port == node.client_port + OFFICER_PORT_OFFSET
+    has_usual_peer_port = node.peer_port == node.client_port + PEER_PORT_OFFSET
+    return Ports(
+        client=node.client_port,
+        officer=None if has_usual_officer_port else node.officer_port,
+        peer=None if has_usual_peer_port else node.peer_port,
+    )
+
+
 def _avoid_metrics_ports(node: NodePlan, neighbours: Sequence[NodePlan]) -> NodePlan:
-    """Move a node's metrics port off those of its neighbours.
+    """Move a node's metrics port off those of its neighbours on the same host.
 
     Raises LocalError if another of its ports collides with one of those. Collisions among the
     neighbours themselves are not checked.
     """
-    for each in neighbours:
-        if (port := each.metrics_port) in (
-            node.client_port,
-            node.officer_port,
-            node.peer_port,
-        ) and port:
+    for neighbour in neighbours:
+        port = neighbour.metrics_port
+        if port and port in (node.client_port, node.officer_port, node.peer_port):
             raise LocalError(
-                f"port {port} is the metrics port of {each.name}: give {node.name} another"
+                f"port {port} is the metrics port of {neighbour.name}: give {node.name} another"
             )
-    taken = {
-        each.metrics_port
-        for each in neighbours
-        if is_same_host(each.metrics_host, node.metrics_host)
-        or not (is_loopback(each.metrics_host) and is_loopback(node.metrics_host))
-    }
     if node.metrics_port is None:
         return node
-    return replace(node, metrics_port=next(p for p in count(node.metrics_port) if p not in taken))
+    taken = {
+        neighbour.metrics_port
+        for neighbour in neighbours
+        if _may_collide(neighbour.metrics_host, node.metrics_host)
+    }
+    free_port = next(port for port in count(node.metrics_port) if port not in taken)
+    return replace(node, metrics_port=free_port)
+
+
+def _may_collide(host: str, other: str) -> bool:
+    """Return whether listeners on one machine may collide: unless on two loopback addresses."""
+    return is_same_host(host, other) or not (is_loopback(host) and is_loopback(other))
 
 
 def all_on_host(nodes: Sequence[NodePlan], host: str) -> bool:
@@ -229,6 +259,7 @@ def all_on_host(nodes: Sequence[NodePlan], host: str) -> bool:
 
 
 def _plan_on_shared_host(others: Sequence[NodePlan], name: str) -> NodePlan:
+    """Plan a node on the host of all `others`, with the next free port of each kind."""
     host = others[0].host
     if not all_on_host(others, host):
         raise LocalError(f"{name} needs an address: the nodes are on machines of their own")
@@ -237,38 +268,40 @@ def _plan_on_shared_host(others: Sequence[NodePlan], name: str) -> NodePlan:
     peers = [node.peer_port for node in others]
     taken = {*clients, *officers, *peers, *(node.metrics_port for node in others)}
 
-    def next_port(ports: Sequence[int]) -> int:
-        port = next(port for port in count(max(ports) + 1) if port not in taken)
+    def take_port(lowest: int) -> int:
+        port = next(port for port in count(lowest) if port not in taken)
         taken.add(port)
         return port
 
-    client_port = next_port(clients)
+    client_port = take_port(max(clients) + 1)
     return NodePlan(
         name=name,
         host=host,
         client_port=client_port,
-        officer_port=next_port(officers) if officers else None,
-        peer_port=next_port(peers),
+        officer_port=take_port(max(officers) + 1) if officers else None,
+        peer_port=take_port(max(peers) + 1),
         peer_host=_free_peer_host(others, host),
-        metrics_port=next_port([client_port + METRICS_PORT_OFFSET - 1]),
+        metrics_port=take_port(client_port + METRICS_PORT_OFFSET),
     )
 
 
 def _free_peer_host(others: Sequence[NodePlan], host: str) -> str | None:
     """Return an unused loopback peer address, if the nodes have such; see `plan_cluster`."""
     taken = {node.peer_host for node in others}
-    inner = [PEER_HOSTS.format(number) for number in range(1, MAX_MEMBERS + 1)]
-    if not is_same_host(host, LOOPBACK) or taken.isdisjoint(inner):
+    peer_hosts = [PEER_HOSTS.format(number) for number in range(1, MAX_MEMBERS + 1)]
+    if not is_same_host(host, LOOPBACK) or taken.isdisjoint(peer_hosts):
         return None
-    return next(each for each in inner if each not in taken)
+    return next(peer_host for peer_host in peer_hosts if peer_host not in taken)
 
 
 def _node_plan(directory: Path, member: Mapping[str, Any]) -> NodePlan:
     """Convert a member entry. The metrics address comes from the node's own settings."""
     metrics_host, metrics_port = metrics_address(directory, member["name"]) or (LOOPBACK, None)
     host, client_port = parse_address(member["client"])
-    officer = member.get("officer")
-    officer_host, officer_port = (None, None) if not officer else parse_address(officer)
+    officer_host: str | None = None
+    officer_port: int | None = None
+    if member.get("officer"):
+        officer_host, officer_port = parse_address(member["officer"])
     peer_host, peer_port = parse_address(member["peer"])
     return NodePlan(
         name=member["name"],
@@ -326,7 +359,7 @@ def add_node(  # noqa: PLR0913 - all about one node
     known = known_nodes(directory, profile, members)
     others = [node for node in known if node.name != name]
     if folder.is_dir() and not recreate:
-        addresses = _addresses(folder, name)
+        addresses = _own_entry(folder, name)
         if address is not None:
             asked = member_entry(plan_new_node(others, name, address, lab=profile.lab))
             if asked != addresses:
@@ -337,19 +370,20 @@ def add_node(  # noqa: PLR0913 - all about one node
         former = next((node for node in known if listed and node.name == name), None)
         node = plan_new_node(others, name, address, lab=profile.lab, former=former)
         addresses = member_entry(node)
-        _write(directory, name, generate_files(directory, profile, node, others, receipt_key))
+        files = generate_files(directory, profile, node, others, receipt_key)
+        _write_node(directory, name, files)
     if not listed:
         _add_to_profile(directory, addresses)
     archive = directory / archive_path(name)
-    return NewNode(addresses, folder, archive if archive.exists() else None, not listed)
+    return NewNode(addresses, folder, archive if archive.exists() else None, made=not listed)
 
 
-def _addresses(folder: Path, name: str) -> dict[str, object]:
+def _own_entry(folder: Path, name: str) -> dict[str, object]:
     """Return an existing node's own `[[members]]` entry."""
     settings = read_node_settings(folder)
-    for each in settings["members"]:
-        if each["name"] == name:
-            return dict(each)
+    for entry in settings["members"]:
+        if entry["name"] == name:
+            return dict(entry)
     raise LocalError(f"{folder}/node.toml does not list {name}: check that it is this node's file")
 
 
@@ -364,7 +398,7 @@ def generate_files(
     now = dt.datetime.now(dt.UTC)
     store = CertificateStore.of(directory)
     ca_keys = load_signing_keys(store, now)
-    secret = _newest(directory, profile, SECRET)
+    secret = _newest_copy(directory, profile, SECRET)
     revoked = merged_crls(directory)
     if secret is None:
         raise LocalError(
@@ -377,14 +411,16 @@ def generate_files(
         lab=profile.lab,
         secret=secret,
         ca=read_file(directory / "ca.pem"),
-        extra=inherited_settings(directory, node.name, [each.name for each in profile.nodes]),
+        extra=inherited_settings(directory, node.name, [member.name for member in profile.nodes]),
         backup_recipient=read_file(recipient) if recipient.exists() else None,
     )
-    former = store.node(node.name)  # keep hosts that were added to its certificate
-    hosts = dict.fromkeys([*node.hosts, *(() if former is None else former.hosts)])
+    hosts = dict.fromkeys(node.hosts)
+    former = store.node(node.name)
+    if former is not None:  # keep hosts that were added to its certificate
+        hosts |= dict.fromkeys(former.hosts)
     signed = ca_keys.current.authority.issue_node(node.name, *hosts)
     identity = Identity(signed.certificate + ca_keys.cross_certificate, signed.key)
-    members = [member_entry(each) for each in (*others, node)]
+    members = [member_entry(member) for member in (*others, node)]
     files = list(node_files(shared, node, identity, members, joining=True))
     if revoked:
         files.append(NewFile(f"nodes/{node.name}/{REVOKED}", revoked))
@@ -396,17 +432,18 @@ def generate_files(
     return list(with_archives(files, now)) if node.own_machine else files
 
 
-def _newest(directory: Path, profile: Profile, name: str) -> bytes | None:
+def _newest_copy(directory: Path, profile: Profile, name: str) -> bytes | None:
     """Return the newest copy of a file in the members' folders, or None.
 
     Folders of removed nodes are ignored: they get no updates, whatever their timestamps say.
     """
-    theirs = (directory / NODES / node.name / name for node in profile.nodes)
-    files = sorted(filter(Path.exists, theirs), key=lambda path: path.stat().st_mtime)
+    copies = [directory / NODES / node.name / name for node in profile.nodes]
+    files = [copy for copy in copies if copy.exists()]
+    files.sort(key=lambda path: path.stat().st_mtime)
     return read_file(files[-1], limit=REVOCATION_LIST_LIMIT) if files else None
 
 
-def _write(directory: Path, name: str, files: list[NewFile]) -> None:
+def _write_node(directory: Path, name: str, files: list[NewFile]) -> None:
     """Move a node's archive and then its folder into place. Raises LocalError."""
     archive = directory / archive_path(name)
     folder = directory / NODES / name
@@ -415,7 +452,8 @@ def _write(directory: Path, name: str, files: list[NewFile]) -> None:
             write_files(staging, files)
             if os.geteuid() == 0:
                 _chown_like(staging, directory)
-            if (packed := staging / archive_path(name)).exists():
+            packed = staging / archive_path(name)
+            if packed.exists():
                 archive.parent.mkdir(0o700, exist_ok=True)
                 packed.replace(archive)
                 sync_folder(archive.parent)
@@ -449,5 +487,7 @@ def _add_to_profile(directory: Path, addresses: dict[str, object]) -> None:
     """Add a node to the client profile."""
     file = directory / PROFILE
     profile = read_toml(file)
-    profile["nodes"].append({kind: where for kind, where in addresses.items() if kind != "peer"})
+    profile["nodes"].append(
+        {kind: address for kind, address in addresses.items() if kind != "peer"}
+    )
     replace_files([NewContent(file, to_toml(profile))])

@@ -76,18 +76,19 @@ class CertificateAuthority:
     def issue_node(self, name: str, *hosts: str) -> Identity:
         """Issue a server and client certificate for the node `name` at `hosts`."""
         addresses = {host: parse_ip(host) for host in hosts}
-        dns = [name, "localhost", *(host for host in hosts if addresses[host] is None)]
-        names: list[x509.GeneralName] = [x509.DNSName(each) for each in dict.fromkeys(dns)]
+        dns_names = [name, "localhost", *(host for host in hosts if addresses[host] is None)]
+        names: list[x509.GeneralName] = [x509.DNSName(host) for host in dict.fromkeys(dns_names)]
         names += [x509.IPAddress(address) for address in addresses.values() if address is not None]
         names.append(x509.UniformResourceIdentifier(f"urn:quorate:node:{name}"))
-        return self._leaf(name, names, [_SERVER, _CLIENT])
+        return self._issue_leaf(name, names, [_SERVER, _CLIENT])
 
     def issue_officer(self, role: str, name: str | None = None) -> Identity:
         """Issue an officer's client certificate. The name defaults to the role."""
         uris = [f"urn:quorate:officer:{role}"]
-        uris += [] if name is None else [f"{OFFICER_NAME}{quote(name, safe='')}"]
+        if name is not None:
+            uris.append(f"{OFFICER_NAME}{quote(name, safe='')}")
         names = [x509.UniformResourceIdentifier(uri) for uri in uris]
-        return self._leaf(name or role, names, [_CLIENT])
+        return self._issue_leaf(name or role, names, [_CLIENT])
 
     def renew(self, old: x509.Certificate) -> Identity:
         """Issue a certificate with the names and uses of `old`, for a new key."""
@@ -95,7 +96,7 @@ class CertificateAuthority:
         names = extensions.get_extension_for_class(x509.SubjectAlternativeName).value
         uses = extensions.get_extension_for_class(x509.ExtendedKeyUsage).value
         [common_name] = old.subject.get_attributes_for_oid(NameOID.COMMON_NAME)
-        return self._leaf(str(common_name.value), list(names), list(uses))
+        return self._issue_leaf(str(common_name.value), list(names), list(uses))
 
     def extend(
         self, old: x509.Certificate, lifetime: dt.timedelta = LEAF_LIFETIME
@@ -154,25 +155,27 @@ class CertificateAuthority:
         )
 
     def _copy(self, old: x509.Certificate, end: dt.datetime) -> x509.Certificate:
+        """Sign a copy of `old` that has a new serial number and is valid until `end`."""
         builder = x509.CertificateBuilder(
             issuer_name=self._name,
             subject_name=old.subject,
             public_key=old.public_key(),
             serial_number=x509.random_serial_number(),
         )
-        for each in old.extensions:
-            is_issuer = isinstance(each.value, x509.AuthorityKeyIdentifier)
-            value = self._authority_key_id if is_issuer else each.value
-            builder = builder.add_extension(value, each.critical)
+        for extension in old.extensions:
+            is_issuer = isinstance(extension.value, x509.AuthorityKeyIdentifier)
+            value = self._authority_key_id if is_issuer else extension.value
+            builder = builder.add_extension(value, extension.critical)
         builder = builder.not_valid_before(old.not_valid_before_utc).not_valid_after(end)
         return builder.sign(self._key, hashes.SHA256())
 
-    def _leaf(
+    def _issue_leaf(
         self,
         common_name: str,
         names: Sequence[x509.GeneralName],
         uses: Sequence[x509.ObjectIdentifier],
     ) -> Identity:
+        """Generate a key, and sign a certificate for it that cannot sign others."""
         key = ec.generate_private_key(ec.SECP256R1())
         public = key.public_key()
         certificate = (

@@ -36,6 +36,7 @@ from quorate_operations.pki.store import (
     CaKeys,
     CertificateStore,
     FileChanges,
+    certificates_in_files,
     load_ca_keys,
     read_certificates,
     to_pem,
@@ -63,15 +64,15 @@ def rotate_ca(
     with open_for_signing(directory, also) as store:
         ca_keys = load_ca_keys(store, now)
         if ca_keys.former is not None and _has_taken_over(ca_keys):
-            new = ca_fingerprint(ca_keys.current.certificate)
-            what = "show a certificate of the new CA"
-            wait_for_nodes(store, lambda node: node.issuer == new, what, stopped=stopped)
+            new_ca = ca_fingerprint(ca_keys.current.certificate)
+            condition = "show a certificate of the new CA"
+            wait_for_nodes(store, lambda node: node.issuer == new_ca, condition, stopped=stopped)
             return RotationStep(3, _retire_former(store, ca_keys))
         if ca_keys.next is None or not _all_trust(store, ca_keys.next.certificate):
             return RotationStep(1, _distribute_next(store, ca_keys, now))
-        new = ca_fingerprint(ca_keys.next.certificate)
-        what = "trust the new CA"
-        wait_for_nodes(store, lambda node: new in node.authorities, what, stopped=stopped)
+        new_ca = ca_fingerprint(ca_keys.next.certificate)
+        condition = "trust the new CA"
+        wait_for_nodes(store, lambda node: new_ca in node.authorities, condition, stopped=stopped)
         if not stopped:
             check_elections(store, ca_keys.next.certificate)
         return RotationStep(2, _switch_to_next(store, ca_keys, now))
@@ -83,17 +84,19 @@ def begin_forced_rotation(directory: Path, now: dt.datetime) -> bytes:
     There is no cross-certificate, so every machine needs these files before any is renewed.
     """
     store = CertificateStore.of(directory)
-    new = CertificateAuthority(store.profile.cluster_id, now)
-    old = read_certificates(directory / CA_CERTIFICATE)
-    past = dict.fromkeys((*load_authorities(store.profile.former_cas), *old))
-    files = [NewContent(directory / FORMER_CAS, to_pem(past))]
-    files.append(NewContent(directory / CA_KEY, new.identity.key, secret=True))
-    replace_files([*files, *_trust_files(store, [*old, new.certificate])])
-    return ca_fingerprint(new.certificate)
+    new_ca = CertificateAuthority(store.profile.cluster_id, now)
+    old_cas = read_certificates(directory / CA_CERTIFICATE)
+    files = [
+        NewContent(directory / FORMER_CAS, _former_cas_with(store, old_cas)),
+        NewContent(directory / CA_KEY, new_ca.identity.key, secret=True),
+        *_trust_files(store, [*old_cas, new_ca.certificate]),
+    ]
+    replace_files(files)
+    return ca_fingerprint(new_ca.certificate)
 
 
 def end_forced_rotation(directory: Path, now: dt.datetime) -> None:
-    """Trust only the CA that signs."""
+    """End a forced rotation: from now on, trust only the new CA."""
     store = CertificateStore.of(directory)
     _retire_former(store, load_ca_keys(store, now))
 
@@ -103,9 +106,9 @@ def _distribute_next(store: CertificateStore, ca_keys: CaKeys, now: dt.datetime)
     files: list[NewContent] = []
     trusted = ca_keys.trusted
     if ca_keys.next is None:
-        new = CertificateAuthority(store.profile.cluster_id, now).identity
-        trusted = (*trusted, x509.load_pem_x509_certificate(new.certificate))
-        files.append(NewContent(store.directory / NEXT_KEY, new.key, secret=True))
+        new_ca = CertificateAuthority(store.profile.cluster_id, now).identity
+        trusted = (*trusted, x509.load_pem_x509_certificate(new_ca.certificate))
+        files.append(NewContent(store.directory / NEXT_KEY, new_ca.key, secret=True))
     files += _trust_files(store, trusted)
     replace_files(files)
     return FileChanges.of(store, files)
@@ -115,38 +118,45 @@ def _switch_to_next(store: CertificateStore, ca_keys: CaKeys, now: dt.datetime) 
     """Step 2: reissue all certificates from the new CA, cross-signed by the old one."""
     if ca_keys.next is None:
         raise AssertionError
-    after = CaKeys(ca_keys.trusted, ca_keys.next, None, ca_keys.current)
+    keys_after = CaKeys(ca_keys.trusted, current=ca_keys.next, next=None, former=ca_keys.current)
     credentials = active_credentials(store)
-    former = [read_certificates(file)[0] for each in credentials for file in each.files]
-    past = dict.fromkeys((*load_authorities(store.profile.former_cas), ca_keys.current.certificate))
-    files = [NewContent(folder / FORMER_CAS, to_pem(past)) for folder in store.clients]
-    files += reissue(after, credentials)
+    replaced = certificates_in_files(credentials)
+    former_cas = _former_cas_with(store, [ca_keys.current.certificate])
+    files = [NewContent(folder / FORMER_CAS, former_cas) for folder in store.clients]
+    files += reissue(keys_after, credentials)
     if (store.directory / REVOKED).exists():
-        files += sign_crls(store, after)
+        files += sign_crls(store, keys_after)
     keys = [
         NewContent(store.directory / FORMER_KEY, ca_keys.current.key, secret=True),
         NewContent(store.directory / CA_KEY, ca_keys.next.key, secret=True),
     ]
-    replace_files([record_replaced(store.directory, former, now), *files, *keys])
+    replace_files([record_replaced(store.directory, replaced, now), *files, *keys])
     _remove(store.directory / NEXT_KEY)
     return FileChanges.of(store, files)
 
 
 def _retire_former(store: CertificateStore, ca_keys: CaKeys) -> FileChanges:
     """Step 3: trust only the new CA."""
-    alone = CaKeys((ca_keys.current.certificate,), ca_keys.current, None, None)
-    files = _trust_files(store, alone.trusted)
+    only_new = CaKeys((ca_keys.current.certificate,), ca_keys.current, next=None, former=None)
+    files = _trust_files(store, only_new.trusted)
     for credential in store.credentials:
-        if credential.role == NODE_ROLE:
-            files += [
-                NewContent(file, to_pem(read_certificates(file)[:1])) for file in credential.files
-            ]
+        if credential.role != NODE_ROLE:
+            continue
+        for file in credential.files:
+            without_cross_certificate = read_certificates(file)[:1]
+            files.append(NewContent(file, to_pem(without_cross_certificate)))
     if (store.directory / REVOKED).exists():
-        files += sign_crls(store, alone)
+        files += sign_crls(store, only_new)
     replace_files(files)
     _remove(store.directory / FORMER_KEY)
     _remove(store.directory / NEXT_KEY)
     return FileChanges.of(store, files)
+
+
+def _former_cas_with(store: CertificateStore, retiring: Sequence[x509.Certificate]) -> bytes:
+    """Return the file of former CAs with the `retiring` ones added (rule 3)."""
+    former = load_authorities(store.profile.former_cas)
+    return to_pem(dict.fromkeys((*former, *retiring)))
 
 
 def _trust_files(store: CertificateStore, trusted: Sequence[x509.Certificate]) -> list[NewContent]:
@@ -156,6 +166,7 @@ def _trust_files(store: CertificateStore, trusted: Sequence[x509.Certificate]) -
 
 
 def _has_taken_over(ca_keys: CaKeys) -> bool:
+    """Return whether the new CA signs. An interrupted step 2 leaves its key under both names."""
     return ca_keys.next is None or ca_keys.next.key == ca_keys.current.key
 
 

@@ -36,6 +36,7 @@ from quorate_operations.pki.store import (
 from quorate_proto.signing.x509 import ca_fingerprint, has_issued
 
 Copies = dict[Path, x509.Certificate]
+"""The certificate in each file of one credential."""
 
 
 def renew_due(
@@ -56,20 +57,26 @@ def renew_due(
             authority = authority.extended()
         files = list(_ca_files(store, authority.certificate, now))
         renewed = [(CA_NAME, CA_ROLE)] if files else []
-        former: list[x509.Certificate] = []
+        replaced: list[x509.Certificate] = []
         for credential, copies in _due_credentials(store, names, now).items():
             chain = ca_keys.cross_certificate if credential.role == NODE_ROLE else b""
             files += _certificate_files(authority, copies, chain)
-            former += copies.values()
+            replaced += copies.values()
             renewed.append((credential.name, credential.role))
         if not files:
             return None
         # The clock may be wrong, so no replaced certificate is dropped as expired.
         start = authority.certificate.not_valid_before_utc
-        replace_files([record_replaced(directory, former, start), *files])
+        replace_files([record_replaced(directory, replaced, start), *files])
     ca_end = authority.certificate.not_valid_after_utc
     end = min(now + LEAF_LIFETIME, ca_end)
-    return Renewal(tuple(renewed), end, ca_end, FileChanges.of(store, files), reinstated=())
+    return Renewal(
+        renewed=tuple(renewed),
+        end=end,
+        authority_end=ca_end,
+        change=FileChanges.of(store, files),
+        reinstated=(),
+    )
 
 
 def set_lifetime(directory: Path, names: Sequence[str], days: int, now: dt.datetime) -> None:
@@ -80,14 +87,18 @@ def set_lifetime(directory: Path, names: Sequence[str], days: int, now: dt.datet
         ca_keys = load_ca_keys(store, now)
         authority = ca_keys.current.authority
         end = min(now + lifetime, authority.certificate.not_valid_after_utc)
-        for each in active_credentials(store):
-            old = each.certificate
-            differs = old.not_valid_after_utc > end if days else old.not_valid_after_utc < end
-            if differs and each.name in names and has_issued(authority.certificate, old):
-                chain = ca_keys.cross_certificate if each.role == NODE_ROLE else b""
-                copies = {file: read_certificates(file)[0] for file in each.files}
-                files = _certificate_files(authority, copies, chain, lifetime)
-                replace_files([record_replaced(directory, copies.values(), now), *files])
+        for credential in active_credentials(store):
+            old_end = credential.certificate.not_valid_after_utc
+            # A limit only shortens certificates, and lifting it only extends them.
+            must_change = old_end > end if days else old_end < end
+            if not must_change or credential.name not in names:
+                continue
+            if not has_issued(authority.certificate, credential.certificate):
+                continue
+            chain = ca_keys.cross_certificate if credential.role == NODE_ROLE else b""
+            copies = {file: read_certificates(file)[0] for file in credential.files}
+            files = _certificate_files(authority, copies, chain, lifetime)
+            replace_files([record_replaced(directory, copies.values(), now), *files])
 
 
 def _is_due(certificate: x509.Certificate, now: dt.datetime) -> bool:
@@ -97,23 +108,33 @@ def _is_due(certificate: x509.Certificate, now: dt.datetime) -> bool:
 def _due_credentials(
     store: CertificateStore, names: Sequence[str], now: dt.datetime
 ) -> dict[Credential, Copies]:
-    """Return the chosen credentials with the copies that rule 2 allows, if any copy is due."""
+    """Return the chosen credentials with their renewable copies, if any certificate is due."""
     trusted = read_certificates(store.directory / CA_CERTIFICATE)
     revoked = revoked_serials(store)
     chosen = store.select(names) if names else store.credentials
-    found: dict[Credential, Copies] = {}
+    renewable: dict[Credential, Copies] = {}
+    is_any_due = False
     for credential in active_credentials(store):
-        copies = {
-            file: certificate
-            for file in credential.files
-            if (certificate := read_certificates(file)[0]).serial_number not in revoked
-            and any(has_issued(authority, certificate) for authority in trusted)
-        }
-        if copies:
-            found[credential] = copies
-    if not any(_is_due(each, now) for copies in found.values() for each in copies.values()):
-        return {}
-    return {credential: copies for credential, copies in found.items() if credential in chosen}
+        copies = _renewable_copies(credential, trusted, revoked)
+        if any(_is_due(certificate, now) for certificate in copies.values()):
+            is_any_due = True
+        if copies and credential in chosen:
+            renewable[credential] = copies
+    return renewable if is_any_due else {}
+
+
+def _renewable_copies(
+    credential: Credential, trusted: Sequence[x509.Certificate], revoked: set[int]
+) -> Copies:
+    """Return a credential's copies that are unrevoked and from a trusted CA (rule 2)."""
+    copies: Copies = {}
+    for file in credential.files:
+        certificate = read_certificates(file)[0]
+        if certificate.serial_number in revoked:
+            continue
+        if any(has_issued(authority, certificate) for authority in trusted):
+            copies[file] = certificate
+    return copies
 
 
 def _certificate_files(
@@ -133,9 +154,13 @@ def _certificate_files(
 
 def _due_cas(store: CertificateStore, now: dt.datetime) -> dict[Path, list[x509.Certificate]]:
     """Return the copies of `ca.pem` that hold a due certificate, with all their certificates."""
-    files = (folder / CA_CERTIFICATE for folder in (*store.clients, *store.nodes))
-    held = {file: read_certificates(file) for file in files if file.exists()}
-    return {file: cas for file, cas in held.items() if any(_is_due(each, now) for each in cas)}
+    due = {}
+    for folder in (*store.clients, *store.nodes):
+        file = folder / CA_CERTIFICATE
+        cas = read_certificates(file) if file.exists() else []
+        if any(_is_due(ca, now) for ca in cas):
+            due[file] = cas
+    return due
 
 
 def _ca_files(
@@ -143,6 +168,6 @@ def _ca_files(
 ) -> Iterator[NewContent]:
     """Yield the due copies of `ca.pem` with the signing CA's `new` certificate. Other CAs stay."""
     for file, old in _due_cas(store, now).items():
-        cas = [new if ca_fingerprint(each) == ca_fingerprint(new) else each for each in old]
+        cas = [new if ca_fingerprint(ca) == ca_fingerprint(new) else ca for ca in old]
         if cas != old:
             yield NewContent(file, to_pem(cas))

@@ -93,16 +93,16 @@ def list_certificates(store: CertificateStore) -> list[CertificateInfo]:
     revoked = revoked_serials(store)
     return [
         CertificateInfo(
-            name=each.name,
-            role=each.role,
-            hosts=each.hosts,
-            end=each.certificate.not_valid_after_utc,
-            number=f"{each.certificate.serial_number:x}",
-            revoked=each.role != CA_ROLE and each.certificate.serial_number in revoked,
-            files=each.files,
-            removed=store.is_removed(each),
+            name=credential.name,
+            role=credential.role,
+            hosts=credential.hosts,
+            end=credential.certificate.not_valid_after_utc,
+            number=f"{credential.certificate.serial_number:x}",
+            revoked=credential.role != CA_ROLE and credential.certificate.serial_number in revoked,
+            files=credential.files,
+            removed=store.is_removed(credential),
         )
-        for each in (*cas, *store.credentials)
+        for credential in (*cas, *store.credentials)
     ]
 
 
@@ -114,23 +114,24 @@ POLL_INTERVAL_S = 0.5
 def wait_for_nodes(
     store: CertificateStore,
     ready: Callable[[NodeCertificates], bool],
-    what: str,
+    condition: str,
     *,
     stopped: bool,
     without: Collection[str] = (),
 ) -> None:
-    """Wait until every node is `ready`, a condition that `what` describes. Raises NotDone.
+    """Wait until every node is `ready`, which `condition` puts into words. Raises NotDone.
 
     With `stopped`, check instead that no node answers. The nodes `without` do not count.
     """
     if stopped:
-        if running := [name for name, node in _node_statuses(store).items() if node.reachable]:
+        statuses = _node_statuses(store)
+        if running := [name for name, node in statuses.items() if node.reachable]:
             raise _not_done(running, "answers: leave out --stopped", "answer: leave out --stopped")
         return
     deadline = time.monotonic() + RELOAD_TIMEOUT_S
-    while behind := _find_blocker(store, ready, what, without):
+    while blocker := _find_blocker(store, ready, condition, without):
         if time.monotonic() >= deadline:
-            raise behind
+            raise blocker
         time.sleep(POLL_INTERVAL_S)
 
 
@@ -140,8 +141,11 @@ def check_elections(store: CertificateStore, authority: x509.Certificate) -> Non
     Signatures by that CA's officers would make the election's record invalid.
     """
     with Client(officer_profile(store), timeout_s=STATUS_TIMEOUT_S) as client:
-        held = unfinished_sealed_elections(client)
-    if names := [repr(each.title) for each in held if not names_authority(authority, each)]:
+        elections = unfinished_sealed_elections(client)
+    names = [
+        repr(election.title) for election in elections if not names_authority(authority, election)
+    ]
+    if names:
         why = "sealed under the old CA alone: continue after an officer has confirmed or annulled"
         raise _not_done(names, f"is {why} it", f"are {why} them")
 
@@ -151,26 +155,28 @@ def unfinished_sealed_elections(client: Client) -> list[Definition]:
 
     One that survived a restore is left out: it needs neither this CA nor these receipt keys.
     """
-    sealed = [each for each in client.list_elections() if each.sealed]
-    held = (client.get_sealed_election(each.name, e=each.sealed) for each in sealed)
-    over = (SealedStage.FINAL, SealedStage.ANNULLED)
-    with_board = (SealedStage.OPENING, SealedStage.COUNTED, SealedStage.PROVISIONAL)
-    return [
-        each.definition
-        for each in held
-        if each.stage not in over
-        and not (each.stage in with_board and each.response.HasField("restored"))
-    ]
+    sealed = [summary for summary in client.list_elections() if summary.sealed]
+    finished_stages = (SealedStage.FINAL, SealedStage.ANNULLED)
+    stages_with_board = (SealedStage.OPENING, SealedStage.COUNTED, SealedStage.PROVISIONAL)
+    unfinished = []
+    for summary in sealed:
+        election = client.get_sealed_election(summary.name, e=summary.sealed)
+        if election.stage in finished_stages:
+            continue
+        if election.stage in stages_with_board and election.response.HasField("restored"):
+            continue
+        unfinished.append(election.definition)
+    return unfinished
 
 
 def _find_blocker(
     store: CertificateStore,
     ready: Callable[[NodeCertificates], bool],
-    what: str,
+    condition: str,
     without: Collection[str],
 ) -> NotDone | None:
     """Return the reason why the rotation cannot continue, or None."""
-    status = {name: it for name, it in _node_statuses(store).items() if name not in without}
+    status = {name: node for name, node in _node_statuses(store).items() if name not in without}
     if unreachable := [name for name, node in status.items() if not node.reachable]:
         hint = "start it, or remove it from the cluster; if no node runs at all, add --stopped"
         return _not_done(unreachable, f"does not answer: {hint}", f"do not answer: {hint}")
@@ -179,7 +185,9 @@ def _find_blocker(
         return _not_done(undisclosed, f"does not report {why}", f"do not report {why}")
     if behind := [name for name, node in status.items() if not ready(node.certificates)]:
         hint = f"copy the files in {store.directory / 'nodes'} to the nodes' machines"
-        return _not_done(behind, f"does not {what} yet: {hint}", f"do not {what} yet: {hint}")
+        return _not_done(
+            behind, f"does not {condition} yet: {hint}", f"do not {condition} yet: {hint}"
+        )
     return None
 
 
@@ -201,19 +209,20 @@ def officer_profile(store: CertificateStore) -> Profile:
     """
     revoked = revoked_serials(store)
     for folder in store.clients:
-        good = {
+        usable = {
             role: officer
             for role, officer in Profile.load(folder).officers.items()
-            if read_certificates(officer.certificate)[0].serial_number not in revoked
-            and _is_usable(store.profile, officer)
+            if _is_usable(store.profile, officer, revoked)
         }
-        if good:
-            return replace(store.profile, officers=good)
+        if usable:
+            return replace(store.profile, officers=usable)
     return replace(store.profile, officers={})
 
 
-def _is_usable(profile: Profile, officer: Officer) -> bool:
+def _is_usable(profile: Profile, officer: Officer, revoked: Collection[int]) -> bool:
     """Return whether a client could authenticate with this officer's certificate."""
+    if read_certificates(officer.certificate)[0].serial_number in revoked:
+        return False
     try:
         load_tls(profile, officer)
     except LocalError:
@@ -221,8 +230,10 @@ def _is_usable(profile: Profile, officer: Officer) -> bool:
     return key_matches(officer.certificate, officer.key)
 
 
-def _not_done(names: Sequence[str], one: str, several: str) -> NotDone:
-    return NotDone(f"{', '.join(names)} {one if len(names) == 1 else several}; nothing was changed")
+def _not_done(names: Sequence[str], singular: str, plural: str) -> NotDone:
+    """Return the error that says of `names` what fits their number."""
+    predicate = singular if len(names) == 1 else plural
+    return NotDone(f"{', '.join(names)} {predicate}; nothing was changed")
 
 
 PROBE_TIMEOUT_S = 2.0
@@ -234,7 +245,7 @@ _UNPROVEN = "shows a certificate of a CA that this folder does not know"
 class NodeView:
     """A node's own status, and the members that it knows."""
 
-    own: NodeStatus
+    status: NodeStatus
     members: tuple[str, ...]
 
 
@@ -244,23 +255,29 @@ StalenessCheck = Callable[[CertificateStore, NodeView], Iterator[str]]
 
 def check_not_stale(directory: Path, *checks: StalenessCheck, also: Sequence[Path] = ()) -> None:
     """Raise LocalError if the running cluster is ahead of its folder in one of `checks`."""
-    found: list[tuple[str, str]] = []
+    findings: dict[str, str] = {}
     with suppress(LocalError):  # the caller reports unreadable files
-        store = CertificateStore.of(directory, also)
-        nodes = store.profile.nodes
-        with ThreadPoolExecutor(len(nodes)) as pool:
-            status = zip(
-                nodes, pool.map(partial(_find_staleness, store, checks), nodes), strict=True
-            )
-            found = [(node.name, what) for node, what in status if what is not None]
-        if 2 * sum(what == _UNPROVEN for _, what in found) <= len(nodes):
-            found = [(name, what) for name, what in found if what != _UNPROVEN]
-    ahead = [f"{name} {what}" for name, what in found if what]
-    if 2 * len(ahead) > len(found):
+        findings = _ask_nodes(CertificateStore.of(directory, also), checks)
+    ahead = [f"{name} {finding}" for name, finding in findings.items() if finding]
+    if 2 * len(ahead) > len(findings):  # rule 2
         raise LocalError(
             f"{directory} seems to be an old copy of the cluster's folder; use the newest one:"
             f" {ahead[0]}; nothing was changed"
         )
+
+
+def _ask_nodes(store: CertificateStore, checks: Sequence[StalenessCheck]) -> dict[str, str]:
+    """Return how each answering node is ahead of the folder, by name: "" if it is not."""
+    nodes = store.profile.nodes
+    with ThreadPoolExecutor(len(nodes)) as pool:
+        results = list(pool.map(partial(_find_staleness, store, checks), nodes))
+    # An unknown CA counts only if a majority of all nodes shows one (rule 2).
+    believes_unknown_ca = 2 * results.count(_UNPROVEN) > len(nodes)
+    findings = {}
+    for node, finding in zip(nodes, results, strict=True):
+        if finding is not None and (finding != _UNPROVEN or believes_unknown_ca):
+            findings[node.name] = finding
+    return findings
 
 
 @contextmanager
@@ -279,33 +296,35 @@ def can_sign(directory: Path) -> bool:
 
 def stale_trust(store: CertificateStore, view: NodeView) -> Iterator[str]:
     """Check for CAs and revocations that the folder lacks."""
-    status = view.own.certificates
-    revoked = revoked_serials(store)
-    if set(status.authorities) - set(map(ca_fingerprint, _known_cas(store))):
+    certificates = view.status.certificates
+    revoked = set(signing_x509.revoked_fingerprints(revoked_serials(store)))
+    known_cas = {ca_fingerprint(ca) for ca in _known_cas(store)}
+    if set(certificates.authorities) - known_cas:
         yield _NEWER_CA
-    is_unauthenticated = not view.own.version and bool(officer_profile(store).officers)
-    if is_unauthenticated or set(status.revoked) - set(signing_x509.revoked_fingerprints(revoked)):
-        hint = f"or append its {REVOKED} to the one in nodes/{view.own.name}"
+    # A node tells only officers its version. If it withholds that, it has refused our certificate.
+    is_refused = not view.status.version and bool(officer_profile(store).officers)
+    if is_refused or set(certificates.revoked) - revoked:
+        hint = f"or append its {REVOKED} to the one in nodes/{view.status.name}"
         yield f"has revoked a certificate that this folder has not ({hint})"
 
 
 def stale_secret(store: CertificateStore, view: NodeView) -> Iterator[str]:
     """Check for a cluster secret that the folder lacks."""
-    ours: list[bytes] = []
+    secrets: list[bytes] = []
     for folder in store.nodes:
         with suppress(LocalError):
-            ours += read_secrets(folder)
-    fingerprints = {
-        signing_x509.secret_fingerprint(each, store.profile.cluster_id) for each in ours
-    }
-    if ours and view.own.secret_fingerprint not in (b"", *fingerprints):
-        hint = f"or copy its {SECRET} into nodes/{view.own.name}"
+            secrets += read_secrets(folder)
+    cluster_id = store.profile.cluster_id
+    known = {signing_x509.secret_fingerprint(secret, cluster_id) for secret in secrets}
+    reported = view.status.secret_fingerprint
+    if known and reported and reported not in known:
+        hint = f"or copy its {SECRET} into nodes/{view.status.name}"
         yield f"has a secret that this folder lacks ({hint})"
 
 
 def stale_members(store: CertificateStore, view: NodeView) -> Iterator[str]:
     """Check for members that the folder lacks. A node without a leader may lag, and is skipped."""
-    if not view.own.leader_name:
+    if not view.status.leader_name:
         return
     for name in sorted(set(view.members) - {node.name for node in store.profile.nodes}):
         yield f"knows a member that {PROFILE} does not (or add it there: quorate member add {name})"
@@ -320,17 +339,19 @@ def _find_staleness(
     try:
         if _shows_newer_ca(store, node):
             return _UNPROVEN
-        with Client(
-            replace(officer_profile(store), nodes=(node,)), timeout_s=PROBE_TIMEOUT_S
-        ) as client:
-            status = client.cluster_status()
+        profile = replace(officer_profile(store), nodes=(node,))
+        with Client(profile, timeout_s=PROBE_TIMEOUT_S) as client:
+            cluster = client.cluster_status()
     except (OSError, ValueError, QuorateError):
         return None
-    own = next((each for each in status.nodes if each.name == status.answered_by), None)
-    if own is None or status.cluster_id != store.profile.cluster_id:
+    status = next((member for member in cluster.nodes if member.name == cluster.answered_by), None)
+    if status is None or cluster.cluster_id != store.profile.cluster_id:
         return None
-    view = NodeView(own, tuple(each.name for each in status.nodes))
-    return next((what for check in checks for what in check(store, view)), "")
+    view = NodeView(status, tuple(member.name for member in cluster.nodes))
+    for check in checks:
+        for finding in check(store, view):
+            return finding
+    return ""
 
 
 def _shows_newer_ca(store: CertificateStore, node: Node) -> bool:
@@ -339,19 +360,21 @@ def _shows_newer_ca(store: CertificateStore, node: Node) -> bool:
     Raises OSError if no node of this cluster is at the address.
     """
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
-    context.check_hostname, context.verify_mode = False, ssl.CERT_NONE  # nothing is sent
+    # The connection only fetches the certificate and sends nothing, so it need not be verified.
+    context.check_hostname = False
+    context.verify_mode = ssl.CERT_NONE
     context.set_alpn_protocols(["h2"])
-    with create_connection(
-        parse_address(node.officer or node.client), PROBE_TIMEOUT_S
-    ) as connection:
+    address = parse_address(node.officer or node.client)
+    with create_connection(address, PROBE_TIMEOUT_S) as connection:
         if store.profile.lab:
             return False
         with context.wrap_socket(connection) as secured:
-            shown = x509.load_der_x509_certificate(secured.getpeercert(binary_form=True) or b"")
-    whose = shown.subject.get_attributes_for_oid(NameOID.ORGANIZATIONAL_UNIT_NAME)
-    if not {each.value for each in whose} & {store.profile.cluster_id, *store.profile.former_ids}:
+            presented = x509.load_der_x509_certificate(secured.getpeercert(binary_form=True) or b"")
+    units = presented.subject.get_attributes_for_oid(NameOID.ORGANIZATIONAL_UNIT_NAME)
+    own_ids = {store.profile.cluster_id, *store.profile.former_ids}
+    if not any(unit.value in own_ids for unit in units):  # the unit is the cluster's id
         raise ConnectionError("it is another cluster's")
-    return not any(has_issued(authority, shown) for authority in _known_cas(store))
+    return not any(has_issued(authority, presented) for authority in _known_cas(store))
 
 
 def _known_cas(store: CertificateStore) -> list[x509.Certificate]:

@@ -30,6 +30,7 @@ from quorate_operations.pki.store import (
     Credential,
     FileChanges,
     certificate_owner,
+    certificates_in_files,
     load_ca_keys,
     read_certificates,
     revoked_serials,
@@ -52,7 +53,8 @@ class Renewal:
         """Yield who was renewed, and until when."""
         if any(role == CA_ROLE for _, role in self.renewed):
             yield f"the CA is valid until {self.authority_end:%Y-%m-%d}, with the same key"
-        if names := dict.fromkeys(name for name, role in self.renewed if role != CA_ROLE):
+        names = dict.fromkeys(name for name, role in self.renewed if role != CA_ROLE)
+        if names:
             yield f"renewed until {self.end:%Y-%m-%d}: {', '.join(names)}"
 
 
@@ -75,18 +77,23 @@ def renew(
             )
         revoked = revoked_serials(store)
         files = reissue(ca_keys, chosen)
-        former = (read_certificates(file)[0] for each in chosen for file in each.files)
-        replace_files([record_replaced(store.directory, former, now), *files])
+        replaced = certificates_in_files(chosen)
+        replace_files([record_replaced(store.directory, replaced, now), *files])
     authority_end = ca_keys.current.certificate.not_valid_after_utc
+    reinstated = [
+        credential for credential in chosen if credential.certificate.serial_number in revoked
+    ]
     return Renewal(
-        tuple((each.name, each.role) for each in chosen),
-        min(now + LEAF_LIFETIME, authority_end),
-        authority_end,
-        FileChanges.of(store, files),
-        tuple(
-            (each.name, each.role) for each in chosen if each.certificate.serial_number in revoked
-        ),
+        renewed=_owners(chosen),
+        end=min(now + LEAF_LIFETIME, authority_end),
+        authority_end=authority_end,
+        change=FileChanges.of(store, files),
+        reinstated=_owners(reinstated),
     )
+
+
+def _owners(credentials: Iterable[Credential]) -> tuple[tuple[str, str], ...]:
+    return tuple((credential.name, credential.role) for credential in credentials)
 
 
 def reissue(ca_keys: CaKeys, credentials: Iterable[Credential]) -> list[NewContent]:
@@ -113,7 +120,8 @@ def identity_files(
 def load_signing_keys(store: CertificateStore, now: dt.datetime) -> CaKeys:
     """Load the CA keys as `load_ca_keys` does. Raises LocalError also if the CA has expired."""
     ca_keys = load_ca_keys(store, now)
-    if now >= (end := ca_keys.current.certificate.not_valid_after_utc):
+    end = ca_keys.current.certificate.not_valid_after_utc
+    if now >= end:
         raise LocalError(
             f"the CA expired on {end:%Y-%m-%d}: replace it with `quorate certificate renew DIR"
             " --ca`"
@@ -132,7 +140,7 @@ def issue_officer(directory: Path, role: OfficerRole, name: str, now: dt.datetim
         ca_keys = load_signing_keys(store, now)
         if store.profile.lab:
             raise LocalError("anyone is an officer in lab mode: there are no certificates for it")
-        if name in {each.name for each in store.credentials if each.role == NODE_ROLE}:
+        if store.node(name) is not None:
             raise UsageError(f"{name!r} is a node; an officer needs another name")
         folder = _folder_of(store, name)
         file = folder / f"{role}.pem"
@@ -140,12 +148,11 @@ def issue_officer(directory: Path, role: OfficerRole, name: str, now: dt.datetim
             old = read_certificates(file)[0]
             if old.serial_number not in revoked_serials(store) and now < old.not_valid_after_utc:
                 raise UsageError(f"{name} is {role} already: renew that certificate, or revoke it")
+        identity = ca_keys.current.authority.issue_officer(role, name)
         files = [
             NewContent(folder / CA_CERTIFICATE, read_file(directory / CA_CERTIFICATE)),
-            *identity_files(
-                ca_keys, ca_keys.current.authority.issue_officer(role, name), [file], node=False
-            ),
-            NewContent(folder / FILE_NAME, _profile(store, folder, role)),
+            *identity_files(ca_keys, identity, [file], node=False),
+            NewContent(folder / FILE_NAME, _officer_profile(store, folder, role)),
         ]
         if store.profile.former_cas:
             files.append(NewContent(folder / FORMER_CAS, store.profile.former_cas))
@@ -173,26 +180,33 @@ def issue_node(
     with open_for_signing(directory, also) as store:
         ca_keys = load_signing_keys(store, now)
         known = store.node(name)
-        if known is None and name in {each.name for each in store.credentials}:
+        if known is None and name in {credential.name for credential in store.credentials}:
             raise UsageError(f"{name!r} is an officer; a node needs another name")
         if known is None and not hosts:
             raise UsageError(f"there is no node {name!r} here; for a new one, give its address")
         folder = directory / "nodes" / name
-        files = (folder / NODE_CERTIFICATE,) if known is None else known.files
-        hosts = [*(() if known is None else known.hosts), *hosts]
+        certificate_files: Sequence[Path] = [folder / NODE_CERTIFICATE]
+        if known is not None:
+            certificate_files = known.files
+            hosts = [*known.hosts, *hosts]
         identity = ca_keys.current.authority.issue_node(name, *dict.fromkeys(hosts))
-        new = list(identity_files(ca_keys, identity, files, node=True))
+        files = list(identity_files(ca_keys, identity, certificate_files, node=True))
         if known is None:
-            new.append(NewContent(folder / CA_CERTIFICATE, read_file(directory / CA_CERTIFICATE)))
-            if (directory / REVOKED).exists():
-                revoked = read_file(directory / REVOKED, limit=REVOCATION_LIST_LIMIT)
-                new.append(NewContent(folder / REVOKED, revoked))
+            files += _trust_files(directory, folder)
             _make_folder(folder)
-            replace_files(new)
+            replace_files(files)
         else:
-            former = [read_certificates(file)[0] for file in known.files]
-            replace_files([record_replaced(store.directory, former, now), *new])
-    return FileChanges.of(store, new)
+            replaced = certificates_in_files([known])
+            replace_files([record_replaced(store.directory, replaced, now), *files])
+    return FileChanges.of(store, files)
+
+
+def _trust_files(directory: Path, folder: Path) -> Iterator[NewContent]:
+    """Yield a new node's copies of the cluster's CA certificate and revocation list."""
+    yield NewContent(folder / CA_CERTIFICATE, read_file(directory / CA_CERTIFICATE))
+    if (directory / REVOKED).exists():
+        revoked = read_file(directory / REVOKED, limit=REVOCATION_LIST_LIMIT)
+        yield NewContent(folder / REVOKED, revoked)
 
 
 def _check_name(name: str) -> None:
@@ -201,7 +215,8 @@ def _check_name(name: str) -> None:
             f"{name!r} is not a valid officer name: use printable characters, without leading or"
             " trailing spaces"
         )
-    if (size := len(name.encode())) > MAX_COMMON_NAME_BYTES:
+    size = len(name.encode())
+    if size > MAX_COMMON_NAME_BYTES:
         raise UsageError(
             f"{name!r} is too long for a certificate: {size} bytes in UTF-8, where "
             f"{MAX_COMMON_NAME_BYTES} fit; shorten it"
@@ -210,25 +225,28 @@ def _check_name(name: str) -> None:
 
 def _folder_of(store: CertificateStore, name: str) -> Path:
     """Return the officer's existing folder, or else an unused path."""
-    plain = unicodedata.normalize("NFKD", name).encode("ascii", "ignore").decode().lower()
-    stem = "-".join(re.findall(r"[a-z0-9]+", plain)) or "officer"
+    ascii_name = unicodedata.normalize("NFKD", name).encode("ascii", "ignore").decode().lower()
+    stem = "-".join(re.findall(r"[a-z0-9]+", ascii_name)) or "officer"
     number = 1
     while True:
         folder = store.directory / "officers" / (stem if number == 1 else f"{stem}-{number}")
-        theirs = {
+        owners = {
             certificate_owner(read_certificates(file)[0])[0] for file in folder.glob("*or.pem")
         }
-        if not theirs or theirs == {name}:
+        if not owners or owners == {name}:
             return folder
         number += 1
 
 
-def _profile(store: CertificateStore, folder: Path, role: OfficerRole) -> bytes:
+def _officer_profile(store: CertificateStore, folder: Path, new_role: OfficerRole) -> bytes:
     """Return the client profile with the officer's own certificates in it."""
     table = read_toml(store.directory / FILE_NAME)
-    roles = {path.stem for path in folder.glob("*.key")} | {role}
-    own = {each: {"certificate": f"{each}.pem", "key": f"{each}.key"} for each in sorted(roles)}
-    return tomli_w.dumps(table | {"ca": CA_CERTIFICATE, "officers": own}).encode()
+    roles = {path.stem for path in folder.glob("*.key")} | {new_role}
+    table["ca"] = CA_CERTIFICATE
+    table["officers"] = {
+        role: {"certificate": f"{role}.pem", "key": f"{role}.key"} for role in sorted(roles)
+    }
+    return tomli_w.dumps(table).encode()
 
 
 def _make_folder(folder: Path) -> None:

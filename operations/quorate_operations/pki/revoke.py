@@ -1,4 +1,4 @@
-"""Revoking certificates. Every folder gets the same CRL from each CA.
+"""Revoking certificates. Every folder gets the same revocation list (CRL) from each CA.
 
 Rule 1: every folder gets the entries of all folders plus the new ones, so revocation is permanent.
 Rule 2: revocation is by serial number, and a stolen copy may hold an old certificate. Replaced
@@ -29,6 +29,7 @@ from quorate_operations.pki.store import (
     Credential,
     FileChanges,
     certificate_owner,
+    certificates_in_files,
     load_ca_keys,
     read_certificates,
     read_revoked_serials,
@@ -61,17 +62,16 @@ def revoke(
     """
     with open_for_signing(directory, also) as store:
         ca_keys = load_ca_keys(store, now)
-        candidates = [
-            *replaced_certificates(directory),
-            *(() if replaced_only else _current_certificates(store)),
-        ]
+        candidates = replaced_certificates(directory)
+        if not replaced_only:
+            candidates += certificates_in_files(store.credentials)
         numbers: set[int] = set()
         for name in names:
-            found = {each.serial_number for each in candidates if name in _identifiers(each)}
-            if not found:
-                what = "replaced certificate" if replaced_only else "certificate"
-                raise UsageError(f"there is no {what} of {name!r}; nothing was changed")
-            numbers |= found
+            matches = [candidate for candidate in candidates if name in _identifiers(candidate)]
+            if not matches:
+                kind = "replaced certificate" if replaced_only else "certificate"
+                raise UsageError(f"there is no {kind} of {name!r}; nothing was changed")
+            numbers.update(certificate.serial_number for certificate in matches)
         _check_majority(store, revoked_serials(store) | numbers)
         files = sign_crls(store, ca_keys, numbers)
         replace_files(files)
@@ -83,20 +83,24 @@ def merged_crls(directory: Path) -> bytes:
     files = [directory / REVOKED, *sorted(directory.glob(f"nodes/*/{REVOKED}"))]
     trusted = read_certificates(directory / "ca.pem")
     numbers = {file: read_revoked_serials([file], trusted) for file in files}
-    known: set[int] = set()
-    lists = b""
-    for file in sorted(files, key=lambda file: -len(numbers[file])):
-        if numbers[file] - known:
-            known |= numbers[file]
-            lists += read_file(file, limit=REVOCATION_LIST_LIMIT)
-    return lists
+    covered: set[int] = set()
+    merged = b""
+    # The longest list comes first, since it usually covers all the others.
+    for file in sorted(files, key=lambda file: len(numbers[file]), reverse=True):
+        if numbers[file] - covered:
+            covered |= numbers[file]
+            merged += read_file(file, limit=REVOCATION_LIST_LIMIT)
+    return merged
 
 
 def active_credentials(store: CertificateStore) -> tuple[Credential, ...]:
     """Return the unrevoked credentials of members and officers."""
-    excluded = revoked_serials(store)
-    held = (each for each in store.credentials if not store.is_removed(each))
-    return tuple(each for each in held if each.certificate.serial_number not in excluded)
+    revoked = revoked_serials(store)
+    return tuple(
+        credential
+        for credential in store.credentials
+        if not store.is_removed(credential) and credential.certificate.serial_number not in revoked
+    )
 
 
 def sign_crls(
@@ -107,7 +111,7 @@ def sign_crls(
     Each CA lists all serial numbers. They are random, so no two certificates share one.
     """
     numbers = sorted(revoked_serials(store) | set(more))
-    content = b"".join(each.authority.revocation_list(numbers) for each in ca_keys.all)
+    content = b"".join(ca_key.authority.revocation_list(numbers) for ca_key in ca_keys.all)
     folders = (*store.nodes, store.directory)
     return [NewContent(folder / REVOKED, content) for folder in folders]
 
@@ -116,37 +120,45 @@ def record_replaced(
     directory: Path, added: Iterable[x509.Certificate], now: dt.datetime
 ) -> NewContent:
     """Return `replaced.pem` with `added` appended and expired certificates dropped."""
-    known = [each for each in replaced_certificates(directory) if each.not_valid_after_utc > now]
-    return NewContent(directory / REPLACED, to_pem(dict.fromkeys([*known, *added])))
+    earlier = replaced_certificates(directory)
+    unexpired = [certificate for certificate in earlier if certificate.not_valid_after_utc > now]
+    return NewContent(directory / REPLACED, to_pem(dict.fromkeys([*unexpired, *added])))
 
 
 def replaced_certificates(directory: Path) -> list[x509.Certificate]:
     """Return the certificates that are known, and no longer in use here."""
     path = directory / REPLACED
-    known = read_certificates(path) if path.exists() and path.stat().st_size else []
-    excluded = sorted((directory / FORMER).glob(f"*/{NODE_CERTIFICATE}"))
-    return [*known, *(read_certificates(file)[0] for file in excluded)]
-
-
-def _current_certificates(store: CertificateStore) -> list[x509.Certificate]:
-    return [
-        read_certificates(file)[0] for credential in store.credentials for file in credential.files
-    ]
+    has_content = path.exists() and path.stat().st_size > 0
+    certificates = read_certificates(path) if has_content else []
+    former_nodes = sorted((directory / FORMER).glob(f"*/{NODE_CERTIFICATE}"))
+    certificates += [read_certificates(file)[0] for file in former_nodes]
+    return certificates
 
 
 def _identifiers(certificate: x509.Certificate) -> tuple[str, str]:
-    return certificate_owner(certificate)[0], f"{certificate.serial_number:x}"
+    """Return the two ways to name a certificate: by its owner, and by its serial number."""
+    name, _ = certificate_owner(certificate)
+    return name, f"{certificate.serial_number:x}"
 
 
 def _members_among(store: CertificateStore, revoked: set[int]) -> tuple[str, ...]:
-    nodes = {each.name: each.certificate for each in store.credentials if each.role == NODE_ROLE}
+    """Return the names of the members whose current certificate is among `revoked`."""
     members = {node.name for node in store.profile.nodes}
-    return tuple(n for n, each in nodes.items() if n in members and each.serial_number in revoked)
+    return tuple(
+        credential.name
+        for credential in store.credentials
+        if credential.role == NODE_ROLE
+        and credential.name in members
+        and credential.certificate.serial_number in revoked
+    )
 
 
 def _check_majority(store: CertificateStore, revoked: set[int]) -> None:
+    """Raise LocalError if the nodes without a `revoked` certificate are no majority (rule 3)."""
     excluded = set(_members_among(store, revoked))
-    for voters in _possible_voter_sets(store) if excluded else ():
+    if not excluded:
+        return
+    for voters in _possible_voter_sets(store):
         if voters & excluded and 2 * len(voters - excluded) <= len(voters):
             raise LocalError(
                 f"without {', '.join(sorted(voters & excluded))} no majority of the {len(voters)}"
@@ -162,8 +174,8 @@ def _possible_voter_sets(store: CertificateStore) -> list[set[str]]:
     extremes are returned: all of them vote, or none does.
     """
     listed = {node.name for node in store.profile.nodes}
-    unsure = {name for name in listed if is_joining(store.directory, name)}
-    if unsure:
+    joiners = {name for name in listed if is_joining(store.directory, name)}
+    if joiners:
         with suppress(QuorateError), Client(store.profile, timeout_s=PROBE_TIMEOUT_S) as client:
             return [{node.name for node in client.cluster_status().nodes if not node.learner}]
-    return [listed, listed - unsure]
+    return [listed, listed - joiners]

@@ -34,6 +34,12 @@ from quorate_operations.pki.ca import OFFICER_NAME, CertificateAuthority, Identi
 
 NODE_CERTIFICATE = "node.pem"
 NODE_ROLE = "node"
+CA_CERTIFICATE = "ca.pem"
+CA_KEY = "ca.key"
+NEXT_KEY = "ca-next.key"
+FORMER_KEY = "ca-former.key"
+REVOKED = "revoked.pem"
+_CRL_PEM = re.compile(rb"-----BEGIN X509 CRL-----[^-]*-----END X509 CRL-----")
 _ROLE = "urn:quorate:officer:"
 _NODE = "urn:quorate:node:"
 _FOR_OFFICER = "--officer ROLE --name NAME"
@@ -81,30 +87,23 @@ class CertificateStore:
         profile = Profile.load(directory)
         for folder in also:
             _check_same_cluster(folder, profile.cluster_id)
-        nodes = [path.parent for path in sorted((directory / "nodes").glob(f"*/{SETTINGS}"))]
-        nodes += [
-            path.parent for path in sorted((directory / "nodes").glob(f"*/{NODE_CERTIFICATE}"))
-        ]
-        nodes += [folder for folder in also if (folder / SETTINGS).is_file()]
-        clients = [directory, *(folder for folder in also if (folder / FILE_NAME).is_file())]
-        for folder in tuple(clients):
-            clients += [path.parent for path in sorted(folder.glob(f"officers/*/{FILE_NAME}"))]
-        files = [folder / NODE_CERTIFICATE for folder in dict.fromkeys(nodes)]
+        nodes = _node_folders(directory, also)
+        clients = _client_folders(directory, also)
+        files = [folder / NODE_CERTIFICATE for folder in nodes]
         for folder in clients:
             files += sorted(folder.glob("officers/*.pem"))
-            files += [
-                path for path in sorted(folder.glob("*.pem")) if _is_officer_certificate(path)
-            ]
+            files += filter(_is_officer_certificate, sorted(folder.glob("*.pem")))
         credentials = tuple(_group_by_owner(file for file in files if file.exists()))
-        here = {credential.name for credential in credentials if credential.role == NODE_ROLE}
-        elsewhere = tuple(node.name for node in profile.nodes if node.name not in here)
-        return cls(
-            directory, profile, tuple(dict.fromkeys(nodes)), tuple(clients), elsewhere, credentials
-        )
+        local = {credential.name for credential in credentials if credential.role == NODE_ROLE}
+        elsewhere = tuple(node.name for node in profile.nodes if node.name not in local)
+        return cls(directory, profile, nodes, clients, elsewhere, credentials)
 
     def node(self, name: str) -> Credential | None:
         """Return a node's credential, or None if it is not here."""
-        return next((e for e in self.credentials if (e.name, e.role) == (name, NODE_ROLE)), None)
+        for credential in self.credentials:
+            if credential.name == name and credential.role == NODE_ROLE:
+                return credential
+        return None
 
     def is_removed(self, credential: Credential) -> bool:
         """Return whether a credential belongs to a node that is no longer a member.
@@ -119,22 +118,41 @@ class CertificateStore:
 
     def select(self, names: Sequence[str]) -> tuple[Credential, ...]:
         """Return the named owners' credentials. Raises UsageError if one is unknown or removed."""
-        known = {credential.name for credential in self.credentials}
+        known = dict.fromkeys(credential.name for credential in self.credentials)
         if unknown := [name for name in names if name not in known]:
             if unknown[0] in self.elsewhere:
                 raise UsageError(
                     f"the certificate of {unknown[0]} is not here: bring its folder, or make a"
                     f" new one: quorate certificate issue DIR {_for_node(unknown[0])}"
                 )
-            some = ", ".join(dict.fromkeys(credential.name for credential in self.credentials))
-            raise UsageError(f"there is no certificate of {unknown[0]!r} here; there are {some}")
-        select = tuple(each for each in self.credentials if each.name in names)
-        if removed := [each.name for each in select if self.is_removed(each)]:
-            raise UsageError(
-                f"{removed[0]} is not a member according to {FILE_NAME}; to add it again: quorate"
-                f" member add {removed[0]}"
-            )
-        return select
+            owners = ", ".join(known)
+            raise UsageError(f"there is no certificate of {unknown[0]!r} here; there are {owners}")
+        selected = tuple(credential for credential in self.credentials if credential.name in names)
+        for credential in selected:
+            if self.is_removed(credential):
+                raise UsageError(
+                    f"{credential.name} is not a member according to {FILE_NAME}; to add it again:"
+                    f" quorate member add {credential.name}"
+                )
+        return selected
+
+
+def _node_folders(directory: Path, also: Sequence[Path]) -> tuple[Path, ...]:
+    """Return the folders with a node's settings, or with only a future node's certificate."""
+    folders: list[Path] = []
+    for name in (SETTINGS, NODE_CERTIFICATE):
+        folders += [path.parent for path in sorted((directory / "nodes").glob(f"*/{name}"))]
+    folders += [folder for folder in also if (folder / SETTINGS).is_file()]
+    return tuple(dict.fromkeys(folders))
+
+
+def _client_folders(directory: Path, also: Sequence[Path]) -> tuple[Path, ...]:
+    """Return the folders with a client profile: `directory`, those in `also`, and officers'."""
+    roots = [directory, *(folder for folder in also if (folder / FILE_NAME).is_file())]
+    officers: list[Path] = []
+    for root in roots:
+        officers += [path.parent for path in sorted(root.glob(f"officers/*/{FILE_NAME}"))]
+    return (*roots, *officers)
 
 
 def read_certificates(path: Path) -> list[x509.Certificate]:
@@ -145,11 +163,19 @@ def read_certificates(path: Path) -> list[x509.Certificate]:
         raise LocalError(f"{path}: not a certificate in PEM; nothing was changed") from error
 
 
+def certificates_in_files(credentials: Iterable[Credential]) -> list[x509.Certificate]:
+    """Return the certificate in each file of these credentials. Copies may be older ones."""
+    certificates: list[x509.Certificate] = []
+    for credential in credentials:
+        certificates += [read_certificates(file)[0] for file in credential.files]
+    return certificates
+
+
 def key_matches(file: Path, key: Path) -> bool:
     """Return whether a key belongs to a certificate. An interrupted renewal leaves a mismatch."""
     with suppress(LocalError, ValueError, TypeError):
-        own = load_pem_private_key(read_file(key), None)
-        return own.public_key() == read_certificates(file)[0].public_key()
+        private_key = load_pem_private_key(read_file(key), None)
+        return private_key.public_key() == read_certificates(file)[0].public_key()
     return False
 
 
@@ -162,23 +188,27 @@ def certificate_owner(certificate: x509.Certificate) -> tuple[str, str]:
     roles = [uri.removeprefix(_ROLE) for uri in uris if uri.startswith(_ROLE)]
     names = [unquote(uri.removeprefix(OFFICER_NAME)) for uri in uris if OFFICER_NAME in uri]
     role = " and ".join(roles)
-    return (names[0] if names else role), role
+    name = names[0] if names else role
+    return name, role
 
 
 def _group_by_owner(files: Iterator[Path]) -> Iterator[Credential]:
-    found: dict[tuple[str, str], list[tuple[x509.Certificate, Path]]] = {}
+    """Yield one credential for each name and role in these certificate files (rule 1)."""
+    copies_by_owner: dict[tuple[str, str], list[tuple[x509.Certificate, Path]]] = {}
     for file in files:
         certificate = _read_leaf(file)
-        who = certificate_owner(certificate)
-        if not who[1]:
+        name, role = certificate_owner(certificate)
+        if not role:
             raise LocalError(f"{file}: neither a node's certificate nor an officer's")
-        found.setdefault(who, []).append((certificate, file))
-    for (name, role), held in found.items():
-        newest = max((each for each, _ in held), key=lambda each: each.not_valid_after_utc)
-        yield Credential(name, role, newest, tuple(file for _, file in held))
+        copies_by_owner.setdefault((name, role), []).append((certificate, file))
+    for (name, role), copies in copies_by_owner.items():
+        certificates = [certificate for certificate, _ in copies]
+        newest = max(certificates, key=lambda certificate: certificate.not_valid_after_utc)
+        yield Credential(name, role, newest, tuple(file for _, file in copies))
 
 
 def _read_leaf(file: Path) -> x509.Certificate:
+    """Read the first certificate in a file. The error for a damaged one says how to reissue it."""
     content = read_file(file)
     try:
         return x509.load_pem_x509_certificates(content)[0]
@@ -211,17 +241,11 @@ def _check_same_cluster(folder: Path, cluster_id: str) -> None:
     if not files:
         raise LocalError(f"{folder}: not the folder of a node or an officer")
     try:
-        found = parse_toml(read_bytes(files[0])).get("cluster_id")
+        folder_cluster_id = parse_toml(read_bytes(files[0])).get("cluster_id")
     except (OSError, ValueError) as error:
         raise LocalError(f"{files[0]}: cannot be read") from error
-    if found != cluster_id:
+    if folder_cluster_id != cluster_id:
         raise LocalError(f"{folder}: belongs to another cluster; nothing was changed")
-
-
-CA_CERTIFICATE = "ca.pem"
-CA_KEY = "ca.key"
-NEXT_KEY = "ca-next.key"
-FORMER_KEY = "ca-former.key"
 
 
 @dataclass(frozen=True, slots=True)
@@ -245,51 +269,53 @@ class CaKeys:
     @property
     def all(self) -> tuple[CaKey, ...]:
         """The CAs whose keys are in the folder."""
-        return tuple(each for each in (self.current, self.next, self.former) if each is not None)
+        return tuple(
+            ca_key for ca_key in (self.current, self.next, self.former) if ca_key is not None
+        )
 
     @property
     def cross_certificate(self) -> bytes:
         """The PEM to append to a node's certificate for clients that trust only the former CA."""
-        return (
-            b"" if self.former is None else self.former.authority.cross_sign(self.current.authority)
-        )
+        if self.former is None:
+            return b""
+        return self.former.authority.cross_sign(self.current.authority)
 
 
 def load_ca_keys(store: CertificateStore, now: dt.datetime) -> CaKeys:
     """Load the CA keys. Raises LocalError if `ca.key` is missing or matches no trusted CA."""
     trusted = tuple(read_certificates(store.directory / CA_CERTIFICATE))
-    found = {
+    ca_keys = {
         name: _load_ca_key(store, name, trusted, now)
         for name in (CA_KEY, NEXT_KEY, FORMER_KEY)
         if name == CA_KEY or (store.directory / name).exists()
     }
-    current = found[CA_KEY]
+    current = ca_keys[CA_KEY]
     if current is None:
         raise LocalError(
             f"{store.directory / CA_KEY}: not the key of any certificate in {CA_CERTIFICATE};"
             " nothing was changed"
         )
-    return CaKeys(trusted, current, found.get(NEXT_KEY), found.get(FORMER_KEY))
+    return CaKeys(trusted, current, ca_keys.get(NEXT_KEY), ca_keys.get(FORMER_KEY))
 
 
-def to_pem(some: Iterable[x509.Certificate]) -> bytes:
+def to_pem(certificates: Iterable[x509.Certificate]) -> bytes:
     """Concatenate certificates as PEM."""
-    return b"".join(each.public_bytes(Encoding.PEM) for each in some)
+    return b"".join(certificate.public_bytes(Encoding.PEM) for certificate in certificates)
 
 
 def _load_ca_key(
     store: CertificateStore, name: str, trusted: tuple[x509.Certificate, ...], now: dt.datetime
 ) -> CaKey | None:
+    """Load the key file `name`. Return None if it matches no `trusted` certificate."""
     path = store.directory / name
     content = read_file(path, missing="no such file; run this command where the CA's key is kept")
     try:
         key = load_pem_private_key(content, None)
-        for each in trusted:
-            if each.public_key() == key.public_key():
-                identity = Identity(to_pem([each]), content)
-                return CaKey(
-                    CertificateAuthority(store.profile.cluster_id, now, identity), each, content
-                )
+        for certificate in trusted:
+            if certificate.public_key() == key.public_key():
+                identity = Identity(to_pem([certificate]), content)
+                authority = CertificateAuthority(store.profile.cluster_id, now, identity)
+                return CaKey(authority, certificate, content)
     except (ValueError, TypeError) as error:
         raise LocalError(f"{path}: not a CA's private key in PEM without a password") from error
     return None
@@ -309,24 +335,26 @@ class FileChanges:
     def of(cls, store: CertificateStore, written: Sequence[NewContent]) -> Self:
         """Work out which of the written files must be copied."""
         files = tuple(file.path for file in written)
-        below = {
-            node.name: store.directory / "nodes" / node.name
-            for node in store.profile.nodes
-            if not is_loopback(parse_address(node.client)[0])
-        }
-        for credential in store.credentials:  # a mounted folder is the one that the node uses
-            if any(file.parent != below.get(credential.name) for file in credential.files):
-                below.pop(credential.name, None)
-        copied = {
-            name: tuple(file for file in files if file.parent == folder)
-            for name, folder in below.items()
-        }
-        to_copy = {name: theirs for name, theirs in copied.items() if theirs}
+        to_copy = {}
+        for name, folder in _remote_node_folders(store).items():
+            node_files = tuple(file for file in files if file.parent == folder)
+            if node_files:
+                to_copy[name] = node_files
         return cls(files, to_copy, store.elsewhere)
 
 
-REVOKED = "revoked.pem"
-_CRL_PEM = re.compile(rb"-----BEGIN X509 CRL-----[^-]*-----END X509 CRL-----")
+def _remote_node_folders(store: CertificateStore) -> dict[str, Path]:
+    """Return the folders of the nodes that run from a copy on another machine, by name."""
+    folders = {
+        node.name: store.directory / "nodes" / node.name
+        for node in store.profile.nodes
+        if not is_loopback(parse_address(node.client)[0])
+    }
+    for credential in store.credentials:
+        # A node whose folder is mounted here as well uses that one, and needs no copying.
+        if any(file.parent != folders.get(credential.name) for file in credential.files):
+            folders.pop(credential.name, None)
+    return folders
 
 
 def revoked_serials(store: CertificateStore) -> set[int]:
@@ -337,29 +365,32 @@ def revoked_serials(store: CertificateStore) -> set[int]:
 
 def read_revoked_serials(files: Sequence[Path], trusted: Sequence[x509.Certificate]) -> set[int]:
     """Return the serial numbers in the CRLs that a trusted CA signed. Skips missing files."""
-    return {entry.serial_number for each in _read_crls(files, trusted) for entry in each}
+    serials: set[int] = set()
+    for crl in _read_crls(files, trusted):
+        serials.update(entry.serial_number for entry in crl)
+    return serials
 
 
 def _read_crls(
     files: Sequence[Path], trusted: Sequence[x509.Certificate]
 ) -> list[x509.CertificateRevocationList]:
-    found: list[x509.CertificateRevocationList] = []
+    trusted_crls: list[x509.CertificateRevocationList] = []
     for path in files:
         if not path.exists():
             continue
         try:
             content = read_bytes(path, REVOCATION_LIST_LIMIT)
-            lists = [x509.load_pem_x509_crl(each) for each in _CRL_PEM.findall(content)]
+            crls = [x509.load_pem_x509_crl(pem) for pem in _CRL_PEM.findall(content)]
         except (OSError, ValueError) as error:
             raise LocalError(
                 f"{path}: cannot be read; remove it, and run the command again"
             ) from error
-        found += [each for each in lists if any(_is_signed_by(ca, each) for ca in trusted)]
-    return found
+        trusted_crls += [crl for crl in crls if any(_is_signed_by(ca, crl) for ca in trusted)]
+    return trusted_crls
 
 
-def _is_signed_by(authority: x509.Certificate, revoked: x509.CertificateRevocationList) -> bool:
+def _is_signed_by(authority: x509.Certificate, crl: x509.CertificateRevocationList) -> bool:
     try:
-        return revoked.is_signature_valid(authority.public_key())  # type: ignore[arg-type]
+        return crl.is_signature_valid(authority.public_key())  # type: ignore[arg-type]
     except TypeError:
         return False

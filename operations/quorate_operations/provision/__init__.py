@@ -105,10 +105,12 @@ def write_cluster(directory: Path, cluster: NewCluster) -> None:
 
 
 def _write_into(directory: Path, staging: Path, cluster: NewCluster) -> None:
+    """Fill the existing folder `directory` from `staging`, and undo that on any failure."""
     moved: list[Path] = []
     try:
         write_files(staging, cluster.files)
-        for source in sorted(staging.iterdir(), key=lambda path: path.name == PROFILE):
+        profile_last = sorted(staging.iterdir(), key=lambda path: path.name == PROFILE)  # rule 2
+        for source in profile_last:
             target = directory / source.name
             moved.append(target)
             source.rename(target)
@@ -131,7 +133,8 @@ def write_files(root: Path, files: Iterable[NewFile]) -> None:
         path = root / file.path
         _make_folder(root, path.parent)
         atomic_write(path, file.content, mode=PRIVATE if file.secret else PUBLIC, replace=False)
-    for folder in (root, *(path for path in root.rglob("*") if path.is_dir())):
+    subfolders = [path for path in root.rglob("*") if path.is_dir()]
+    for folder in (root, *subfolders):
         sync_folder(folder)
 
 

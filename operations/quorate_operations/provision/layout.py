@@ -44,16 +44,18 @@ WEB_PORT_OFFSET = 400  # from a node's client port to the port of its web server
 
 def local_web_settings(plan: Plan) -> bytes | None:
     """Return a `web.toml` for local web servers, or None if the ports do not fit."""
-    first = plan.site_port or plan.nodes[0].client_port + WEB_PORT_OFFSET
+    first_port = plan.site_port or plan.nodes[0].client_port + WEB_PORT_OFFSET
     servers = 1 if plan.site_port else len(plan.nodes)
-    if first + servers - 1 > MAX_PORT:
+    if first_port + servers - 1 > MAX_PORT:
         return None
-    site_urls = "".join(f'    "http://127.0.0.1:{first + n}",\n' for n in range(servers))
+    site_urls = "".join(
+        f'    "http://127.0.0.1:{first_port + offset}",\n' for offset in range(servers)
+    )
     return f"""\
 # Settings of the voting site. `quorate start` and `quorate up --web` serve it on this machine.
 # docs/operations/own-computer.md shows how to make the site reachable for others.
 cluster = "cluster.toml"
-listen = "127.0.0.1:{first}"
+listen = "127.0.0.1:{first_port}"
 site_urls = [
 {site_urls}]
 organisation = "Quorate"
@@ -165,38 +167,50 @@ def generate_cluster(
     cluster_id = secrets.token_hex(16)
     authority = CertificateAuthority(cluster_id, now)
     restored_from = () if initial_state is None else initial_state.restored_from
-    files = [NewFile(PROFILE, to_toml(_profile(plan, cluster_id, restored_from)))]
-    backup_key = (initial_state and initial_state.backup_key) or age.Identity.generate()
-    files.append(NewFile(BACKUP_KEY, backup_key.written, secret=True))
-    files.append(NewFile(BACKUP_RECIPIENT, backup_key.recipient.written))
-    files += _identity_files("ca", authority.identity)
+    inherited_key = None if initial_state is None else initial_state.backup_key
+    backup_key = inherited_key or age.Identity.generate()
+    files = [
+        NewFile(PROFILE, to_toml(_profile(plan, cluster_id, restored_from))),
+        NewFile(BACKUP_KEY, backup_key.written, secret=True),
+        NewFile(BACKUP_RECIPIENT, backup_key.recipient.written),
+        *_identity_files("ca", authority.identity),
+    ]
     if initial_state is not None and initial_state.authorities:
         files.append(NewFile(FORMER_CAS, initial_state.authorities))
+
     officers = {} if plan.lab else {role: authority.issue_officer(role) for role in OFFICERS}
     for role, identity in officers.items():
         files += _identity_files(f"officers/{role}", identity)
     if initial_state is not None and amend is not None:
         initial_state = amend(initial_state, officers.get("registrar"))
         files += initial_state.keys
-    secret = secrets.token_hex(SECRET_BYTES).encode()
-    voters_create = plan.lab or plan.voters_create or initial_state is not None
+
+    if web_settings := _web_settings(plan, initial_state):
+        files.append(NewFile(WEB_SETTINGS, web_settings))
+
     shared = SharedSettings(
-        cluster_id,
-        plan.lab,
-        secret,
-        authority.identity.certificate,
-        initial_state,
-        voters_create,
+        cluster_id=cluster_id,
+        lab=plan.lab,
+        secret=secrets.token_hex(SECRET_BYTES).encode(),
+        ca=authority.identity.certificate,
+        initial_state=initial_state,
+        voters_create=plan.lab or plan.voters_create or initial_state is not None,
         backup_recipient=backup_key.recipient.written,
     )
     members = [member_entry(node) for node in plan.nodes]
-    together = not any(node.own_machine for node in plan.nodes)
-    kept = None if initial_state is None else initial_state.web_settings
-    if together and (pages := kept or local_web_settings(plan)):
-        files.append(NewFile(WEB_SETTINGS, pages))
     for node in plan.nodes:
-        files += node_files(shared, node, authority.issue_node(node.name, *node.hosts), members)
+        identity = authority.issue_node(node.name, *node.hosts)
+        files += node_files(shared, node, identity, members)
     return NewCluster(cluster_id=cluster_id, files=tuple(files))
+
+
+def _web_settings(plan: Plan, initial_state: InitialState | None) -> bytes | None:
+    """Return the cluster's `web.toml`. Only a cluster on one host has one."""
+    if any(node.own_machine for node in plan.nodes):
+        return None
+    if initial_state is not None and initial_state.web_settings:
+        return initial_state.web_settings
+    return local_web_settings(plan)
 
 
 def node_files(
@@ -215,12 +229,10 @@ def node_files(
     folder = f"nodes/{node.name}"
     marker: dict[str, object] = {"cluster_id": shared.cluster_id, "name": node.name}
     if joining:
-        marker |= {"joining": True}
+        marker["joining"] = True
     else:
-        marker |= {
-            "members": sorted(str(each["name"]) for each in members),
-            "format": LATEST_FORMAT,
-        }
+        marker["members"] = sorted(str(member["name"]) for member in members)
+        marker["format"] = LATEST_FORMAT
     if shared.initial_state is not None:
         marker["begins_with"] = shared.initial_state.name
         state = shared.initial_state.state
@@ -253,6 +265,7 @@ def _identity_files(stem: str, identity: Identity) -> Iterator[NewFile]:
 
 
 def _profile(plan: Plan, cluster_id: str, restored_from: Sequence[str]) -> dict[str, object]:
+    """Return the content of `cluster.toml`."""
     profile: dict[str, object] = {"cluster_id": cluster_id, "lab": plan.lab}
     if restored_from:
         profile["restored_from"] = list(restored_from)
@@ -270,12 +283,13 @@ def _profile(plan: Plan, cluster_id: str, restored_from: Sequence[str]) -> dict[
 def _settings(
     shared: SharedSettings, node: NodePlan, members: Sequence[Mapping[str, object]]
 ) -> dict[str, object]:
-    creating = {} if shared.voters_create else {"voters_create": False}
+    """Return the content of a node's `node.toml`."""
+    restriction = {} if shared.voters_create else {"voters_create": False}
     return {
         "cluster_id": shared.cluster_id,
         "name": node.name,
         "lab": shared.lab,
-        **creating,
+        **restriction,
         "data_dir": "data",
         "secret_file": SECRET,
         "listen": node.listening,
@@ -297,32 +311,32 @@ def systemd_unit() -> bytes:
 
 def with_archives(files: Iterable[NewFile], now: dt.datetime) -> Iterator[NewFile]:
     """Yield a cluster's files, and add a systemd unit and an archive for each node."""
-    nodes: dict[str, list[NewFile]] = {}
+    files_by_node: dict[str, list[NewFile]] = {}
     for file in files:
         yield file
-        top, *below = PurePosixPath(file.path).parts
-        if top == "nodes":
-            nodes.setdefault(below[0], []).append(file)
-    for name, folder in nodes.items():
-        own_unit = NewFile(f"nodes/{name}/{UNIT}", systemd_unit())
-        yield own_unit
-        packed = _pack([*folder, own_unit], int(now.timestamp()))
+        parts = PurePosixPath(file.path).parts
+        if parts[0] == "nodes":
+            files_by_node.setdefault(parts[1], []).append(file)
+    for name, contents in files_by_node.items():
+        unit = NewFile(f"nodes/{name}/{UNIT}", systemd_unit())
+        yield unit
+        packed = _pack([*contents, unit], int(now.timestamp()))
         yield NewFile(archive_path(name), packed, secret=True)
 
 
-def _pack(folder: Iterable[NewFile], now_s: int) -> bytes:
+def _pack(files: Iterable[NewFile], now_s: int) -> bytes:
     """Return a .tar.gz of files under `nodes/`, with private folders."""
     packed = io.BytesIO()
     with (
         gzip.GzipFile(fileobj=packed, mode="wb", mtime=now_s) as stream,
         tarfile.open(fileobj=stream, mode="w", format=tarfile.PAX_FORMAT) as archive,
     ):
-        made: set[PurePosixPath] = set()
-        for file in folder:
+        added_folders: set[PurePosixPath] = set()
+        for file in files:
             path = PurePosixPath(file.path).relative_to("nodes")
-            for parent in reversed(path.parents[:-1]):
-                if parent not in made:
-                    made.add(parent)
+            for parent in reversed(path.parents[:-1]):  # from the top, without "."
+                if parent not in added_folders:
+                    added_folders.add(parent)
                     archive.addfile(_entry(parent, 0o700, now_s, tarfile.DIRTYPE))
             entry = _entry(path, 0o600 if file.secret else 0o644, now_s, tarfile.REGTYPE)
             entry.size = len(file.content)

@@ -33,6 +33,11 @@ FIRST_UNPRIVILEGED_PORT = 1024
 _EVERY_ADDRESS = {4: "0.0.0.0", 6: "::"}  # noqa: S104 - either covers IPv4 and IPv6 on a node
 PEER_HOSTS = "127.0.1.{}"  # for nodes on LOOPBACK; Linux answers on all of 127.0.0.0/8
 
+# The default distances of a node's other ports from its client port.
+OFFICER_PORT_OFFSET = 100
+PEER_PORT_OFFSET = 200
+METRICS_PORT_OFFSET = 300
+
 
 @dataclass(frozen=True, slots=True)
 class NodePlan:
@@ -79,18 +84,17 @@ class NodePlan:
     @property
     def hosts(self) -> tuple[str, ...]:
         """All of the node's names and addresses, without duplicates."""
-        found = (self.host, self.officer_host, self.peer_host, *self.extra_hosts)
-        return tuple(dict.fromkeys(host for host in found if host is not None))
+        hosts = (self.host, self.officer_host, self.peer_host, *self.extra_hosts)
+        return tuple(dict.fromkeys(host for host in hosts if host is not None))
 
     @property
     def listening(self) -> dict[str, str]:
         """The `host:port` that each listener binds, by kind."""
-        listeners = {kind: (host, port) for kind, host, port in _listeners(self)}
-        if self.own_machine:
-            listeners = {
-                kind: (_listen_host(host), port) for kind, (host, port) in listeners.items()
-            }
-        return {kind: format_address(host, port) for kind, (host, port) in listeners.items()}
+        addresses = {}
+        for kind, host, port in _listeners(self):
+            bound_host = _listen_host(host) if self.own_machine else host
+            addresses[kind] = format_address(bound_host, port)
+        return addresses
 
 
 @dataclass(frozen=True, slots=True)
@@ -110,46 +114,46 @@ class Plan:
 
     def __post_init__(self) -> None:
         """Raise LocalError if a port is out of range or used twice."""
-        taken: dict[tuple[str, int], str] = {}
+        listener_at: dict[tuple[str, int], str] = {}
         for node in self.nodes:
             for kind, host, port in _listeners(node):
                 if not 1 <= port <= MAX_PORT:
                     raise LocalError(f"{kind} port {port} of {node.name} is not in 1..{MAX_PORT}")
-                mine = f"the {kind} port of {node.name}"
+                listener = f"the {kind} port of {node.name}"
+                spellings = canonical_hosts(node.host)
                 # Metrics listen on loopback, so they can collide only on the node's own host.
-                found = node.host if kind == METRICS else host
-                for where in dict.fromkeys((*canonical_hosts(node.host), *canonical_hosts(found))):
-                    other = taken.setdefault((where, port), mine)
-                    if other != mine:
-                        raise LocalError(f"port {port} would be {other} and also {mine} at {where}")
+                if kind != METRICS:
+                    spellings += canonical_hosts(host)
+                for spelling in spellings:
+                    other = listener_at.setdefault((spelling, port), listener)
+                    if other != listener:
+                        raise LocalError(
+                            f"port {port} would be {other} and also {listener} at {spelling}"
+                        )
 
     @property
     def warnings(self) -> tuple[str, ...]:
         """One sentence for each choice that is allowed but unwise."""
         count = len(self.nodes)
-        found: list[str] = []
+        warnings: list[str] = []
         if count % 2 == 0:
-            found.append(
+            warnings.append(
                 f"{count} nodes survive no more failures than {count - 1}: an odd number is better"
             )
         if count == 1:
-            found.append("one node survives no failure: use it only for trying things out")
+            warnings.append("one node survives no failure: use it only for trying things out")
         if self.lab:
-            found.append(
+            warnings.append(
                 "lab mode: clients in plaintext, and anyone who reaches a node is an officer"
             )
-        privileged = [
-            n.name
-            for n in self.nodes
-            if any(port < FIRST_UNPRIVILEGED_PORT for _, _, port in _listeners(n))
-        ]
+        privileged = [node.name for node in self.nodes if _has_privileged_port(node)]
         if self.distributed and privileged:
-            found.append(
+            warnings.append(
                 f"{privileged[0]} has a port below {FIRST_UNPRIVILEGED_PORT}, which only root may"
                 " open: set AmbientCapabilities=CAP_NET_BIND_SERVICE in its unit, and"
                 " CapabilityBoundingSet= to the same"
             )
-        return tuple(found)
+        return tuple(warnings)
 
 
 def plan_cluster(  # noqa: PLR0913  one argument per option of `quorate init`
@@ -171,25 +175,26 @@ def plan_cluster(  # noqa: PLR0913  one argument per option of `quorate init`
     Raises LocalError if the plan cannot work.
     """
     _check_options(nodes, officer_port, lab=lab)
-    checked = validate_host(host)
-    officers = client_port + 100 if officer_port is None else officer_port
-    peers = client_port + 200 if peer_port is None else peer_port
-    metrics = client_port + 300 if metrics_port is None else metrics_port
-    return Plan(
-        nodes=tuple(
-            NodePlan(
-                name=f"n{number + 1}",
-                host=checked,
-                client_port=client_port + number,
-                officer_port=None if lab else officers + number,
-                peer_port=peers + number,
-                metrics_port=metrics + number,
-                peer_host=PEER_HOSTS.format(number + 1) if checked == LOOPBACK else None,
-            )
-            for number in range(nodes)
-        ),
-        lab=lab,
-    )
+    host = validate_host(host)
+    if officer_port is None:
+        officer_port = client_port + OFFICER_PORT_OFFSET
+    if peer_port is None:
+        peer_port = client_port + PEER_PORT_OFFSET
+    if metrics_port is None:
+        metrics_port = client_port + METRICS_PORT_OFFSET
+    node_plans = [
+        NodePlan(
+            name=f"n{index + 1}",
+            host=host,
+            client_port=client_port + index,
+            officer_port=None if lab else officer_port + index,
+            peer_port=peer_port + index,
+            metrics_port=metrics_port + index,
+            peer_host=PEER_HOSTS.format(index + 1) if host == LOOPBACK else None,
+        )
+        for index in range(nodes)
+    ]
+    return Plan(tuple(node_plans), lab=lab)
 
 
 def _check_options(nodes: int, officer_port: int | None = None, *, lab: bool = False) -> None:
@@ -200,12 +205,17 @@ def _check_options(nodes: int, officer_port: int | None = None, *, lab: bool = F
 
 
 def _listeners(node: NodePlan) -> Iterator[tuple[str, str, int]]:
+    """Yield the kind, the host and the port of each of a node's listeners."""
     yield "client", node.host, node.client_port
     if node.officer_port is not None:
         yield "officer", node.officer_host or node.host, node.officer_port
     yield "peer", node.peer_host or node.host, node.peer_port
     if node.metrics_port is not None:
         yield METRICS, node.metrics_host, node.metrics_port
+
+
+def _has_privileged_port(node: NodePlan) -> bool:
+    return any(port < FIRST_UNPRIVILEGED_PORT for _, _, port in _listeners(node))
 
 
 def _listen_host(host: str) -> str:
@@ -220,7 +230,12 @@ def _listen_host(host: str) -> str:
     return _EVERY_ADDRESS[address.version] if address.is_global else host
 
 
-CLIENT_PORT, OFFICER_PORT, PEER_PORT, METRICS_PORT = 7400, 7500, 7600, 7700  # of each container
+# The ports inside each container.
+CLIENT_PORT = 7400
+OFFICER_PORT = 7500
+PEER_PORT = 7600
+METRICS_PORT = 7700
+
 EVERY_ADDRESS = "0.0.0.0"  # noqa: S104 - inside the container; the port is not published
 SYNTAX = "NAME=HOST[:PORT][,officer=HOST[:PORT]][,peer=HOST[:PORT]]"
 _EXAMPLE = "n1=vote1.example.org or n1=203.0.113.1,peer=10.0.0.1"
@@ -270,43 +285,51 @@ def plan_containers(nodes: int, *, lab: bool = False) -> Plan:
 def plan_machines(given: Sequence[str], ports: Ports, *, lab: bool = False) -> Plan:
     """Plan one node for each item of `given`, in the form of SYNTAX. Raises LocalError."""
     _check_options(len(given), ports.officer, lab=lab)
-    nodes = tuple(plan_machine(each, ports, lab=lab) for each in given)
+    nodes = tuple(plan_machine(description, ports, lab=lab) for description in given)
     check_compatible(nodes)
     return Plan(nodes, lab=lab, distributed=True)
 
 
 def plan_machine(given: str, ports: Ports, *, lab: bool) -> NodePlan:
     """Parse one node in the form of SYNTAX. Raises LocalError."""
-    first, *others = given.split(",")
-    name, equals, where = first.partition("=")
+    first, *options = given.split(",")
+    name, equals, address = first.partition("=")
     if not equals:
         raise LocalError(f"{given!r} is not NAME=HOST, such as {_EXAMPLE}")
     validate_node_name(name)
-    host, port = _parse_address(where, name)
+    host, port = _parse_address(address, name)
     client_port = ports.client if port is None else port
-    overrides: dict[str, tuple[str, int | None]] = {}
-    for other in others:
-        kind, _, where = other.partition("=")
-        if kind not in _KINDS or kind in overrides:
-            why = f"{kind} is given twice" if kind in overrides else f"{other!r} is not understood"
-            raise LocalError(f"{name}: {why}; write {SYNTAX}")
-        overrides[kind] = _parse_address(where, name)
+    overrides = _parse_overrides(options, name)
     if lab and "officer" in overrides:
         raise LocalError(f"{name}: lab mode has no officer ports: anyone is an officer there")
     officer_host, officer_port = overrides.get("officer", (None, None))
+    officer_port = officer_port or ports.officer or client_port + OFFICER_PORT_OFFSET
     peer_host, peer_port = overrides.get("peer", (None, None))
     return NodePlan(
         name=name,
         host=host,
         client_port=client_port,
-        officer_port=None if lab else officer_port or ports.officer or client_port + 100,
-        peer_port=peer_port or ports.peer or client_port + 200,
+        officer_port=None if lab else officer_port,
+        peer_port=peer_port or ports.peer or client_port + PEER_PORT_OFFSET,
         officer_host=officer_host,
         peer_host=peer_host,
         own_machine=True,
-        metrics_port=ports.metrics or client_port + 300,
+        metrics_port=ports.metrics or client_port + METRICS_PORT_OFFSET,
         metrics_host=host if is_loopback(host) else LOOPBACK,
     )
+
+
+def _parse_overrides(options: Sequence[str], name: str) -> dict[str, tuple[str, int | None]]:
+    """Parse a node's `officer=...` and `peer=...` into a host and a port for each kind."""
+    overrides: dict[str, tuple[str, int | None]] = {}
+    for option in options:
+        kind, _, address = option.partition("=")
+        if kind in overrides:
+            raise LocalError(f"{name}: {kind} is given twice; write {SYNTAX}")
+        if kind not in _KINDS:
+            raise LocalError(f"{name}: {option!r} is not understood; write {SYNTAX}")
+        overrides[kind] = _parse_address(address, name)
+    return overrides
 
 
 def check_compatible(nodes: Sequence[NodePlan]) -> None:
@@ -316,10 +339,11 @@ def check_compatible(nodes: Sequence[NodePlan]) -> None:
         if node.name.lower() in names:
             raise LocalError(f"two nodes are named {names[node.name.lower()]}")
         names[node.name.lower()] = node.name
-    for callers, hosts in (
-        ("voters", {node.name: node.host for node in nodes}),
-        ("the other nodes", {node.name: node.peer_host or node.host for node in nodes}),
-    ):
+    hosts_by_callers = {
+        "voters": {node.name: node.host for node in nodes},
+        "the other nodes": {node.name: node.peer_host or node.host for node in nodes},
+    }
+    for callers, hosts in hosts_by_callers.items():
         loopback = [name for name, host in hosts.items() if is_loopback(host)]
         if loopback and len(loopback) < len(nodes):
             raise LocalError(
@@ -334,13 +358,13 @@ def _parse_address(given: str, name: str) -> tuple[str, int | None]:
         raise LocalError(f"{name}: {given!r} is not HOST or HOST:PORT: leave out http:// and paths")
     if ":" in given and parse_ip(given) is not None:
         raise LocalError(f"{name}: an IPv6 address needs brackets: write [{given}] or [...]:PORT")
-    found = _ADDRESS.fullmatch(given)
-    port = None if found is None or found["port"] is None else int(found["port"])
-    if found is None or (port is not None and not 1 <= port <= MAX_PORT):
+    match = _ADDRESS.fullmatch(given)
+    port = None if match is None or match["port"] is None else int(match["port"])
+    if match is None or (port is not None and not 1 <= port <= MAX_PORT):
         raise LocalError(
             f"{name}: {given!r} is not HOST or HOST:PORT, with a port from 1 to {MAX_PORT}"
         )
     try:
-        return validate_host(found["v6"] or found["host"]).lower(), port
+        return validate_host(match["v6"] or match["host"]).lower(), port
     except LocalError as error:
         raise LocalError(f"{name}: {error}") from None
