@@ -12,22 +12,31 @@ _EPOCH = datetime.fromtimestamp(0, UTC)
 
 
 def new_batch() -> pb.Batch:
-    """Return a batch without commands. It has no proposer, so the cluster clock stands still."""
+    """Return a batch without commands. It has no proposer, so it does not advance the clock."""
     return pb.Batch(version=LATEST_FORMAT, clock_us=time.time_ns() // 1000)
 
 
 def note_restore(batch: pb.Batch, data_time: datetime, open_until: datetime | None = None) -> None:
-    """Add the command from which desks and members learn that later changes are lost."""
-    to_us, until_us = (
-        (each - _EPOCH) // timedelta(microseconds=1) for each in (data_time, open_until or _EPOCH)
+    """Add the command from which desks and members learn that later changes are lost.
+
+    `data_time` is the time of the restored data. No open plain election ends before `open_until`.
+    """
+    note = pb.NoteRestore(
+        to_us=_to_microseconds(data_time),
+        at_us=batch.clock_us,
+        open_until_us=0 if open_until is None else _to_microseconds(open_until),
     )
-    note = pb.NoteRestore(to_us=to_us, at_us=batch.clock_us, open_until_us=until_us)
     batch.commands.add(note_restore=note)
 
 
-def applied(batch: pb.Batch, state: bytes) -> bytes:
+def _to_microseconds(timestamp: datetime) -> int:
+    return (timestamp - _EPOCH) // timedelta(microseconds=1)
+
+
+def apply_batch(batch: pb.Batch, state: bytes) -> bytes:
     """Return the state after a batch. Raises LocalError."""
     if not batch.commands:
         return state
     packed = batch.SerializeToString()
-    return node_command_output(apply_command(), (len(packed).to_bytes(4), packed, state))
+    length_prefix = len(packed).to_bytes(4)
+    return node_command_output(apply_command(), (length_prefix, packed, state))

@@ -41,42 +41,51 @@ class FormerKeys:
         receipts = dict[bytes, bytes]()
         for archive in archives:
             with suppress(KeyError):
-                pem, private = (
-                    archive.files[f"{REGISTRAR}registrar.{it}"] for it in ("pem", "key")
-                )
-                registrars.append(Identity(certificate=pem, key=private))
-            for each in archive.receipt_keys:
+                certificate = archive.files[f"{REGISTRAR}registrar.pem"]
+                private_key = archive.files[f"{REGISTRAR}registrar.key"]
+                registrars.append(Identity(certificate, private_key))
+            if key is None:
+                continue
+            for encrypted in archive.receipt_keys:
                 with suppress(LocalError):  # it is encrypted to an earlier key of the backups
-                    if key is not None:
-                        receipts[each.public_key] = decrypt_key(each, key, archive.backup.path)
+                    pem = decrypt_key(encrypted, key, archive.backup.path)
+                    receipts[encrypted.public_key] = pem
         return cls(tuple(registrars), receipts)
 
     @classmethod
     def of_registrar(cls, folder: Path) -> "FormerKeys":
         """Return the key in a registrar's folder. Raises LocalError."""
         profile = Profile.load(folder)
-        if (files := profile.officers.get("registrar")) is None:
+        files = profile.officers.get("registrar")
+        if files is None:
             raise LocalError(f"{folder}: has no registrar's key")
         load_officer_key(profile, "registrar")  # validates it
-        return cls(
-            (Identity(certificate=read_file(files.certificate), key=read_file(files.key)),), {}
-        )
+        registrar = Identity(read_file(files.certificate), read_file(files.key))
+        return cls(registrars=(registrar,), receipts={})
 
     @classmethod
     def of_escrow(cls, escrow: bytes, key: age.Identity | None) -> "FormerKeys":
-        """Return the keys that an earlier restore has left, if `key` opens them."""
-        if escrow and key is not None:
-            with suppress(age.AgeError):
-                registrars, receipts = json.loads(b"".join(age.decrypt(key, io.BytesIO(escrow))))
-                return cls(
-                    tuple(Identity(certificate=c.encode(), key=k.encode()) for c, k in registrars),
-                    {bytes.fromhex(public): pem.encode() for public, pem in receipts.items()},
-                )
-        return cls((), {})
+        """Return the keys that an earlier restore left in the state, if `key` opens them."""
+        if not escrow or key is None:
+            return cls((), {})
+        try:
+            plaintext = b"".join(age.decrypt(key, io.BytesIO(escrow)))
+        except age.AgeError:
+            return cls((), {})
+        registrar_pems, receipt_pems = json.loads(plaintext)
+        registrars = tuple(
+            Identity(certificate.encode(), private_key.encode())
+            for certificate, private_key in registrar_pems
+        )
+        receipts = {bytes.fromhex(public): pem.encode() for public, pem in receipt_pems.items()}
+        return cls(registrars, receipts)
 
     def escrow(self, recipient: age.Recipient) -> bytes:
-        """Return them encrypted."""
-        registrars = [(each.certificate.decode(), each.key.decode()) for each in self.registrars]
+        """Return the keys encrypted to `recipient`, for the state to keep (rule 3)."""
+        registrars = [
+            (registrar.certificate.decode(), registrar.key.decode())
+            for registrar in self.registrars
+        ]
         receipts = {public.hex(): pem.decode() for public, pem in self.receipts.items()}
         return age.encrypt(recipient, json.dumps([registrars, receipts]).encode())
 
@@ -84,20 +93,27 @@ class FormerKeys:
         return FormerKeys(self.registrars + other.registrars, {**self.receipts, **other.receipts})
 
     def accepted_by(self, definition: Definition, cas: Sequence[x509.Certificate]) -> "FormerKeys":
-        """Return a definition's receipt keys, and at most one registrar of its CAs."""
-        named = [ca for ca in cas if names_authority(ca, definition)]
-        registrars = tuple(
-            each
-            for each in self.registrars
-            if any(has_issued(ca, x509.load_pem_x509_certificate(each.certificate)) for ca in named)
-        )
-        known = (node.key for node in definition.nodes if node.key in self.receipts)
-        return FormerKeys(registrars[:1], {public: self.receipts[public] for public in known})
+        """Return a definition's receipt keys, and at most one registrar of its CAs (rule 1)."""
+        named_cas = [ca for ca in cas if names_authority(ca, definition)]
+        registrars = [
+            registrar for registrar in self.registrars if _is_issued_by_any(named_cas, registrar)
+        ]
+        receipts = {
+            node.key: self.receipts[node.key]
+            for node in definition.nodes
+            if node.key in self.receipts
+        }
+        return FormerKeys(tuple(registrars[:1]), receipts)
+
+
+def _is_issued_by_any(cas: Sequence[x509.Certificate], identity: Identity) -> bool:
+    return any(has_issued(ca, x509.load_pem_x509_certificate(identity.certificate)) for ca in cas)
 
 
 def successors(old: Iterable[str], new: Sequence[str]) -> dict[str, str]:
     """Return the new node for each old one: its namesake, or else a spare one while they last."""
-    names = set(old)
-    spare = [name for name in new if name not in names]
-    others = dict(zip(sorted(names.difference(new)), spare, strict=False))
-    return {name: name for name in new if name in names} | others
+    old_names = set(old)
+    namesakes = {name: name for name in new if name in old_names}
+    without_namesake = sorted(old_names.difference(new))
+    spare = [name for name in new if name not in old_names]
+    return namesakes | dict(zip(without_namesake, spare, strict=False))

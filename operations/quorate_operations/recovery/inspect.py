@@ -97,12 +97,12 @@ class _ProbeResult(Enum):
 
 def member_addresses(members: Iterable[Mapping[str, str | None]]) -> list[MemberAddress]:
     """Return the distinct addresses in member entries of a profile, settings or a log."""
-    addresses = (
-        MemberAddress(str(member["name"]), address)
-        for member in members
-        for target in ("client", "officer", "peer")
-        if (address := member.get(target))
-    )
+    addresses = []
+    for member in members:
+        for kind in ("client", "officer", "peer"):
+            address = member.get(kind)
+            if address:
+                addresses.append(MemberAddress(str(member["name"]), address))
     return list(dict.fromkeys(addresses))
 
 
@@ -112,17 +112,23 @@ def check_fenced(
     """Raise LocalError if a node is or may be alive at any of the addresses."""
     addresses = list(addresses)
     with ThreadPoolExecutor(max(1, len(addresses))) as pool:
-        results = zip(addresses, pool.map(partial(_probe, profile), addresses), strict=True)
-        open_addresses = {target: result for target, result in results if result is not None}
+        results = list(pool.map(partial(_probe, profile), addresses))
+    open_addresses = {
+        target: result
+        for target, result in zip(addresses, results, strict=True)
+        if result is not None
+    }
     for target, result in open_addresses.items():
         if result is _ProbeResult.OURS:
-            raise LocalError(_ANSWERS.format(**target._asdict()))
+            raise LocalError(_ANSWERS.format(name=target.name, address=target.address))
     if open_addresses and not even_in_doubt:
         target, result = next(iter(open_addresses.items()))
-        raise LocalError(_IN_DOUBT.format(**target._asdict(), does=result.value))
+        message = _IN_DOUBT.format(name=target.name, address=target.address, does=result.value)
+        raise LocalError(message)
 
 
 def _probe(profile: Profile, target: MemberAddress) -> _ProbeResult | None:
+    """Return how the server at an address behaves, or None if nothing accepts a connection."""
     try:
         connection = socket.create_connection(parse_address(target.address), PROBE_TIMEOUT_S)
     except OSError:
@@ -135,11 +141,9 @@ def _probe(profile: Profile, target: MemberAddress) -> _ProbeResult | None:
     except ssl.SSLCertVerificationError:
         return _ProbeResult.UNKNOWN
     except OSError:  # a node in lab mode has no TLS
-        return (
-            _ProbeResult.OURS
-            if profile.lab and _answers_status(profile, target)
-            else _ProbeResult.HANGS_UP
-        )
+        if profile.lab and _answers_status(profile, target):
+            return _ProbeResult.OURS
+        return _ProbeResult.HANGS_UP
 
 
 def _tls_context(ca: bytes | None) -> ssl.SSLContext:
@@ -153,8 +157,9 @@ def _tls_context(ca: bytes | None) -> ssl.SSLContext:
 
 
 def _answers_status(profile: Profile, target: MemberAddress) -> bool:
+    only_target = replace(profile, nodes=(Node(target.name, target.address),))
     try:
-        with Client(replace(profile, nodes=(Node(*target),)), timeout_s=PROBE_TIMEOUT_S) as client:
+        with Client(only_target, timeout_s=PROBE_TIMEOUT_S) as client:
             client.cluster_status()
     except QuorateError:
         return False
@@ -240,27 +245,30 @@ def parse_summary(table: Mapping[str, Any]) -> StateSummary:
         recovery_key=bytes.fromhex(table["office"]["recovery_key"]),
         signing_id=bytes.fromhex(table["signing_id"]),
         unfinished_sealed={
-            name: bytes.fromhex(e) for name, e in table["unfinished_sealed"].items()
+            name: bytes.fromhex(election_hash)
+            for name, election_hash in table["unfinished_sealed"].items()
         },
-        unattested=tuple(
-            Unattested(
-                Definition.read(each["definition"].encode()),
-                each["has_board"],
-                each["has_outcome"],
-                bytes.fromhex(each["escrow"]),
-            )
-            for each in table["unattested"]
-        ),
-        elections=tuple(
-            ElectionSummary(
-                each["name"],
-                each["state"],
-                datetime.fromisoformat(each["end_time"]),
-                each["ballots"],
-                each["is_meetings"],
-            )
-            for each in table["elections"]
-        ),
+        unattested=tuple(map(_parse_unattested, table["unattested"])),
+        elections=tuple(map(_parse_election, table["elections"])),
+    )
+
+
+def _parse_unattested(table: Mapping[str, Any]) -> Unattested:
+    return Unattested(
+        definition=Definition.read(table["definition"].encode()),
+        has_board=table["has_board"],
+        has_outcome=table["has_outcome"],
+        escrow=bytes.fromhex(table["escrow"]),
+    )
+
+
+def _parse_election(table: Mapping[str, Any]) -> ElectionSummary:
+    return ElectionSummary(
+        name=table["name"],
+        state=table["state"],
+        end_time=datetime.fromisoformat(table["end_time"]),
+        ballots=table["ballots"],
+        is_meetings=table["is_meetings"],
     )
 
 
@@ -272,14 +280,14 @@ def summarize_backup(backup: Backup) -> StateSummary:
         raise LocalError(f"{backup.path}: {error}") from error
 
 
-def run_node_command(command: list[str], given: Iterable[bytes] = ()) -> Mapping[str, Any]:
-    """Like `node_command_output`, for a command that prints JSON."""
-    document: Mapping[str, Any] = json.loads(node_command_output(command, given))
+def run_node_command(command: list[str], stdin: Iterable[bytes] = ()) -> Mapping[str, Any]:
+    """Run a command with `stdin` as its input, and parse the JSON that it prints."""
+    document: Mapping[str, Any] = json.loads(node_command_output(command, stdin))
     return document
 
 
-def node_command_output(command: list[str], given: Iterable[bytes] = ()) -> bytes:
-    """Run a command with `given` as its input, and return its output.
+def node_command_output(command: list[str], stdin: Iterable[bytes] = ()) -> bytes:
+    """Run a command with `stdin` as its input, and return its output.
 
     Raises LocalError with the command's error message.
     """
@@ -288,13 +296,15 @@ def node_command_output(command: list[str], given: Iterable[bytes] = ()) -> byte
     ) as process:
         if process.stdin is not None:
             with suppress(BrokenPipeError):  # it exited, and its error is read below
-                for piece in given:
-                    process.stdin.write(piece)
+                for chunk in stdin:
+                    process.stdin.write(chunk)
         stdout, stderr = process.communicate()
     if process.returncode:
         lines = stderr.decode(errors="replace").strip().splitlines()
-        kind = DamagedDataError if stdout.startswith(b'{"damaged": true') else LocalError
-        raise kind(lines[-1].removeprefix("error: ") if lines else "quorate-node failed")
+        message = lines[-1].removeprefix("error: ") if lines else "quorate-node failed"
+        if stdout.startswith(b'{"damaged": true'):
+            raise DamagedDataError(message)
+        raise LocalError(message)
     return stdout
 
 
@@ -309,11 +319,15 @@ class StateDifference(NamedTuple):
 
 def compare(older: StateSummary, newer: StateSummary) -> StateDifference:
     """Return what `newer` has beyond `older`."""
-    had = {election.name: election.ballots for election in older.elections}
-    ballots = sum(max(0, each.ballots - had.get(each.name, 0)) for each in newer.elections)
-    elections = sum(each.name not in had for each in newer.elections)
+    older_ballots = {election.name: election.ballots for election in older.elections}
+    ballots = 0
+    elections = 0
+    for election in newer.elections:
+        ballots += max(0, election.ballots - older_ballots.get(election.name, 0))
+        if election.name not in older_ballots:
+            elections += 1
     voters = max(0, newer.voters - older.voters, newer.names - older.names)
-    return StateDifference(ballots, elections, voters, newer.rights != older.rights)
+    return StateDifference(ballots, elections, voters, rights=newer.rights != older.rights)
 
 
 BACKUP_SUFFIX = ".before-"
@@ -355,7 +369,7 @@ class Disk:
     @property
     def for_clients(self) -> dict[str, str]:
         """Its entry in a client profile."""
-        return {entry: at for entry, at in self.addresses.items() if entry != "peer"}
+        return {kind: address for kind, address in self.addresses.items() if kind != "peer"}
 
     @property
     def is_intact(self) -> bool:
@@ -365,12 +379,11 @@ class Disk:
 
 def node_names(directory: Path) -> list[str]:
     """Return the nodes that have settings or data in a cluster's folder, listed or not."""
-    files = (
-        file
-        for mark in (SETTINGS, f"{DATA}/{MEMBER}")
-        for file in directory.glob(f"{NODES}/*/{mark}")
-    )
-    return sorted({file.relative_to(directory / NODES).parts[0] for file in files})
+    names = set()
+    for marker in (SETTINGS, f"{DATA}/{MEMBER}"):
+        for file in directory.glob(f"{NODES}/*/{marker}"):
+            names.add(file.relative_to(directory / NODES).parts[0])
+    return sorted(names)
 
 
 def data_folders(directory: Path) -> Iterator[Path]:
@@ -385,20 +398,23 @@ def data_folders(directory: Path) -> Iterator[Path]:
         if path.is_relative_to(directory / NODES) and path.name != "lost+found":
             raise unverifiable_data(path, error.strerror or str(error)) from error
 
-    seen: set[Path] = set()
-    for name, folders, files in os.walk(directory, onerror=refuse, followlinks=True):
-        folder = Path(name)
-        if folder.resolve() in seen:
-            folders.clear()
+    visited: set[Path] = set()
+    # `os.walk` descends into what is left in `subfolders`, in that order.
+    for path, subfolders, files in os.walk(directory, onerror=refuse, followlinks=True):
+        folder = Path(path)
+        if folder.resolve() in visited:  # reached again through a link
+            subfolders.clear()
             continue
-        seen.add(folder.resolve())
-        folders.sort()
+        visited.add(folder.resolve())
+        subfolders.sort()
         if folder == directory:
-            folders[:] = [
-                f for f in folders if f != FORMER and not f.startswith(NODES + BACKUP_SUFFIX)
-            ]
-        if any(map(_DATA_FILE.fullmatch, files)):
+            subfolders[:] = [name for name in subfolders if not _is_moved_aside(name)]
+        if any(_DATA_FILE.fullmatch(name) for name in files):
             yield folder
+
+
+def _is_moved_aside(name: str) -> bool:
+    return name == FORMER or name.startswith(NODES + BACKUP_SUFFIX)
 
 
 def unverifiable_data(data: Path, reason: str) -> LocalError:
@@ -435,12 +451,10 @@ def read_disk(folder: Path, name: str, cluster_id: str) -> Disk:
             f"{folder / SETTINGS} has the data in {data}: move it to {folder / DATA}, and set"
             f' data_dir = "{DATA}" there'
         )
-    addresses: dict[str, str] = next(
-        (each for each in settings["members"] if each["name"] == name), {"name": name}
-    )
-    disk = Disk(
-        name, data, addresses, configured_addresses=tuple(member_addresses(settings["members"]))
-    )
+    own_entries = (entry for entry in settings["members"] if entry["name"] == name)
+    addresses: dict[str, str] = next(own_entries, {"name": name})
+    configured = tuple(member_addresses(settings["members"]))
+    disk = Disk(name, data, addresses, configured_addresses=configured)
     if not os.path.exists(data / MEMBER):  # noqa: PTH110 - `data_folders` reports a denied access
         return replace(disk, lost=NO_DATA)
     try:
@@ -485,12 +499,12 @@ class Survey:
     @property
     def initial_members(self) -> tuple[Disk, ...]:
         """The members of the recovered cluster (rule 4)."""
-        return tuple(
-            disk
-            for disk in self.disks
-            if disk is self.best
-            or (disk.name in self.members and (disk.name in self.listed or not disk.lost))
-        )
+        return tuple(disk for disk in self.disks if self._is_initial_member(disk))
+
+    def _is_initial_member(self, disk: Disk) -> bool:
+        if disk is self.best:
+            return True
+        return disk.name in self.members and (disk.name in self.listed or not disk.lost)
 
     @property
     def left_out(self) -> tuple[str, ...]:
@@ -503,17 +517,17 @@ class Survey:
         """The initial members whose settings and the best disk disagree on their addresses."""
 
         def differs(disk: Disk) -> bool:  # either may lack an address that the other has
-            own = set(member_addresses([disk.addresses]))
-            output = {entry for entry in self.best.logged_addresses if entry.name == disk.name}
-            return not (own <= output or output <= own)
+            configured = set(member_addresses([disk.addresses]))
+            logged = {entry for entry in self.best.logged_addresses if entry.name == disk.name}
+            return not (configured <= logged or logged <= configured)
 
         return tuple(filter(differs, self.initial_members))
 
     @property
     def lost(self) -> tuple[str, ...]:
         """The nodes without usable data."""
-        left = {disk.name for disk in self.disks if not disk.lost}
-        return tuple(sorted({*self.listed, *self.members} - left))
+        usable = {disk.name for disk in self.disks if not disk.lost}
+        return tuple(sorted({*self.listed, *self.members} - usable))
 
     @property
     def may_lose_data(self) -> bool:
@@ -523,7 +537,9 @@ class Survey:
     @property
     def intact(self) -> tuple[str, ...]:
         """The members whose disks are intact."""
-        return tuple(d.name for d in self.disks if d.is_intact and d.name in self.members)
+        return tuple(
+            disk.name for disk in self.disks if disk.is_intact and disk.name in self.members
+        )
 
     @property
     def majority(self) -> int:
@@ -537,32 +553,35 @@ def check_authorities(directory: Path, names: Sequence[str]) -> None:
     for trusting in (directory, *folders):
         for folder in folders:
             if not _trusts(trusting / CA_CERTIFICATE, folder / NODE_CERTIFICATE):
-                odd = folder if trusting == directory else trusting
-                renew = shlex.join(["quorate", "certificate", "renew", str(directory), odd.name])
+                mismatched = folder if trusting == directory else trusting
+                renew = shlex.join(
+                    ["quorate", "certificate", "renew", str(directory), mismatched.name]
+                )
                 raise LocalError(
-                    f"{odd} has another CA than {directory}: one of them is from before it was"
-                    " changed. Recover in the cluster's newest folder. If this is all you have:"
-                    f" copy {directory / CA_CERTIFICATE} there, have {odd.name} in {PROFILE}, then"
-                    f" {renew}, and give"
-                    f" voters this {CA_CERTIFICATE}"
+                    f"{mismatched} has another CA than {directory}: one of them is from before it"
+                    " was changed. Recover in the cluster's newest folder. If this is all you"
+                    f" have: copy {directory / CA_CERTIFICATE} there, have {mismatched.name} in"
+                    f" {PROFILE}, then {renew}, and give voters this {CA_CERTIFICATE}"
                 )
 
 
-def _trusts(authorities: Path, shown: Path) -> bool:
-    if not (authorities.exists() and shown.exists()):  # its settings name other files
+def _trusts(ca_file: Path, certificate_file: Path) -> bool:
+    if not (ca_file.exists() and certificate_file.exists()):  # its settings name other files
         return True
-    certificate = read_certificates(shown)[0]
-    return any(has_issued(authority, certificate) for authority in read_certificates(authorities))
+    certificate = read_certificates(certificate_file)[0]
+    return any(has_issued(authority, certificate) for authority in read_certificates(ca_file))
 
 
 def record_left_out(directory: Path, initial_members: Collection[str]) -> list[NewContent]:
     """Return the update of `replaced.pem` that keeps all other nodes' certificates, if any."""
-    theirs: list[x509.Certificate] = []
+    certificates: list[x509.Certificate] = []
     for file in sorted(directory.glob(f"{NODES}/*/{NODE_CERTIFICATE}")):
         if file.parent.name not in initial_members:
             with suppress(LocalError):  # a damaged certificate does not block recovery
-                theirs += read_certificates(file)[:1]
-    return [record_replaced(directory, theirs, dt.datetime.now(dt.UTC))] if theirs else []
+                certificates += read_certificates(file)[:1]
+    if not certificates:
+        return []
+    return [record_replaced(directory, certificates, dt.datetime.now(dt.UTC))]
 
 
 def survey(directory: Path, *, even_in_doubt: bool = False) -> Survey:
@@ -580,7 +599,7 @@ def survey(directory: Path, *, even_in_doubt: bool = False) -> Survey:
     check_fenced(profile, addresses, even_in_doubt=even_in_doubt)
     cluster_id, disks = _read_disks(directory, listed)
     best = _best_disk(disks)
-    _check_others(directory, profile, cluster_id, disks, best)
+    _check_other_data(directory, profile, cluster_id, disks, best)
     if best is None:
         raise LocalError(f"{directory}: {_nothing_left(directory, disks)}")
     members = _members(best) or listed
@@ -590,41 +609,43 @@ def survey(directory: Path, *, even_in_doubt: bool = False) -> Survey:
         if disk.name in (best.name, *listed, *members)
     ]
     check_fenced(profile, _unlisted_addresses(addresses, disks), even_in_doubt=even_in_doubt)
-    found = Survey(cluster_id, tuple(disks), best, members, listed)
-    if len(found.intact) >= found.majority:
+    result = Survey(cluster_id, tuple(disks), best, members, listed)
+    if len(result.intact) >= result.majority:
         raise LocalError(
             f"{directory}: a majority of the disks is there, so nothing is lost, and nothing to"
-            f" recover: {_how_to_start(directory, found)}"
+            f" recover: {_how_to_start(directory, result)}"
         )
-    _check_distinct_addresses(directory, found.initial_members)
-    check_authorities(directory, [disk.name for disk in found.initial_members])
-    return found
+    _check_distinct_addresses(directory, result.initial_members)
+    check_authorities(directory, [disk.name for disk in result.initial_members])
+    return result
 
 
 def _read_disks(directory: Path, listed: Sequence[str]) -> tuple[str, list[Disk]]:
     """Return the cluster id, and the disks of the nodes that the profile or the best disk names."""
-    if not (directory / NODES).exists() and (
-        aside := sorted(directory.glob(f"{NODES}{BACKUP_SUFFIX}*"))
-    ):
+    moved_aside = sorted(directory.glob(f"{NODES}{BACKUP_SUFFIX}*"))
+    if moved_aside and not (directory / NODES).exists():
         raise LocalError(
-            f"{directory}: a recovery was interrupted; to undo it: mv {aside[-1]}"
+            f"{directory}: a recovery was interrupted; to undo it: mv {moved_aside[-1]}"
             f" {directory / NODES}"
         )
-    ours = cluster_of(directory / NODES / listed[0])
-    here = node_names(directory)
+    cluster_id = cluster_of(directory / NODES / listed[0])
+    present = node_names(directory)
     disks: dict[str, Disk] = {}
-    names = listed
-    while names:
-        for name in names:
-            if (its := cluster_of(directory / NODES / name)) != ours:
+    # The best disk so far may name further members, and one of those may have a better disk.
+    unread = listed
+    while unread:
+        for name in unread:
+            other_id = cluster_of(directory / NODES / name)
+            if other_id != cluster_id:
                 raise LocalError(
-                    f"{directory / NODES}: {name} is of cluster {its}, {listed[0]} of {ours}: use"
-                    " folders of one cluster only"
+                    f"{directory / NODES}: {name} is of cluster {other_id}, {listed[0]} of"
+                    f" {cluster_id}: use folders of one cluster only"
                 )
-        disks |= {name: read_disk(directory / NODES / name, name, ours) for name in names}
+        for name in unread:
+            disks[name] = read_disk(directory / NODES / name, name, cluster_id)
         best = _best_disk(disks.values())
-        names = [name for name in _members(best) if name in here and name not in disks]
-    return ours, list(disks.values())
+        unread = [name for name in _members(best) if name in present and name not in disks]
+    return cluster_id, list(disks.values())
 
 
 def _best_disk(disks: Iterable[Disk]) -> Disk | None:
@@ -639,13 +660,13 @@ def _members(disk: Disk | None) -> tuple[str, ...]:
     return () if disk is None or disk.contents is None else disk.contents.members
 
 
-def _check_others(
+def _check_other_data(
     directory: Path, profile: Profile, cluster_id: str, disks: Sequence[Disk], best: Disk | None
 ) -> None:
     """Raise LocalError unless all other data here is known to be no newer than `best` (rule 5)."""
-    judged = {disk.data.resolve() for disk in disks if disk.lost != NO_DATA}
+    inspected = {disk.data.resolve() for disk in disks if disk.lost != NO_DATA}
     for data in data_folders(directory):
-        if data.resolve() in judged:
+        if data.resolve() in inspected:
             continue
         try:
             output = run_node_command(contents_command(data))
@@ -675,7 +696,7 @@ def _newer_data(directory: Path, data: Path, name: str, cluster_id: str) -> Loca
     other = read_disk(home, name, cluster_id)
     if other.data != data:
         return LocalError(f"{data} has the newest data, of node {name}: move it to {other.data}")
-    entry = ", ".join(f'{key} = "{it}"' for key, it in other.for_clients.items())
+    entry = ", ".join(f'{key} = "{value}"' for key, value in other.for_clients.items())
     return LocalError(
         f"{home} has the newest data, but {PROFILE} does not name it. If the node was removed, its"
         " data predates the removal: move the folder away, and consider restoring a backup. If it"
@@ -685,24 +706,28 @@ def _newer_data(directory: Path, data: Path, name: str, cluster_id: str) -> Loca
 
 def _check_distinct_addresses(directory: Path, initial_members: Sequence[Disk]) -> None:
     """Raise LocalError if two nodes share an address, as settings of different ages can cause."""
-    taken: dict[str, str] = {}
+    name_at: dict[str, str] = {}
     for name, address in member_addresses(disk.addresses for disk in initial_members):
-        if (other := taken.setdefault(address, name)) != name:
+        other = name_at.setdefault(address, name)
+        if other != name:
             raise LocalError(
                 f"{directory}: {other} and {name} would both be at {address}: take the one that"
                 f" was there before out of the nodes in {PROFILE}, and add it again afterwards"
             )
 
 
-def _how_to_start(directory: Path, found: Survey) -> str:
-    if not set(found.intact) <= set(found.listed):  # `up` would not know of them
-        return f"start the nodes of {', '.join(found.intact)} where they ran"
-    missing = [name for name in found.members if name in found.listed and name not in found.intact]
-    flags = [word for name in missing[:1] for word in ("--replace", name)]
+def _how_to_start(directory: Path, survey: Survey) -> str:
+    """Return how to start a cluster that has a majority of its disks."""
+    intact = survey.intact
+    if not set(intact) <= set(survey.listed):  # `up` would not know of them
+        return f"start the nodes of {', '.join(intact)} where they ran"
+    missing = [name for name in survey.members if name in survey.listed and name not in intact]
+    flags = ["--replace", missing[0]] if missing else []
     return f"start it: {quorate_command('up', directory, *flags)}"
 
 
 def _nothing_left(directory: Path, disks: Sequence[Disk]) -> str:
+    """Return why no disk is usable, and what to do."""
     if all(disk.lost == NO_DATA and has_initial_state(directory, disk.name) for disk in disks):
         return (
             "it was recovered or restored, and these folders are unchanged since. If its nodes"
@@ -715,8 +740,12 @@ def _nothing_left(directory: Path, disks: Sequence[Disk]) -> str:
 
 def _mark_if_replaced(disk: Disk, best: Disk) -> Disk:
     """Mark a disk as damaged if another has replaced it: it lacks that one's entries."""
-    known = disk.incarnation in (None, best.peer_incarnations.get(disk.name, disk.incarnation))
-    if disk is best or disk.lost or (known and disk.since >= best.member_since.get(disk.name, 0)):
+    if disk is best or disk.lost:
+        return disk
+    expected_incarnation = best.peer_incarnations.get(disk.name, disk.incarnation)
+    is_known_disk = disk.incarnation is None or disk.incarnation == expected_incarnation
+    has_latest_admission = disk.since >= best.member_since.get(disk.name, 0)
+    if is_known_disk and has_latest_admission:
         return disk
     return replace(disk, damage="another disk has replaced it")
 
@@ -725,9 +754,8 @@ def _unlisted_addresses(
     listed: Sequence[MemberAddress], disks: Sequence[Disk]
 ) -> list[MemberAddress]:
     """Return the addresses that the nodes' settings and logs have and the profile lacks."""
-    known = (
-        entry
-        for disk in disks
-        for entry in (*disk.logged_addresses, *member_addresses([disk.addresses]))
-    )
+    known: list[MemberAddress] = []
+    for disk in disks:
+        known += disk.logged_addresses
+        known += member_addresses([disk.addresses])
     return [entry for entry in dict.fromkeys(known) if entry not in listed]

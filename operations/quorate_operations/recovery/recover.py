@@ -35,6 +35,7 @@ from quorate_common.files.parsing import decode_text, parse_toml
 from quorate_common.files.reading import REVOCATION_LIST_LIMIT
 from quorate_common.files.staging import NewContent, staging_folder
 from quorate_common.files.writing import LOST_AND_FOUND, sync_folder
+from quorate_operations.backups.archive import Archive
 from quorate_operations.backups.desk import files_to_restore, write_desk
 from quorate_operations.backups.keys import load_identity
 from quorate_operations.backups.source import Source, open_backup, with_desk
@@ -55,7 +56,7 @@ from quorate_operations.pki.store import REVOKED
 from quorate_operations.processes.process_table import contents_command
 from quorate_operations.provision import InitialState, NewCluster, Plan, check_target, provision
 from quorate_operations.provision.layout import initial_state_name
-from quorate_operations.recovery.amendment import applied, new_batch, note_restore
+from quorate_operations.recovery.amendment import apply_batch, new_batch, note_restore
 from quorate_operations.recovery.former_keys import FormerKeys
 from quorate_operations.recovery.inspect import (
     BACKUP_SUFFIX,
@@ -86,7 +87,7 @@ class Recovered:
     """The new profiles of named officers. Those who copied their folders need them."""
 
 
-def recover_cluster(directory: Path, found: Survey) -> Recovered:
+def recover_cluster(directory: Path, survey: Survey) -> Recovered:
     """Recreate the cluster in `directory` from the best disk.
 
     Raises LocalError, and then changes nothing.
@@ -96,42 +97,36 @@ def recover_cluster(directory: Path, found: Survey) -> Recovered:
     aside = directory / f"{NODES}{BACKUP_SUFFIX}{cluster_id[:8]}"
     try:
         with exclusive_run(directory), staging_folder(directory, "recovery") as staging:
-            profiles = _profiles(directory, found, cluster_id)
-            others = record_left_out(directory, [disk.name for disk in found.initial_members])
-            _prepare(staging, directory, found, cluster_id)
-            _swap(staging, directory, aside, [*others, *profiles])
+            profiles = _profiles(directory, survey, cluster_id)
+            members = [disk.name for disk in survey.initial_members]
+            left_out = record_left_out(directory, members)
+            _prepare(staging, directory, survey, cluster_id)
+            _swap(staging, directory, aside, [*left_out, *profiles])
     except OSError as error:
         raise LocalError(f"{error.filename or directory}: {error.strerror or error}") from error
-    return Recovered(cluster_id, aside, tuple(each.path for each in profiles[1:]))
+    _, *officer_profiles = profiles
+    return Recovered(cluster_id, aside, tuple(profile.path for profile in officer_profiles))
 
 
-def _prepare(staging: Path, directory: Path, found: Survey, cluster_id: str) -> None:
+def _prepare(staging: Path, directory: Path, survey: Survey, cluster_id: str) -> None:
     """Create and sync the nodes' new folders in `staging`."""
     state = staging / "state"
-    output = run_node_command(contents_command(found.best.data, state))
-    if (output["index"], output["term"]) != (found.best.index, found.best.term):
-        raise LocalError(f"{found.best.data} has changed meanwhile: run the command again")
-    held = found.best.contents
-    if found.may_lose_data and held and held.newest_time and held.takes_restores:
-        note_restore(batch := new_batch(), held.newest_time)
-        state.write_bytes(applied(batch, state.read_bytes()))
-    with state.open("rb") as file:
-        digest = file_digest(file, "sha256").digest()
-    name = initial_state_name(found.best.index, found.best.term, digest)
+    state_name = _write_state(state, survey)
     records = staging / RECORDS
-    copy_records(found, records)
+    copy_records(survey, records)
     revoked = merged_crls(directory)
-    for disk in found.initial_members:
+    for disk in survey.initial_members:
         old = directory / NODES / disk.name
         new = staging / NODES / disk.name
-        left_out = shutil.ignore_patterns(disk.data.name, LOST_AND_FOUND)
-        shutil.copytree(old, new, symlinks=True, ignore=left_out)
-        _rewrite(new / SETTINGS, found, cluster_id)
+        without_data = shutil.ignore_patterns(disk.data.name, LOST_AND_FOUND)
+        shutil.copytree(old, new, symlinks=True, ignore=without_data)
+        _rewrite_settings(new / SETTINGS, survey, cluster_id)
         if revoked:
             replace_files([NewContent(new / REVOKED, revoked)])
+
         data = new / disk.data.name
         data.mkdir(0o700)
-        os.link(state, data / name)  # one shared copy; each node unlinks its own
+        os.link(state, data / state_name)  # one shared copy; each node unlinks its own
         (data / RECORDS).mkdir(0o700)
         for record in records.iterdir():
             os.link(record, data / RECORDS / record.name)  # shared too
@@ -140,9 +135,9 @@ def _prepare(staging: Path, directory: Path, found: Survey, cluster_id: str) -> 
         marker = {
             "cluster_id": cluster_id,
             "name": disk.name,
-            "members": sorted(each.name for each in found.initial_members),
+            "members": sorted(member.name for member in survey.initial_members),
             "format": LATEST_FORMAT,
-            "begins_with": name,
+            "begins_with": state_name,
         }
         (data / BOOTSTRAP_MARKER).write_text(json.dumps(marker), "utf-8")
     if os.geteuid() == 0:
@@ -152,10 +147,26 @@ def _prepare(staging: Path, directory: Path, found: Survey, cluster_id: str) -> 
     os.sync()  # before the renames: a power cut must leave no empty file behind them
 
 
-def copy_records(found: Survey, folder: Path) -> None:
+def _write_state(file: Path, survey: Survey) -> str:
+    """Write the best disk's state to `file`, and return its name as an initial state."""
+    best = survey.best
+    output = run_node_command(contents_command(best.data, file))
+    if (output["index"], output["term"]) != (best.index, best.term):
+        raise LocalError(f"{best.data} has changed meanwhile: run the command again")
+    contents = best.contents
+    if survey.may_lose_data and contents and contents.newest_time and contents.takes_restores:
+        batch = new_batch()
+        note_restore(batch, contents.newest_time)  # rule 4
+        file.write_bytes(apply_batch(batch, file.read_bytes()))
+    with file.open("rb") as stream:
+        digest = file_digest(stream, "sha256").digest()
+    return initial_state_name(best.index, best.term, digest)
+
+
+def copy_records(survey: Survey, folder: Path) -> None:
     """Merge the files of sealed elections from all disks, since each disk may lack some."""
     folder.mkdir(0o700)
-    for disk in (found.best, *found.disks):
+    for disk in (survey.best, *survey.disks):
         for file in (disk.data / RECORDS).glob("*"):
             if not (folder / file.name).exists() and _is_intact(file):
                 shutil.copy2(file, folder)
@@ -167,49 +178,55 @@ def _is_intact(file: Path) -> bool:
         return file.suffix == ".note" or file_digest(stream, "sha256").hexdigest() == file.name
 
 
-def _rewrite(file: Path, found: Survey, cluster_id: str) -> None:
+def _rewrite_settings(file: Path, survey: Survey, cluster_id: str) -> None:
     """Write the new cluster id and the current members into a node's settings."""
-    settings = decode_text(read_file(file)).replace(found.cluster_id, cluster_id)
-    members = [dict(disk.addresses) for disk in found.initial_members]
+    settings = decode_text(read_file(file)).replace(survey.cluster_id, cluster_id)
+    members = [dict(disk.addresses) for disk in survey.initial_members]
     table = parse_toml(settings)
     if table.get("members") != members:
         settings = to_toml({**table, "members": members}).decode()
     file.write_text(settings, "utf-8")
 
 
-def _profiles(directory: Path, found: Survey, cluster_id: str) -> list[NewContent]:
+def _profiles(directory: Path, survey: Survey, cluster_id: str) -> list[NewContent]:
     """Return the client profiles with the new id and members, the cluster's own first."""
-    own = Profile.load(directory)
-    ids = {"cluster_id": cluster_id, "former_ids": [*own.former_ids, own.cluster_id]}
+    old = Profile.load(directory)
+    ids = {"cluster_id": cluster_id, "former_ids": [*old.former_ids, old.cluster_id]}
     profiles: list[NewContent] = []
     for path in (directory / PROFILE, *sorted(directory.glob(f"officers/*/{PROFILE}"))):
         Profile.load(path)  # validates it
         table = read_toml(path)
         known = {node["name"]: node for node in table["nodes"]}  # as this client reaches them
         nodes = [
-            _profile_entry(disk, known.get(disk.name), found) for disk in found.initial_members
+            _profile_entry(disk, known.get(disk.name), survey) for disk in survey.initial_members
         ]
         profiles.append(NewContent(path, to_toml({**table, **ids, "nodes": nodes})))
     return profiles
 
 
-def _profile_entry(disk: Disk, known: Mapping[str, str] | None, found: Survey) -> Mapping[str, str]:
+def _profile_entry(
+    disk: Disk, known: Mapping[str, str] | None, survey: Survey
+) -> Mapping[str, str]:
     """Return a member's profile entry, updated only if it has an address from before a move."""
-    own = disk.for_clients
+    current = disk.for_clients
     if known is None:
-        return own
-    earlier = {entry for each in found.disks for entry in each.configured_addresses}
-    has_moved = (
-        known["client"] != own["client"] and MemberAddress(disk.name, known["client"]) in earlier
-    )
-    return {**known, **own} if has_moved else known
+        return current
+    if known["client"] == current["client"]:
+        return known
+    # An address that no node's settings ever had is the client's own route, and stays.
+    address = MemberAddress(disk.name, known["client"])
+    has_moved = any(address in other.configured_addresses for other in survey.disks)
+    return {**known, **current} if has_moved else known
 
 
 def _swap(staging: Path, directory: Path, aside: Path, files: Sequence[NewContent]) -> None:
-    """Move the old node folders aside, and put the new folders and `files` in place."""
+    """Move the old node folders aside, and put the new folders and `files` in place.
+
+    If a rename fails, everything is put back.
+    """
     present = [file.path for file in files if file.path.exists()]
-    former = [NewContent(path, read_file(path, limit=REVOCATION_LIST_LIMIT)) for path in present]
-    made = [file.path for file in files if not file.path.exists()]
+    originals = [NewContent(path, read_file(path, limit=REVOCATION_LIST_LIMIT)) for path in present]
+    created = [file.path for file in files if not file.path.exists()]
     replace_files(files)
     try:
         (directory / NODES).rename(aside)
@@ -219,8 +236,8 @@ def _swap(staging: Path, directory: Path, aside: Path, files: Sequence[NewConten
             aside.rename(directory / NODES)
             raise
     except BaseException:
-        replace_files(former)
-        for path in made:
+        replace_files(originals)
+        for path in created:
             path.unlink()
         raise
     if (directory / ARCHIVES).exists():  # they hold the old cluster's node folders
@@ -238,13 +255,13 @@ class Restored:
     desk_files: int = 0
     """The number of the desk's files that were restored."""
     has_desk: bool = False
-    """Whether the backup has any."""
+    """Whether the backup has any of the desk's files."""
     annulled: tuple[str, ...] = ()
     """The names of the sealed elections that were under way, and are annulled now."""
     held: tuple[str, ...] = ()
-    """Those with a signed board, which wait for an officer's statement."""
+    """The sealed elections with a signed board, which wait for an officer's statement."""
     uncountable: tuple[str, ...] = ()
-    """Those of `held` that are not counted yet, and lack the keys for that."""
+    """The `held` elections that are not counted yet, and lack the keys for that."""
     open_until: datetime | None = None
     """The earliest end of the plain elections that were open, if they got more time."""
 
@@ -255,22 +272,23 @@ class Restored:
 
     @property
     def cut_short(self) -> tuple[str, ...]:
-        """Those that have ended since the backup, and so close with only its ballots."""
+        """The plain elections that have ended since the backup, and close with only its ballots."""
         return () if self.open_until else self._ending_before(datetime.now(UTC))
 
-    def _ending_before(self, moment: datetime) -> tuple[str, ...]:
+    def _ending_before(self, limit: datetime) -> tuple[str, ...]:
+        """Return the open plain elections outside meetings that end between backup and `limit`."""
         made = self.backup.header.made_time.ToDatetime(UTC)
         return tuple(
-            each.name
-            for each in self.contents.open_elections
-            if made < each.end_time < moment
-            and not each.is_meetings
-            and each.name not in self.contents.unfinished_sealed
+            election.name
+            for election in self.contents.open_elections
+            if made < election.end_time < limit
+            and not election.is_meetings
+            and election.name not in self.contents.unfinished_sealed
         )
 
     @property
     def to_annul(self) -> tuple[str, ...]:
-        """The names of those that were under way, and that the registrar must still annul."""
+        """The sealed elections that were under way, and that the registrar must still annul."""
         settled = {*self.annulled, *self.held}
         return tuple(name for name in self.contents.unfinished_sealed if name not in settled)
 
@@ -296,69 +314,86 @@ def restore(  # noqa: PLR0913 - one argument per option
     Raises LocalError, and creates no cluster, if the backup is damaged or from a newer version, or
     a folder is unusable.
     """
+    # In a folder of `quorate start`, the cluster lies inside the desk's folder, which may be new.
     is_workspace = desk_folder is not None and directory.absolute().parent == desk_folder.absolute()
     if not is_workspace:
         check_target(directory.absolute())  # fail before reading the backup
     identity = None if key is None else load_identity(key)
     archive = open_backup(file, identity)
     backup = archive.backup
-    header = archive.backup.header
     contents = summarize_backup(backup)
     desk = with_desk(archive, file, identity, contents.recovery_key)
-    files = dict[Path, bytes]()
+
     keys = FormerKeys.of_backups([archive, desk or archive], identity)
     if registrar is not None:
         keys = FormerKeys.of_registrar(registrar) + keys
     identity = identity or age.Identity.generate()
     sealed = SealedRestore(backup, contents, keys, identity, [node.name for node in plan.nodes])
-    initial_state = InitialState(
-        index=header.index,
-        term=header.term,
+    web_settings = restored_web_settings(desk.files, plan) if desk and is_workspace else None
+    initial_state = _initial_state(archive, identity, web_settings)
+
+    desk_files = 0
+    if desk_folder is not None:  # before the cluster, since this step can be repeated
+        desk_files = _restore_desk(desk, desk_folder, directory)
+
+    open_until = None if planned or not more_time else _whole_minute_after(more_time)
+    still_unfinished = set(contents.unfinished_sealed)
+
+    def amend(initial: InitialState, new_registrar: Identity | None) -> InitialState:
+        batch = new_batch()
+        if not planned:
+            note_restore(batch, backup.header.made_time.ToDatetime(UTC), open_until)
+        key_files = sealed.add_commands(batch, new_registrar)
+        state = apply_batch(batch, initial.state)
+        if still_unfinished.difference(sealed.held):
+            # Only the new state shows what was annulled: a full audit log refuses annulments.
+            after = parse_summary(run_node_command(contents_command(), [state]))
+            still_unfinished.intersection_update(after.unfinished_sealed)
+        return replace(initial, state=state, sha256=sha256(state).digest(), keys=key_files)
+
+    cluster = provision(directory, plan, initial_state, amend)
+    return Restored(
+        cluster=cluster,
+        backup=backup,
+        contents=contents,
+        desk_files=desk_files,
+        has_desk=desk is not None,
+        annulled=tuple(name for name in contents.unfinished_sealed if name not in still_unfinished),
+        held=sealed.held,
+        uncountable=sealed.uncountable,
+        open_until=open_until,
+    )
+
+
+def _initial_state(
+    archive: Archive, backup_key: age.Identity, web_settings: bytes | None
+) -> InitialState:
+    backup = archive.backup
+    return InitialState(
+        index=backup.header.index,
+        term=backup.header.term,
         sha256=backup.sha256,
         state=b"".join(backup.state()),
         files=tuple(backup.files()),
-        authorities=header.authorities,
+        authorities=backup.header.authorities,
         restored_from=archive.cluster_ids,
-        backup_key=identity,
-        web_settings=restored_web_settings(desk.files, plan) if desk and is_workspace else None,
-    )
-    if desk_folder is not None:  # first, since this step can be repeated
-        if desk_folder.absolute().is_relative_to(directory.absolute()):
-            raise LocalError(f"the desk's folder must lie outside {directory}")
-        files = files_to_restore(desk.files if desk else {}, desk_folder, with_registrar=False)
-        write_desk(files, desk_folder)
-    remaining = set(contents.unfinished_sealed)
-    open_until = None if planned or not more_time else _whole_minute(more_time)
-
-    def amend(initial: InitialState, registrar: Identity | None) -> InitialState:
-        batch = new_batch()
-        if not planned:
-            note_restore(batch, header.made_time.ToDatetime(UTC), open_until)
-        keys = sealed.add_commands(batch, registrar)
-        state = applied(batch, initial.state)
-        if remaining.difference(sealed.held):
-            after = parse_summary(run_node_command(contents_command(), [state]))
-            remaining.intersection_update(after.unfinished_sealed)  # if the audit log is full
-        return replace(initial, state=state, sha256=sha256(state).digest(), keys=keys)
-
-    cluster = provision(directory, plan, initial_state, amend)
-    annulled = tuple(name for name in contents.unfinished_sealed if name not in remaining)
-    return Restored(
-        cluster,
-        backup,
-        contents,
-        len(files),
-        desk is not None,
-        annulled,
-        sealed.held,
-        sealed.uncountable,
-        open_until,
+        backup_key=backup_key,
+        web_settings=web_settings,
     )
 
 
-def _whole_minute(from_now: timedelta) -> datetime:
-    """Return the first whole minute that is at least so far ahead."""
-    return (datetime.now(UTC) + from_now + timedelta(minutes=1)).replace(second=0, microsecond=0)
+def _restore_desk(desk: Archive | None, desk_folder: Path, directory: Path) -> int:
+    """Write the desk's files, which must lie outside the cluster, and return their number."""
+    if desk_folder.absolute().is_relative_to(directory.absolute()):
+        raise LocalError(f"the desk's folder must lie outside {directory}")
+    files = files_to_restore(desk.files if desk else {}, desk_folder, with_registrar=False)
+    write_desk(files, desk_folder)
+    return len(files)
+
+
+def _whole_minute_after(delay: timedelta) -> datetime:
+    """Return the first whole minute that is more than `delay` ahead."""
+    return (datetime.now(UTC) + delay + timedelta(minutes=1)).replace(second=0, microsecond=0)
 
 
 def changes_since(backup: Backup, contents: StateSummary, profile: Profile) -> StateDifference:
@@ -373,8 +408,8 @@ def changes_since(backup: Backup, contents: StateSummary, profile: Profile) -> S
             f" with ({profile.cluster_id})"
         )
     with tempfile.TemporaryDirectory() as scratch, Client(profile) as client:
-        now = client.backup(Path(scratch) / "now.backup")
-        running = now.header.cluster_id  # differs if the endpoints were given by hand
-        if backup_id not in (running, *profile.former_ids):
+        current = client.backup(Path(scratch) / "now.backup")
+        running_id = current.header.cluster_id  # differs if the endpoints were given by hand
+        if backup_id not in (running_id, *profile.former_ids):
             raise LocalError(f"{backup.path} is a backup of another cluster than the one that runs")
-        return compare(contents, summarize_backup(now))
+        return compare(contents, summarize_backup(current))

@@ -39,6 +39,7 @@ from quorate_proto.signing.roll import signer_of
 from quorate_record.formats.definition import Definition
 
 _RESTORED_UNCHANGED = ("0.1.", "0.2.")
+"""The versions whose backups rule 3 applies to."""
 
 
 class SealedRestore:
@@ -52,30 +53,36 @@ class SealedRestore:
         backup_key: age.Identity,
         nodes: Sequence[str],
     ) -> None:
-        self._contents, self._recipient = contents, backup_key.recipient
+        self._contents = contents
+        self._recipient = backup_key.recipient
         self._annuls = not backup.header.version.startswith(_RESTORED_UNCHANGED)
+
         cas = load_authorities(backup.header.authorities)
-        self._keys = dict[bytes, FormerKeys]()
-        for each in contents.unattested:
-            known = FormerKeys.of_escrow(each.escrow, backup_key) + keys
-            self._keys[each.definition.e] = known.accepted_by(each.definition, cas)
-        old = (
-            node.name
-            for each in contents.unattested
-            for node in each.definition.nodes
-            if node.key in self._keys[each.definition.e].receipts
-        )
-        self._successors = successors(old, nodes)
-        unfinished = (it for it in contents.unattested if self._is_unfinished(it.definition))
-        held = [each for each in unfinished if each.has_board and self._annuls]
-        self.held = tuple(sorted(each.definition.title for each in held))
-        """The names of those that survive."""
+        self._keys = dict[bytes, FormerKeys]()  # by the election's hash
+        nodes_with_keys: list[str] = []
+        for election in contents.unattested:
+            definition = election.definition
+            available = FormerKeys.of_escrow(election.escrow, backup_key) + keys
+            accepted = available.accepted_by(definition, cas)
+            self._keys[definition.e] = accepted
+            nodes_with_keys += [
+                node.name for node in definition.nodes if node.key in accepted.receipts
+            ]
+        self._successors = successors(nodes_with_keys, nodes)
+
+        held = [
+            election
+            for election in contents.unattested
+            if self._annuls and election.has_board and self._is_unfinished(election.definition)
+        ]
+        self.held = tuple(sorted(election.definition.title for election in held))
+        """The names of the elections that survive the restore, on hold."""
         self.uncountable = tuple(
-            each.definition.title
-            for each in held
-            if not each.has_outcome and not self._can_sign(each.definition)
+            election.definition.title
+            for election in held
+            if not election.has_outcome and not self._can_sign(election.definition)
         )
-        """Those of them that are not counted yet, and lack the keys for that."""
+        """The `held` elections that are not counted yet, and lack the keys for that."""
 
     def add_commands(self, batch: pb.Batch, registrar: Identity | None) -> tuple[NewFile, ...]:
         """Add the holds and annulments to a batch, and return the files of the former keys.
@@ -83,32 +90,43 @@ class SealedRestore:
         `registrar` is the new one, or None in lab mode.
         """
         files = set[NewFile]()
-        for each in self._contents.unattested:
-            definition = each.definition
-            keys = self._keys[each.definition.e]
+        for election in self._contents.unattested:  # rule 1
+            definition = election.definition
+            keys = self._keys[definition.e]
+            signer_id = _enter_signer(batch, keys.registrars[0]) if keys.registrars else b""
             hold = pb.HoldElection(
                 election=definition.e,
-                registrar=_enter(batch, keys.registrars[0]) if keys.registrars else b"",
+                registrar=signer_id,
                 can_sign=self._can_sign(definition),
                 escrow=keys.escrow(self._recipient),
             )
             batch.commands.add(hold_election=hold)
             files.update(self._receipt_files(definition))
-        for each in self._contents.unattested:
-            if self._annuls and not each.has_board and self._is_unfinished(each.definition):
-                former = self._keys[each.definition.e].registrars
-                _annul(batch, each.definition, former[0] if former else registrar)
-        if private := {it.key for keys in self._keys.values() for it in keys.registrars}:
-            files.add(NewFile(f"officers/{FORMER_REGISTRAR_KEY}", b"".join(private), secret=True))
+        for election in self._contents.unattested:  # rule 2
+            definition = election.definition
+            if self._annuls and not election.has_board and self._is_unfinished(definition):
+                former = self._keys[definition.e].registrars
+                _annul(batch, definition, former[0] if former else registrar)
+        files.update(self._registrar_files())
         return tuple(files)
+
+    def _registrar_files(self) -> Iterator[NewFile]:
+        """Yield the file with the former registrars' private keys, if there are any."""
+        private_keys: set[bytes] = set()
+        for keys in self._keys.values():
+            private_keys.update(registrar.key for registrar in keys.registrars)
+        if private_keys:
+            yield NewFile(f"officers/{FORMER_REGISTRAR_KEY}", b"".join(private_keys), secret=True)
 
     def _is_unfinished(self, definition: Definition) -> bool:
         return definition.title in self._contents.unfinished_sealed
 
     def _can_sign(self, definition: Definition) -> bool:
+        """Return whether enough new nodes get a receipt key to sign for this election."""
         return len(list(self._receipt_files(definition))) >= definition.majority
 
     def _receipt_files(self, definition: Definition) -> Iterator[NewFile]:
+        """Yield each old node's receipt key, as a file in its successor's data folder."""
         keys = self._keys[definition.e].receipts
         for node in definition.nodes:
             if node.key in keys and node.name in self._successors:
@@ -117,7 +135,7 @@ class SealedRestore:
                 yield NewFile(f"{folder}/{name}", keys[node.key], secret=True)
 
 
-def _enter(batch: pb.Batch, registrar: Identity) -> bytes:
+def _enter_signer(batch: pb.Batch, registrar: Identity) -> bytes:
     """Add a registrar's certificate to the state, and return its id."""
     signer = _officer_key(registrar)
     entry = pb.EnterSigner(certificate=signer.certificate, key=signer.point, roles=["registrar"])
@@ -126,11 +144,13 @@ def _enter(batch: pb.Batch, registrar: Identity) -> bytes:
 
 
 def _annul(batch: pb.Batch, definition: Definition, registrar: Identity | None) -> None:
+    """Add the action that annuls an election. In lab mode it has no signature."""
     what, fields = annulment(definition.e, REASON)
     act = pb.Act(id=secrets.token_bytes(ID_BYTES), what=what, object=to_json(fields))
     if registrar is not None:
         message = action_message(definition.cluster, act.id, what, act.object)
-        act.by, act.signature = _enter(batch, registrar), _officer_key(registrar).sign(message)
+        act.by = _enter_signer(batch, registrar)
+        act.signature = _officer_key(registrar).sign(message)
     batch.commands.add(act=act)
 
 
