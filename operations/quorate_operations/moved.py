@@ -23,12 +23,15 @@ class Moved:
     desk: str
     cluster_id: str
     is_restore: bool = False
+    """Whether the server was set up with `--restore`."""
     is_finished: bool = False
+    """Whether the server's desk is ready as well."""
 
     @classmethod
     def load(cls, folder: Path) -> Self | None:
         """Return a folder's mark, if it has one. Raises LocalError."""
-        if not (file := folder / MARK).exists():
+        file = folder / MARK
+        if not file.exists():
             return None
         try:
             return cls(**read_toml(file))
@@ -48,15 +51,18 @@ def check_not_moved(folder: Path) -> None:
                 pass
         except LockHeld:
             raise LocalError(f"`quorate move` is working on {folder}; wait for it") from None
-    if (moved := Moved.load(folder)) is None:
+    moved = Moved.load(folder)
+    if moved is None:
         return
     if moved.is_finished:
         raise LocalError(
             f"{folder} has moved to a server, so nothing was started. Your desk is at"
             f" {moved.desk} and the voting site at {moved.site}"
         )
-    again = ["quorate", "move", moved.server, "--folder", str(folder)]
+    command = ["quorate", "move", moved.server, "--folder", str(folder)]
+    if moved.is_restore:
+        command.append("--restore")
     raise LocalError(
         f"{folder} has moved to {moved.site}, but its desk is not ready yet. To finish, run:"
-        f" {shlex.join(again + ['--restore'] * moved.is_restore)}"
+        f" {shlex.join(command)}"
     )

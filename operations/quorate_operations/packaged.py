@@ -6,12 +6,19 @@ from pathlib import Path
 from quorate_operations.cluster_folder import PROFILE
 
 ROOT = Path("/var/lib")
+
+# Folders under ROOT, for `path`.
 SERVER = "quorate-server"
+"""Holds the files of `quorate server`, among them the whole cluster's folder."""
 NODES = "quorate"
+"""Holds a folder for each node on this machine."""
 WEB = "quorate-web"
 OPERATOR = "quorate-backup/cluster"
+"""The backup service's profile, with an operator's key."""
 REGISTRAR = "quorate-desk/cluster"
+"""The desk's profile, with a registrar's key."""
 DESK = "quorate-desk/files"
+"""The desk's folder."""
 
 
 def path(name: str) -> Path:

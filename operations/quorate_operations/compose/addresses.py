@@ -41,26 +41,36 @@ class Addresses:
     @classmethod
     def from_environment(cls, variables: Mapping[str, str]) -> Self:
         """Return the addresses that `variables` set. Raises LocalError for a bad setting."""
-        desk_port = _port(variables, "QUORATE_DESK_PORT", 7800)
-        site_port = _port(variables, "QUORATE_W1_PORT", 7801)
-        portal_port = _port(variables, PORTAL_PORT, 0)
-        domain = variables.get(DOMAIN)
-        desk_domain = variables.get(DESK_DOMAIN)
-        if not domain:
-            for name in (DESK_DOMAIN, PORTAL_DOMAIN):
-                if variables.get(name):
-                    raise _bad_setting(name, variables[name], f"needs {DOMAIN} as well")
-            portal = f"http://{LOOPBACK}:{portal_port}" if portal_port else ""
-            return cls(f"http://{LOOPBACK}:{site_port}", f"http://localhost:{desk_port}", portal)
-        site = _domain(DOMAIN, domain)
-        desk = _domain(DESK_DOMAIN, desk_domain or f"desk.{site}")
+        desk_port = _read_port(variables, "QUORATE_DESK_PORT", 7800)
+        site_port = _read_port(variables, "QUORATE_W1_PORT", 7801)
+        portal_port = _read_port(variables, PORTAL_PORT, 0)
+        if variables.get(DOMAIN):
+            return cls._from_domains(variables)
+        for name in (DESK_DOMAIN, PORTAL_DOMAIN):
+            if variables.get(name):
+                raise _bad_setting(name, variables[name], f"needs {DOMAIN} as well")
+        return cls(
+            site=f"http://{LOOPBACK}:{site_port}",
+            desk=f"http://localhost:{desk_port}",
+            portal=f"http://{LOOPBACK}:{portal_port}" if portal_port else "",
+        )
+
+    @classmethod
+    def _from_domains(cls, variables: Mapping[str, str]) -> Self:
+        """Return the HTTPS addresses of a cluster that has a public domain."""
+        site = _parse_domain(DOMAIN, variables[DOMAIN])
+        desk = _parse_domain(DESK_DOMAIN, variables.get(DESK_DOMAIN) or f"desk.{site}")
         if desk == site:
             raise _bad_setting(DESK_DOMAIN, desk, f"must differ from {DOMAIN}")
-        portal = variables.get(PORTAL_DOMAIN, "")
-        if portal and (portal := _domain(PORTAL_DOMAIN, portal)) in {site, desk}:
-            raise _bad_setting(PORTAL_DOMAIN, portal, "must differ from the site's and the desk's")
+        portal_url = ""
+        if variables.get(PORTAL_DOMAIN):
+            portal = _parse_domain(PORTAL_DOMAIN, variables[PORTAL_DOMAIN])
+            if portal in {site, desk}:
+                problem = "must differ from the site's and the desk's"
+                raise _bad_setting(PORTAL_DOMAIN, portal, problem)
+            portal_url = f"https://{portal}"
         _check_acme(variables)
-        return cls(f"https://{site}", f"https://{desk}", portal and f"https://{portal}")
+        return cls(f"https://{site}", f"https://{desk}", portal_url)
 
     @property
     def is_public(self) -> bool:
@@ -69,8 +79,10 @@ class Addresses:
 
     def as_env_file(self) -> bytes:
         """Return the addresses as assignments that a shell and Caddy can read."""
-        portal = self.portal and f"PORTAL_URL={self.portal}\nHAS_PORTAL=yes\n"
-        return f"SITE_URL={self.site}\nDESK_URL={self.desk}\n{portal}".encode()
+        text = f"SITE_URL={self.site}\nDESK_URL={self.desk}\n"
+        if self.portal:
+            text += f"PORTAL_URL={self.portal}\nHAS_PORTAL=yes\n"
+        return text.encode()
 
 
 def is_lab_setting(variables: Mapping[str, str]) -> bool:
@@ -89,13 +101,16 @@ def is_lab_setting(variables: Mapping[str, str]) -> bool:
 
 def check_off_site_setting() -> None:
     """Raise LocalError if the backups service could not use the off-site target in `.env`."""
-    hint = "nothing was changed"
     try:
-        if (target := Target.from_environment()) is None:
-            return
-        hint = "containers see no file of yours, so write the output of `base64 -w0 FILE` there"
+        target = Target.from_environment()
+    except LocalError as error:
+        raise LocalError(f"{ENVIRONMENT} in .env: {error}; nothing was changed") from None
+    if target is None:
+        return
+    try:
         target.private_key()
     except LocalError as error:
+        hint = "containers see no file of yours, so write the output of `base64 -w0 FILE` there"
         raise LocalError(f"{ENVIRONMENT} in .env: {error}; {hint}") from None
     if shutil.which("rclone") is None:
         raise LocalError(
@@ -104,20 +119,21 @@ def check_off_site_setting() -> None:
         )
 
 
-def _domain(variable: str, text: str) -> str:
+def _parse_domain(variable: str, text: str) -> str:
     """Return a DNS name in lower case, if a certificate authority can certify it."""
     if parse_ip(text.strip("[]")) is not None:
         raise _bad_setting(variable, text, "is an IP address; point a DNS name at it, and use that")
     if not text.isascii():
         raise _bad_setting(variable, text, "must be written in ASCII, in its form with xn--")
     with suppress(LocalError):
-        if "." in (name := validate_host(text).lower()):
+        name = validate_host(text).lower()
+        if "." in name:
             return name
     problem = "is not a domain name; write only the name, such as vote.example.org"
     raise _bad_setting(variable, text, f"{problem}, or leave it out to use this machine alone")
 
 
-def _port(variables: Mapping[str, str], variable: str, default: int) -> int:
+def _read_port(variables: Mapping[str, str], variable: str, default: int) -> int:
     text = variables.get(variable) or str(default)
     if not text.isdecimal() or not 0 <= int(text) <= MAX_PORT:
         raise _bad_setting(variable, text, "is not a port number")
@@ -125,6 +141,7 @@ def _port(variables: Mapping[str, str], variable: str, default: int) -> int:
 
 
 def _check_acme(variables: Mapping[str, str]) -> None:
+    """Check the settings for another certificate authority than Caddy's default."""
     directory = variables.get(ACME_DIRECTORY)
     if directory and not _is_https_url(directory):
         raise _bad_setting(ACME_DIRECTORY, directory, "is not an https:// address")
@@ -139,7 +156,8 @@ def _check_acme(variables: Mapping[str, str]) -> None:
 def _is_https_url(text: str) -> bool:
     with suppress(ValueError):
         parts = urlsplit(text)
-        return parts.scheme == "https" and bool(parts.hostname) and text.split() == [text]
+        has_no_spaces = text.split() == [text]
+        return parts.scheme == "https" and bool(parts.hostname) and has_no_spaces
     return False
 
 

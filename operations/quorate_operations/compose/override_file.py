@@ -10,7 +10,10 @@ from quorate_client import LocalError
 from quorate_operations.provision.plan import CLIENT_PORT, MAX_NODES, OFFICER_PORT
 
 BASE_NODES = 3
-FIRST_HOST_PORT, FIRST_OFFICER_HOST_PORT = 7401, 7501  # those of n1
+"""The number of nodes in docker-compose.yml."""
+# The ports that n1 publishes on the host. Each further node has the next ones.
+FIRST_HOST_PORT = 7401
+FIRST_OFFICER_HOST_PORT = 7501
 
 NODE_TEMPLATE = """\
 x-node: &node
@@ -63,14 +66,16 @@ def _vault_services(nodes: int) -> str:
 def node_service(number: int, *, officers: bool = False) -> str:
     """Return one node's service. `officers` also publishes its officer port."""
     name = f"n{number}"
+    ports = _port_line(name, "PORT", FIRST_HOST_PORT + number - 1, CLIENT_PORT)
+    if officers:
+        ports += _officer_port_line(number)
     return (
         f"  {name}:\n"
         "    <<: *node\n"
         f"    hostname: {name}\n"
         f'    volumes: ["{name}:/var/lib/quorate"]\n'
         "    ports:\n"
-        f"{_port(name, 'PORT', FIRST_HOST_PORT + number - 1, CLIENT_PORT)}"
-        f"{_officers_port(number) if officers else ''}"
+        f"{ports}"
     )
 
 
@@ -79,40 +84,44 @@ def override(nodes: int, *, officers: bool = False) -> str:
 
     `officers` also publishes the officer ports, on 127.0.0.1 like the client ports.
     """
-    least = BASE_NODES if officers else BASE_NODES + 1
-    if not least <= nodes <= MAX_NODES:
+    minimum = BASE_NODES if officers else BASE_NODES + 1
+    if not minimum <= nodes <= MAX_NODES:
         raise LocalError(
             f"docker-compose.yml has {BASE_NODES} nodes, and a cluster at most {MAX_NODES}: "
-            f"give {least} to {MAX_NODES}, not {nodes}"
+            f"give {minimum} to {MAX_NODES}, not {nodes}"
         )
     return "".join(_sections(nodes, officers=officers))
 
 
 def _sections(nodes: int, *, officers: bool) -> Iterator[str]:
-    flags = f" --nodes {nodes}" + (" --officers" if officers else "")
-    more = range(BASE_NODES + 1, nodes + 1)
+    """Yield the parts of the override file, in order."""
+    flags = f" --nodes {nodes}"
+    if officers:
+        flags += " --officers"
+    added_nodes = range(BASE_NODES + 1, nodes + 1)
     yield f"# Made by `quorate compose{flags}`, for a new cluster. Regenerate it; do not edit.\n"
-    if more:
+    if added_nodes:
         yield f"{NODE_TEMPLATE}\n"
     yield "services:\n"
-    if more:
+    if added_nodes:
         yield _vault_services(nodes)
     if officers:
         for number in range(1, BASE_NODES + 1):
-            yield f"  n{number}:\n    ports:\n{_officers_port(number)}"
-    for number in more:
+            yield f"  n{number}:\n    ports:\n{_officer_port_line(number)}"
+    for number in added_nodes:
         yield node_service(number, officers=officers)
-    if more:
+    if added_nodes:
         yield "\nvolumes:\n"
-    for number in more:
+    for number in added_nodes:
         yield f"  n{number}:\n"
 
 
-def _officers_port(number: int) -> str:
+def _officer_port_line(number: int) -> str:
     port = FIRST_OFFICER_HOST_PORT + number - 1
-    return _port(f"n{number}", "OFFICER_PORT", port, OFFICER_PORT)
+    return _port_line(f"n{number}", "OFFICER_PORT", port, OFFICER_PORT)
 
 
-def _port(name: str, variable: str, published: int, container_port: int) -> str:
+def _port_line(name: str, variable: str, published: int, container_port: int) -> str:
+    """Return an entry of `ports`. A variable such as QUORATE_N4_PORT overrides `published`."""
     host_port = f"${{QUORATE_{name.upper()}_{variable}:-{published}}}"
     return f'      - "127.0.0.1:{host_port}:{container_port}"\n'

@@ -1,5 +1,8 @@
 """Filling the volumes of a cluster under Docker Compose.
 
+The vault is the volume with the whole cluster's folder. Every other volume gets a copy of the part
+that its service needs. A lab is a cluster for teaching, without TLS or officers' keys.
+
 Rule 1: the vault holds what `quorate init` creates, complete or not at all. The CA's key and the
 backups' private key are nowhere else. Once it is filled, only services without a network use it.
 Rule 2: a node's volume holds that node's folder. The officers' volume holds the profile, the CA's
@@ -115,13 +118,15 @@ class Volumes:
         with self._locked([]):
             if not cluster.is_dir():
                 return ["the vault is empty, so no certificate can be renewed"]
-            messages = [*self._renew(), *self._fill_web(cluster), *self._fill_registrar()]
-        messages += [
-            f"the volume of {node.name} is empty or not mounted here, so only `up` renews its"
-            " certificate; regenerate any override file for more nodes"
-            for node in Profile.load(cluster).nodes
-            if not (self.nodes / node.name / NODE).is_dir()
-        ]
+            messages = self._renew()
+            messages += self._fill_web(cluster)
+            messages += self._fill_registrar()
+        for node in Profile.load(cluster).nodes:
+            if not (self.nodes / node.name / NODE).is_dir():
+                messages.append(
+                    f"the volume of {node.name} is empty or not mounted here, so only `up` renews"
+                    " its certificate; regenerate any override file for more nodes"
+                )
         return messages or ["no certificate is due: nothing was changed"]
 
     def restore(
@@ -142,8 +147,8 @@ class Volumes:
             )
         names = [node.name for node in plan.nodes]
         with self._locked(names):
-            has_folder = any((each / CLUSTER).exists() for each in (self.vault, self.officers))
-            if has_folder or any(map(self._cluster_of, names)):
+            has_folder = (self.vault / CLUSTER).exists() or (self.officers / CLUSTER).exists()
+            if has_folder or any(self._cluster_id_in(name) for name in names):
                 raise LocalError(
                     "these volumes hold a cluster already, and a restore needs empty ones; nothing"
                     " was changed. `docker compose down --volumes` deletes that cluster and its"
@@ -160,6 +165,7 @@ class Volumes:
 
     @contextmanager
     def _locked(self, names: Sequence[str]) -> Generator[None]:
+        """Lock the vault, and clear away what an interrupted run left in the volumes."""
         volumes = (self.vault, self.officers, *(self.nodes / name for name in names))
         for folder in volumes:
             if not folder.is_dir():
@@ -175,8 +181,8 @@ class Volumes:
     def _check_lab(self, plan: Plan) -> None:
         """Raise LocalError if the plan is a lab's and the volumes are not, or the reverse."""
         files = [self.vault / CLUSTER / PROFILE, *self.nodes.glob(f"*/{NODE}/{SETTINGS}")]
-        recorded = {read_toml(file).get("lab", False) for file in files if file.is_file()}
-        if recorded <= {plan.lab}:
+        lab_flags = {read_toml(file).get("lab", False) for file in files if file.is_file()}
+        if all(is_lab == plan.lab for is_lab in lab_flags):
             return
         if plan.lab:
             raise LocalError(
@@ -190,6 +196,7 @@ class Volumes:
         )
 
     def _renew(self) -> list[str]:
+        """Renew the certificates that are due (rule 7), and return messages about them."""
         cluster = self.vault / CLUSTER
         if not cluster.is_dir():
             return []
@@ -198,18 +205,20 @@ class Volumes:
         return [] if renewal is None else list(renewal.summary())
 
     def _fill(self, plan: Plan, names: Sequence[str], replaced: Collection[str]) -> list[str]:
+        """Fill the vault, and then the volumes of the officers, web servers and nodes."""
         cluster = self.vault / CLUSTER
         messages = []
         had_backup_key = (cluster / BACKUP_RECIPIENT).exists()
-        filled = {name: found for name in names if (found := self._cluster_of(name))}
+        cluster_ids = {name: self._cluster_id_in(name) for name in names}
+        filled = {name: cluster_id for name, cluster_id in cluster_ids.items() if cluster_id}
         if not cluster.is_dir():
             if filled:
-                return [_without_vault(filled, names, replaced)]
+                return [_check_without_vault(filled, names, replaced)]
             provision(cluster, plan)
             messages.append(f"made a cluster of {len(names)} nodes: {', '.join(names)}")
             if plan.lab:
                 messages.append("this is a lab: it has no TLS, and anyone is an officer")
-        _check_same(Profile.load(cluster), names, filled)
+        _check_same_cluster(Profile.load(cluster), names, filled)
         if not had_backup_key:
             ensure_backup_key(cluster)
             messages.append(f"only {BACKUP_KEY} opens the backups; copy it off now: {_GUIDE}")
@@ -217,12 +226,13 @@ class Volumes:
         messages += self._fill_web(cluster)
         for name in names:
             messages += self._fill_node(cluster, name, replaced=name in replaced)
-            _empty(cluster / "nodes" / name / DATA)
-        for folder in (self.officers / CLUSTER, *(self.nodes / name / NODE for name in names)):
+            _clear_folder(cluster / "nodes" / name / DATA)  # rule 6
+        node_folders = [self.nodes / name / NODE for name in names]
+        for folder in (self.officers / CLUSTER, *node_folders):
             _update(_copies(cluster, folder, [BACKUP_RECIPIENT]))
         return messages
 
-    def _cluster_of(self, name: str) -> str:
+    def _cluster_id_in(self, name: str) -> str:
         """Return the cluster id in a node's volume, or "" if the volume is empty."""
         volume = self.nodes / name
         folder = volume / NODE
@@ -239,6 +249,7 @@ class Volumes:
         return ""
 
     def _fill_officers(self, cluster: Path) -> None:
+        """Fill the officers' volume if it is empty. Raise LocalError if it is another cluster's."""
         target = self.officers / CLUSTER
         if not target.exists():
             with atomic_folder(target) as staging:
@@ -252,22 +263,32 @@ class Volumes:
             )
 
     def _fill_registrar(self) -> list[str]:
+        """Copy the registrar's part of the officers' volume into the desk's (rule 2)."""
         source = self.officers / CLUSTER
         if self.registrar is None or not source.is_dir():
             return []
         is_new = not (self.registrar / PROFILE).exists()
         profile = read_toml(source / PROFILE)
-        own = {"certificate": "officers/registrar.pem", "key": "officers/registrar.key"}
+        credentials = {"certificate": "officers/registrar.pem", "key": "officers/registrar.key"}
         if not profile.get("lab"):
-            profile["officers"] = {"registrar": own}
+            profile["officers"] = {"registrar": credentials}
         (self.registrar / "officers").mkdir(PRIVATE_FOLDER, exist_ok=True)
-        former = FORMER_CAS, f"officers/{FORMER_REGISTRAR_KEY}"
-        names = ["ca.pem", BACKUP_RECIPIENT, *former, *own.values()]
+        names = [
+            "ca.pem",
+            BACKUP_RECIPIENT,
+            FORMER_CAS,
+            f"officers/{FORMER_REGISTRAR_KEY}",
+            *credentials.values(),
+        ]
         files = _copies(source, self.registrar, names)
-        changed = _update([*files, NewContent(self.registrar / PROFILE, to_toml(profile))])
-        return [] if is_new else [f"the desk has the new {name}" for name in changed]
+        files.append(NewContent(self.registrar / PROFILE, to_toml(profile)))
+        changed = _update(files)
+        if is_new:
+            return []
+        return [f"the desk has the new {name}" for name in changed]
 
     def _fill_web(self, cluster: Path) -> list[str]:
+        """Fill the web servers' volume, or bring its copies up to date."""
         if self.web is None:
             return []
         target = self.web / CLUSTER
@@ -280,21 +301,32 @@ class Volumes:
         return [f"the web servers have the new {name}" for name in changed]
 
     def _set_addresses(self, addresses: Addresses, names: Sequence[str]) -> list[str]:
+        """Write the addresses into the web volume, and apply rule 5."""
         messages = []
-        folders = [self.nodes / name / NODE for name in names] if addresses.is_public else []
-        settings = {folder / SETTINGS: read_node_settings(folder) for folder in folders}
-        if _update(
-            NewContent(file, to_toml(table | {"course_login": False}))
-            for file, table in settings.items()
-            if table.get("course_login") is not False
-        ):
+        if addresses.is_public and self._switch_course_login_off(names):
             messages.append("the site is public, so the nodes have course_login = false")
-        if self.web and _update([NewContent(self.web / ADDRESSES, addresses.as_env_file())]):
+        if self.web is None:
+            return messages
+        changed = _update([NewContent(self.web / ADDRESSES, addresses.as_env_file())])
+        if changed:
             messages.append(f"the voting site is at {addresses.site}, the desk at {addresses.desk}")
-            messages += [f"the portal is at {addresses.portal}"] if addresses.portal else []
+            if addresses.portal:
+                messages.append(f"the portal is at {addresses.portal}")
         return messages
 
+    def _switch_course_login_off(self, names: Sequence[str]) -> bool:
+        """Set `course_login = false` in the nodes' settings, and return whether any changed."""
+        files = []
+        for name in names:
+            folder = self.nodes / name / NODE
+            settings = read_node_settings(folder)
+            if settings.get("course_login") is not False:
+                settings["course_login"] = False
+                files.append(NewContent(folder / SETTINGS, to_toml(settings)))
+        return bool(_update(files))
+
     def _restore_receipt_key(self, name: str, backup_key: Path | None) -> list[str]:
+        """Give a replaced node its receipt key from the backups. A failure is only a message."""
         if self.backups is None:
             return []
         cluster = self.vault / CLUSTER
@@ -312,13 +344,14 @@ class Volumes:
         return [f"{name} has its receipt key back, from a backup"]
 
     def _fill_node(self, cluster: Path, name: str, *, replaced: bool) -> list[str]:
+        """Fill a node's volume if it is empty (rule 4), and mark it if it is `replaced`."""
         target = self.nodes / name / NODE
         if target.exists():
             return [_mark_as_replacement(target)] if replaced else []
         original = cluster / "nodes" / name
         marker = _take_marker(original / "data" / BOOTSTRAP_MARKER)
         if marker is None:  # version 0.3 left a restored state there
-            _empty(original / DATA)
+            _clear_folder(original / DATA)
         with atomic_folder(target) as staging:
             shutil.copytree(original, staging, dirs_exist_ok=True)
             if marker is not None:
@@ -333,7 +366,7 @@ class Volumes:
 
 
 def _copies(source: Path, target: Path, names: Iterable[str]) -> list[NewContent]:
-    """Return the copies in `target` of those of these files that `source` has."""
+    """Return what to write to copy the named files to `target`, skipping those that are missing."""
     return [
         NewContent(target / name, read_bytes(source / name), secret=name.endswith(".key"))
         for name in names
@@ -350,7 +383,8 @@ def _update(files: Iterable[NewContent]) -> list[str]:
     return [file.path.name for file in outdated]
 
 
-def _check_same(profile: Profile, names: Sequence[str], filled: dict[str, str]) -> None:
+def _check_same_cluster(profile: Profile, names: Sequence[str], filled: dict[str, str]) -> None:
+    """Raise LocalError unless the vault's cluster has these nodes, and owns the filled volumes."""
     made = [node.name for node in profile.nodes]
     if made != list(names):
         raise LocalError(
@@ -364,9 +398,16 @@ def _check_same(profile: Profile, names: Sequence[str], filled: dict[str, str]) 
             )
 
 
-def _without_vault(filled: dict[str, str], names: Sequence[str], replaced: Collection[str]) -> str:
-    """Let a cluster whose vault is lost keep running, if all of its nodes' volumes are filled."""
-    if replaced or set(filled) != set(names) or len(set(filled.values())) > 1:
+def _check_without_vault(
+    filled: dict[str, str], names: Sequence[str], replaced: Collection[str]
+) -> str:
+    """Return a warning if a cluster can keep running without its vault, or raise LocalError.
+
+    `filled` has the cluster id in each node's volume that is not empty.
+    """
+    are_all_filled = set(filled) == set(names)
+    is_one_cluster = len(set(filled.values())) == 1
+    if replaced or not are_all_filled or not is_one_cluster:
         raise LocalError(
             f"the vault is empty, but the volume of {next(iter(filled))} belongs to a cluster:"
             " restore the vault from a copy, or remove the volumes of all nodes; nothing was"
@@ -375,7 +416,7 @@ def _without_vault(filled: dict[str, str], names: Sequence[str], replaced: Colle
     return "the vault is empty: the cluster runs, but lost volumes can't be filled again"
 
 
-def _empty(folder: Path) -> None:
+def _clear_folder(folder: Path) -> None:
     for entry in list(folder.glob("*")):
         if entry.is_dir():
             shutil.rmtree(entry)

@@ -1,7 +1,14 @@
 """Bringing Quorate to servers: what the playbooks, `quorate server` and `quorate move` share.
 
-The playbooks call `inventory` to check a list of machines, `bundle` to carry files to them,
-`health` to tell when a node may be stopped, and `office_key` to get a desk its key.
-The commands log in by `ssh`, survey each `machine`, write a `host_list`, and run `ansible` with the
-files that `bootstrap` finds.
+| Module | Used by | Job |
+|---|---|---|
+| `inventory` | playbooks | Checks a list of machines against the cluster's folder |
+| `bundle` | playbooks | Carries files to a machine |
+| `health` | playbooks | Tells when a node may be stopped |
+| `office_key` | playbooks | Gets a desk its key |
+| `ssh` | commands | Logs in to a server as root |
+| `machine` | commands | Surveys a server, and checks its DNS names and ports |
+| `host_list` | commands | Writes Ansible's list of hosts |
+| `ansible` | commands | Builds the package, and runs the playbooks |
+| `bootstrap` | commands | Finds or fetches a version's files, and missing tools |
 """

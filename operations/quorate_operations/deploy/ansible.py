@@ -32,8 +32,12 @@ _STEPS = {
     "Install the files that differ": "  Starting the services",
     "Configure Caddy's sites": "  Waiting for HTTPS",
 }
-"""What the playbook does after a task. Ansible names a task once it has ended."""
+"""The progress message for what follows each task. Ansible names a task once it has ended."""
+_TASK = re.compile(r"TASK \[(?:quorate : )?(.*)\]")
+_WARNING = re.compile(r'"msg": "(warning: .*?)(\\n|"$)')
 _FAILURE = re.compile(r"(?:fatal|failed): \[.*? => (\{.*)")
+_INVITATION_LINK = re.compile(r"/invitation#[\w-]+")
+_MAX_CAUSE_LENGTH = 1000
 
 
 def require_programs(*programs: str) -> None:
@@ -65,9 +69,15 @@ class Tools:
             pattern = f"quorate_*-{revision}+py{python}_{architecture}.deb"
             if not any(folder.glob(pattern)):
                 self.report(f"Building Quorate for Python {python} on {architecture}")
-                variables = {"PYTHON_VERSION": python, "ARCH": architecture, "REVISION": revision}
-                variables |= {"WHEEL": str(wheel), "DIST": str(folder)}
-                variables |= {"UV": tool("uv", pypi="uv"), "UV_PYTHON": sys.executable}
+                variables = {
+                    "PYTHON_VERSION": python,
+                    "ARCH": architecture,
+                    "REVISION": revision,
+                    "WHEEL": str(wheel),
+                    "DIST": str(folder),
+                    "UV": tool("uv", pypi="uv"),
+                    "UV_PYTHON": sys.executable,
+                }
                 self._run("building the package", ["sh", "scripts/make-deb"], variables)
         return next(folder.glob(pattern))
 
@@ -75,9 +85,9 @@ class Tools:
         """Return each node's variables in a host list, with any that its owner has added."""
         if not file.exists():
             return {}
-        found = json.loads(self._output([_ansible("inventory"), "-i", str(file), "--list"]))
-        nodes = found.get("quorate", {}).get("hosts", ())
-        return {node: found["_meta"]["hostvars"].get(node, {}) for node in nodes}
+        inventory = json.loads(self._output([_ansible("inventory"), "-i", str(file), "--list"]))
+        nodes = inventory.get("quorate", {}).get("hosts", ())
+        return {node: inventory["_meta"]["hostvars"].get(node, {}) for node in nodes}
 
     def play(
         self,
@@ -87,23 +97,23 @@ class Tools:
         server: Server | None = None,
     ) -> None:
         """Run a playbook, over the connection of `server` if the list has only that."""
-        own = shutil.which("quorate", path=f"{sys.prefix}/bin:{os.environ.get('PATH', '')}")
+        quorate = shutil.which("quorate", path=f"{sys.prefix}/bin:{os.environ.get('PATH', '')}")
         command = [_ansible("playbook"), "-i", str(host_list), f"deploy/ansible/{playbook}.yml"]
-        command += ["-e", json.dumps({"quorate_command": own, **overrides})]
-        if password := server and server.password:
+        command += ["-e", json.dumps({"quorate_command": quorate, **overrides})]
+        variables = {}
+        sudo_password = ""
+        if server is not None:
+            variables["ANSIBLE_SSH_ARGS"] = shlex.join(server.options)
+            sudo_password = server.password or ""
+        if sudo_password:
             command.append("--become-password-file=-")
-        variables = {"ANSIBLE_SSH_ARGS": shlex.join(server.options)} if server else {}
-        self._run(
-            "the upgrade" if playbook == "upgrade" else "installing",
-            command,
-            variables,
-            password or "",
-        )
+        activity = "the upgrade" if playbook == "upgrade" else "installing"
+        self._run(activity, command, variables, sudo_password)
 
     def _start(
-        self, command: Sequence[str], variables: Mapping[str, str], errors: int
+        self, command: Sequence[str], variables: Mapping[str, str], stderr: int
     ) -> subprocess.Popen[str]:
-        own = {
+        defaults = {
             "PATH": server_path(),
             "LC_ALL": "C.UTF-8",
             "ANSIBLE_CONFIG": str(shipped() / "ansible.cfg"),
@@ -116,68 +126,88 @@ class Tools:
             return subprocess.Popen(  # noqa: S603 - no shell
                 command,
                 cwd=shipped(),
-                env={**os.environ, **own, **variables},
+                env={**os.environ, **defaults, **variables},
                 stdin=subprocess.PIPE,
                 stdout=subprocess.PIPE,
-                stderr=errors,
+                stderr=stderr,
                 text=True,
                 errors="replace",
             )
 
     def _output(self, command: Sequence[str]) -> str:
+        """Run a command without logging it, and return its output."""
         with self._start(command, {}, subprocess.PIPE) as process:
-            output = process.communicate()[0]
+            output, _ = process.communicate()
         if process.returncode:  # its message could quote a line with a password
             raise NotDone(f"this command fails; run it to see why: {shlex.join(command)}")
         return output
 
     def _run(
         self,
-        what: str,
+        activity: str,
         command: Sequence[str],
         variables: Mapping[str, str] | None = None,
-        given: str = "",
+        stdin: str = "",
     ) -> None:
+        """Run a command with its output in the log. An error says that `activity` failed."""
         with self._start(command, variables or {}, subprocess.STDOUT) as process:
             try:
                 if process.stdin is not None:
                     with suppress(BrokenPipeError), process.stdin:
-                        process.stdin.write(given)
+                        process.stdin.write(stdin)
                 lines = list(self._logged(process.stdout or ()))
             except BaseException:
                 process.terminate()
                 raise
         if process.returncode:
-            raise NotDone(f"{what} failed: {cause_of(lines)} (more in {self.log})")
+            raise NotDone(f"{activity} failed: {cause_of(lines)} (more in {self.log})")
 
     def _logged(self, lines: Iterable[str]) -> Iterator[str]:
+        """Pass lines through, writing each to the log and reporting progress and warnings."""
         with file_errors(self.log), self.log.open("a", buffering=1) as log:
             for line in lines:
-                log.write(re.sub(r"/invitation#[\w-]+", "/invitation#...", line))
-                if (task := re.match(r"TASK \[(?:quorate : )?(.*)\]", line)) and task[1] in _STEPS:
+                log.write(_INVITATION_LINK.sub("/invitation#...", line))  # the link is a secret
+                task = _TASK.match(line)
+                if task and task[1] in _STEPS:
                     self.report(_STEPS[task[1]])
-                if warning := re.search(r'"msg": "(warning: .*?)(\\n|"$)', line):
+                if warning := _WARNING.search(line):
                     self.report(warning[1])
                 yield line
 
 
 def _ansible(program: str) -> str:
+    """Return the path of one of Ansible's programs, after installing it if it is missing."""
     return tool(f"ansible-{program}", debian="ansible-core", pypi="ansible-core>=2.14")
 
 
 def _revision(wheel: Path) -> str:
+    """Return a Debian revision that depends only on the names and checksums of Quorate's files."""
     with zipfile.ZipFile(wheel) as archive:
-        own = (it for it in archive.infolist() if it.filename.startswith("quorate_"))
-        files = sorted((it.filename, it.CRC) for it in own if not it.filename.endswith(".pyc"))
-    return f"0.{sha256(repr(files).encode()).hexdigest()[:12]}"
+        files = sorted(
+            (entry.filename, entry.CRC)
+            for entry in archive.infolist()
+            if entry.filename.startswith("quorate_") and not entry.filename.endswith(".pyc")
+        )
+    digest = sha256(repr(files).encode()).hexdigest()
+    return f"0.{digest[:12]}"
 
 
 def cause_of(lines: Sequence[str]) -> str:
-    """Return why a playbook or another program has failed, from its output."""
-    for found in filter(None, map(_FAILURE.match, reversed(lines))):
-        with suppress(ValueError):
-            result = json.loads(found[1])
-            lines = str(result.get("stderr") or result.get("msg")).splitlines()
-            break
+    """Return why a playbook or another program has failed, from its output, in one line."""
+    lines = _output_of_failed_task(lines)
     errors = [line for line in lines if line.lower().startswith("error")]
-    return " ".join(" ".join(errors[:1] or lines[-3:]).removeprefix("error: ").split())[:1000]
+    cause = errors[0] if errors else " ".join(lines[-3:])
+    words = cause.removeprefix("error: ").split()
+    return " ".join(words)[:_MAX_CAUSE_LENGTH]
+
+
+def _output_of_failed_task(lines: Sequence[str]) -> Sequence[str]:
+    """Return the message of the last task that failed, or all `lines` if they show none."""
+    for line in reversed(lines):
+        failure = _FAILURE.match(line)
+        if failure is None:
+            continue
+        with suppress(ValueError):
+            result = json.loads(failure[1])
+            return str(result.get("stderr") or result.get("msg")).splitlines()
+    return lines

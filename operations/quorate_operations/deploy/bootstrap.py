@@ -21,7 +21,11 @@ HANDED_OVER = "QUORATE_UPGRADE_HANDED_OVER"
 _LIBRARIES = Path(__file__).parents[2]
 _CHECKOUT = _LIBRARIES.parent
 _IN_WHEEL = "quorate_operations/shipped"
-_GIT_URL = re.compile(r"(?:git\+)?((?:\w+://[^/]*/|[\w.-]+@[\w.-]+:)[^@]+)(?:@(\w[\w./-]*))?")
+_GIT_URL = re.compile(
+    r"(?:git\+)?(?P<url>(?:\w+://[^/]*/|[\w.-]+@[\w.-]+:)[^@]+)(?:@(?P<ref>\w[\w./-]*))?"
+)
+_MAX_CAUSE_LENGTH = 600
+_LOCAL_ERROR_STATUS = 6  # as `quorate` exits after a LocalError
 _APT = """
 export DEBIAN_FRONTEND=noninteractive
 dpkg --configure -a; apt-get -q update
@@ -30,7 +34,7 @@ apt-get -qy -o DPkg::Lock::Timeout=300 install --no-install-recommends "$@"
 
 
 class BootstrapError(OSError):
-    """A source or a tool cannot be had. The message says why."""
+    """A source or a tool could not be fetched or built. The message says why."""
 
 
 def is_checkout() -> bool:
@@ -52,24 +56,29 @@ def cache() -> Path:
 
 def tool(name: str, *, debian: str = "", pypi: str = "") -> str:
     """Return a program's path. If it is missing, install it from Debian, or else from PyPI."""
-    own = cache() / "tools-{}.{}".format(*sys.version_info)
-    path = f"{os.environ.get('PATH', os.defpath)}:{sys.prefix}/bin:{own}/bin"
-    if debian and (os.geteuid() == 0 or not pypi) and not shutil.which(name, path=path):
-        _from_debian(debian)
+    venv = cache() / f"tools-{sys.version_info.major}.{sys.version_info.minor}"
+    path = f"{os.environ.get('PATH', os.defpath)}:{sys.prefix}/bin:{venv}/bin"
+    # A user who is not root is spared sudo if PyPI has the program too.
+    prefers_debian = os.geteuid() == 0 or not pypi
+    if debian and prefers_debian and not shutil.which(name, path=path):
+        _install_from_debian(debian)
     if pypi and not shutil.which(name, path=path):
         if not find_spec("ensurepip"):
-            _from_debian("python3-venv")
-        _run(f"installing {name}", sys.executable, "-m", "venv", own)
-        _run(f"installing {name}", own / "bin/python", "-m", "pip", "install", pypi)
-    if found := shutil.which(name, path=path):
-        return found
+            _install_from_debian("python3-venv")
+        _run(f"installing {name}", sys.executable, "-m", "venv", venv)
+        _run(f"installing {name}", venv / "bin/python", "-m", "pip", "install", pypi)
+    if program := shutil.which(name, path=path):
+        return program
     raise BootstrapError(f"this computer lacks {name}; install the package {debian}")
 
 
-def _from_debian(package: str) -> None:
-    if shutil.which("apt-get"):
-        sudo = ["sudo", "-p", f"Password for sudo, to install {package}: "] if os.geteuid() else []
-        _run(f"installing {package}", *sudo, "sh", "-c", _APT, "sh", package)
+def _install_from_debian(package: str) -> None:
+    if not shutil.which("apt-get"):
+        return
+    command = ["sh", "-c", _APT, "sh", package]
+    if os.geteuid() != 0:
+        command = ["sudo", "-p", f"Password for sudo, to install {package}: ", *command]
+    _run(f"installing {package}", *command)
 
 
 def wheel_of(source: str | None, scratch: Path) -> Path:
@@ -77,32 +86,41 @@ def wheel_of(source: str | None, scratch: Path) -> Path:
     if source is None and not is_checkout():
         return _pack_installed(scratch)
     path = Path(source or _CHECKOUT).absolute()
-    if source and not path.exists() and (url := _GIT_URL.fullmatch(source)):
-        git = tool("git", debian="git")
-        path = scratch / "source"
-        _run("fetching the source", git, "clone", "--quiet", "--", url[1], path)
-        _run("fetching the source", git, "-C", path, "checkout", "--quiet", url[2] or "HEAD", "--")
+    if source and not path.exists():
+        repository = _GIT_URL.fullmatch(source)
+        if repository:
+            path = scratch / "source"
+            _clone(repository["url"], repository["ref"] or "HEAD", path)
     if path.match("quorate-*.whl") and zipfile.is_zipfile(path):
         return path
-    if not (lock := path / "requirements-build.lock").exists():
+    lock = path / "requirements-build.lock"
+    if not lock.exists():
         raise BootstrapError("the source must be Quorate's checkout, its wheel, or its git URL")
     build = ("build", "--wheel", "--python", sys.executable, "--directory", path)
     _uv("building Quorate", *build, "--build-constraints", lock.name, "--out-dir", scratch)
     return next(scratch.glob("*.whl"))
 
 
+def _clone(url: str, ref: str, target: Path) -> None:
+    git = tool("git", debian="git")
+    _run("fetching the source", git, "clone", "--quiet", "--", url, target)
+    _run("fetching the source", git, "-C", target, "checkout", "--quiet", ref, "--")
+
+
 def _pack_installed(scratch: Path) -> Path:
-    [own] = Distribution.discover(name="quorate", path=[str(_LIBRARIES)])
-    wheel = scratch / f"quorate-{own.version}-py3-none-any.whl"
+    """Make a wheel in `scratch` from this program's installed files."""
+    [installed] = Distribution.discover(name="quorate", path=[str(_LIBRARIES)])
+    wheel = scratch / f"quorate-{installed.version}-py3-none-any.whl"
     with zipfile.ZipFile(wheel, "w", strict_timestamps=False) as archive:
-        for file in own.files or ():
+        for file in installed.files or ():
             if file.parts[0].startswith("quorate_") and file.suffix != ".pyc":
                 archive.write(_LIBRARIES / file, file)
-        metadata = f"quorate-{own.version}.dist-info"
+        metadata = f"quorate-{installed.version}.dist-info"
         for name in ("METADATA", "WHEEL", "entry_points.txt"):
             archive.write(_LIBRARIES / metadata / name, f"{metadata}/{name}")
-        names = [*archive.namelist(), f"{metadata}/RECORD"]
-        archive.writestr(names[-1], "".join(f"{name},,\n" for name in names))
+        record = f"{metadata}/RECORD"
+        names = [*archive.namelist(), record]
+        archive.writestr(record, "".join(f"{name},,\n" for name in names))
     return wheel
 
 
@@ -115,9 +133,10 @@ def hand_over(source: str | None, options: Sequence[str]) -> int:
             if f"{_IN_WHEEL}/requirements.lock" not in archive.namelist():
                 raise BootstrapError(f"{wheel.name} is too old: name version 0.5 or newer")
             lock = archive.extract(f"{_IN_WHEEL}/requirements.lock", folder)
-        _uv("installing the new version", "venv", "--python", sys.executable, venv)
-        for what in (("--require-hashes", "--requirement", lock), ("--no-deps", wheel)):
-            _uv("installing the new version", "pip", "install", "--python", venv, *what)
+        activity = "installing the new version"
+        _uv(activity, "venv", "--python", sys.executable, venv)
+        _uv(activity, "pip", "install", "--python", venv, "--require-hashes", "--requirement", lock)
+        _uv(activity, "pip", "install", "--python", venv, "--no-deps", wheel)
         path = f"{os.environ.get('PATH', os.defpath)}:{sys.prefix}/bin"
         return subprocess.call(  # noqa: S603 - no shell
             [venv / "bin/quorate", "server", "upgrade", *options],
@@ -125,12 +144,13 @@ def hand_over(source: str | None, options: Sequence[str]) -> int:
         )
 
 
-def _uv(what: str, *words: str | Path) -> None:
-    _run(what, tool("uv", pypi="uv"), "--quiet", *words)
+def _uv(activity: str, *words: str | Path) -> None:
+    _run(activity, tool("uv", pypi="uv"), "--quiet", *words)
 
 
-def _run(what: str, *command: str | Path) -> None:
-    ended = subprocess.run(  # noqa: S603 - no shell
+def _run(activity: str, *command: str | Path) -> None:
+    """Run a command quietly. If it fails, raise BootstrapError with the end of its output."""
+    result = subprocess.run(  # noqa: S603 - no shell
         command,
         env={"UV_NATIVE_TLS": "1", "UV_SYSTEM_CERTS": "1", **os.environ},
         stdin=subprocess.DEVNULL,
@@ -139,15 +159,22 @@ def _run(what: str, *command: str | Path) -> None:
         errors="replace",
         check=False,
     )
-    if ended.returncode:
-        cause = " ".join((ended.stderr or ended.stdout).split())[-600:]
-        raise BootstrapError(f"{what} failed: {cause}")
+    if result.returncode:
+        output = " ".join((result.stderr or result.stdout).split())
+        raise BootstrapError(f"{activity} failed: {output[-_MAX_CAUSE_LENGTH:]}")
+
+
+def _main(arguments: list[str]) -> int:
+    """Run `quorate server upgrade [SOURCE] [OPTIONS]` without any of Quorate's libraries."""
+    source = None
+    if arguments and not arguments[0].startswith("-"):
+        source = arguments.pop(0)
+    try:
+        return hand_over(source, arguments)
+    except OSError as error:
+        sys.stderr.write(f"error: {error}\n")
+        return _LOCAL_ERROR_STATUS
 
 
 if __name__ == "__main__":
-    given = sys.argv[1:]
-    try:
-        sys.exit(hand_over(given.pop(0) if given and not given[0].startswith("-") else None, given))
-    except OSError as error:
-        sys.stderr.write(f"error: {error}\n")
-        sys.exit(6)
+    sys.exit(_main(sys.argv[1:]))

@@ -50,15 +50,17 @@ from quorate_operations.pki.store import CA_CERTIFICATE, NODE_CERTIFICATE, REVOK
 from quorate_operations.provision import write_files
 from quorate_operations.provision.layout import NewFile, archive_path
 
+# The services' folders, which the package creates.
 NODE = "quorate"
 WEB = "quorate-web"
 BACKUP = "quorate-backup"
 DESK = "quorate-desk"
-"""The services' folders, which the package creates."""
+
 ARCHIVE_SUFFIX = ".tar.gz"
 DESK_OFFICER = "hosted desk"
+"""The name in the registrar's certificate that all hosted desks share."""
 _NODE_CREDENTIALS = (CA_CERTIFICATE, "node.key", NODE_CERTIFICATE, SECRET)
-_IF_PRESENT = (REVOKED, FORMER_CAS, FORMER_REGISTRAR_KEY, RECOVERY_FILE)
+_OPTIONAL_FILES = (REVOKED, FORMER_CAS, FORMER_REGISTRAR_KEY, RECOVERY_FILE)
 
 
 def pack(
@@ -72,7 +74,7 @@ def pack(
     if desk:
         officers["registrar"] = DESK_OFFICER
     now = dt.datetime.now(dt.UTC)
-    own = {
+    officer_folders = {
         role: _officer_folder(directory, role, who) or issue_officer(directory, role, who, now)
         for role, who in officers.items()
     }
@@ -86,14 +88,17 @@ def pack(
     files = [
         *_copies(directory, WEB, CA_CERTIFICATE),
         NewFile(f"{WEB}/{PROFILE}", to_toml(profile)),
-        *_officer_files(directory, f"{BACKUP}/cluster", "operator", own["operator"]),
+        *_officer_files(directory, f"{BACKUP}/cluster", "operator", officer_folders["operator"]),
         *_copies(directory, f"{BACKUP}/cluster", BACKUP_RECIPIENT),
     ]
     if desk:
-        files += _officer_files(directory, f"{DESK}/cluster", "registrar", own["registrar"])
+        files += _officer_files(
+            directory, f"{DESK}/cluster", "registrar", officer_folders["registrar"]
+        )
         files += _copies(directory, f"{DESK}/cluster", BACKUP_RECIPIENT, RECOVERY_FILE)
     with file_errors(target):
-        if (archive := directory / archive_path(name)).exists():
+        archive = directory / archive_path(name)
+        if archive.exists():
             files.append(NewFile(f"{NODE}/{archive.name}", archive.read_bytes(), secret=True))
         files += _copies(folder, f"{NODE}/{name}", *_NODE_CREDENTIALS, REVOKED, BACKUP_RECIPIENT)
         atomic_write(target, _to_tar(files), mode=PRIVATE)
@@ -106,19 +111,22 @@ def unpack(bundle: Path, root: Path) -> list[Path]:
     """
     with file_errors(bundle):
         files = from_tar(bundle.read_bytes(), bundle)
-    if strange := [file for file in files if _service(file) not in {NODE, WEB, BACKUP, DESK}]:
-        raise LocalError(f"{bundle} is not a bundle: it holds {strange[0].path!r}")
+    for file in files:
+        if _service(file) not in {NODE, WEB, BACKUP, DESK}:
+            raise LocalError(f"{bundle} is not a bundle: it holds {file.path!r}")
     changed: list[Path] = []
-    for service, own in groupby(files, _service):
+    for service, service_files in groupby(files, _service):
+        update = _update_node if service == NODE else _update
         with file_errors(root / service), _as_owner_of(root / service):
-            changed += (_update_node if service == NODE else _update)(root, list(own))
+            changed += update(root, list(service_files))
     return changed
 
 
 def desk_profile(directory: Path) -> Profile:
     """Return the cluster's profile with the desks' certificate, if they have one yet."""
-    own = Profile.load(_officer_folder(directory, "registrar", DESK_OFFICER) or directory)
-    return replace(Profile.load(directory), officers=own.officers)
+    desk_folder = _officer_folder(directory, "registrar", DESK_OFFICER)
+    officers = Profile.load(desk_folder or directory).officers
+    return replace(Profile.load(directory), officers=officers)
 
 
 def _service(file: NewFile) -> str:
@@ -126,45 +134,59 @@ def _service(file: NewFile) -> str:
 
 
 def _copies(source: Path, target: str, *names: str) -> Iterator[NewFile]:
+    """Yield the named files of `source`, with paths in the bundle's folder `target`."""
     for name in names:
-        if name not in _IF_PRESENT or (source / name).exists():
+        if name not in _OPTIONAL_FILES or (source / name).exists():
             content = read_file(source / name, limit=REVOCATION_LIST_LIMIT)
             yield NewFile(f"{target}/{name}", content, secret=name.endswith((".key", SECRET)))
 
 
 def _officer_folder(directory: Path, role: OfficerRole, name: str) -> Path | None:
-    known = CertificateStore.of(directory).credentials
-    return next((it.files[0].parent for it in known if (it.name, it.role) == (name, role)), None)
+    """Return the folder with an officer's certificate, or None if none was issued."""
+    for credential in CertificateStore.of(directory).credentials:
+        if credential.name == name and credential.role == role:
+            return credential.files[0].parent
+    return None
 
 
 def _officer_files(
     directory: Path, target: str, role: OfficerRole, folder: Path
 ) -> Iterator[NewFile]:
     """Yield a profile with the certificate in an officer's `folder`."""
-    own = {"certificate": f"{role}.pem", "key": f"{role}.key"}
-    yield from _copies(folder, target, *own.values())
+    file_names = {"certificate": f"{role}.pem", "key": f"{role}.key"}
+    yield from _copies(folder, target, *file_names.values())
     yield from _copies(directory, target, CA_CERTIFICATE, FORMER_CAS)
     if role == "registrar":
         yield from _copies(directory / "officers", target, FORMER_REGISTRAR_KEY)
-    profile = read_toml(directory / PROFILE) | {"officers": {role: own}}
+    profile = read_toml(directory / PROFILE) | {"officers": {role: file_names}}
     yield NewFile(f"{target}/{PROFILE}", to_toml(profile))
 
 
 def _update_node(root: Path, files: Sequence[NewFile]) -> list[Path]:
+    """Create the node's folder from its archive if it has none, and update its credentials."""
+    # `pack` puts the archive first, if there is one, and the credentials after it.
     credentials = [file for file in files if not file.path.endswith(ARCHIVE_SUFFIX)]
     folder = (root / files[-1].path).parent
     changed: list[Path] = []
     if not (folder / SETTINGS).exists():
         if len(credentials) == len(files):
             raise LocalError(f"{folder} is missing, and the bundle has no archive to make it from")
-        packed = from_tar(files[0].content, root / files[0].path)
+        archive = files[0]
+        packed = from_tar(archive.content, root / archive.path)
         with atomic_folder(folder) as staging:
-            write_files(staging, (replace(it, path=it.path.partition("/")[2]) for it in packed))
+            write_files(staging, map(_without_top_folder, packed))
         changed.append(folder)
-    return [*changed, *_switch_course_login_off(folder), *_update(root, credentials)]
+    changed += _switch_course_login_off(folder)
+    changed += _update(root, credentials)
+    return changed
+
+
+def _without_top_folder(file: NewFile) -> NewFile:
+    return replace(file, path=file.path.partition("/")[2])
 
 
 def _switch_course_login_off(folder: Path) -> list[Path]:
+    """Apply rule 5 to a node's settings, and return their path if they changed."""
     if "course_login" in read_node_settings(folder):
         return []
     file = folder / SETTINGS
@@ -173,18 +195,20 @@ def _switch_course_login_off(folder: Path) -> list[Path]:
 
 
 def _update(root: Path, files: Iterable[NewFile]) -> list[Path]:
-    new: list[NewContent] = []
+    """Write the files that are missing or differ, and return their paths."""
+    outdated: list[NewContent] = []
     for file in files:
         path = root / file.path
         if not path.exists() or path.read_bytes() != file.content:
             path.parent.mkdir(PRIVATE_FOLDER, exist_ok=True)
-            new.append(NewContent(path, file.content, file.secret))
-    replace_files(new)
-    return [each.path for each in new]
+            outdated.append(NewContent(path, file.content, file.secret))
+    replace_files(outdated)
+    return [file.path for file in outdated]
 
 
 @contextmanager
 def _as_owner_of(folder: Path) -> Generator[None]:
+    """Act as the user and group that own `folder` (rule 4)."""
     owner = folder.stat()
     user = os.geteuid()
     group = os.getegid()
@@ -202,7 +226,8 @@ def _to_tar(files: Iterable[NewFile]) -> bytes:
     with tarfile.open(fileobj=packed, mode="w") as archive:
         for file in files:
             entry = tarfile.TarInfo(file.path)
-            entry.mode, entry.size = PRIVATE if file.secret else PUBLIC, len(file.content)
+            entry.mode = PRIVATE if file.secret else PUBLIC
+            entry.size = len(file.content)
             archive.addfile(entry, io.BytesIO(file.content))
     return packed.getvalue()
 
@@ -213,10 +238,12 @@ def from_tar(packed: bytes, source: Path) -> list[NewFile]:
     try:
         with tarfile.open(fileobj=io.BytesIO(packed)) as archive:
             for entry in archive:
-                if (path := PurePosixPath(entry.name)).is_absolute() or ".." in path.parts:
+                path = PurePosixPath(entry.name)
+                if path.is_absolute() or ".." in path.parts:
                     raise LocalError(f"{source}: the path {entry.name!r} leads out of its folder")
-                if entry.isfile() and (content := archive.extractfile(entry)):
-                    files.append(NewFile(str(path), content.read(), entry.mode != PUBLIC))
+                content = archive.extractfile(entry) if entry.isfile() else None
+                if content is not None:
+                    files.append(NewFile(str(path), content.read(), secret=entry.mode != PUBLIC))
     except (tarfile.TarError, EOFError) as error:
         raise LocalError(f"{source} is damaged, or not a tar file") from error
     return files

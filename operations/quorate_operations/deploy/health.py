@@ -1,6 +1,6 @@
 """Waiting for nodes to be ready, and choosing the order of a rolling restart.
 
-Rule 1: a node may be stopped only while every other member is ready.
+Rule 1: a node may be stopped only while every other node is ready.
 Rule 2: a node that is not ready goes first. Stopping it costs nothing, and an interrupted upgrade
 resumes there. The desks' machines go last. Otherwise the leader does, so leadership moves once.
 """
@@ -23,31 +23,50 @@ Blockers = Callable[[Sequence[NodeStatus]], Sequence[NodeStatus]]
 
 
 def wait_until_ready(directory: Path, names: Collection[str], timeout_s: float) -> None:
-    """Wait for the named members, or for all if none is named. Raises NotDone."""
-    _wait(directory, lambda down: [n for n in down if not names or n.name in names], timeout_s)
+    """Wait for the named nodes, or for all if none is named. Raises NotDone."""
+
+    def named_nodes(not_ready: Sequence[NodeStatus]) -> Sequence[NodeStatus]:
+        return [node for node in not_ready if not names or node.name in names]
+
+    _wait(directory, named_nodes, timeout_s)
 
 
 def wait_until_stoppable(directory: Path, name: str, timeout_s: float) -> None:
-    """Wait until the member `name` may be stopped (rule 1). Raises NotDone."""
-    _wait(directory, lambda down: [node for node in down if node.name != name], timeout_s)
+    """Wait until the node `name` may be stopped (rule 1). Raises NotDone."""
+
+    def other_nodes(not_ready: Sequence[NodeStatus]) -> Sequence[NodeStatus]:
+        return [node for node in not_ready if node.name != name]
+
+    _wait(directory, other_nodes, timeout_s)
 
 
 def restart_order(directory: Path, timeout_s: float, last: Collection[str] = ()) -> list[str]:
-    """Wait until some member may be stopped, and return all in order (rule 2). Raises NotDone."""
-    nodes = _wait(directory, lambda down: down if len(down) > 1 else (), timeout_s)
-    nodes.sort(key=lambda node: (_is_ready(node), node.name in last, node.role == Role.ROLE_LEADER))
-    return [node.name for node in nodes]
+    """Wait until some node may be stopped, and return all in order (rule 2). Raises NotDone.
+
+    `last` names the nodes whose machines have a desk.
+    """
+
+    def all_if_several(not_ready: Sequence[NodeStatus]) -> Sequence[NodeStatus]:
+        return not_ready if len(not_ready) > 1 else ()
+
+    def lateness(node: NodeStatus) -> tuple[bool, bool, bool]:
+        return _is_ready(node), node.name in last, node.role == Role.ROLE_LEADER
+
+    nodes = _wait(directory, all_if_several, timeout_s)
+    return [node.name for node in sorted(nodes, key=lateness)]
 
 
 def wait_for_copy(directory: Path, since: datetime | None = None) -> list[str]:
-    """Wait for an off-site copy, made `since` then, and return a warning if there is none."""
+    """Wait for an off-site copy that is not older than `since`. Return a warning if none comes."""
     deadline = time.monotonic() + OFF_SITE_TIMEOUT_S
     problem = ""
     with Client(Profile.load(directory)) as client:
         while not problem and time.monotonic() < deadline:
             with suppress(NotDone):
-                if status := BackupStatus.of(client.cluster_status().nodes).off_site:
-                    if status.is_current and not (since and status.last and status.last < since):
+                status = BackupStatus.of(client.cluster_status().nodes).off_site
+                if status is not None:
+                    is_too_old = bool(since and status.last and status.last < since)
+                    if status.is_current and not is_too_old:
                         return []
                     problem = status.problem
             time.sleep(1)
@@ -55,13 +74,14 @@ def wait_for_copy(directory: Path, since: datetime | None = None) -> list[str]:
 
 
 def _wait(directory: Path, blockers: Blockers, timeout_s: float) -> list[NodeStatus]:
+    """Poll the nodes until `blockers` picks none, and return the status of all. Raises NotDone."""
     profile = officer_profile(CertificateStore.of(directory))
     deadline = time.monotonic() + timeout_s
     with Client(profile, timeout_s=min(timeout_s, STATUS_TIMEOUT_S)) as client:
         while True:
             try:
                 nodes = list(client.survey_nodes(client.cluster_status()).nodes)
-            except NotDone:
+            except NotDone:  # no node answers, so all count as unreachable
                 nodes = [NodeStatus(name=node.name) for node in profile.nodes]
             waiting = blockers([node for node in nodes if not _is_ready(node)])
             if not waiting:

@@ -1,4 +1,4 @@
-"""Writing host lists for the playbooks."""
+"""Writing host lists: the YAML inventories that tell Ansible's playbooks about the servers."""
 
 import json
 from collections.abc import Mapping
@@ -19,33 +19,48 @@ quorate:
 
 
 def literal(value: object) -> object:
-    """Return a value that Ansible does not take for a template."""
+    """Mark every text with a brace in `value`, so that Ansible does not take it for a template."""
     if isinstance(value, dict) and _UNSAFE not in value:
-        return {name: literal(each) for name, each in value.items()}
+        return {name: literal(item) for name, item in value.items()}
     if isinstance(value, list):
-        return list(map(literal, value))
-    return {_UNSAFE: value} if isinstance(value, str) and "{" in value else value
+        return [literal(item) for item in value]
+    if isinstance(value, str) and "{" in value:
+        return {_UNSAFE: value}
+    return value
 
 
 def text_of(value: object) -> str:
     """Return the text of a variable that was read from a host list, or "" for none."""
-    return str((value.get(_UNSAFE) if isinstance(value, dict) else value) or "")
+    if isinstance(value, dict):
+        value = value.get(_UNSAFE)
+    return str(value) if value else ""
 
 
 def write_host_list(
     file: Path, variables: Mapping[str, object], hosts: Mapping[str, object] | None = None
 ) -> None:
-    """Write the variables that are not None, and each host's own. Raises LocalError."""
-    lines = (f"    {name}: {_yaml(it)}\n" for name, it in variables.items() if it is not None)
-    nodes = (f"    {name}: {_yaml(own)}\n" for name, own in (hosts or {NODE: {}}).items())
-    write_file(file, "".join([_HEAD, *nodes, "  vars:\n", *lines]).encode())
+    """Write a host list. Raises LocalError.
+
+    `variables` hold for all hosts, and those that are None are left out. `hosts` has each host's
+    own variables. By default there is one host, without any.
+    """
+    lines = [_HEAD]
+    for name, host_variables in (hosts or {NODE: {}}).items():
+        lines.append(f"    {name}: {_yaml(host_variables)}\n")
+    lines.append("  vars:\n")
+    for name, value in variables.items():
+        if value is not None:
+            lines.append(f"    {name}: {_yaml(value)}\n")
+    write_file(file, "".join(lines).encode())
 
 
 def _yaml(value: Any) -> str:  # noqa: ANN401 - JSON data
+    """Format a value as one line of YAML: JSON, with the tag `!unsafe` on marked texts."""
     if isinstance(value, list):
         return f"[{', '.join(map(_yaml, value))}]"
     if not isinstance(value, dict):
         return json.dumps(value, ensure_ascii=False)
     if _UNSAFE in value:
         return f"!unsafe {_yaml(value[_UNSAFE])}"
-    return "{" + ", ".join(f"{json.dumps(key)}: {_yaml(each)}" for key, each in value.items()) + "}"
+    entries = [f"{json.dumps(key)}: {_yaml(item)}" for key, item in value.items()]
+    return "{" + ", ".join(entries) + "}"

@@ -22,8 +22,9 @@ def check_domains(domains: Sequence[str]) -> None:
     for domain in domains:
         if "/" in domain or ":" in domain or parse_ip(domain) or is_loopback(domain):
             raise LocalError(f"{domain!r} is not a public DNS name, such as vote.example.org")
-        if domain != (plain := validate_host(domain).lower()):
-            raise LocalError(f"write the name {domain!r} as {plain}")
+        normalized = validate_host(domain).lower()
+        if domain != normalized:
+            raise LocalError(f"write the name {domain!r} as {normalized}")
     if len(set(domains)) < len(domains):
         raise LocalError("the portal, the desk and the voting site need different names")
 
@@ -33,8 +34,8 @@ def check_machines(
 ) -> None:
     """Raise LocalError unless `nodes` are the cluster in `directory`, or can become a new one.
 
-    `found` has the id of the cluster whose node is on each machine, or "" for none. `replaced`
-    names the member that is about to be replaced, which may have any address and any disk.
+    `found` has, by node name, the id of the cluster whose node is on that machine, or "" for none.
+    `replaced` names the node that is about to be replaced. It may have any address and any disk.
     """
     if replaced is not None and all(node.name != replaced for node in nodes):
         raise LocalError(f"the host list has no node {replaced!r} to replace")
@@ -57,9 +58,11 @@ def check_machines(
 def _check_members(
     directory: Path, profile: Profile, nodes: Sequence[NodePlan], replaced: str | None
 ) -> None:
+    """Raise LocalError unless `nodes` are the cluster's members, at their addresses (rule 1)."""
     members = {node.name: node.client for node in profile.nodes}
     listed = {node.name: node.client for node in nodes}
-    if profile.lab or all(members.get(name) != client for name, client in listed.items()):
+    shares_a_node = any(members.get(name) == client for name, client in listed.items())
+    if profile.lab or not shares_a_node:
         raise LocalError(
             f"{directory} is another cluster, at {', '.join(members.values())}: move that folder"
             " away, or correct the host list"
@@ -84,6 +87,7 @@ def _check_members(
 
 
 def _check_machine(directory: Path, profile: Profile, name: str, cluster_id: str) -> None:
+    """Raise LocalError if a machine's node is another cluster's, or is lost (rules 2 and 3)."""
     if cluster_id not in {"", profile.cluster_id}:
         raise LocalError(
             f"the machine of {name} has a node of cluster {cluster_id}, but {directory} is cluster"

@@ -1,4 +1,7 @@
-"""Checking a server and its DNS names, and the few things done there without the playbook."""
+"""Checking a server and its DNS names, and the few things done there without the playbook.
+
+The shell scripts here run as root on the server, through `ssh.Server`.
+"""
 
 import errno
 import json
@@ -16,11 +19,15 @@ from quorate_operations.deploy.bootstrap import shipped
 from quorate_operations.deploy.ssh import Server
 
 NODE = "n1"
+"""The name of the node on a single server."""
 WEB_PORTS = (80, 443)
 NODE_PORTS = (7401, 7501)
 DESK_FILES = "/var/lib/quorate-desk/files"
 CONNECT_TIMEOUT_S = 8.0
 
+MIN_PYTHON = (3, 11)
+
+# Prints three lines: the listening ports, the cluster ids of the nodes, and the IP addresses.
 _SURVEY = r"""
 ss -Hltn | awk '{sub(/.*:/, "", $4); printf "%s ", $4}'; echo
 sed -n 's/^cluster_id *= *.\([0-9a-f]*\).*/\1/p' /var/lib/quorate/*/node.toml 2>/dev/null | xargs
@@ -38,6 +45,7 @@ done
 echo listening
 cat >/dev/null
 """
+# Prints those of the ports $2... at the host $1 that accept no connection.
 _REACH = """
 host=$1; shift
 for port; do timeout 8 bash -c ': <"/dev/tcp/$0/$1"' "$host" $port 2>/dev/null || echo $port & done
@@ -63,15 +71,18 @@ runuser -u quorate-office -- quorate desk invite --folder files --first --json
 
 @dataclass(frozen=True, slots=True)
 class Machine:
-    """What a server is and has. `python` is empty if it has none."""
+    """The result of surveying a server."""
 
     python: str
+    """The version of its Python, such as "3.11", or "" if it has none."""
     architecture: str
     cluster_ids: frozenset[str]
+    """The clusters of the nodes that it holds."""
     has_desk: bool
     busy_ports: frozenset[int]
     addresses: tuple[str, ...] = ()
     version: str = ""
+    """The installed version of Quorate, or "" for none."""
     has_programs: bool = False
     """Whether Quorate is installed, and its Python is still there."""
 
@@ -79,26 +90,28 @@ class Machine:
     def survey(cls, server: Server) -> Self:
         """Run the playbook's probe. Raises LocalError if Quorate cannot be installed there."""
         output = server.run(f"{role_script('probe')}{_SURVEY}", NODE)
-        described, _, rest = output[output.find("{\n") :].partition("\n}\n")
-        found, (ports, clusters, addresses, *_) = json.loads(described + "}"), rest.split("\n")
+        # The probe prints a JSON object on several lines. The lines of _SURVEY follow it.
+        probe_text, _, survey_text = output[output.find("{\n") :].partition("\n}\n")
+        probed = json.loads(probe_text + "}")
+        ports, clusters, addresses, *_ = survey_text.split("\n")
         machine = cls(
-            found["python"],
-            found["architecture"],
-            frozenset(clusters.split()),
-            found["desk"] or found["desk_files"],
-            frozenset(map(int, ports.split())),
-            tuple(addresses.split()),
-            found["version"],
-            bool(found["version"]) and found["has_python"],
+            python=probed["python"],
+            architecture=probed["architecture"],
+            cluster_ids=frozenset(clusters.split()),
+            has_desk=probed["desk"] or probed["desk_files"],
+            busy_ports=frozenset(map(int, ports.split())),
+            addresses=tuple(addresses.split()),
+            version=probed["version"],
+            has_programs=bool(probed["version"]) and probed["has_python"],
         )
-        if problem := machine.problem(found):
+        if problem := machine.problem(probed):
             raise LocalError(f"{server.login.host} {problem}; nothing was changed")
         return machine
 
     def problem(self, probed: Mapping[str, object]) -> str:
-        """Return why Quorate cannot be installed there, or nothing."""
-        is_old = bool(self.python) and tuple(map(int, self.python.split("."))) < (3, 11)
-        if is_old or not (probed["systemd"] and self.architecture):
+        """Return why Quorate cannot be installed there, or "" if it can."""
+        is_old = bool(self.python) and tuple(map(int, self.python.split("."))) < MIN_PYTHON
+        if is_old or not probed["systemd"] or not self.architecture:
             return "needs Debian 12, Ubuntu 24.04 or newer"
         if self.architecture not in {"amd64", "arm64"}:
             return f"has the processor {self.architecture}, but Quorate needs amd64 or arm64"
@@ -106,7 +119,8 @@ class Machine:
             return "has a Quorate that was installed by hand: use a bare server"
         if probed["other_web_server"] or probed["own_caddyfile"]:
             return "has another web server on port 80 or 443: use a bare server"
-        if not self.cluster_ids and (taken := self.busy_ports.intersection(NODE_PORTS)):
+        taken = self.busy_ports.intersection(NODE_PORTS)
+        if taken and not self.cluster_ids:
             return f"has another program on port {min(taken)}: use a bare server"
         return ""
 
@@ -118,32 +132,35 @@ def role_script(name: str) -> str:
 
 def resolve(domains: Sequence[str]) -> dict[str, list[str]]:
     """Return each name's addresses. Raises NotDone if one has none."""
-    found = {domain: addresses_of(domain) for domain in domains}
-    if missing := [domain for domain in domains if not found[domain]]:
+    addresses = {domain: addresses_of(domain) for domain in domains}
+    if missing := [domain for domain in domains if not addresses[domain]]:
         raise NotDone(
             f"DNS does not know {' and '.join(missing)}. Where you manage your domain, give both"
             f" {' and '.join(domains)} an A record with the server's IP address. That can take an"
             " hour to work; nothing was changed"
         )
-    return found
+    return addresses
 
 
 def addresses_of(domain: str) -> list[str]:
-    """Return what DNS has for a name."""
+    """Return the IP addresses of a name, or none if it does not resolve."""
     try:
-        found = socket.getaddrinfo(domain, 0, type=socket.SOCK_STREAM)
+        resolved = socket.getaddrinfo(domain, 0, type=socket.SOCK_STREAM)
     except OSError:
         return []
-    return sorted({str(address[0]) for *_, address in found})
+    return sorted({str(address[0]) for *_, address in resolved})
 
 
 def check_ports(server: Server, machine: Machine, addresses: Mapping[str, Sequence[str]]) -> None:
-    """Raise NotDone unless each name, the site's first, leads to this server."""
+    """Raise NotDone unless each domain in `addresses` leads to this server.
+
+    The first domain is the voting site's. The node's ports must be open there too.
+    """
     site = next(iter(addresses))
     with answering(server, machine, WEB_PORTS + NODE_PORTS) as leads_there:
-        for domain, found in addresses.items():
-            for address in found:
-                ports = WEB_PORTS + NODE_PORTS * (domain == site)
+        for domain, domain_addresses in addresses.items():
+            ports = WEB_PORTS + NODE_PORTS if domain == site else WEB_PORTS
+            for address in domain_addresses:
                 with ThreadPoolExecutor(len(ports)) as pool:
                     answers = pool.map(partial(leads_there, address), ports)
                 closed = [port for port, is_open in zip(ports, answers, strict=True) if not is_open]
@@ -182,15 +199,18 @@ def closed_ports(server: Server, host: str, ports: Sequence[int]) -> list[int]:
 
 
 def _answers(token: str, free: Collection[int], address: str, port: int) -> bool:
+    """Return whether an address accepts a connection, and on a `free` port sends the token."""
     try:
         with socket.create_connection((address, port), CONNECT_TIMEOUT_S) as connection:
             return port not in free or connection.recv(len(token)) == token.encode()
     except OSError as error:
         lacks_ipv6 = {errno.ENETUNREACH, errno.EADDRNOTAVAIL, errno.EAFNOSUPPORT}
-        return ":" in address and error.errno in lacks_ipv6  # this computer cannot tell
+        # A computer without IPv6 cannot check an IPv6 address, so that passes.
+        return ":" in address and error.errno in lacks_ipv6
 
 
 def _unreachable(server: Server, name: str, closed: Sequence[int], tried: Sequence[int]) -> NotDone:
+    """Return the error for closed ports. If all are closed, the name may lead elsewhere."""
     ports = ", ".join(map(str, closed))
     firewall = f"open TCP {ports} in the firewalls of the server and of its provider"
     if len(closed) < len(tried):

@@ -1,4 +1,8 @@
-"""The office's key for a hosted desk that has no other desk to get it from."""
+"""Recovering the office's key, for a hosted desk that has no other desk to get it from.
+
+The office is the officers' data, which the cluster keeps encrypted. A handover is the file that
+gives a desk its key.
+"""
 
 from pathlib import Path
 
@@ -17,7 +21,7 @@ def recover_office_key(directory: Path, timeout_s: float) -> bytes | None:
     try:
         with Client(desk_profile(directory), timeout_s=timeout_s) as client:
             page = client.read_records()
-    except Unsupported:
+    except Unsupported:  # the nodes' version or data format has no office
         return None
     if not page.revision:
         return None

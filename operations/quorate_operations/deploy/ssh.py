@@ -1,6 +1,7 @@
-"""Commands as root on a server, which is this machine or one SSH connection that playbooks share.
+"""Running commands as root on a server: this machine, or another one over SSH.
 
-So a password or a key's passphrase is typed once. That of sudo passes only through pipes.
+Commands and playbooks share one SSH connection, so a password or a key's passphrase is typed once.
+The password of sudo passes only through pipes.
 """
 
 import os
@@ -22,13 +23,14 @@ _LOGIN = re.compile(
     re.ASCII,
 )
 _OPTIONS = ("StrictHostKeyChecking=accept-new", "ServerAliveInterval=10", "ConnectTimeout=20")
-_SSH_FAILED = 255
-_NOT_FOUND = 127
+_SSH_FAILED = 255  # the exit status of `ssh` itself, as opposed to the remote command's
+_NOT_FOUND = 127  # a shell's exit status for an unknown command
+_MAX_LINE_LENGTH = 500
 
 
 @dataclass(frozen=True, slots=True)
 class Login:
-    """Where SSH logs in. It takes what is None from the user's own configuration."""
+    """Where SSH logs in. A field that is None comes from the user's own SSH configuration."""
 
     host: str
     user: str | None = None
@@ -37,28 +39,31 @@ class Login:
     @classmethod
     def parse(cls, text: str) -> Self:
         """Parse `[USER@]HOST[:PORT]`. Raises LocalError."""
-        found = _LOGIN.fullmatch(text)
-        port = int(found["port"]) if found and found["port"] else None
-        if found is None or not (port is None or 1 <= port <= MAX_PORT):
+        match = _LOGIN.fullmatch(text)
+        port = int(match["port"]) if match and match["port"] else None
+        if match is None or not (port is None or 1 <= port <= MAX_PORT):
             raise LocalError(
                 "write the server as you@vote.example.org, or as you@vote.example.org:2222 for"
                 " another SSH port"
             )
-        return cls(found["host"] or found["v6"], found["user"], port)
+        return cls(match["host"] or match["v6"], match["user"], port)
 
     def __str__(self) -> str:
         user = f"{self.user}@" if self.user else ""
         host = f"[{self.host}]" if ":" in self.host else self.host
-        return f"{user}{host}{f':{self.port}' if self.port else ''}"
+        port = f":{self.port}" if self.port else ""
+        return f"{user}{host}{port}"
 
 
 @dataclass(frozen=True, slots=True)
 class Server:
-    """An open connection. `options` let another `ssh` use it. This machine has none."""
+    """A server on which commands can run as root."""
 
     login: Login
     options: tuple[str, ...]
+    """The options with which `ssh` uses the open connection. They are empty for this machine."""
     as_root: tuple[str, ...] = ()
+    """The words that go before a command to run it as root, such as `sudo -n`."""
     password: str | None = field(default=None, repr=False)
 
     def run(self, script: str, *arguments: str, given: str = "") -> str:
@@ -81,6 +86,7 @@ class Server:
         return process
 
     def _ssh(self, *words: str) -> list[str]:
+        """Return the command line that runs `words` on the server."""
         if not self.options:
             return ["env", "--chdir=/", f"PATH={server_path()}", "sh", "-c", *words]
         user = ["-l", self.login.user] if self.login.user else []
@@ -106,7 +112,7 @@ def server_path() -> str:
 
 @contextmanager
 def connect(login: Login | None, ask_secret: Callable[[str], str]) -> Generator[Server]:
-    """Log in, and find the way to root. None is this machine. Raises LocalError and NotDone."""
+    """Log in, and become root. A `login` of None is this machine. Raises LocalError and NotDone."""
     if login is None:
         yield _with_root(Server(Login("this server"), ()), ask_secret)
         return
@@ -116,21 +122,22 @@ def connect(login: Login | None, ask_secret: Callable[[str], str]) -> Generator[
         try:
             yield _with_root(server, ask_secret)
         finally:
-            server.attempt("-O", "exit")
+            server.attempt("-O", "exit")  # closes the shared connection
 
 
 def _with_root(server: Server, ask_secret: Callable[[str], str]) -> Server:
-    first = server.attempt("id -u")
-    if first.returncode == _SSH_FAILED:
-        raise login_error(server.login, first.stderr)
-    if _last_line(first.stdout) == "0":
+    """Return `server` set up to act as root: directly, by sudo, or by sudo with a password."""
+    user_id = server.attempt("id -u")
+    if user_id.returncode == _SSH_FAILED:
+        raise login_error(server.login, user_id.stderr)
+    if _last_line(user_id.stdout) == "0":
         return server
     status = server.attempt("sudo -k -n true").returncode
     if status == 0:
         return replace(server, as_root=("sudo", "-n"))
-    as_root = f"log in as root: {replace(server.login, user='root')}"
+    advice = f"log in as root: {replace(server.login, user='root')}"
     if status == _NOT_FOUND:
-        raise LocalError(f"{server.login.host} has no sudo; install it there, or {as_root}")
+        raise LocalError(f"{server.login.host} has no sudo; install it there, or {advice}")
     password = ask_secret(f"Password for sudo on {server.login}: ")
     server = replace(server, as_root=("sudo", "-k", "-S", "-p", ""), password=password)
     try:
@@ -138,17 +145,19 @@ def _with_root(server: Server, ask_secret: Callable[[str], str]) -> Server:
     except NotDone:
         raise LocalError(
             f"sudo on {server.login.host} refuses this password or this user; try again, or"
-            f" {as_root}"
+            f" {advice}"
         ) from None
     return server
 
 
 def login_error(login: Login, errors: str) -> LocalError | NotDone:
-    """Explain what `ssh` has printed."""
+    """Return the error for a failed login, from the `errors` that `ssh` has printed."""
     if "HOST IDENTIFICATION HAS CHANGED" in errors:
-        known = f"[{login.host}]:{login.port}" if login.port not in {None, 22} else login.host
-        advised = re.search(r"^[ \t]*(ssh-keygen -f .+)$", errors, re.MULTILINE)
-        forget = advised[1].strip() if advised else shlex.join(["ssh-keygen", "-R", known])
+        known_host = f"[{login.host}]:{login.port}" if login.port not in {None, 22} else login.host
+        suggestion = re.search(r"^[ \t]*(ssh-keygen -f .+)$", errors, re.MULTILINE)
+        forget = (
+            suggestion[1].strip() if suggestion else shlex.join(["ssh-keygen", "-R", known_host])
+        )
         return LocalError(
             f"{login.host} has another SSH key than this computer remembers. That is expected only"
             " if the server is new or was reinstalled. If so, forget the old key with this command,"
@@ -164,4 +173,5 @@ def login_error(login: Login, errors: str) -> LocalError | NotDone:
 
 
 def _last_line(text: str) -> str:
-    return text.strip().rpartition("\n")[2].strip()[:500]
+    lines = text.strip().split("\n")
+    return lines[-1].strip()[:_MAX_LINE_LENGTH]

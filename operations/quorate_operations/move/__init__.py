@@ -1,5 +1,8 @@
 """`quorate move`: from a folder of `quorate start`, or from a lost server, to a bare server.
 
+The folder is marked (`moved.Moved`) at the moment when the server takes over. Afterwards
+`quorate start` refuses it, and its subfolder `server` has the server's keys and host list.
+
 Rule 1: nothing changes until the old folder, the DNS names, the ports and the server are checked.
 Rule 2: until the folder is marked, it holds the truth, and the server has no desk and no off-site
 target. So nobody changes anything there, and no mail is sent. A repeated move discards that node,
@@ -56,7 +59,7 @@ _OFF_SITE = "quorate_backup_off_site"
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Request:
-    """The options of `quorate move`. What is None stays as the folder remembers it."""
+    """The options of `quorate move`. An option that is None stays as the folder remembers it."""
 
     login: Login
     domain: str | None = None
@@ -73,17 +76,18 @@ class Request:
 
 @dataclass(frozen=True, slots=True)
 class Arrival:
-    """A finished move. `link` is the first officer's, or None if one has a passkey.
-
-    `folder` has the keys and the host list. `restored` is set if this run restored a lost server.
-    """
+    """The result of a finished move."""
 
     moved: Moved
     link: str | None
+    """The first officer's invitation, or None if an officer has a passkey already."""
     folder: Path
+    """Holds the server's keys and its host list."""
     has_off_site: bool
     restored: Restored | None
+    """Set if this run restored a lost server."""
     keys_left: tuple[Path, ...]
+    """The keys of secret ballots, which stay on this computer."""
     warnings: tuple[str, ...]
 
 
@@ -95,7 +99,7 @@ def move(
 ) -> Arrival:
     """Bring a workspace to a server, and `report` each step. Raises LocalError and NotDone."""
     if workspace.folder.name == SERVER_FOLDER and (workspace.folder / HOST_LIST).exists():
-        workspace = Workspace.at(workspace.folder.parent)
+        workspace = Workspace.at(workspace.folder.parent)  # the subfolder was named in its place
     moved = Moved.load(workspace.folder)
     is_local = (workspace.cluster / WEB_SETTINGS).exists()
     if not (moved or is_local or request.restore):
@@ -131,7 +135,8 @@ def lost_backups(folder: Path, target: str, chosen: Path | None) -> Source:
         return chosen
     if target:
         return OffSiteFolder(Target.parse(target), chosen.name if chosen else "")
-    if not (fetched := folder / "backups").is_dir():  # by fetch-backups.yml
+    fetched = folder / "backups"  # where fetch-backups.yml puts them
+    if not fetched.is_dir():
         raise LocalError("say where the lost server's backups are, with --off-site")
     return fetched
 
@@ -147,42 +152,48 @@ def _locked(workspace: Workspace) -> Generator[None]:
 
 
 class _Move:
-    """One run. `folder` gets the new cluster's keys and its host list."""
+    """One run of `quorate move`. `folder` gets the new cluster's keys and its host list."""
 
     def __init__(self, workspace: Workspace, request: Request, tools: Tools, folder: Path) -> None:
         self._workspace = workspace
         self._request = request
         self._tools = tools
-        self._folder, self._report = folder, tools.report
+        self._folder = folder
+        self._report = tools.report
         self._cluster = folder / "cluster"
         self._desk = folder / "desk"
-        self._settings = self._merged(tools.read_host_list(folder / HOST_LIST).get(NODE, {}))
-        self._package: dict[str, str] = {}
-        self.domains = [text_of(self._settings[name]) for name in (_DOMAIN, _DESK_DOMAIN)]
+        stored = tools.read_host_list(folder / HOST_LIST).get(NODE, {})
+        self._settings = self._merge_settings(stored)
+        self._package: dict[str, str] = {}  # the playbook's variable for the package, once built
+        self._site_domain = text_of(self._settings[_DOMAIN])
+        self._desk_domain = text_of(self._settings[_DESK_DOMAIN])
+        self.domains = [self._site_domain, self._desk_domain]
         check_domains(self.domains)
-        self._site = f"https://{self.domains[0]}"
+        self._site = f"https://{self._site_domain}"
 
-    def _merged(self, stored: dict[str, Any]) -> dict[str, Any]:
-        """Return the host list's variables for this run."""
+    def _merge_settings(self, stored: dict[str, Any]) -> dict[str, Any]:
+        """Return the host list's variables for this run: the `stored` ones, and the request's."""
         request = self._request
         login = self._request.login
-        if not (domain := request.domain or stored.get(_DOMAIN)):
+        domain = request.domain or stored.get(_DOMAIN)
+        if not domain:
             raise LocalError("name the voting site with --domain, such as vote.example.org")
         if not stored and (self._workspace.cluster / WEB_SETTINGS).exists():
             stored["quorate_web"] = literal(old_folder.site_settings(self._workspace))
         if request.without_off_site:
             stored[_OFF_SITE] = ""
         target = request.off_site
-        if not (target or _OFF_SITE in stored) and (remembered := self._workspace.off_site()):
-            target = Target.parse(remembered)
+        if target is None and _OFF_SITE not in stored:
+            remembered = self._workspace.off_site()
+            target = Target.parse(remembered) if remembered else None
         former_desk = stored.get(_DESK_DOMAIN) if domain == stored.get(_DOMAIN) else None
         given = {
             _DOMAIN: domain,
             _DESK_DOMAIN: request.desk_domain or former_desk or f"desk.{domain}",
             "quorate_address": domain,  # so that the server's IP address may change
-            _OFF_SITE: target and target.portable(),
+            _OFF_SITE: target.portable() if target else None,
             "quorate_acme_directory": request.acme_directory,
-            "quorate_acme_root": request.acme_root and str(request.acme_root.resolve()),
+            "quorate_acme_root": str(request.acme_root.resolve()) if request.acme_root else None,
         }
         ssh = {"ansible_host": login.host, "ansible_user": login.user, "ansible_port": login.port}
         return stored | ssh | {name: literal(value) for name, value in given.items() if value}
@@ -199,19 +210,20 @@ class _Move:
                 f"{self._workspace.folder} has moved to {moved.server} already, and {host} does"
                 " not have its elections. If that server is lost, add --restore"
             )
-        may_discard = not (moved or self._request.restore) and (self._cluster / PROFILE).exists()
-        own = {Profile.load(self._cluster).cluster_id} if may_discard else set()
-        if machine.has_desk or machine.cluster_ids - own:
+        # Only the node that an interrupted move left there may be discarded (rule 2).
+        is_before_mark = not moved and not self._request.restore
+        discardable = set()
+        if is_before_mark and (self._cluster / PROFILE).exists():
+            discardable.add(Profile.load(self._cluster).cluster_id)
+        if machine.has_desk or machine.cluster_ids - discardable:
             raise LocalError(
                 f"{host} has another installation of Quorate: use a bare server; nothing was"
                 " changed"
             )
 
     def run(self, server: Server, machine: Machine, moved: Moved | None) -> Arrival:
-        """Do what is left to do."""
-        target = None if self._request.restore else self._request.off_site
-        if target and shutil.which("rclone") and (caveat := check_target(target)):
-            self._report(f"Warning: {caveat}")
+        """Do the steps that earlier runs have not finished."""
+        self._try_off_site_target()
         with file_errors(self._folder):
             self._folder.mkdir(PRIVATE_FOLDER, exist_ok=True)
         restored = None
@@ -228,10 +240,20 @@ class _Move:
             dist = bootstrap.shipped() / "dist" if bootstrap.is_checkout() else None
             self._package = {"quorate_package": str(self._tools.build_package(machine, dist))}
         write_host_list(self._folder / HOST_LIST, self._settings)
-        return self._open_desk(server, moved or self._move_site(server, machine), restored)
+        if moved is None:
+            moved = self._move_site(server, machine)
+        return self._open_desk(server, moved, restored)
+
+    def _try_off_site_target(self) -> None:
+        """Write a file to a newly given target, if this computer has rclone."""
+        target = self._request.off_site
+        if target is None or self._request.restore or not shutil.which("rclone"):
+            return
+        if caveat := check_target(target):
+            self._report(f"Warning: {caveat}")
 
     def _move_site(self, server: Server, machine: Machine) -> Moved:
-        """Bring the voting site to the server, by rule 2."""
+        """Bring the voting site to the server, without desk and off-site target (rule 2)."""
         self._report("Stopping Quorate on this computer, and making a backup")
         backup = old_folder.last_backup(self._workspace, self._report)
         try:
@@ -250,10 +272,11 @@ class _Move:
         return self._mark()
 
     def _restore_lost(self) -> Restored:
+        """Make the new cluster's folder from the backups of a lost server."""
         chosen = self._request.backup
         source = lost_backups(self._folder, text_of(self._settings.get(_OFF_SITE)), chosen)
-        keys = (folder / BACKUP_KEY for folder in (self._cluster, self._folder))
-        if (key := self._request.key or next(filter(Path.exists, keys), None)) is None:
+        key = self._request.key or self._stored_backup_key()
+        if key is None:
             raise LocalError(f"name the {BACKUP_KEY} that opens the backups, with --key")
         self._report(f"Restoring {chosen or 'the newest backup'}")
         try:
@@ -264,15 +287,21 @@ class _Move:
             new_desk.fit_desk(self._desk, self._cluster, self._site, self._workspace.folder)
         return restored
 
+    def _stored_backup_key(self) -> Path | None:
+        for folder in (self._cluster, self._folder):
+            if (folder / BACKUP_KEY).exists():
+                return folder / BACKUP_KEY
+        return None
+
     def _new_cluster(self, source: Source, key: Path) -> Restored:
-        """Restore to `cluster` and `desk`. A former server's keys are moved aside."""
+        """Restore into the subfolders `cluster` and `desk`. A former server's keys are kept."""
         new = self._folder / "cluster.new"
         request = self._request
         _remove(new, self._desk)
         restored = restore(
             source,
             new,
-            plan_machines([f"{NODE}={self.domains[0]}"], Ports()),
+            plan_machines([f"{NODE}={self._site_domain}"], Ports()),
             key=key,
             desk_folder=self._desk,
             planned=not request.restore,
@@ -288,19 +317,20 @@ class _Move:
         return restored
 
     def _is_unused(self) -> bool:
-        """Return whether `cluster` is that of a run which never finished."""
+        """Return whether `cluster` is left from an unfinished run. A finished one has no data."""
         return (self._cluster / NODES / NODE / DATA).exists()
 
     def _mark(self) -> Moved:
+        """Mark the folder as moved. From here on the server holds the truth (rule 3)."""
         login = str(self._request.login)
-        desk = f"https://{self.domains[1]}"
+        desk = f"https://{self._desk_domain}"
         cluster_id = Profile.load(self._cluster).cluster_id
         moved = Moved(login, self._site, desk, cluster_id, is_restore=self._request.restore)
         moved.save(self._workspace.folder)
         return moved
 
     def _open_desk(self, server: Server, moved: Moved, restored: Restored | None) -> Arrival:
-        """Run the whole playbook, by rule 3."""
+        """Run the whole playbook, which adds the desk and the backups, and finish the move."""
         self._report(f"Setting up the desk and the backups on {server.login.host}")
         files = {"quorate_desk_files": str(self._desk)} if self._desk.exists() else {}
         try:
@@ -313,12 +343,19 @@ class _Move:
             self._report("Waiting for a backup to leave the server")
             warnings += wait_for_copy(self._cluster)
         link = remote.invite_first_officer(server)
-        desk = f"https://{self.domains[1]}"
+        desk = f"https://{self._desk_domain}"
         moved = replace(moved, server=str(server.login), desk=desk, is_finished=True)
         moved.save(self._workspace.folder)
         _remove(self._desk, self._cluster / NODES / NODE / DATA)  # no erasure would reach them
-        keys = tuple(old_folder.opening_keys(self._workspace))
-        return Arrival(moved, link, self._folder, has_off_site, restored, keys, tuple(warnings))
+        return Arrival(
+            moved=moved,
+            link=link,
+            folder=self._folder,
+            has_off_site=has_off_site,
+            restored=restored,
+            keys_left=tuple(old_folder.opening_keys(self._workspace)),
+            warnings=tuple(warnings),
+        )
 
     def _install(self, server: Server, overrides: dict[str, str]) -> None:
         self._tools.play("install", self._folder / HOST_LIST, self._package | overrides, server)

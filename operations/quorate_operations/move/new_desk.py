@@ -18,33 +18,44 @@ MAIL_CA = "mail-ca.pem"
 
 
 def fit_desk(desk: Path, cluster: Path, site: str, old_folder: Path) -> None:
-    """Give a desk the new site, and what it took from this computer. Raises LocalError.
+    """Set a desk's site, time zone and mail account for the server. Raises LocalError.
 
     A shared desk is also put into service, for which the new `cluster` must run.
     """
-    account = Organisation.load(desk).mail
-    kept = desk.with_name(MAIL_CA)  # no backup has it
-    if account.ca and (source := old_folder / account.ca).is_file():
-        write_file(kept, read_file(source))
-    if account.ca and kept.exists():
-        write_file(desk / MAIL_CA, read_file(kept))
-        account = replace(account, ca=f"{DESK_FILES}/{MAIL_CA}")
-    zone = str(LOCALTZ) if str(LOCALTZ) in available_timezones() else ""
+    account = _with_mail_ca(Organisation.load(desk).mail, desk, old_folder)
+    # A desk without a time zone has used this computer's, and the server's may differ.
+    local_zone = str(LOCALTZ) if str(LOCALTZ) in available_timezones() else ""
+
+    def fit_settings(old: Organisation) -> Organisation:
+        return replace(old, site=site, time_zone=old.time_zone or local_zone, mail=account)
+
     with sharing.using_cluster(lambda: Profile.load(cluster)):
         if sharing.is_shared(desk):
             sharing.put_into_service(desk)
-        change_settings(
-            desk, lambda old: replace(old, site=site, time_zone=old.time_zone or zone, mail=account)
-        )
+        change_settings(desk, fit_settings)
     if sharing.is_shared(desk):
         write_file(desk / sharing.KEY_FILE, sharing.handover(desk))  # without this computer's path
 
 
+def _with_mail_ca(account: MailAccount, desk: Path, old_folder: Path) -> MailAccount:
+    """Copy the account's CA certificate into `desk`, and return the account with its new path."""
+    if not account.ca:
+        return account
+    spare_copy = desk.with_name(MAIL_CA)  # for a later restore, since no backup has the file
+    source = old_folder / account.ca
+    if source.is_file():
+        write_file(spare_copy, read_file(source))
+    if not spare_copy.exists():
+        return account
+    write_file(desk / MAIL_CA, read_file(spare_copy))
+    return replace(account, ca=f"{DESK_FILES}/{MAIL_CA}")
+
+
 def mail_warnings(desk: Path) -> list[str]:
-    """Return the mail settings that name something which the server lacks. Raises LocalError."""
+    """Return a warning for each mail setting that needs this computer. Raises LocalError."""
     return [
-        f"your mail account uses {what} on this computer; change that at the desk, under Settings"
-        for what in _local_parts(Organisation.load(desk).mail, desk)
+        f"your mail account uses {part} on this computer; change that at the desk, under Settings"
+        for part in _local_parts(Organisation.load(desk).mail, desk)
     ]
 
 

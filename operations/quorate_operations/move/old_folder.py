@@ -34,7 +34,8 @@ def check_finished(workspace: Workspace) -> None:
     Its invitations lead to the old address, and secret ballots depend on the old nodes' keys.
     """
     cluster = workspace.cluster
-    if len(running_nodes(cluster)) > len(Profile.load(cluster).nodes) // 2:
+    has_majority = len(running_nodes(cluster)) > len(Profile.load(cluster).nodes) // 2
+    if has_majority:
         _check_finished(workspace)
     else:
         _with_only_nodes(workspace, lambda: _check_finished(workspace))
@@ -42,28 +43,43 @@ def check_finished(workspace: Workspace) -> None:
 
 def _check_finished(workspace: Workspace) -> None:
     with Client(Profile.load(workspace.cluster)) as client:
-        found = list(_unfinished(client, workspace.folder))
-    if found:
-        more = [f"{len(found) - _MAX_NAMED} more"] if len(found) > _MAX_NAMED else []
-        raise NotDone(
-            f"cannot move while something is unfinished: {'; '.join(found[:_MAX_NAMED] + more)}."
-            " Do that at your desk, which `quorate start` opens; nothing was changed"
-        )
+        unfinished = list(_describe_unfinished(client, workspace.folder))
+    if not unfinished:
+        return
+    named = unfinished[:_MAX_NAMED]
+    if len(unfinished) > _MAX_NAMED:
+        named.append(f"{len(unfinished) - _MAX_NAMED} more")
+    raise NotDone(
+        f"cannot move while something is unfinished: {'; '.join(named)}."
+        " Do that at your desk, which `quorate start` opens; nothing was changed"
+    )
 
 
-def _unfinished(client: Client, folder: Path) -> Iterator[str]:
-    meetings = {it.name: it for it in client.list_meetings() if it.state != MeetingState.ENDED}
+def _describe_unfinished(client: Client, folder: Path) -> Iterator[str]:
+    """Yield each unfinished meeting, election and preparation, with what to do about it."""
+    meetings = {
+        meeting.name: meeting
+        for meeting in client.list_meetings()
+        if meeting.state != MeetingState.ENDED
+    }
     for name, meeting in meetings.items():
-        cure = "end it" if meeting.state == MeetingState.OPEN else "hold it, or delete it"
-        yield f"the meeting {name!r} ({cure})"
+        advice = "end it" if meeting.state == MeetingState.OPEN else "hold it, or delete it"
+        yield f"the meeting {name!r} ({advice})"
+
     elections = list(client.list_elections())
-    for each in elections:
-        is_over = each.HasField("finish_time") or each.HasField("delete_time")
-        is_over |= each.state == ElectionState.ANNULLED
-        if not (is_over or each.meeting in meetings or practice.is_practice(each.groups)):
-            cure = "publish and confirm" if each.sealed else "publish"
-            yield f"the election {each.name!r} (let it end and {cure} its result, or annul it)"
-    for file, name in unannounced_elections(folder, {each.name for each in elections}):
+    for election in elections:
+        is_over = (
+            election.HasField("finish_time")
+            or election.HasField("delete_time")
+            or election.state == ElectionState.ANNULLED
+        )
+        if is_over or election.meeting in meetings or practice.is_practice(election.groups):
+            continue
+        advice = "publish and confirm" if election.sealed else "publish"
+        yield f"the election {election.name!r} (let it end and {advice} its result, or annul it)"
+
+    announced = {election.name for election in elections}
+    for file, name in unannounced_elections(folder, announced):
         setup = SetupFolder(folder / file)
         if setup.definition() and not practice.is_practice(setup.election()[0].definition.groups):
             yield f"the secret ballot {name!r} (hold it, or give up its preparation)"

@@ -3,7 +3,9 @@
 The workstation gives only the logins, the settings and the two keys. So its folder may be outdated.
 """
 
+from collections.abc import Mapping
 from pathlib import Path
+from typing import Any
 
 from quorate_client import LocalError
 from quorate_client.files.io import read_file
@@ -19,28 +21,28 @@ from quorate_operations.server.upgrade import upgrade
 
 def adopt(servers: Installation, path: Path) -> Installed:
     """Upgrade the servers of a host list or a moved folder, and issue their recovery file."""
-    files = (path, path / HOST_LIST, path / SERVER_FOLDER / HOST_LIST)
-    file = next(filter(Path.is_file, files), path / HOST_LIST).absolute()
-    nodes = servers.tools.read_host_list(file)
-    if DOMAIN not in (variables := next(iter(nodes.values()), {})):
+    candidates = (path, path / HOST_LIST, path / SERVER_FOLDER / HOST_LIST)
+    host_list = next(filter(Path.is_file, candidates), path / HOST_LIST).absolute()
+    nodes = servers.tools.read_host_list(host_list)
+    variables = next(iter(nodes.values()), {})  # the first node's have those of all
+    if DOMAIN not in variables:
         raise LocalError(f"{path} is neither the playbooks' host list, nor a folder that has moved")
-    for name, own in nodes.items():
-        login = Login(
-            own.get("ansible_host", name), own.get("ansible_user"), own.get("ansible_port")
-        )
-        servers.logins[name], servers.hosts[name] = login, servers.log_in(login)
-        if not servers.hosts[name].has_node(name):
-            raise LocalError(f"{login.host} has no node {name}; correct {file}")
-    first = next(iter(servers.hosts.values()))
+    _log_in_to_all(servers, nodes, host_list)
+
+    first_host = next(iter(servers.hosts.values()))
     desks = [name for name, host in servers.hosts.items() if host.has_registrar]
-    servers.settings = first.settings(servers.folder, {DESK_NODES: desks} | variables)
+    servers.settings = first_host.settings(servers.folder, {DESK_NODES: desks} | variables)
     servers.complete()
-    folder = file.parent / Path(variables.get("quorate_cluster", "cluster")).expanduser()
-    if has_keys := all((folder / name).exists() for name in KEYS):
-        if not servers.take_keys(*(read_file(folder / name) for name in KEYS)):
+
+    folder = host_list.parent / Path(variables.get("quorate_cluster", "cluster")).expanduser()
+    has_keys = all((folder / name).exists() for name in KEYS)
+    if has_keys:
+        ca_key, backup_key = (read_file(folder / name) for name in KEYS)
+        if not servers.take_keys(ca_key, backup_key):
             raise LocalError(f"{folder} does not have these servers' keys; use the newest copy")
         note_issued(servers.cluster, issued_certificates(folder))
         renew(servers)
+
     notes = upgrade(servers)
     if has_keys:
         servers.store_keys()
@@ -49,5 +51,22 @@ def adopt(servers: Installation, path: Path) -> Installed:
             f"there is no recovery file, as {folder} lacks {' or '.join(KEYS)}. Put them back and"
             " repeat this, or run `quorate server new-ca`"
         )
-    done = finish(servers)
-    return Installed(done.link, (*notes, *done.warnings))
+    installed = finish(servers)
+    return Installed(installed.link, (*notes, *installed.warnings))
+
+
+def _log_in_to_all(
+    servers: Installation, nodes: Mapping[str, Mapping[str, Any]], host_list: Path
+) -> None:
+    """Log in to the server of each node in a host list, and check that the node is there."""
+    for name, variables in nodes.items():
+        login = Login(
+            host=variables.get("ansible_host", name),
+            user=variables.get("ansible_user"),
+            port=variables.get("ansible_port"),
+        )
+        host = servers.log_in(login)
+        servers.logins[name] = login
+        servers.hosts[name] = host
+        if not host.has_node(name):
+            raise LocalError(f"{login.host} has no node {name}; correct {host_list}")

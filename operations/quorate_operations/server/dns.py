@@ -20,19 +20,26 @@ def describe(records: Records) -> Iterator[str]:
     """Yield the records as a table."""
     width = max(map(len, records))
     for name, hosts in records.items():
-        if records.get(parent := name.partition(".")[2]) == hosts:  # so later changes need one name
+        _, _, parent = name.partition(".")
+        if records.get(parent) == hosts:  # with a CNAME, later changes touch only the parent
             yield f"  {name:<{width}}  CNAME  {parent}."
             continue
-        for address in map(_address, hosts):
+        for host in hosts:
+            address = _preferred_address(host)
             kind = "A" if isinstance(address, IPv4Address) else "AAAA"
             yield f"  {name:<{width}}  {kind:<5}  {address}"
-    if not all(_address(host).is_global for hosts in records.values() for host in hosts):
+    if not all(_are_public(hosts) for hosts in records.values()):
         yield "If your provider shows another, public address for a server, take that one."
 
 
-def _address(host: Host) -> IPv4Address | IPv6Address:
-    found = map(ip_address, host.machine.addresses or ["127.0.0.1"])
-    return min(found, key=lambda each: (each.version, not each.is_global))
+def _are_public(hosts: Sequence[Host]) -> bool:
+    return all(_preferred_address(host).is_global for host in hosts)
+
+
+def _preferred_address(host: Host) -> IPv4Address | IPv6Address:
+    """Return one of a server's addresses: IPv4 before IPv6, and then public before private."""
+    addresses = map(ip_address, host.machine.addresses or ["127.0.0.1"])
+    return min(addresses, key=lambda address: (address.version, not address.is_global))
 
 
 def wait_for(records: Records, report: Callable[[str], None]) -> None:
@@ -47,19 +54,21 @@ def wait_for(records: Records, report: Callable[[str], None]) -> None:
         if not reported:
             report("Make them where you manage your domain. They can take an hour to work.")
         if problem != reported:
-            report(f"Waiting: {(reported := problem)}")
+            report(f"Waiting: {problem}")
+            reported = problem
         time.sleep(POLL_S)
     report("DNS is ready.")
 
 
 def _problems(records: Records) -> Iterator[str]:
-    found = {name: addresses_of(name) for name in records}
-    if missing := [name for name in records if not found[name]]:
+    """Yield what is still wrong with the records, as this computer resolves them."""
+    resolved = {name: addresses_of(name) for name in records}
+    if missing := [name for name in records if not resolved[name]]:
         yield f"no record yet for {', '.join(missing)}"
     for name, hosts in records.items():
-        own = {address for host in hosts for address in host.machine.addresses}
-        for address in found[name]:
-            if address not in own and not any(_leads_to(address, host) for host in hosts):
+        expected = {address for host in hosts for address in host.machine.addresses}
+        for address in resolved[name]:
+            if address not in expected and not any(_leads_to(address, host) for host in hosts):
                 yield (
                     f"{name} leads to {address}: remove that record. If it is right, open port 80,"
                     f" or add `127.0.0.1 {name}` to /etc/hosts behind a router"
@@ -68,11 +77,14 @@ def _problems(records: Records) -> Iterator[str]:
 
 def _leads_to(address: str, host: Host) -> bool:
     """Return whether an address that the host does not know is its own, as with NAT."""
-    given = ip_address(address)
-    own = map(ip_address, host.machine.addresses)
-    is_public = any(each.is_global and each.version == given.version for each in own)
-    is_unprovable = is_public and _PORT in host.machine.busy_ports  # any web server would pass
-    if not given.is_loopback and (isinstance(given, IPv6Address) or is_unprovable):
+    candidate = ip_address(address)
+    known = [ip_address(text) for text in host.machine.addresses]
+    has_public_address = any(
+        other.is_global and other.version == candidate.version for other in known
+    )
+    # A busy port is only checked for accepting a connection, which any web server would do.
+    is_unprovable = has_public_address and _PORT in host.machine.busy_ports
+    if not candidate.is_loopback and (isinstance(candidate, IPv6Address) or is_unprovable):
         return False
     with answering(host.server, host.machine, [_PORT]) as leads_there:
         return leads_there(address, _PORT)

@@ -11,6 +11,8 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any, Self
 
+from cryptography import x509
+
 from quorate_client import LocalError
 from quorate_client.api.audit_log import load_authorities
 from quorate_client.files.io import read_toml, write_file
@@ -48,10 +50,12 @@ from quorate_operations.server.settings import FILES, OFF_SITE, VALUES
 HOME = packaged.path(packaged.SERVER).as_posix()
 """Root's folder on each server."""
 RECORD = "server.json"
+"""The file in HOME where the playbook notes the installation; see `Host.record`."""
 ISSUED = "issued.pem"
 """Every certificate so far, so that one can be revoked when its machine is gone."""
 KEYS = (CA_KEY, BACKUP_KEY)
-_OF_NODE = (
+"""The two private keys that a single server keeps in HOME."""
+_NODE_FILES = (
     SETTINGS,
     SECRET,
     CA_CERTIFICATE,
@@ -60,12 +64,15 @@ _OF_NODE = (
     REVOKED,
     BACKUP_RECIPIENT,
 )
+# Paths on a server, without the leading slash, as tar lists them.
+_HOME = HOME.removeprefix("/")
 _BACKUPS = "var/lib/quorate-backup/cluster"
 _DESK = "var/lib/quorate-desk/cluster"
 _OFF_SITE_FILE = "etc/quorate-off-site.env"
+# Prints the server's settings and keys as a tar file, in Base64 on the last line.
 _READ = f"""
 cd /; echo
-find var/lib/quorate/*/* {_BACKUPS}/* {_DESK}/* {HOME[1:]}/* var/lib/quorate-web/logo.* \
+find var/lib/quorate/*/* {_BACKUPS}/* {_DESK}/* {_HOME}/* var/lib/quorate-web/logo.* \
     etc/caddy/quorate-* {_OFF_SITE_FILE} -maxdepth 0 -type f -size -9M -print0 2>/dev/null |
     tar -c --null --files-from - | base64 -w0
 """
@@ -83,24 +90,25 @@ class Host:
     def read(cls, server: Server) -> Self:
         """Survey a server, and change nothing."""
         machine = Machine.survey(server)
-        packed = base64.b64decode(server.run(_READ).rpartition("\n")[2])
+        _, _, last_line = server.run(_READ).rpartition("\n")
+        packed = base64.b64decode(last_line)
         files = from_tar(packed, Path(server.login.host))
         return cls(server, machine, {file.path: file.content for file in files})
 
     def own_file(self, name: str) -> bytes:
-        """Return a file in HOME, or nothing."""
-        return self.files.get(f"{HOME[1:]}/{name}", b"")
+        """Return the content of a file in HOME, which is empty if the file is missing."""
+        return self.files.get(f"{_HOME}/{name}", b"")
 
     @property
     def record(self) -> dict[str, Any]:
-        """What the playbook has noted: its `node`, all `logins` and the `settings`."""
+        """The playbook's notes on this server: its `node`, all `logins` and the `settings`."""
         try:
             return dict(json.loads(self.own_file(RECORD) or b"{}"))
         except ValueError:
             raise LocalError(f"{HOME}/{RECORD} on {self.server.login.host} is damaged") from None
 
     def has_node(self, name: str) -> bool:
-        """Return whether it has that node's folder."""
+        """Return whether the server has the folder of the node `name`."""
         return f"var/lib/quorate/{name}/{SETTINGS}" in self.files
 
     @property
@@ -109,63 +117,93 @@ class Host:
         return f"{_DESK}/{PROFILE}" in self.files
 
     def settings(self, folder: Path, default: Mapping[str, Any] | None = None) -> dict[str, Any]:
-        """Return its settings. The files that they name are copied to `folder`."""
+        """Return the server's settings, or `default` if it has none.
+
+        The files that they name, such as a logo, are copied to `folder`.
+        """
         stored = self.record.get("settings") or default or {}
-        found = {name: stored[name] for name in VALUES if name in stored}
-        for name, place in FILES.items():
-            path = place.format(suffix=Path(stored.get(name, "")).suffix.lower())
+        settings = {name: stored[name] for name in VALUES if name in stored}
+        for name, path_pattern in FILES.items():
+            suffix = Path(stored.get(name, "")).suffix.lower()
+            path = path_pattern.format(suffix=suffix)
             if stored.get(name) and path in self.files:
-                write_file(copy := folder / Path(path).name, self.files[path])
-                found[name] = str(copy)
-        line = self.files.get(_OFF_SITE_FILE, b"").decode().strip()
-        return found | {OFF_SITE: line.removeprefix(f"{ENVIRONMENT}=")}
+                copy = folder / Path(path).name
+                write_file(copy, self.files[path])
+                settings[name] = str(copy)
+        assignment = self.files.get(_OFF_SITE_FILE, b"").decode().strip()
+        settings[OFF_SITE] = assignment.removeprefix(f"{ENVIRONMENT}=")
+        return settings
 
 
 def gather(hosts: Mapping[str, Host], directory: Path) -> None:
     """Make the cluster's folder from the hosts with nodes. Where they differ, the first counts."""
-    files: dict[str, bytes] = {}
-    officers: dict[str, object] = {}
-
-    def take(host: Host, source: str, target: str, *names: str) -> None:
-        for name in names:
-            if (content := host.files.get(f"{source}/{name}")) is not None:
-                files.setdefault(f"{target}/{name}", content)
-
+    contents = _FolderContents()
     for name, host in hosts.items():
-        if not host.has_node(validate_node_name(name)):
-            continue
-        take(host, f"var/lib/quorate/{name}", f"{NODES}/{name}", *_OF_NODE)
-        take(host, f"var/lib/quorate/{name}", ".", CA_CERTIFICATE, BACKUP_RECIPIENT)
-        take(host, HOME[1:], ".", *KEYS, RECOVERY_FILE)
-        take(host, _BACKUPS, ".", PROFILE, FORMER_CAS)
-        take(host, _DESK, "officers", FORMER_REGISTRAR_KEY)
-        for role, source, folder in (
-            ("operator", _BACKUPS, f"officers/backups-on-{name}"),
-            ("registrar", _DESK, "officers/hosted-desk"),
-        ):
-            if f"{source}/{role}.key" in host.files:
-                take(host, source, folder, PROFILE, CA_CERTIFICATE, f"{role}.pem", f"{role}.key")
-                own = {"certificate": f"{folder}/{role}.pem", "key": f"{folder}/{role}.key"}
-                officers.setdefault(role, own)
+        validate_node_name(name)  # it becomes part of paths
+        if host.has_node(name):
+            contents.add_host(name, host)
+
     directory.mkdir()
-    write_files(directory, (NewFile(path, content, secret=True) for path, content in files.items()))
-    write_file(
-        directory / PROFILE, to_toml(read_toml(directory / PROFILE) | {"officers": officers})
-    )
+    files = [NewFile(path, content, secret=True) for path, content in contents.files.items()]
+    write_files(directory, files)
+    profile = read_toml(directory / PROFILE)
+    profile["officers"] = contents.officers
+    write_file(directory / PROFILE, to_toml(profile))
+
+    # Rule 2.
     if revoked := merged_crls(directory):
-        for each in (directory, *directory.glob(f"{NODES}/*")):
-            write_file(each / REVOKED, revoked)
+        for folder in (directory, *directory.glob(f"{NODES}/*")):
+            write_file(folder / REVOKED, revoked)
     note_issued(directory, b"".join(host.own_file(ISSUED) for host in hosts.values()))
+
+
+class _FolderContents:
+    """The files of a cluster's folder by their paths, and its profile's `officers` table."""
+
+    def __init__(self) -> None:
+        self.files: dict[str, bytes] = {}
+        self.officers: dict[str, object] = {}
+
+    def add_host(self, node: str, host: Host) -> None:
+        """Take the known files of a node's server (rule 1)."""
+        node_folder = f"var/lib/quorate/{node}"
+        self._take(host, node_folder, f"{NODES}/{node}", *_NODE_FILES)
+        self._take(host, node_folder, ".", CA_CERTIFICATE, BACKUP_RECIPIENT)
+        self._take(host, _HOME, ".", *KEYS, RECOVERY_FILE)
+        self._take(host, _BACKUPS, ".", PROFILE, FORMER_CAS)
+        self._take(host, _DESK, "officers", FORMER_REGISTRAR_KEY)
+        self._take_officer(host, "operator", _BACKUPS, f"officers/backups-on-{node}")
+        self._take_officer(host, "registrar", _DESK, "officers/hosted-desk")
+
+    def _take_officer(self, host: Host, role: str, source: str, target: str) -> None:
+        """Take a service's profile and certificate, if the server has its key."""
+        if f"{source}/{role}.key" not in host.files:
+            return
+        self._take(host, source, target, PROFILE, CA_CERTIFICATE, f"{role}.pem", f"{role}.key")
+        entry = {"certificate": f"{target}/{role}.pem", "key": f"{target}/{role}.key"}
+        self.officers.setdefault(role, entry)
+
+    def _take(self, host: Host, source: str, target: str, *names: str) -> None:
+        """Copy files from the server's folder `source`, unless an earlier server had them."""
+        for name in names:
+            content = host.files.get(f"{source}/{name}")
+            if content is not None:
+                self.files.setdefault(f"{target}/{name}", content)
 
 
 def note_issued(directory: Path, issued: bytes) -> None:
     """Record these certificates as replaced, unless the folder has them in use."""
-    in_use = {each.certificate for each in CertificateStore.of(directory).credentials}
+    in_use = _certificates_in_use(directory)
     known = dict.fromkeys([*replaced_certificates(directory), *load_authorities(issued)])
-    write_file(directory / REPLACED, to_pem(each for each in known if each not in in_use))
+    replaced = [certificate for certificate in known if certificate not in in_use]
+    write_file(directory / REPLACED, to_pem(replaced))
 
 
 def issued_certificates(directory: Path) -> bytes:
-    """Return the content of ISSUED."""
-    in_use = (each.certificate for each in CertificateStore.of(directory).credentials)
+    """Return the content of ISSUED: the folder's replaced and current certificates."""
+    in_use = _certificates_in_use(directory)
     return to_pem([*replaced_certificates(directory), *in_use])
+
+
+def _certificates_in_use(directory: Path) -> list[x509.Certificate]:
+    return [credential.certificate for credential in CertificateStore.of(directory).credentials]

@@ -56,8 +56,11 @@ from quorate_operations.server.settings import (
 )
 
 _PLAN = plan_machines([f"{NODE}={LOOPBACK}"], Ports())
+"""A single server's node listens only on loopback."""
 _RESTORED_DESK = Path(HOME, "restored-desk")
+"""Holds a restored desk's files until the playbook has installed them. It marks a begun restore."""
 _RESTORE_CHOICE = Path(HOME, "restored-from")
+"""Holds the options of a begun restore, which a repeated command must match."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -72,12 +75,12 @@ def install(servers: Installation, changes: Mapping[str, Any]) -> Installed:
     """Make this machine a single server, or bring the installation that it has up to date."""
     host = this_server(servers)
     if host.machine.cluster_ids:
-        servers.include(host)
-        servers.complete()
-        return configure(servers, changes)
-    if not (domain := changes.get(DOMAIN)):
+        return _update_existing(servers, host, changes)
+    domain = changes.get(DOMAIN)
+    if not domain:
         raise LocalError("name the voting site: --domain vote.example.org, or for make, DOMAIN=...")
-    _begin(servers, host, {DESK: f"desk.{domain}", PORTAL: f"members.{domain}", **changes})
+    defaults = {DESK: f"desk.{domain}", PORTAL: f"members.{domain}"}
+    _begin(servers, host, {**defaults, **changes})
     provision(servers.cluster, _PLAN)
     return _set_up(servers)
 
@@ -93,20 +96,9 @@ def restore(
     host = this_server(servers)
     choice = f"{source}, with more time: {more_time}"
     if host.machine.cluster_ids:
-        if not _RESTORED_DESK.exists():
-            raise LocalError(
-                "this server has an installation, and a restore needs a bare one: rent another, or"
-                " reinstall its system; nothing was changed"
-            )
-        if (begun := _RESTORE_CHOICE.read_text()) != choice:
-            raise LocalError(
-                f"this server has begun to restore {begun}. Repeat that command. For other options,"
-                " reinstall the server's system first"
-            )
+        _check_same_restore(choice)
         servers.report("Finishing the restore that was interrupted")
-        servers.include(host)
-        servers.complete()
-        return configure(servers, changes)
+        return _update_existing(servers, host, changes)
     recovery = servers.operator.recovery()
     key = servers.folder / BACKUP_KEY
     _begin(servers, host, merged(recovery.settings, changes))
@@ -124,6 +116,27 @@ def restore(
     return _set_up(servers, desk, choice)
 
 
+def _check_same_restore(choice: str) -> None:
+    """Raise LocalError unless this server's installation is an unfinished restore of `choice`."""
+    if not _RESTORED_DESK.exists():
+        raise LocalError(
+            "this server has an installation, and a restore needs a bare one: rent another, or"
+            " reinstall its system; nothing was changed"
+        )
+    begun = _RESTORE_CHOICE.read_text()
+    if begun != choice:
+        raise LocalError(
+            f"this server has begun to restore {begun}. Repeat that command. For other options,"
+            " reinstall the server's system first"
+        )
+
+
+def _update_existing(servers: Installation, host: Host, changes: Mapping[str, Any]) -> Installed:
+    servers.include(host)
+    servers.complete()
+    return configure(servers, changes)
+
+
 def configure(servers: Installation, changes: Mapping[str, Any]) -> Installed:
     """Apply changed settings, and start whatever is down."""
     servers.check_version()
@@ -135,22 +148,24 @@ def configure(servers: Installation, changes: Mapping[str, Any]) -> Installed:
                 f"{before[name]} cannot become {after[name]!r}, because links and passkeys depend"
                 " on it. To start afresh, reinstall the server's system"
             )
-    _check(servers, after, changes.get(OFF_SITE))
+    _check_settings(servers, after, changes.get(OFF_SITE))
     if any(before.get(name) != after.get(name) for name in (DAYS, DESK)):
-        servers.unlock()
-    if new := [name for name in public_names(after) if name not in public_names(before)]:
-        dns.wait_for(dict.fromkeys(new, tuple(servers.hosts.values())), servers.report)
+        servers.unlock()  # these changes need new certificates
+    new_names = [name for name in public_names(after) if name not in public_names(before)]
+    if new_names:
+        dns.wait_for(dict.fromkeys(new_names, tuple(servers.hosts.values())), servers.report)
     if after[OWN_NAMES] and not before[OWN_NAMES]:
         dns.wait_for(servers.own_records(), servers.report)
     servers.settings = after
     if WEB in changes:
         _check_web_settings(servers)
-    has_file = (servers.cluster / RECOVERY_FILE).exists()
-    done = finish(servers)
-    if has_file and any(before[name] != after[name] for name in PORTABLE):
+
+    had_recovery_file = (servers.cluster / RECOVERY_FILE).exists()
+    installed = finish(servers)
+    if had_recovery_file and any(before[name] != after[name] for name in PORTABLE):
         note = "for a restore to keep this setting, make a new file: quorate server recovery-file"
-        return replace(done, warnings=(*done.warnings, note))
-    return done
+        return replace(installed, warnings=(*installed.warnings, note))
+    return installed
 
 
 def this_server(servers: Installation) -> Host:
@@ -161,15 +176,17 @@ def this_server(servers: Installation) -> Host:
 
 
 def _begin(servers: Installation, host: Host, settings: Mapping[str, Any]) -> None:
+    """Check a bare server and its settings, and make it the only one of `servers`."""
     if host.machine.has_desk:
         raise LocalError("this server has the desk of another installation: use a bare server")
-    _check(servers, settings, settings.get(OFF_SITE))
+    _check_settings(servers, settings, settings.get(OFF_SITE))
     servers.settings = merged({DAYS: LEAF_LIFETIME.days}, settings)
     servers.hosts[NODE] = host
     servers.logins[NODE] = Login(servers.own_name(NODE), os.environ.get("SUDO_USER", "root"))
 
 
-def _check(servers: Installation, settings: Mapping[str, Any], target: str | None) -> None:
+def _check_settings(servers: Installation, settings: Mapping[str, Any], target: str | None) -> None:
+    """Check the DNS names in `settings`, and try the off-site `target` if one is given."""
     check_domains(public_names(settings))
     if target:
         servers.report("Checking the off-site target")
@@ -180,34 +197,36 @@ def _check(servers: Installation, settings: Mapping[str, Any], target: str | Non
 
 
 def _check_web_settings(servers: Installation) -> None:
-    """The playbook would notice a mistake only after the servers have remembered it."""
-    if web := servers.settings.get(WEB):
-        file = servers.cluster / WEB_SETTINGS
-        write_file(
-            file,
-            to_toml(
-                {
-                    "cluster": PROFILE,
-                    "behind_proxy": True,
-                    "trusted_proxies": [LOOPBACK],
-                    "site_urls": [f"https://{servers.settings[DOMAIN]}"],
-                    **web,
-                }
-            ),
-        )
-        command = [sys.executable, "-Pm", "quorate_web", "--config", file.name, "--check"]
-        ended = subprocess.run(  # noqa: S603 - no shell
-            command, cwd=file.parent, capture_output=True, text=True, check=False
-        )
-        if ended.returncode:
-            raise LocalError(ended.stderr.removeprefix("error: "))
+    """Have the web server check its settings. Raises LocalError with its message.
+
+    The playbook would notice a mistake only after the servers have remembered it.
+    """
+    web = servers.settings.get(WEB)
+    if not web:
+        return
+    settings = {
+        "cluster": PROFILE,
+        "behind_proxy": True,
+        "trusted_proxies": [LOOPBACK],
+        "site_urls": [f"https://{servers.settings[DOMAIN]}"],
+        **web,
+    }
+    file = servers.cluster / WEB_SETTINGS
+    write_file(file, to_toml(settings))
+    command = [sys.executable, "-Pm", "quorate_web", "--config", file.name, "--check"]
+    result = subprocess.run(  # noqa: S603 - no shell
+        command, cwd=file.parent, capture_output=True, text=True, check=False
+    )
+    if result.returncode:
+        raise LocalError(result.stderr.removeprefix("error: "))
 
 
 def _set_up(servers: Installation, desk: Path | None = None, choice: str = "") -> Installed:
+    """Wait for DNS, store the keys and a restored `desk` on the server (rule 2), and finish."""
     _check_web_settings(servers)
     names = public_names(servers.settings)
     dns.wait_for(dict.fromkeys(names, (servers.hosts[NODE],)), servers.report)
-    shutil.rmtree(HOME, ignore_errors=True)
+    shutil.rmtree(HOME, ignore_errors=True)  # what an earlier attempt left (rule 1)
     servers.store_keys()
     if desk:
         shutil.copytree(desk, _RESTORED_DESK)
@@ -229,7 +248,9 @@ def finish(servers: Installation) -> Installed:
     if servers.settings[OFF_SITE]:
         servers.report("Waiting for a backup to leave the server")
         warnings = wait_for_copy(servers.cluster)
-    link = invite_first_officer(servers.hosts[servers.desks[0]].server) if servers.desks else None
+    link = None
+    if servers.desks:
+        link = invite_first_officer(servers.hosts[servers.desks[0]].server)
     if can_sign(servers.cluster) and not (servers.cluster / RECOVERY_FILE).exists():
         issue_recovery_file(servers)
     shutil.rmtree(_RESTORED_DESK, ignore_errors=True)  # no erasure would reach it

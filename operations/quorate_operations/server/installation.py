@@ -30,7 +30,7 @@ from quorate_operations.deploy.ansible import Tools
 from quorate_operations.deploy.bootstrap import cache, tool
 from quorate_operations.deploy.host_list import literal, write_host_list
 from quorate_operations.deploy.machine import install_python, role_script
-from quorate_operations.deploy.ssh import Login, connect
+from quorate_operations.deploy.ssh import Login, Server, connect
 from quorate_operations.hostnames import is_loopback
 from quorate_operations.pki.inventory import can_sign, officer_profile
 from quorate_operations.pki.store import CA_KEY, CertificateStore, load_ca_keys
@@ -50,9 +50,16 @@ ADOPT = (
     " `quorate server adopt hosts.yml` first"
 )
 _MEMORY = "/dev/shm"  # noqa: S108 - only for a private folder with a random name
+
+# Shell scripts. All but the watchdog run as root on a server.
+
+# Deletes the folder $0 once its input ends, which it does when this process exits.
 _WATCHDOG = 'trap "" HUP INT TERM; cat; rm -rf "$0"'
+# Prints what identifies a machine or container, whichever login has led there.
 _IDENTIFY = "cat /proc/sys/kernel/random/boot_id; readlink /proc/self/ns/net"
+# Holds the server's lock until its input ends.
 _LOCK = "exec flock --wait 10 /run/quorate-server.lock sh -c 'echo locked; exec cat'"
+# Replaces the file $1 in HOME by the Base64 input, if all of its $2 bytes have arrived.
 _STORE = f"""
 set -e; umask 077; mkdir -p {HOME}; cd {HOME}
 base64 -d >.new; [ "$(wc -c <.new)" = "$2" ]; sync .new; mv .new "$1"; sync .
@@ -89,19 +96,29 @@ class Operator:
 
 
 class Installation(ExitStack):
-    """Connections and a private `folder`, which end with the `with` block.
+    """The connections to a cluster's servers, and a private folder. Both end with `with`.
 
-    `logins` has every node's server, and `hosts` those that this command works on.
+    A command first finds a server (`enter` or `include`), and then logs in to the others and
+    gathers the cluster's folder (`complete`). `open` does both.
+
+    Attributes:
+        logins: the login of every node's server, by node name.
+        hosts: the servers that this command works on, by node name.
+        settings: the playbooks' variables, as `settings` names them.
+        folder: a temporary folder, in memory if possible.
+        cluster: the cluster's folder inside it.
     """
 
     def __init__(self, operator: Operator) -> None:
         super().__init__()
-        self.operator, self.report = operator, operator.report
+        self.operator = operator
+        self.report = operator.report
         self.tools = Tools(cache() / "server.log", operator.report)
         self.hosts: dict[str, Host] = {}
         self.logins: dict[str, Login] = {}
         self.settings: dict[str, Any] = {}
-        self._known: dict[Login | str, Host] = {}
+        self._hosts_by_login: dict[Login, Host] = {}
+        self._hosts_by_identity: dict[str, Host] = {}
         memory = _MEMORY if os.access(_MEMORY, os.W_OK) else None
         self.folder = Path(tempfile.mkdtemp(prefix="quorate-", dir=memory))
         self.cluster = self.folder / "cluster"
@@ -112,29 +129,38 @@ class Installation(ExitStack):
 
     def log_in(self, login: Login | None) -> Host:
         """Connect to a server, or for None to this machine, and lock it."""
-        if login and login in self._known:
-            return self._known[login]
-        if login:
+        if login is not None:
+            if login in self._hosts_by_login:
+                return self._hosts_by_login[login]
             tool("ssh", debian="openssh-client")
         server = self.enter_context(connect(login, self.operator.ask_secret))
-        if (identity := server.run(_IDENTIFY)) not in self._known:
-            lock = self.enter_context(server.start(_LOCK))
-            if lock.stdout is None or "locked\n" not in lock.stdout:
-                raise NotDone(f"another `quorate server` is working on {server.login.host}")
-            if not (host := Host.read(server)).machine.python:
-                install_python(server)
-                host = Host.read(server)
-            self._known[identity] = host
-        return self._known.setdefault(server.login, self._known[identity])
+        # Two logins may lead to one server, whose lock can be taken only once.
+        identity = server.run(_IDENTIFY)
+        if identity not in self._hosts_by_identity:
+            self._hosts_by_identity[identity] = self._lock_and_read(server)
+        return self._hosts_by_login.setdefault(server.login, self._hosts_by_identity[identity])
+
+    def _lock_and_read(self, server: Server) -> Host:
+        """Lock a server for this command (rule 2), and survey it. It gets Python if it has none."""
+        lock = self.enter_context(server.start(_LOCK))
+        if lock.stdout is None or "locked\n" not in lock.stdout:
+            raise NotDone(f"another `quorate server` is working on {server.login.host}")
+        host = Host.read(server)
+        if not host.machine.python:
+            install_python(server)
+            host = Host.read(server)
+        return host
 
     def _log_in_any(self, logins: Sequence[Login], advice: str) -> Host:
+        """Use the first login that works. If none does, raise the first error with `advice`."""
         errors: list[NotDone | LocalError] = []
         for login in dict.fromkeys(logins):
             try:
                 return self.log_in(login)
             except (NotDone, LocalError) as error:
                 errors.append(error)
-        raise type(errors[0])(f"{errors[0]}. {advice}")
+        first_error = errors[0]
+        raise type(first_error)(f"{first_error}. {advice}")
 
     def open(self, like: Login | None = None) -> None:
         """Log in to all servers. Where no login is known to work, one `like` this is tried."""
@@ -142,7 +168,10 @@ class Installation(ExitStack):
         self.complete(like=like)
 
     def enter(self, without: Collection[str] = (), like: Login | None = None) -> None:
-        """Log in to this machine and the named servers, or else to one that DNS suggests."""
+        """Log in to this machine and the named servers, or else to one that DNS suggests.
+
+        The servers of the nodes `without` are dead, and `like` is the model for guessed logins.
+        """
         if packaged.is_server():
             here = self.log_in(None)
             if here.machine.cluster_ids and here.record.get("node") not in without:
@@ -153,47 +182,50 @@ class Installation(ExitStack):
             self.include(self.log_in(login))
         advice = "Name a working server's login with --server USER@HOST"
         if not self.hosts and like:
-            domain = self.operator.recovery().settings[DOMAIN]
-            names = [f"{node}.{domain}" for node in ("n1", "n2", "n3") if node not in without]
-            names = names if without else [names[0], domain]
-            self.include(self._log_in_any([replace(like, host=it) for it in names], advice))
+            guesses = [replace(like, host=name) for name in self._likely_names(without)]
+            self.include(self._log_in_any(guesses, advice))
         if not self.hosts:
             raise LocalError(f"Quorate is not installed on this machine. {advice}")
+
+    def _likely_names(self, without: Collection[str]) -> list[str]:
+        """Return the DNS names where a working server should be, by the recovery file's domain."""
+        domain = self.operator.recovery().settings[DOMAIN]
+        if not without:
+            return [f"n1.{domain}", domain]
+        return [f"{node}.{domain}" for node in ("n1", "n2", "n3") if node not in without]
 
     def include(self, host: Host) -> None:
         """Add an installed server. The first one gives the settings and the other logins."""
         record = host.record
         login = host.server.login
-        if not host.has_node(node := record.get("node", "")):
+        node = record.get("node", "")
+        if not host.has_node(node):
             why = ADOPT if host.machine.cluster_ids else "it has no installation"
             raise LocalError(f"{login.host} cannot be managed, as {why}")
         if not self.hosts:
             self.settings = host.settings(self.folder)
             self.logins = {name: Login.parse(text) for name, text in record["logins"].items()}
         self.hosts[node] = host
-        if host.server.options:
+        if host.server.options:  # it was reached over SSH, so this login works
             self.logins[node] = login
 
     def complete(self, without: Collection[str] = (), like: Login | None = None) -> None:
-        """Log in to the remaining servers, and gather the cluster's folder."""
-        similar = [like] if like else self.operator.logins[:1]
+        """Log in to the remaining servers but those `without`, and gather the cluster's folder."""
+        models = [like] if like else self.operator.logins[:1]
         for name, login in self.logins.items():
-            if name not in {*self.hosts, *without}:
-                cure = (
-                    f"If {name} is the dead one, replace that"
-                    if without
-                    else f"If it is lost: quorate server replace {name} you@NEW-SERVER"
-                )
-                cure += ". If only one server is left: quorate server recover" * bool(without)
-                self.hosts[name] = self._log_in_any(
-                    [login, *(replace(it, host=self.own_name(name)) for it in similar)],
-                    f"Name another login for {name} with --server. {cure}",
-                )
+            if name in self.hosts or name in without:
+                continue
+            guesses = [replace(model, host=self.own_name(name)) for model in models]
+            advice = _advice_for_unreachable(name, is_another_dead=bool(without))
+            self.hosts[name] = self._log_in_any([login, *guesses], advice)
         self.hosts = {name: self.hosts[name] for name in self.logins if name in self.hosts}
-        gather(dict(sorted(self.hosts.items(), key=lambda it: it[0] in without)), self.cluster)
-        own = Profile.load(self.cluster).cluster_id
+
+        # Where files differ, the first host's count. So those of the nodes `without` come last.
+        names = sorted(self.hosts, key=lambda name: name in without)
+        gather({name: self.hosts[name] for name in names}, self.cluster)
+        cluster_id = Profile.load(self.cluster).cluster_id
         for host in self.hosts.values():
-            if host.machine.cluster_ids and own not in host.machine.cluster_ids:
+            if host.machine.cluster_ids and cluster_id not in host.machine.cluster_ids:
                 raise LocalError(f"{host.server.login.host} has another installation of Quorate")
 
     @property
@@ -215,8 +247,10 @@ class Installation(ExitStack):
         return Client(officer_profile(CertificateStore.of(self.cluster)))
 
     def _check_reachable(self) -> None:
+        """Raise LocalError if the node listens only on the loopback of another machine."""
         first = Profile.load(self.cluster).nodes[0]
-        if is_loopback(parse_address(first.client)[0]) and self.hosts[first.name].server.options:
+        address, _ = parse_address(first.client)
+        if is_loopback(address) and self.hosts[first.name].server.options:
             raise LocalError("a single server opens only its web ports, so run this in its console")
 
     def unlock(self, *, from_file: bool = False) -> None:
@@ -245,34 +279,42 @@ class Installation(ExitStack):
 
     @property
     def versions(self) -> set[str]:
-        """The versions of Quorate on the hosts."""
-        return {host.machine.version.partition("-")[0] for host in self.hosts.values()} - {""}
+        """The versions of Quorate on the hosts, without their packages' revisions."""
+        versions = {host.machine.version.partition("-")[0] for host in self.hosts.values()}
+        return versions - {""}
 
     def check_version(self) -> None:
         """Raise LocalError unless a server has this version, whose settings it would get."""
-        if (found := self.versions) and (own := version("quorate")) not in found:
+        installed = self.versions
+        if not installed:
+            return
+        running = version("quorate")
+        if running not in installed:
             raise LocalError(
-                f"this is Quorate {own}, and the servers have {max(found)}: run this with their own"
-                " `quorate`, or first run `quorate server upgrade`"
+                f"this is Quorate {running}, and the servers have {max(installed)}: run this with"
+                " their own `quorate`, or first run `quorate server upgrade`"
             )
 
     def play(self, playbook: str, *, moved: str = "", **overrides: str) -> None:
         """Run a playbook on all hosts. The node `moved` is at its own name from now on."""
         self._check_reachable()
         addresses = {node.name: node.client for node in Profile.load(self.cluster).nodes}
+        addresses.pop(moved, None)
         hosts = {}
         for name, host in self.hosts.items():
-            own = hosts[name] = self._connection(name)
-            own["quorate_address"] = (name != moved and addresses.get(name)) or self.own_name(name)
+            host_variables = self._connection_variables(name)
+            host_variables["quorate_address"] = addresses.get(name) or self.own_name(name)
             if playbook == "upgrade" or not host.machine.version:
-                own["quorate_package"] = str(self.tools.build_package(host.machine))
+                host_variables["quorate_package"] = str(self.tools.build_package(host.machine))
+            hosts[name] = literal(host_variables)
         file = self.folder / "hosts.yml"
         variables = {name: literal(value) for name, value in self.settings.items()}
-        write_host_list(file, variables, {name: literal(own) for name, own in hosts.items()})
+        write_host_list(file, variables, hosts)
         self.tools.play(playbook, file, overrides)
         self._store_public_files()
 
-    def _connection(self, name: str) -> dict[str, object]:
+    def _connection_variables(self, name: str) -> dict[str, object]:
+        """Return the variables with which Ansible uses the open connection to a node's server."""
         server = self.hosts[name].server
         login = self.logins[name]
         if login.host in public_names(self.settings):  # those may lead to any server later
@@ -310,24 +352,28 @@ class Installation(ExitStack):
 
     def _store_public_files(self) -> None:
         self._store(ISSUED, issued_certificates(self.cluster))
-        if (file := self.cluster / RECOVERY_FILE).exists():
+        file = self.cluster / RECOVERY_FILE
+        if file.exists():
             self._store(RECOVERY_FILE, read_file(file))
 
     def store_keys(self) -> None:
         """Leave the keys on the server, if rule 3 allows it."""
-        for name in KEYS if self.is_single else ():
+        if not self.is_single:
+            return
+        for name in KEYS:
             self._store(name, read_file(self.cluster / name))
 
     def _store(self, name: str, content: bytes) -> None:
+        """Write a file into HOME on every host."""
+        encoded = base64.b64encode(content).decode()
         for host in self.hosts.values():
-            host.server.run(
-                _STORE, name, str(len(content)), given=base64.b64encode(content).decode()
-            )
+            host.server.run(_STORE, name, str(len(content)), given=encoded)
 
     def reread(self) -> None:
         """Look at the hosts again, after a playbook has changed them."""
         self.hosts = {name: Host.read(host.server) for name, host in self.hosts.items()}
-        self.settings = next(iter(self.hosts.values())).settings(self.folder)
+        first_host = next(iter(self.hosts.values()))
+        self.settings = first_host.settings(self.folder)
 
     def services(self, node: str, action: str) -> str:
         """Run an action of the playbooks' `services.sh` on a node's server."""
@@ -340,3 +386,13 @@ class Installation(ExitStack):
     def back_up(self, node: str) -> None:
         """Have a node's server make a backup now."""
         self.hosts[node].server.run(_BACK_UP)
+
+
+def _advice_for_unreachable(node: str, *, is_another_dead: bool) -> str:
+    advice = f"Name another login for {node} with --server."
+    if not is_another_dead:
+        return f"{advice} If it is lost: quorate server replace {node} you@NEW-SERVER"
+    return (
+        f"{advice} If {node} is the dead one, replace that."
+        " If only one server is left: quorate server recover"
+    )

@@ -24,6 +24,7 @@ from quorate_operations.server.settings import DESK_NODES, OFF_SITE, PORTABLE
 from quorate_operations.server.signers import unfinished_signers
 
 _TO_DELIVER = timedelta(minutes=1)
+"""The time that all nodes have to get a new secret, before it takes effect."""
 
 
 def issue_recovery_file(servers: Installation) -> None:
@@ -37,14 +38,19 @@ def issue_recovery_file(servers: Installation) -> None:
 
 
 def renew(servers: Installation) -> list[str]:
-    """Renew the certificates that are due, and start what their expiry has stopped."""
+    """Renew the certificates that are due, and return their owners' names.
+
+    Services that an expired certificate has stopped are started again.
+    """
     servers.unlock()
     renewal = renew_due(servers.cluster, datetime.now(UTC))
     servers.deliver()
-    for action in ("start", "start_office") if renewal else ():
+    if renewal is None:
+        return []
+    for action in ("start", "start_office"):
         for node in servers.hosts:
             servers.services(node, action)
-    return [name for name, _ in renewal.renewed] if renewal else []
+    return [name for name, _ in renewal.renewed]
 
 
 def replace_ca(servers: Installation, without: Collection[str]) -> list[str]:
@@ -53,40 +59,32 @@ def replace_ca(servers: Installation, without: Collection[str]) -> list[str]:
     It needs no former key, so a repeated run simply begins again. The nodes `without` get nothing.
     """
     servers.enter()
-    if (
-        servers.hosts.keys() & without
-        or not servers.logins.keys() >= set(without)
-        or 2 * len(without) >= len(servers.logins)
-    ):
-        raise UsageError(
-            f"--without takes a minority of {', '.join(servers.logins)}, but not the server in use"
-        )
+    _check_left_out(servers, without)
     servers.complete(without)
-    with servers.client() as client:
-        if unfinished := list(unfinished_signers(client)):
-            raise NotDone(
-                f"{' and '.join(unfinished)} cannot go on under a new CA. First have an officer"
-                " confirm or annul each ballot, and end or delete each meeting; nothing was changed"
-            )
+    _check_nothing_unfinished(servers)
+
     cluster = servers.cluster
     now = datetime.now(UTC)
     servers.report("Making a new CA")
-    new = begin_forced_rotation(cluster, now)
+    new_ca = begin_forced_rotation(cluster, now)
     servers.deliver()
     wait = partial(wait_for_nodes, CertificateStore.of(cluster), stopped=False, without=without)
-    wait(lambda node: new in node.authorities, "trust the new CA")
+    wait(lambda node: new_ca in node.authorities, "trust the new CA")
+
     servers.report("Replacing the certificates")
     issue.renew(cluster, (), now)
     servers.deliver()
-    wait(lambda node: node.issuer == new, "use the new CA")
+    wait(lambda node: node.issuer == new_ca, "use the new CA")
+
     rotate_secret(cluster, datetime.now(UTC) + _TO_DELIVER, stolen=True)
     end_forced_rotation(cluster, now)
     for name in (BACKUP_KEY, BACKUP_RECIPIENT):
         (cluster / name).unlink(missing_ok=True)
     ensure_backup_key(cluster)
-    issue_recovery_file(servers)
+    issue_recovery_file(servers)  # which delivers all of the above
     servers.store_keys()
-    wait(lambda node: list(node.authorities) == [new], "drop the old CA")
+    wait(lambda node: list(node.authorities) == [new_ca], "drop the old CA")
+
     for node in servers.hosts:  # a certificate's CA is checked only when a connection begins
         servers.report(f"Restarting {node}, to end connections under the former CA")
         servers.restart(node)
@@ -97,28 +95,53 @@ def replace_ca(servers: Installation, without: Collection[str]) -> list[str]:
     return wait_for_copy(cluster, since) if servers.settings[OFF_SITE] else []
 
 
+def _check_left_out(servers: Installation, without: Collection[str]) -> None:
+    """Raise UsageError unless `without` is a minority of the nodes, and none is logged in to."""
+    is_any_in_use = any(node in servers.hosts for node in without)
+    are_all_known = all(node in servers.logins for node in without)
+    is_minority = 2 * len(without) < len(servers.logins)
+    if is_any_in_use or not are_all_known or not is_minority:
+        raise UsageError(
+            f"--without takes a minority of {', '.join(servers.logins)}, but not the server in use"
+        )
+
+
+def _check_nothing_unfinished(servers: Installation) -> None:
+    """Raise NotDone if a secret ballot or a meeting depends on the present CA."""
+    with servers.client() as client:
+        unfinished = list(unfinished_signers(client))
+    if unfinished:
+        raise NotDone(
+            f"{' and '.join(unfinished)} cannot go on under a new CA. First have an officer"
+            " confirm or annul each ballot, and end or delete each meeting; nothing was changed"
+        )
+
+
 def run_shell(servers: Installation, command: str | None) -> int:
     """Run a shell beside the cluster's folder, deliver its changes, and return its status."""
 
-    def keys() -> list[bytes]:
+    def read_keys() -> list[bytes]:
         return [read_file(file) for file in sorted(servers.cluster.glob("*.key"))]
 
     servers.check_version()
     servers.unlock()
-    before = keys()
+    keys_before = read_keys()
     if command is None:
         servers.report(
             "`cluster` is here until you type `exit`. The servers then get your changes."
         )
-    shell = [os.environ.get("SHELL", "/bin/sh")] if command is None else ["/bin/sh", "-c", command]
-    status = subprocess.call(shell, cwd=servers.folder)  # noqa: S603 - the operator's own command
-    if keys() != before:
-        raise LocalError("a key has changed, so nothing was delivered: use `quorate server new-ca`")
-    members = {node.name for node in Profile.load(servers.cluster).nodes}
-    if members >= servers.hosts.keys():
-        servers.deliver()
+        shell = [os.environ.get("SHELL", "/bin/sh")]
     else:
-        servers.hosts = {name: host for name, host in servers.hosts.items() if name in members}
-        servers.settings[DESK_NODES] = [name for name in servers.desks if name in members]
+        shell = ["/bin/sh", "-c", command]
+    status = subprocess.call(shell, cwd=servers.folder)  # noqa: S603 - the operator's own command
+    if read_keys() != keys_before:
+        raise LocalError("a key has changed, so nothing was delivered: use `quorate server new-ca`")
+
+    remaining = {node.name for node in Profile.load(servers.cluster).nodes}
+    if remaining >= servers.hosts.keys():
+        servers.deliver()
+    else:  # a node was removed, so the playbook must tell the other servers
+        servers.hosts = {name: host for name, host in servers.hosts.items() if name in remaining}
+        servers.settings[DESK_NODES] = [name for name in servers.desks if name in remaining]
         servers.play("install")
     return status

@@ -1,4 +1,4 @@
-"""Making the last server a single one, by the rules of `quorate recover`."""
+"""Continuing with the one server that is left of three, by the rules of `quorate recover`."""
 
 import shutil
 from collections.abc import Callable
@@ -12,11 +12,13 @@ from quorate_operations.members.change import update_profile
 from quorate_operations.recovery.inspect import Survey, survey
 from quorate_operations.recovery.recover import recover_cluster
 from quorate_operations.server import dns
+from quorate_operations.server.gathering import Host
 from quorate_operations.server.install import Installed, finish, this_server
 from quorate_operations.server.installation import Installation
 from quorate_operations.server.settings import DESK_NODES, OWN_NAMES, public_names
 from quorate_proto.v1.members_pb2 import Member
 
+# Replaces the folder of the node $1 by a copy of $2, and keeps the old one as $1.former.
 _SWAP = """
 set -e; cd /var/lib/quorate; rm -rf .new
 cp -r "$2" .new; chown -R quorate: .new; sync
@@ -26,33 +28,43 @@ mv --no-target-directory --backup=numbered "$1" "$1.former"; mv .new "$1"; sync
 
 def recover(servers: Installation, confirm: Callable[[Survey], None]) -> Installed:
     """Go on with this machine's data alone. Nothing changes before `confirm` returns."""
-    servers.include(host := this_server(servers))
+    host = this_server(servers)
+    servers.include(host)
     servers.complete(without=servers.logins)
     servers.unlock()
     [node] = servers.hosts
-    own = packaged.path(packaged.NODES) / node
-    gathered = servers.cluster / NODES / node
-    if not servers.is_single:  # else an interrupted run has done this
-        others = (it for it in Profile.load(servers.cluster).nodes if it.name != node)
-        for each in others:  # `survey` checks that too, but only once this node has stopped
-            address, port = parse_address(each.client)
-            if not closed_ports(host.server, address, [port]):
-                raise NotDone(
-                    f"{each.name} answers, so a majority is left: use `quorate server replace`"
-                )
+    node_folder = packaged.path(packaged.NODES) / node
+    if not servers.is_single:  # otherwise an interrupted run has recovered the node already
+        _check_others_are_down(servers, host, node)
         update_profile(servers.cluster, [Member(name=node)])
+        gathered = servers.cluster / NODES / node
         try:
             host.server.run('systemctl stop "quorate-node@$1"', node)
-            shutil.copytree(own / DATA, gathered / DATA, symlinks=True)
-            confirm(found := survey(servers.cluster))
-            recover_cluster(servers.cluster, found)
+            shutil.copytree(node_folder / DATA, gathered / DATA, symlinks=True)
+            disks = survey(servers.cluster)
+            confirm(disks)
+            recover_cluster(servers.cluster, disks)
             host.server.run(_SWAP, node, str(gathered))
             servers.deliver()
         finally:
             host.server.run('systemctl start "quorate-node@$1"', node)
-    servers.settings |= {DESK_NODES: [node] if servers.desks else [], OWN_NAMES: False}
+
+    servers.settings[DESK_NODES] = [node] if servers.desks else []
+    servers.settings[OWN_NAMES] = False
     servers.store_keys()
     dns.wait_for(dict.fromkeys(public_names(servers.settings), (host,)), servers.report)
-    done = finish(servers)
-    left = f"{own}.former has names and ballots; delete it once all is well"
-    return Installed(done.link, (left, *done.warnings))
+    installed = finish(servers)
+    reminder = f"{node_folder}.former has names and ballots; delete it once all is well"
+    return Installed(installed.link, (reminder, *installed.warnings))
+
+
+def _check_others_are_down(servers: Installation, host: Host, node: str) -> None:
+    """Raise NotDone if another node answers. `survey` finds out only after this one has stopped."""
+    for other in Profile.load(servers.cluster).nodes:
+        if other.name == node:
+            continue
+        address, port = parse_address(other.client)
+        if not closed_ports(host.server, address, [port]):
+            raise NotDone(
+                f"{other.name} answers, so a majority is left: use `quorate server replace`"
+            )

@@ -37,20 +37,28 @@ from quorate_operations.server.signers import unfinished_signers
 from quorate_proto.v1.members_pb2 import Member
 
 _SERVERS = 3
-_PORTS = (*WEB_PORTS, *NODE_PORTS, 7601)
+_DESKS = 2
+_PEER_PORT = 7601
+_PORTS = (*WEB_PORTS, *NODE_PORTS, _PEER_PORT)
+# Replaces the settings of the node $1 by the input, if they differ and the node accepts them.
 _SET_NODE = """
 set -e; cd /var/lib/quorate/$1
 runuser -u quorate -- sh -ec 'cat >.new; cmp -s .new node.toml && exec rm .new
     quorate-node --config .new --check; sync .new; mv .new node.toml'
 """
+# Shreds the files $1... in HOME. Each is renamed first, so no half-overwritten key keeps its name.
 _DELETE_KEYS = (
     f'cd {HOME}; for key; do [ ! -e "$key" ] || {{ mv "$key" .new; shred -u .new; }}; done'
 )
+# Prints the server's newest backup, in Base64 on the last line.
 _NEWEST_BACKUP = 'echo; base64 -w0 "$(ls /var/lib/quorate-backup/backups/*.zip.age | tail -n 1)"'
 
 
 def add(servers: Installation, logins: Sequence[Login]) -> list[str]:
-    """Make servers members, with a second desk. Return what still depends on the former ones."""
+    """Add servers to the cluster, with a second desk.
+
+    Returns a warning for each secret ballot or meeting that still depends on the former servers.
+    """
     servers.open(like=logins[0])
     servers.unlock(from_file=True)
     servers.check_version()
@@ -66,31 +74,40 @@ def add(servers: Installation, logins: Sequence[Login]) -> list[str]:
     servers.report("Checking the ports")
     for name in new:
         _check_ports(servers, name)
-    address = parse_address(Profile.load(servers.cluster).nodes[0].client)[0]
+    address, _ = parse_address(Profile.load(servers.cluster).nodes[0].client)
     if is_loopback(address) or address in public_names(servers.settings):
         _move_to_own_name(servers, old[0])
 
-    if servers.is_single and servers.settings[DAYS] == LEAF_LIFETIME.days:
-        servers.settings[DAYS] = 0
-    servers.settings[OWN_NAMES] = True
-    if len(servers.desks) == 1:
-        servers.settings[DESK_NODES] = list(dict.fromkeys([*servers.desks, *new]))[:2]
+    _adapt_settings(servers, new)
     servers.deliver()
     servers.report(
         "Deleting the CA's key and the backups' key: only your recovery file has them now"
     )
     for name in old:
         servers.hosts[name].server.run(_DELETE_KEYS, *KEYS)
-    _admit(
-        servers, [name for name, host in servers.hosts.items() if not host.has_node(name)], old[0]
-    )
+    without_node = [name for name, host in servers.hosts.items() if not host.has_node(name)]
+    _admit(servers, without_node, old[0])
     servers.report(f"Setting up {' and '.join(new)}")
     servers.play("install")
-    return list(_dependents(servers, old, new[0]))
+    _check_keys_are_backed_up(servers, old, new[0])
+    return list(_dependency_warnings(servers, new[0]))
+
+
+def _adapt_settings(servers: Installation, new: Sequence[str]) -> None:
+    """Change a single server's settings into those for several."""
+    if servers.is_single and servers.settings[DAYS] == LEAF_LIFETIME.days:
+        servers.settings[DAYS] = 0  # no server could renew them, so they last as long as the CA
+    servers.settings[OWN_NAMES] = True
+    if len(servers.desks) == 1:
+        candidates = list(dict.fromkeys([*servers.desks, *new]))
+        servers.settings[DESK_NODES] = candidates[:_DESKS]
 
 
 def replace(servers: Installation, node: str, login: Login) -> list[str]:
-    """Put a server in the place of a dead one. Return what could not be brought back."""
+    """Put a server in the place of a dead one.
+
+    Returns a warning for each secret ballot or meeting that the new node cannot sign for.
+    """
     servers.enter(without=[node], like=login)
     if node not in servers.logins or len(servers.logins) == 1:
         raise UsageError(
@@ -99,42 +116,60 @@ def replace(servers: Installation, node: str, login: Login) -> list[str]:
     host = servers.log_in(login)
     if host.machine.cluster_ids and not host.has_node(node):
         raise LocalError(f"{login.host} has a node already: name a bare server")
-    servers.hosts[node], servers.logins[node] = host, login
+    servers.hosts[node] = host
+    servers.logins[node] = login
     servers.complete([node], like=login)
     servers.unlock()
     servers.check_version()
-    with servers.client() as client:
-        if not host.has_node(node) and any(
-            it.name == node and it.reachable for it in client.list_members()
-        ):
-            raise NotDone(f"{node} is running. Name the dead server, or switch this one off first")
+    _check_dead(servers, node)
+
     records = {name: list(servers.hosts.values()) for name in public_names(servers.settings)}
     dns.wait_for({servers.own_name(node): [host]} | records, servers.report)
     servers.report("Checking the ports")
     _check_ports(servers, node)
-    has_key = any(_backed_up_keys(servers, it, [node]) for it in servers.hosts if it != node)
+    others = [name for name in servers.hosts if name != node]
+    has_key = any(_backed_up_keys(servers, holder, [node]) for holder in others)
+    _check_replaceable(servers, node, has_key=has_key)
+
+    servers.report(f"Setting up {node}")
+    overrides = {} if has_key else {"key_source": "/dev/null"}
+    servers.play("replace", moved=node, node=node, **overrides)
+    servers.reread()
+    for owner in (node, f"backups on {node}"):  # the dead server may be in other hands
+        with suppress(UsageError):  # it had no certificate yet
+            revoke(servers.cluster, [owner], datetime.now(UTC), replaced_only=True)
+    servers.deliver()
+    return _lost_key_warnings(servers, node)
+
+
+def _check_dead(servers: Installation, node: str) -> None:
+    """Raise NotDone if the node runs, unless an interrupted run has put it on the new server."""
     with servers.client() as client:
-        for what, keys in unfinished_signers(client).items():
+        if servers.hosts[node].has_node(node):
+            return
+        if any(member.name == node and member.reachable for member in client.list_members()):
+            raise NotDone(f"{node} is running. Name the dead server, or switch this one off first")
+
+
+def _check_replaceable(servers: Installation, node: str, *, has_key: bool) -> None:
+    """Raise NotDone if the node's receipt key is lost, and something has no other signer."""
+    with servers.client() as client:
+        for description, keys in unfinished_signers(client).items():
             if list(keys) == [node] and not has_key:
                 raise NotDone(
-                    f"{what} needs the receipt key of {node}, which no backup has. Bring that"
-                    " server back, or have an officer annul or end it first"
+                    f"{description} needs the receipt key of {node}, which no backup has. Bring"
+                    " that server back, or have an officer annul or end it first"
                 )
-    servers.report(f"Setting up {node}")
-    servers.play(
-        "replace", moved=node, node=node, **({} if has_key else {"key_source": "/dev/null"})
-    )
-    servers.reread()
-    for name in (node, f"backups on {node}"):
-        with suppress(UsageError):  # it had none yet
-            revoke(servers.cluster, [name], datetime.now(UTC), replaced_only=True)
-    servers.deliver()
+
+
+def _lost_key_warnings(servers: Installation, node: str) -> list[str]:
     with servers.client() as client:
-        [key] = (each.receipt_key for each in client.cluster_status().nodes if each.name == node)
+        statuses = client.cluster_status().nodes
+        [key] = [status.receipt_key for status in statuses if status.name == node]
         return [
-            f"{node} can no longer sign for {what}, because no backup had its receipt key"
-            for what, keys in unfinished_signers(client).items()
-            if keys.get(node, key) != key
+            f"{node} can no longer sign for {description}, because no backup had its receipt key"
+            for description, keys in unfinished_signers(client).items()
+            if node in keys and keys[node] != key
         ]
 
 
@@ -147,21 +182,28 @@ def missing_records(servers: Installation) -> list[str]:
 
 
 def _enlist(servers: Installation, login: Login) -> str:
-    """Return the node of a new server, which an interrupted run may have named already."""
+    """Log in to a new server, and return its node's name. An interrupted run may have given one."""
     host = servers.log_in(login)
-    if not (name := next((it for it, known in servers.hosts.items() if known is host), "")):
+    name = next((node for node, known in servers.hosts.items() if known is host), None)
+    if name is None:
         if host.machine.cluster_ids or host.machine.has_desk:
             raise LocalError(f"{login.host} has another installation: name a bare server")
-        name = next(it for it in map("n{}".format, count(1)) if it not in servers.hosts)
-    servers.hosts[name], servers.logins[name] = host, login
+        names = (f"n{number}" for number in count(1))
+        name = next(node for node in names if node not in servers.hosts)
+    servers.hosts[name] = host
+    servers.logins[name] = login
     return name
 
 
 def _check_ports(servers: Installation, node: str) -> None:
+    """Raise NotDone unless every server, and this computer, reaches the ports of a node."""
     host = servers.hosts[node]
     name = servers.own_name(node)
     with answering(host.server, host.machine, _PORTS) as leads_there:
-        closed = {it: closed_ports(each.server, name, _PORTS) for it, each in servers.hosts.items()}
+        closed = {
+            origin: closed_ports(origin_host.server, name, _PORTS)
+            for origin, origin_host in servers.hosts.items()
+        }
         closed["this computer"] = [port for port in NODE_PORTS if not leads_there(name, port)]
     for origin, ports in closed.items():
         if ports:
@@ -199,46 +241,55 @@ def _move_to_own_name(servers: Installation, node: str) -> None:
 
 
 def _admit(servers: Installation, nodes: Sequence[str], old: str) -> None:
-    """After a recovery, the backups of `old` have the receipt keys of these nodes' namesakes."""
+    """Add or replace these nodes in the cluster, and make their folders.
+
+    After a recovery, the backups of the server `old` have the receipt keys of the nodes' namesakes.
+    """
     keys = _backed_up_keys(servers, old, nodes)
     with servers.client() as client:
-        known = {member.name for member in client.list_members()}
+        member_names = {member.name for member in client.list_members()}
         for node in nodes:
-            members = Membership(servers.cluster, Profile.load(servers.cluster), client)
-            done = members.put(
-                "replace" if node in known else "add",
+            membership = Membership(servers.cluster, Profile.load(servers.cluster), client)
+            change = membership.put(
+                "replace" if node in member_names else "add",
                 node,
                 servers.own_name(node),
                 receipt_key=keys.get(node),
             )
-            if done.reason:
-                raise NotDone(f"{node} cannot join: {done.reason}")
+            if change.reason:
+                raise NotDone(f"{node} cannot join: {change.reason}")
 
 
 def _backed_up_keys(servers: Installation, holder: str, nodes: Sequence[str]) -> dict[str, bytes]:
+    """Have the server `holder` make a backup, and return the nodes' receipt keys in it, by name."""
     servers.back_up(holder)
     file = servers.folder / "newest.zip.age"
-    output = servers.hosts[holder].server.run(_NEWEST_BACKUP)
-    file.write_bytes(base64.b64decode(output.rpartition("\n")[2]))
+    _, _, last_line = servers.hosts[holder].server.run(_NEWEST_BACKUP).rpartition("\n")
+    file.write_bytes(base64.b64decode(last_line))
+    source = KeySource(file, servers.cluster / BACKUP_KEY)
     try:
-        return KeySource(file, servers.cluster / BACKUP_KEY).read(
-            Profile.load(servers.cluster), nodes
-        )
+        return source.read(Profile.load(servers.cluster), nodes)
     except LocalError:  # the node has been away since before the backups' key changed
         return {}
 
 
-def _dependents(servers: Installation, old: Sequence[str], new: str) -> Iterator[str]:
-    if lacking := set(old) - set(_backed_up_keys(servers, new, old)):
+def _check_keys_are_backed_up(servers: Installation, old: Sequence[str], new: str) -> None:
+    """Raise NotDone unless the server `new` backs up the receipt keys of the `old` nodes."""
+    lacking = set(old) - set(_backed_up_keys(servers, new, old))
+    if lacking:
         raise NotDone(
             f"the servers are added, but the backups on {new} lack the receipt key of"
             f" {min(lacking)}. Run `sudo quorate doctor` there, and repeat this command"
         )
     servers.report(f"The receipt key of {' and '.join(old)} is backed up on {new}.")
+
+
+def _dependency_warnings(servers: Installation, new: str) -> Iterator[str]:
+    """Yield a warning for each secret ballot or meeting that the node `new` does not sign for."""
     with servers.client() as client:
-        for what, keys in unfinished_signers(client).items():
+        for description, keys in unfinished_signers(client).items():
             if new not in keys:
                 yield (
-                    f"{what} still depends on {', '.join(keys)}"
+                    f"{description} still depends on {', '.join(keys)}"
                     ": if that is lost, it waits until you replace it"
                 )

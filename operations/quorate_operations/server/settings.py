@@ -19,6 +19,7 @@ DAYS = "quorate_certificate_days"
 OFF_SITE = "quorate_backup_off_site"
 WEB = "quorate_web"
 OWN_NAMES = "quorate_server_names"
+"""Whether each server also has a DNS name of its own, such as n1.vote.example.org."""
 PORTABLE = {
     DOMAIN: str,
     DESK: str,
@@ -31,8 +32,9 @@ PORTABLE = {
     "quorate_security_updates": bool,
     "quorate_wait_seconds": int,
 }
-"""The types of those that also fit a restored server."""
+"""The settings that also fit a restored server, with their types. The recovery file has them."""
 VALUES = PORTABLE | {DESK_NODES: list, DAYS: int, OWN_NAMES: bool}
+"""All settings that are plain values, with their types."""
 FILES = {
     "quorate_acme_root": "etc/caddy/quorate-acme-root.pem",
     "quorate_site_root": "etc/caddy/quorate-site-root.pem",
@@ -40,36 +42,53 @@ FILES = {
     "quorate_key": "etc/caddy/quorate-site.key",
     "quorate_logo": "var/lib/quorate-web/logo{suffix}",
 }
-"""Those that name a file, and where a server has its copy."""
+"""The settings that name a file, each with the path of its copy on a server."""
 _FORMS = {dict: "set as web.NAME=VALUE", bool: "true or false", int: "a whole number"}
 
 
 def parse_changes(given: Iterable[str]) -> dict[str, Any]:
     """Parse `NAME=VALUE` and `web.NAME=VALUE`. Names may lack their prefix. Raises UsageError."""
     changes: dict[str, Any] = {}
-    for each in given:
-        short, equals, text = each.removeprefix("quorate_").partition("=")
-        name = f"quorate_{short}"
-        kind = VALUES.get(f"quorate_{short}")
-        if equals and short.startswith("web."):
-            table, _, key = short.removeprefix("web.").rpartition(".")
-            web = changes.setdefault(WEB, {})
-            (web.setdefault(table, {}) if table else web)[key] = _typed(text)
-        elif equals and name in FILES:
-            changes[name] = text and str(Path(text).absolute())
-        elif not equals or kind is None:
-            known = ", ".join(it.removeprefix("quorate_") for it in sorted(VALUES | FILES))
-            raise UsageError(f"write a setting as NAME=VALUE, with one of these names: {known}")
-        elif kind in {str, list}:
-            changes[name] = text if kind is str else text.replace(",", " ").split()
-        elif type(value := _typed(text)) is kind:
-            changes[name] = value
+    for assignment in given:
+        short_name, equals, text = assignment.removeprefix("quorate_").partition("=")
+        name = f"quorate_{short_name}"
+        if not equals:
+            raise _unknown_setting()
+        if short_name.startswith("web."):
+            _set_web_setting(changes.setdefault(WEB, {}), short_name.removeprefix("web."), text)
+        elif name in FILES:
+            changes[name] = str(Path(text).absolute()) if text else ""
+        elif name in VALUES:
+            changes[name] = _parse_value(short_name, VALUES[name], text)
         else:
-            raise UsageError(f"{short} must be {_FORMS[kind]}, got {text!r}")
+            raise _unknown_setting()
     return changes
 
 
-def _typed(text: str) -> object:
+def _unknown_setting() -> UsageError:
+    known = ", ".join(name.removeprefix("quorate_") for name in sorted(VALUES | FILES))
+    return UsageError(f"write a setting as NAME=VALUE, with one of these names: {known}")
+
+
+def _set_web_setting(web: dict[str, Any], path: str, text: str) -> None:
+    """Enter a setting of the web server, whose `path` is KEY or TABLE.KEY."""
+    table_name, _, key = path.rpartition(".")
+    table = web.setdefault(table_name, {}) if table_name else web
+    table[key] = _parse_toml_value(text)
+
+
+def _parse_value(short_name: str, kind: type, text: str) -> object:
+    if kind is str:
+        return text
+    if kind is list:
+        return text.replace(",", " ").split()
+    value = _parse_toml_value(text)
+    if type(value) is not kind:  # `isinstance` would take true for a number
+        raise UsageError(f"{short_name} must be {_FORMS[kind]}, got {text!r}")
+    return value
+
+
+def _parse_toml_value(text: str) -> object:
     """Return a number, a switch, a list or a table as TOML reads it, and all else as text."""
     try:
         value = tomllib.loads(f"value = {text}")["value"]
@@ -79,15 +98,17 @@ def _typed(text: str) -> object:
 
 
 def merged(settings: Mapping[str, Any], changes: Mapping[str, Any]) -> dict[str, Any]:
-    """Apply changes. An empty setting of the web server returns to its default."""
-    return {**settings, **changes, WEB: _merged_tables(settings.get(WEB, {}), changes.get(WEB, {}))}
+    """Return the settings with the changes. An empty web setting returns to its default."""
+    web = _merged_tables(settings.get(WEB, {}), changes.get(WEB, {}))
+    return {**settings, **changes, WEB: web}
 
 
 def _merged_tables(old: Mapping[str, Any], new: Mapping[str, Any]) -> dict[str, Any]:
-    inner = {
-        key: _merged_tables(old.get(key, {}), it) for key, it in new.items() if isinstance(it, dict)
-    }
-    return {key: it for key, it in {**old, **new, **inner}.items() if it != ""}
+    """Merge tables recursively, and drop the entries whose value is ""."""
+    table = dict(old)
+    for key, value in new.items():
+        table[key] = _merged_tables(old.get(key, {}), value) if isinstance(value, dict) else value
+    return {key: value for key, value in table.items() if value != ""}
 
 
 def public_names(settings: Mapping[str, Any]) -> list[str]:

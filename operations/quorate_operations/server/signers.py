@@ -6,14 +6,19 @@ from quorate_operations.pki.inventory import unfinished_sealed_elections
 
 
 def unfinished_signers(client: Client) -> dict[str, dict[str, bytes]]:
-    """Return the public receipt keys that each one names, by its description and their nodes."""
-    found = {
-        f"the secret ballot {each.title!r}": each.nodes
-        for each in unfinished_sealed_elections(client)
-    }
+    """Return the signers of each unfinished secret ballot and meeting, by its description.
+
+    The signers are the nodes' public receipt keys, by node name.
+    """
+    signers = {}
+    for definition in unfinished_sealed_elections(client):
+        description = f"the secret ballot {definition.title!r}"
+        signers[description] = {node.name: node.key for node in definition.nodes}
     for meeting in client.list_meetings():
-        if meeting.state != MeetingState.ENDED:
-            terms = client.get_meeting(meeting.name).terms
-            if terms.charter:
-                found[f"the meeting {meeting.title!r}"] = charter_of(terms).nodes
-    return {what: {node.name: node.key for node in nodes} for what, nodes in found.items()}
+        if meeting.state == MeetingState.ENDED:
+            continue
+        terms = client.get_meeting(meeting.name).terms
+        if terms.charter:
+            description = f"the meeting {meeting.title!r}"
+            signers[description] = {node.name: node.key for node in charter_of(terms).nodes}
+    return signers

@@ -1,5 +1,6 @@
 """Bringing servers to this program's version. `upgrade.yml` has the trial and the rollback."""
 
+from collections.abc import Mapping
 from importlib.metadata import version
 
 from quorate_client import LocalError, NotDone, SealedStage
@@ -11,30 +12,22 @@ _BEFORE_THE_END = {SealedStage.ANNOUNCED, SealedStage.READY, SealedStage.OPEN}
 
 def upgrade(servers: Installation) -> list[str]:
     """Upgrade or repair the programs, and return what the operator should know."""
-    own = version("quorate")
-    oldest = min(servers.versions, key=_minor, default="0")
-    if _minor(own) < _minor(oldest):
-        raise LocalError(f"this source has version {own}, older than your {oldest}; run `git pull`")
+    new_version = version("quorate")
+    oldest = min(servers.versions, key=_minor_version, default="0")
+    # Patch releases are not compared, since they may be rolled back at any time.
+    if _minor_version(new_version) < _minor_version(oldest):
+        raise LocalError(
+            f"this source has version {new_version}, older than your {oldest}; run `git pull`"
+        )
     for host in servers.hosts.values():  # first, since a ballot may end meanwhile
         servers.tools.build_package(host.machine)
     try:
-        stages = _secret_ballots(servers)
+        stages = _secret_ballot_stages(servers)
     except NotDone:  # an upgrade may be the cure
         servers.report("warning: the nodes do not answer, so the last hourly backup must do")
         stages = {}
     else:
-        able = [name for name, host in servers.hosts.items() if host.machine.has_programs]
-        ended = [repr(name) for name, stage in stages.items() if stage in _BEING_COUNTED]
-        if ended and able:
-            raise NotDone(
-                f"the secret ballot {', '.join(ended)} has ended, and has no outcome yet. Upgrade"
-                " once an officer has published its result or annulled it; nothing was changed"
-            )
-        if not able:
-            servers.report("warning: the programs are broken, so the last hourly backup must do")
-        for name in sorted(able, key=lambda name: name not in servers.desks)[:1]:
-            servers.report("Making a backup")
-            servers.back_up(name)
+        _check_and_back_up(servers, stages)
     servers.report("Upgrading")
     servers.play("upgrade")
     return [
@@ -44,12 +37,36 @@ def upgrade(servers: Installation) -> list[str]:
     ]
 
 
-def _minor(text: str) -> list[int]:
-    """Patch releases may be rolled back at any time."""
-    return list(map(int, text.split(".")[:2]))
+def _check_and_back_up(servers: Installation, stages: Mapping[str, SealedStage]) -> None:
+    """Refuse while a secret ballot is being counted, and make a backup.
+
+    If no server's programs work, the upgrade is a repair, and does neither.
+    """
+    working = [name for name, host in servers.hosts.items() if host.machine.has_programs]
+    if not working:
+        servers.report("warning: the programs are broken, so the last hourly backup must do")
+        return
+    being_counted = [repr(name) for name, stage in stages.items() if stage in _BEING_COUNTED]
+    if being_counted:
+        raise NotDone(
+            f"the secret ballot {', '.join(being_counted)} has ended, and has no outcome yet."
+            " Upgrade once an officer has published its result or annulled it; nothing was changed"
+        )
+    with_desk = [name for name in working if name in servers.desks]  # their backups have its files
+    servers.report("Making a backup")
+    servers.back_up(with_desk[0] if with_desk else working[0])
 
 
-def _secret_ballots(servers: Installation) -> dict[str, SealedStage]:
+def _minor_version(text: str) -> list[int]:
+    """Return the major and minor numbers of a version."""
+    return [int(number) for number in text.split(".")[:2]]
+
+
+def _secret_ballot_stages(servers: Installation) -> dict[str, SealedStage]:
+    """Return the stage of each sealed election, by its name."""
     with servers.client() as client:
-        sealed = [each for each in client.list_elections() if each.sealed]
-        return {it.name: client.get_sealed_election(it.name, e=it.sealed).stage for it in sealed}
+        sealed = [election for election in client.list_elections() if election.sealed]
+        return {
+            election.name: client.get_sealed_election(election.name, e=election.sealed).stage
+            for election in sealed
+        }
