@@ -26,7 +26,11 @@ from quorate_operations.hostnames import is_loopback, parse_ip, validate_host
 if sys.platform != "win32":  # its command line imports this module for the help
     import fcntl
 
-_SIOCGIFFLAGS, _SIOCGIFADDR = 0x8913, 0x8915  # netdevice(7)
+# The ioctls of netdevice(7), and where their results lie in a `struct ifreq`.
+_SIOCGIFFLAGS = 0x8913
+_SIOCGIFADDR = 0x8915
+_FLAGS_OFFSET = 16
+_ADDRESS_BYTES = slice(20, 24)
 _CONNECTED = 0x1 | 0x2 | 0x40
 """IFF_UP, IFF_BROADCAST and IFF_RUNNING. Loopback and most VPNs' tunnels have no broadcast."""
 _VIRTUAL = re.compile(
@@ -51,7 +55,7 @@ class Interface:
 
 @dataclass(frozen=True, slots=True)
 class LanOptions:
-    """What the officer has asked for. `tls` has the files of a certificate and its key."""
+    """The officer's options for a hall. `tls` has the files of a certificate and its key."""
 
     address: str | None = None
     tls: tuple[Path, Path] | None = None
@@ -60,7 +64,10 @@ class LanOptions:
 
 @dataclass(frozen=True, slots=True)
 class LanSite:
-    """Where the site listens, and the `host` in its links. `others` are the networks not chosen."""
+    """The site for a hall: the `address` it listens on, and the `host` in its links.
+
+    `others` are this machine's local networks that were not chosen.
+    """
 
     address: str
     host: str
@@ -69,7 +76,8 @@ class LanSite:
 
     def url(self, port: int) -> str:
         """Return the site's address."""
-        return f"{'https' if self.tls else 'http'}://{self.host}:{port}"
+        scheme = "https" if self.tls else "http"
+        return f"{scheme}://{self.host}:{port}"
 
 
 def plan_site(options: LanOptions, former_address: str = "") -> LanSite:
@@ -82,27 +90,30 @@ def plan_site(options: LanOptions, former_address: str = "") -> LanSite:
         chosen, *others = rank_interfaces(list(interfaces()), former_address)
         address = chosen.address
     else:
-        address = _named_address(options.address, is_encrypted=options.tls is not None)
+        address = _check_address(options.address, is_encrypted=options.tls is not None)
     if options.tls is None:
         return LanSite(address, address, None, others)
-    certificate, key = (file.absolute() for file in options.tls)
-    host = _host_of(_read_certificate(certificate, key), certificate, address, options.name)
-    return LanSite(address, host, (certificate, key), others)
+    certificate_file, key_file = (file.absolute() for file in options.tls)
+    certificate = _read_certificate(certificate_file, key_file)
+    host = _choose_host(certificate, certificate_file, address, options.name)
+    return LanSite(address, host, (certificate_file, key_file), others)
 
 
-def rank_interfaces(found: Sequence[Interface], former_address: str = "") -> list[Interface]:
+def rank_interfaces(connected: Sequence[Interface], former_address: str = "") -> list[Interface]:
     """Return the local networks, first the one that phones are likeliest in. Raises LocalError."""
-    real = [each for each in found if not _VIRTUAL.match(each.name)]
-    if local := [each for each in real if is_lan_address(each.address)]:
-        return sorted(
-            local,
-            key=lambda each: (
-                each.address != former_address,
-                each.address.startswith(_LINK_LOCAL),
-                not each.name.startswith("wl"),  # Wi-Fi, which may be this machine's own hotspot
-                not each.has_default_route,
-            ),
+
+    def unlikelihood(interface: Interface) -> tuple[bool, ...]:
+        return (
+            interface.address != former_address,
+            interface.address.startswith(_LINK_LOCAL),
+            not interface.name.startswith("wl"),  # Wi-Fi, which may be this machine's own hotspot
+            not interface.has_default_route,
         )
+
+    real = [interface for interface in connected if not _VIRTUAL.match(interface.name)]
+    local = [interface for interface in real if is_lan_address(interface.address)]
+    if local:
+        return sorted(local, key=unlikelihood)
     if real:
         raise _public_address(str(real[0]))
     raise LocalError(
@@ -113,18 +124,28 @@ def rank_interfaces(found: Sequence[Interface], former_address: str = "") -> lis
 
 def interfaces() -> Iterator[Interface]:
     """Yield this machine's connected interfaces that have an IPv4 address."""
-    routed = set[str]()
-    with suppress(OSError):
-        routes = map(str.split, Path("/proc/net/route").read_text().splitlines())
-        routed = {name for name, destination, *_ in routes if destination == "00000000"}
+    routed = _names_with_default_route()
     with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as probe:
         for _, name in socket.if_nameindex():
             request = struct.pack("40s", name.encode())  # struct ifreq
-            with suppress(OSError):  # it has no address
-                (flags,) = struct.unpack_from("H", fcntl.ioctl(probe, _SIOCGIFFLAGS, request), 16)
-                address = socket.inet_ntoa(fcntl.ioctl(probe, _SIOCGIFADDR, request)[20:24])
-                if flags & _CONNECTED == _CONNECTED:
-                    yield Interface(name, address, name in routed)
+            try:
+                flags_reply = fcntl.ioctl(probe, _SIOCGIFFLAGS, request)
+                address_reply = fcntl.ioctl(probe, _SIOCGIFADDR, request)
+            except OSError:  # it has no address
+                continue
+            (flags,) = struct.unpack_from("H", flags_reply, _FLAGS_OFFSET)
+            if flags & _CONNECTED == _CONNECTED:
+                address = socket.inet_ntoa(address_reply[_ADDRESS_BYTES])
+                yield Interface(name, address, has_default_route=name in routed)
+
+
+def _names_with_default_route() -> set[str]:
+    try:
+        lines = Path("/proc/net/route").read_text().splitlines()
+    except OSError:
+        return set()
+    routes = [line.split() for line in lines]
+    return {name for name, destination, *_ in routes if destination == "00000000"}
 
 
 def has_address(address: str) -> bool:
@@ -137,7 +158,8 @@ def has_address(address: str) -> bool:
     return True
 
 
-def _named_address(text: str, *, is_encrypted: bool) -> str:
+def _check_address(text: str, *, is_encrypted: bool) -> str:
+    """Return the address that the officer named, if the site may listen there (rule 2)."""
     parsed = parse_ip(text)
     is_usable = parsed is not None and (is_lan_address(text) or parsed.is_global)
     if not is_usable or ":" in text or not has_address(text):
@@ -165,10 +187,12 @@ def _read_certificate(file: Path, key: Path) -> x509.Certificate:
     def refuse_passphrase() -> str:
         raise LocalError(f"{key}: the key has a passphrase; remove it with `openssl pkey`")
 
-    chain, _ = read_file(file), read_file(key)  # OpenSSL would not say which file it cannot read
+    # Both files are read here, because OpenSSL would not say which one it cannot read.
+    chain = read_file(file)
+    read_file(key)
     try:
         certificate = x509.load_pem_x509_certificate(chain)
-        _ = certificate.extensions
+        _ = certificate.extensions  # they are parsed only on access
     except ValueError:
         raise LocalError(f"{file}: not a certificate in PEM, such as fullchain.pem") from None
     try:
@@ -178,36 +202,53 @@ def _read_certificate(file: Path, key: Path) -> x509.Certificate:
             raise LocalError(f"{key}: not the key of the first certificate in {file}") from None
         cause = error.reason or "the key must be a private key in PEM, such as privkey.pem"
         raise LocalError(f"{file}, {key}: cannot be used: {cause}") from None
-    first = certificate.not_valid_before_utc
-    last = certificate.not_valid_after_utc
-    if (now := datetime.now(UTC)) > last:
-        raise LocalError(f"{file}: expired on {last:%Y-%m-%d %H:%M} UTC; get a new certificate")
-    if now < first:
-        raise LocalError(
-            f"{file}: not valid before {first:%Y-%m-%d %H:%M} UTC; check this computer's clock"
-        )
+    _check_validity(certificate, file)
     return certificate
 
 
-def _host_of(certificate: x509.Certificate, file: Path, address: str, wanted: str | None) -> str:
+def _check_validity(certificate: x509.Certificate, file: Path) -> None:
+    start = certificate.not_valid_before_utc
+    end = certificate.not_valid_after_utc
+    now = datetime.now(UTC)
+    if now > end:
+        raise LocalError(f"{file}: expired on {end:%Y-%m-%d %H:%M} UTC; get a new certificate")
+    if now < start:
+        raise LocalError(
+            f"{file}: not valid before {start:%Y-%m-%d %H:%M} UTC; check this computer's clock"
+        )
+
+
+def _choose_host(
+    certificate: x509.Certificate, file: Path, address: str, wanted: str | None
+) -> str:
     """Return `wanted` if the certificate is for it, or by default its first name for phones."""
+    names = _names_in(certificate)
+    candidates = names if wanted is None else [validate_host(wanted).lower()]
+    for host in candidates:
+        if parse_ip(host):
+            if host == address and host in names:
+                return host
+        elif "*" not in host and not is_loopback(host) and _covers(names, host):
+            return validate_host(host)
+    covered = ", ".join(names) or "no name (it has no subjectAltName)"
+    needed = wanted or f"one name or {address}"
+    raise LocalError(
+        f"{file}: is for {covered}, and not for {needed}; get another certificate, or choose a"
+        " name that it covers with --lan-name"
+    )
+
+
+def _names_in(certificate: x509.Certificate) -> list[str]:
+    """Return a certificate's DNS names, in lower case, and then its IP addresses."""
     names = list[str]()
     with suppress(x509.ExtensionNotFound):
         listed = certificate.extensions.get_extension_for_class(x509.SubjectAlternativeName).value
         names += map(str.lower, listed.get_values_for_type(x509.DNSName))
         names += map(str, listed.get_values_for_type(x509.IPAddress))
-    for host in names if wanted is None else [validate_host(wanted).lower()]:
-        if parse_ip(host):
-            if host == address and host in names:
-                return host
-        elif not ("*" in host or is_loopback(host)) and {host, _wildcard(host)} & set(names):
-            return validate_host(host)
-    raise LocalError(
-        f"{file}: is for {', '.join(names) or 'no name (it has no subjectAltName)'}, and not for "
-        f"{wanted or f'one name or {address}'}; get another certificate, or choose a name that it "
-        "covers with --lan-name"
-    )
+    return names
 
 
-def _wildcard(host: str) -> str:
-    return f"*.{host.partition('.')[2]}"
+def _covers(names: Sequence[str], host: str) -> bool:
+    """Return whether a certificate's `names` have a DNS name, as it is or by a wildcard."""
+    _, _, parent_domain = host.partition(".")
+    return host in names or f"*.{parent_domain}" in names

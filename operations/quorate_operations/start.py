@@ -79,34 +79,47 @@ def start(  # noqa: PLR0913 - one for each option
     with ExitStack() as stack:
         while not _take_lock(stack, workspace):
             if link := _read_link(link_file):
-                workspace.ensure_cluster(port)
-                if public_url not in {None, workspace.site_url()} or not _serves(workspace, lan):
-                    raise LocalError("Quorate is already running; stop it to change its address")
-                if off_site is not None and off_site != workspace.off_site():
-                    raise LocalError("Quorate is already running; stop it to change --off-site")
-                report(_opened(workspace, link, already_running=True))
+                _check_same_options(workspace, port, public_url, lan, off_site)
+                report(_opened_event(workspace, link, already_running=True))
                 return
             if time.monotonic() > deadline:
                 raise NotDone(f"another `quorate start` runs in {workspace.folder} and has no desk")
             time.sleep(POLL_S)
-        _forget_run(workspace)
-        stack.callback(_forget_run, workspace)
+
+        _remove_run_files(workspace)
+        stack.callback(_remove_run_files, workspace)
         former_address, former_url = workspace.last_lan_site()
         site = None if lan is None else plan_site(lan, former_address)
         workspace.ensure_cluster(port)
         stop_leftovers(workspace.cluster)
-        if renewed := _renew(workspace.cluster):
-            report(renewed)
+        if notice := _renew(workspace.cluster):
+            report(notice)
         workspace.check_ports()
         if public_url is not None:
             workspace.set_public_url(public_url)
+
         servers = workspace.web_servers()
         if site is not None:
             servers.append(workspace.add_lan_server(site))
-        notes = [*_lan_notes(workspace, site, former_url)]
+        notes = list(_lan_notes(workspace, site, former_url))
         if off_site is not None:
             notes += change_off_site(workspace, off_site)
         event_loop.run(_run(workspace, report, servers, tuple(notes)))
+
+
+def _check_same_options(
+    workspace: Workspace,
+    port: int | None,
+    public_url: str | None,
+    lan: LanOptions | None,
+    off_site: str | None,
+) -> None:
+    """Raise LocalError if a second `start` asks for something that the running one does not do."""
+    workspace.ensure_cluster(port)  # the cluster exists, so this only checks the port
+    if public_url not in {None, workspace.site_url()} or not _serves_hall(workspace, lan):
+        raise LocalError("Quorate is already running; stop it to change its address")
+    if off_site is not None and off_site != workspace.off_site():
+        raise LocalError("Quorate is already running; stop it to change --off-site")
 
 
 def change_off_site(workspace: Workspace, value: str) -> list[str]:
@@ -140,28 +153,35 @@ def change_off_site(workspace: Workspace, value: str) -> list[str]:
 
 def _off_site(workspace: Workspace) -> Target | None:
     """Return the remembered target. Raises LocalError."""
-    return Target.parse(value) if (value := workspace.off_site()) else None
+    value = workspace.off_site()
+    return Target.parse(value) if value else None
 
 
 def _off_site_name(workspace: Workspace) -> str:
     """Return the remembered target without its credentials, or "" if there is no valid one."""
-    with suppress(LocalError):
-        return str(_off_site(workspace) or "")
-    return ""
+    try:
+        target = _off_site(workspace)
+    except LocalError:
+        return ""
+    return "" if target is None else str(target)
 
 
-def _serves(workspace: Workspace, lan: LanOptions | None) -> bool:
+def _serves_hall(workspace: Workspace, lan: LanOptions | None) -> bool:
     """Return whether the running `start` does all that a second one asks for a hall."""
     if lan is None:
         return True
-    address = workspace.last_lan_site()[0]
+    address, _ = workspace.last_lan_site()
     url = lan_url(workspace.folder)
     if not url or lan.address not in {None, address}:
         return False
-    return lan.tls is None or url == plan_site(replace(lan, address=address)).url(workspace.port)
+    if lan.tls is None:
+        return True
+    wanted = plan_site(replace(lan, address=address))
+    return url == wanted.url(workspace.port)
 
 
 def _lan_notes(workspace: Workspace, site: LanSite | None, former_url: str) -> Iterator[str]:
+    """Yield notes for the officer on the hall's `site`, and how it differs from last time's."""
     if site is None:
         if former_url:
             yield f"Phones cannot open {former_url} this time. For that, start with --lan."
@@ -171,7 +191,8 @@ def _lan_notes(workspace: Workspace, site: LanSite | None, former_url: str) -> I
             f"The address has changed: last time it was {former_url}. Links in earlier letters "
             "and e-mails no longer work, but their codes do. Show members the new QR code."
         )
-    if not is_local_url(usual := workspace.site_url()):
+    usual = workspace.site_url()
+    if not is_local_url(usual):
         yield f"{usual} is served too, but until you stop, new links lead to the local network."
     if site.host != site.address:
         yield f"Phones must find {site.host} at {site.address}: set that in the router or in DNS."
@@ -183,6 +204,7 @@ def _lan_notes(workspace: Workspace, site: LanSite | None, former_url: str) -> I
 
 
 def _take_lock(stack: ExitStack, workspace: Workspace) -> bool:
+    """Take the lock of rule 1 until `stack` ends, and return whether it was free."""
     try:
         stack.enter_context(file_lock(workspace.folder / f".{workspace.cluster.name}.start.lock"))
     except LockHeld:
@@ -190,7 +212,8 @@ def _take_lock(stack: ExitStack, workspace: Workspace) -> bool:
     return True
 
 
-def _forget_run(workspace: Workspace) -> None:
+def _remove_run_files(workspace: Workspace) -> None:
+    """Remove the files that describe a running `start`: the desk's link and the hall's address."""
     folder = workspace.folder
     for file in (workspace.cluster / DESK_LINK, folder / BROWSER_PAGE, folder / LAN_URL_FILE):
         with suppress(OSError):
@@ -204,27 +227,36 @@ def _read_link(file: Path) -> str:
         return ""
 
 
-def _opened(workspace: Workspace, link: str, *, already_running: bool) -> Opened:
-    lan = lan_url(workspace.folder)
-    site = lan or workspace.site_url()
-    opened = Opened(link, site, is_local_url(site), str(workspace.folder), already_running)
-    return replace(opened, lan=bool(lan), off_site=_off_site_name(workspace))
+def _opened_event(workspace: Workspace, link: str, *, already_running: bool) -> Opened:
+    hall_url = lan_url(workspace.folder)
+    site = hall_url or workspace.site_url()
+    return Opened(
+        link=link,
+        site=site,
+        local_only=is_local_url(site),
+        folder=str(workspace.folder),
+        already_running=already_running,
+        lan=bool(hall_url),
+        off_site=_off_site_name(workspace),
+    )
 
 
 async def _run(
     workspace: Workspace, report: Report, servers: Sequence[WebServer], notes: tuple[str, ...]
 ) -> None:
+    """Run the nodes, the site, the desk and the background tasks, until one of them ends."""
     services: list[Service] = [
         *servers,
         Desk(workspace.cluster, workspace.folder, workspace.site_url()),
     ]
     watcher = _Watcher(report, {service.name for service in services})
+    hall_servers = [server for server in servers if server.settings == LAN_SETTINGS]
     await wait_first(
         run_up(workspace.cluster, watcher, restart=True, services=services),
         watcher.report_desk(workspace, servers, notes),
         watcher.make_backups(workspace),
         keep_renewing(workspace.cluster, report),
-        *(_watch_address(each, report) for each in servers if each.settings == LAN_SETTINGS),
+        *(_watch_address(server, report) for server in hall_servers),
     )
 
 
@@ -243,23 +275,23 @@ async def keep_renewing(cluster: Path, report: Report) -> None:
         day = datetime.now(UTC).date()
         while datetime.now(UTC).date() == day:  # noqa: ASYNC110 - no event follows the wall clock
             await asyncio.sleep(WATCH_S)
-        if renewed := await asyncio.to_thread(_renew, cluster):
-            report(renewed)
+        if notice := await asyncio.to_thread(_renew, cluster):
+            report(notice)
 
 
 async def _watch_address(server: WebServer, report: Report) -> None:
     """Report when this machine loses the hall's address, and gets it back, until cancelled."""
-    address = parse_address(server.listen)[0]
-    had_it = True
+    address, _ = parse_address(server.listen)
+    is_reachable = True
     lost = (
         f"This computer has lost the address {address}, so phones cannot vote. Join the network "
         "again. If that does not bring the address back, press Ctrl-C and start again."
     )
     while True:
         await asyncio.sleep(WATCH_S)
-        if has_address(address) != had_it:
-            had_it = not had_it
-            report(Notice(f"Phones can reach {address} again." if had_it else lost))
+        if has_address(address) != is_reachable:
+            is_reachable = not is_reachable
+            report(Notice(f"Phones can reach {address} again." if is_reachable else lost))
 
 
 class _Watcher:
@@ -280,7 +312,7 @@ class _Watcher:
 
     async def make_backups(self, workspace: Workspace) -> None:
         """Back up the cluster and the officer's files, from when it is ready until cancelled."""
-        is_copying = False
+        is_copying = False  # only the first copy, and the first after a failure, is reported
 
         def report(event: BackupMade | CopyMade | QuorateError) -> None:
             nonlocal is_copying
@@ -311,20 +343,22 @@ class _Watcher:
         self, workspace: Workspace, servers: Sequence[WebServer], notes: tuple[str, ...]
     ) -> None:
         """Report each new link, until cancelled. Raises LocalError if there never will be one."""
-        reported = ""
-        opened = _opened(workspace, "", already_running=False)
+        reported_link = ""
+        opened = _opened_event(workspace, "", already_running=False)
         while True:
             await asyncio.sleep(POLL_S)
-            if self._unfit is not None and not reported:
+            if self._unfit is not None and not reported_link:
                 raise LocalError(self._unfit.why)
             link = _read_link(workspace.cluster / DESK_LINK)
-            is_new = self._ready.is_set() and link not in {"", reported}
-            if is_new and all([await _accepts(each.listen) for each in servers]):
+            if not self._ready.is_set() or link in {"", reported_link}:
+                continue
+            listening = [await _is_listening(server.listen) for server in servers]
+            if all(listening):
                 self._report(replace(opened, link=link, notes=notes))
-                reported = link
+                reported_link = link
 
 
-async def _accepts(address: str) -> bool:
+async def _is_listening(address: str) -> bool:
     try:
         _, writer = await asyncio.open_connection(*parse_address(address))
     except OSError:

@@ -70,8 +70,8 @@ class Snapshot:
 
     def condition(self, node: NodeStatus) -> NodeCondition:
         """Return whether a member is up, starting, cut off or down."""
-        seen = NodeCondition.UP if node.reachable else NodeCondition.DOWN
-        return self.conditions.get(node.name, seen)
+        default = NodeCondition.UP if node.reachable else NodeCondition.DOWN
+        return self.conditions.get(node.name, default)
 
     def names_in(self, condition: NodeCondition) -> set[str]:
         """Return the names of the members in a condition."""
@@ -92,12 +92,12 @@ class Snapshot:
     @property
     def answering(self) -> int:
         """The number of voting members that answer."""
-        return sum(node.reachable for node in self.voters)
+        return len([node for node in self.voters if node.reachable])
 
     @property
     def ready(self) -> int:
         """The number of voting members that take ballots."""
-        return sum(node.reachable and node.ready for node in self.voters)
+        return len([node for node in self.voters if node.reachable and node.ready])
 
     @property
     def has_majority(self) -> bool:
@@ -109,25 +109,27 @@ class Snapshot:
         """Whether the cluster takes ballots. It is "waiting" if a majority answers, but cannot."""
         if not self.has_majority:
             return "no_majority"
-        return "serving" if self.leader and 2 * self.ready > len(self.voters) else "waiting"
+        is_majority_ready = 2 * self.ready > len(self.voters)
+        return "serving" if self.leader and is_majority_ready else "waiting"
 
     @property
     def summary(self) -> str:
         """The state in words."""
-        of = f"of {len(self.voters)} nodes"
+        of_all = f"of {len(self.voters)} nodes"
         if self.state == "no_majority" and self.names_in(NodeCondition.CUT_OFF):
             return "no majority: nodes are cut off from one another, so voting has stopped"
         if self.state == "no_majority":
-            return f"no majority: {self.answering} {of} answering, so voting has stopped"
+            return f"no majority: {self.answering} {of_all} answering, so voting has stopped"
         if self.state == "serving":
-            return f"majority: {self.ready} {of} ready, so ballots are accepted"
+            return f"majority: {self.ready} {of_all} ready, so ballots are accepted"
         if self.leader is None:
             return "no leader: ballots wait until one is elected"
-        return f"no majority is ready: {self.ready} {of} ready, so ballots may wait"
+        return f"no majority is ready: {self.ready} {of_all} ready, so ballots may wait"
 
     def lag(self, node: NodeStatus) -> int:
         """Return how many committed entries the node has yet to apply."""
-        return max(0, max(each.commit_index for each in self.nodes) - node.applied_index)
+        commit_index = max(other.commit_index for other in self.nodes)
+        return max(0, commit_index - node.applied_index)
 
 
 @dataclass(frozen=True, slots=True)
@@ -140,31 +142,38 @@ class Event:
     node: str = ""
 
 
-def events_between(before: Snapshot | None, after: Snapshot, at: datetime) -> list[Event]:
-    """Return what has changed, causes first. Without `before`, describe the state."""
-    found = [Event(at, *change) for change in _node_changes(before, after)]
-    old = before and before.leader
-    new = after.leader
-    if new and (not old or (old.name, old.term) != (new.name, new.term)):
-        term = f" (term {new.term})" if new.term else ""
-        found.append(Event(at, "leads", f"{new.name} leads{term}", new.name))
+def events_between(before: Snapshot | None, after: Snapshot, now: datetime) -> list[Event]:
+    """Return the changes as events, causes first. Without `before`, describe the state."""
+    events = [Event(now, kind, text, name) for kind, text, name in _node_changes(before, after)]
+    leader = after.leader
+    if leader is not None and not _was_leading(before, leader):
+        term = f" (term {leader.term})" if leader.term else ""
+        events.append(Event(now, "leads", f"{leader.name} leads{term}", leader.name))
     if before is None or before.state != after.state:
-        found.append(Event(at, after.state, after.summary))
-    return found
+        events.append(Event(now, after.state, after.summary))
+    return events
+
+
+def _was_leading(before: Snapshot | None, leader: NodeStatus) -> bool:
+    """Return whether `leader` led already in the snapshot `before`, and in the same term."""
+    former = None if before is None else before.leader
+    return former is not None and former.name == leader.name and former.term == leader.term
 
 
 def _node_changes(before: Snapshot | None, after: Snapshot) -> Iterator[tuple[str, str, str]]:
-    known = {node.name: before.condition(node) for node in before.nodes} if before else {}
+    """Yield the kind, the text and the node's name for each change in a node's condition."""
+    old_conditions = {node.name: before.condition(node) for node in before.nodes} if before else {}
     for node in after.nodes:
         name = node.name
-        old = known.pop(name, None)
+        old = old_conditions.pop(name, None)
         new = after.condition(node)
         if before and not old:
             yield "joined", f"{name} joined the cluster", name
         if new is old:
             continue
         if new is NodeCondition.DOWN:
-            yield "down", f"{name} stopped answering" if old else f"{name} does not answer", name
+            change = "stopped answering" if old else "does not answer"
+            yield "down", f"{name} {change}", name
         elif new is NodeCondition.CUT_OFF:
             yield "cut_off", f"{name} runs, but is cut off from the other nodes", name
         elif old is NodeCondition.DOWN:
@@ -172,23 +181,27 @@ def _node_changes(before: Snapshot | None, after: Snapshot) -> Iterator[tuple[st
         elif old is NodeCondition.CUT_OFF:
             change = "is connected again" if new is NodeCondition.UP else "is starting again"
             yield "up", f"{name} {change}", name
-    for name in known:
+    for name in old_conditions:  # those that `after` lacks
         yield "left", f"{name} left the cluster", name
 
 
 def election_events(
-    before: Sequence[Election], after: Sequence[Election], at: datetime
+    before: Sequence[Election], after: Sequence[Election], now: datetime
 ) -> Iterator[Event]:
     """Yield an event for each election of `after` that is newly seen open, or has just ended."""
-    was_open = {each.name for each in before if each.state == ELECTION_STATE_OPEN}
-    for each in after:
-        turnout = each.turnout
-        voted = f": {turnout.voted} of {turnout.eligible} voted" if each.HasField("turnout") else ""
-        is_open = each.state == ELECTION_STATE_OPEN
-        if is_open and each.name not in was_open:
-            yield Event(at, "open", f"election {each.name} is open{voted}")
-        elif not is_open and each.name in was_open:
-            yield Event(at, "ended", f"election {each.name} has ended{voted}")
+    was_open = {election.name for election in before if _is_open(election)}
+    for election in after:
+        voted = ""
+        if election.HasField("turnout"):
+            voted = f": {election.turnout.voted} of {election.turnout.eligible} voted"
+        if _is_open(election) and election.name not in was_open:
+            yield Event(now, "open", f"election {election.name} is open{voted}")
+        elif not _is_open(election) and election.name in was_open:
+            yield Event(now, "ended", f"election {election.name} has ended{voted}")
+
+
+def _is_open(election: Election) -> bool:
+    return election.state == ELECTION_STATE_OPEN
 
 
 POLL_S = 0.25
@@ -246,9 +259,7 @@ class Watcher:
         except QuorateError as error:
             if before is None and not isinstance(error, NotDone):
                 raise
-            names = [NodeStatus(name=node.name) for node in self._profile.nodes]
-            last = before.nodes if before else names
-            after = Snapshot([NodeStatus(name=node.name, learner=node.learner) for node in last])
+            after = self._snapshot_without_answers()
         else:
             if not self._knows_members:  # the profile may be outdated, or have only addresses
                 before = None
@@ -256,6 +267,13 @@ class Watcher:
         self.snapshot = after
         for event in events_between(before, after, datetime.now(UTC)):
             self._add(event)
+
+    def _snapshot_without_answers(self) -> Snapshot:
+        """Return a snapshot in which all nodes are down: the last seen, or else the profile's."""
+        if self.snapshot is None:
+            return Snapshot([NodeStatus(name=node.name) for node in self._profile.nodes])
+        nodes = self.snapshot.nodes
+        return Snapshot([NodeStatus(name=node.name, learner=node.learner) for node in nodes])
 
     async def _confirmed_snapshot(self, client: AsyncClient) -> Snapshot:
         """Take a snapshot, and a second one if a node is newly cut off or no longer (rule 3)."""
@@ -267,26 +285,33 @@ class Watcher:
         return await _take_snapshot(client, before)
 
     async def _follow_turnout(self, client: AsyncClient) -> None:
-        current: list[Election] = []
+        """Poll the turnout of the elections that end first. All are listed less often."""
+        all_open: list[Election] = []
         listed_at = -math.inf
         while True:
             with suppress(QuorateError):  # reads need a majority: the last turnout stays
                 if time.monotonic() > listed_at + LIST_POLL_S:
                     listed = await client.list_elections()
-                    current = [each for each in listed if each.state == ELECTION_STATE_OPEN]
-                    current.sort(key=lambda each: each.end_time.seconds)
+                    all_open = [election for election in listed if _is_open(election)]
+                    all_open.sort(key=lambda election: election.end_time.seconds)
                     listed_at = time.monotonic()
-                # Also those that have left the list, to learn how they ended.
-                names = dict.fromkeys(e.name for e in (*current[:MAX_ELECTIONS], *self.elections))
-                seen = [await _get(client, name) for name in names]
-                ended = {each.name for each in seen if each.state != ELECTION_STATE_OPEN}
-                current = [each for each in current if each.name not in ended]
-                before = self.elections
-                still_open = [e for e in seen if e.name not in ended]
-                self.elections, self.open_elections = still_open[:MAX_ELECTIONS], len(current)
-                for event in election_events(before, seen, datetime.now(UTC)):
-                    self._add(event)
+                all_open = await self._poll_turnout(client, all_open)
             await asyncio.sleep(TURNOUT_POLL_S)
+
+    async def _poll_turnout(self, client: AsyncClient, all_open: list[Election]) -> list[Election]:
+        """Update `elections`, add their events, and return `all_open` without the ended ones."""
+        before = self.elections
+        # Those shown before are fetched even if they have left the list, to learn how they ended.
+        names = dict.fromkeys(election.name for election in (*all_open[:MAX_ELECTIONS], *before))
+        fetched = [await _get_election(client, name) for name in names]
+        ended = {election.name for election in fetched if not _is_open(election)}
+        all_open = [election for election in all_open if election.name not in ended]
+        still_open = [election for election in fetched if _is_open(election)]
+        self.elections = still_open[:MAX_ELECTIONS]
+        self.open_elections = len(all_open)
+        for event in election_events(before, fetched, datetime.now(UTC)):
+            self._add(event)
+        return all_open
 
 
 async def _take_snapshot(client: AsyncClient, before: Snapshot) -> Snapshot:
@@ -295,7 +320,8 @@ async def _take_snapshot(client: AsyncClient, before: Snapshot) -> Snapshot:
     return Snapshot(survey.status.nodes, survey.conditions)
 
 
-async def _get(client: AsyncClient, name: str) -> Election:
+async def _get_election(client: AsyncClient, name: str) -> Election:
+    """Return an election, as an officer sees it if possible."""
     try:
         with suppress(LocalError):  # the caller has no officer's certificate
             return await client.get_election(name, as_officer=True)

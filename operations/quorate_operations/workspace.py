@@ -48,9 +48,17 @@ HOME_FOLDER = "quorate-elections"
 """The default, in the user's home. It is not hidden, since officers look for their files there."""
 NODE_COUNT = 3
 PORT_COUNT = 1 + 4 * NODE_COUNT
+"""A block has the site's port, and then the nodes' client, officer, peer and metrics ports."""
 SITE_PORTS = range(7900, 9900, 20)
 """The first port of each block that is tried."""
-_REACH = {"behind_proxy", "certificate", "cookie_domain", "entrances", "key", "trusted_proxies"}
+_ADDRESS_SETTINGS = {
+    "behind_proxy",
+    "certificate",
+    "cookie_domain",
+    "entrances",
+    "key",
+    "trusted_proxies",
+}
 """The settings in `web.toml` that hold only for the site's usual address."""
 
 
@@ -120,15 +128,18 @@ class Workspace:
         """Return the voting site's address. Raises LocalError."""
         settings = read_web_settings(self.cluster)
         scheme = "https" if "certificate" in settings else "http"
-        own = f"{scheme}://{web_servers(self.cluster, 1)[0].listen}"
-        return [*_site_urls(settings), own][0].removesuffix("/")
+        [server] = web_servers(self.cluster, 1)
+        urls = _site_urls(settings)
+        url = urls[0] if urls else f"{scheme}://{server.listen}"
+        return url.removesuffix("/")
 
     def web_servers(self) -> list[WebServer]:
         """Return a web server for each local address of the site, and at least one."""
-        local = sum(map(is_local_url, _site_urls(read_web_settings(self.cluster))))
+        urls = _site_urls(read_web_settings(self.cluster))
+        local_urls = [url for url in urls if is_local_url(url)]
         return [
             replace(server, desk_folder=self.folder)
-            for server in web_servers(self.cluster, max(1, local))
+            for server in web_servers(self.cluster, max(1, len(local_urls)))
         ]
 
     def set_public_url(self, url: str) -> None:
@@ -144,14 +155,16 @@ class Workspace:
         """Return the IP address and the URL of the last start for a hall, or empty texts."""
         try:
             settings = read_web_settings(self.cluster, LAN_SETTINGS)
-            return parse_address(str(settings["listen"]))[0], _site_urls(settings)[0]
+            address, _ = parse_address(str(settings["listen"]))
+            return address, _site_urls(settings)[0]
         except (LocalError, LookupError, ValueError):
             return "", ""
 
     @property
     def port(self) -> int:
         """The voting site's port. Raises LocalError."""
-        return parse_address(self.web_servers()[0].listen)[1]
+        _, port = parse_address(self.web_servers()[0].listen)
+        return port
 
     def add_lan_server(self, site: LanSite) -> WebServer:
         """Write the settings and the address of a hall's site (rule 3). Raises LocalError."""
@@ -160,24 +173,29 @@ class Workspace:
         if _is_taken(listen):
             raise LocalError(f"another program uses {listen}; stop it and start again")
         usual = read_web_settings(self.cluster)
-        settings = {name: value for name, value in usual.items() if name not in _REACH}
+        settings = {name: value for name, value in usual.items() if name not in _ADDRESS_SETTINGS}
         settings |= {"listen": listen, "site_urls": [url], "plain_lan": site.tls is None}
         if site.tls is not None:
-            settings |= {"certificate": str(site.tls[0]), "key": str(site.tls[1])}
+            certificate, key = site.tls
+            settings |= {"certificate": str(certificate), "key": str(key)}
         write_file(self.cluster / LAN_SETTINGS, to_toml(settings))
         write_file(self.folder / LAN_URL_FILE, f"{url}\n".encode())
         return WebServer(self.cluster, listen, self.folder, LAN_SETTINGS)
 
     def check_ports(self) -> None:
         """Raise LocalError if other programs have the site's port, or those of most nodes."""
-        if _is_taken(listen := self.web_servers()[0].listen):
+        listen = self.web_servers()[0].listen
+        if _is_taken(listen):
             raise LocalError(
                 f"another program uses {listen}, the address of your voting site; invitations "
                 "may hold that address, so stop that program and start again"
             )
         nodes = Profile.load(self.cluster).nodes
-        folders = (self.cluster / NODES / node.name for node in nodes)
-        taken = [address for folder in folders if (address := _taken_address(folder))]
+        taken = []  # one address for each node that could not start
+        for node in nodes:
+            address = _taken_address(self.cluster / NODES / node.name)
+            if address:
+                taken.append(address)
         if len(nodes) - len(taken) <= len(nodes) // 2:
             raise LocalError(
                 f"other programs use {' and '.join(taken)}, which this cluster needs; stop them "
@@ -201,20 +219,24 @@ def restored_web_settings(archived: Mapping[str, bytes], plan: Plan) -> bytes | 
     if SITE_SETTINGS in archived:
         return archived[SITE_SETTINGS]
     try:
-        node = parse_toml(decode_text(archived[REGISTRAR + PROFILE]))["nodes"][0]
-        client, officer = (parse_address(node[kind])[1] for kind in ("client", "officer"))
-        site = parse_toml(decode_text(archived.get(DESK + ORGANISATION, b""))).get("site", "")
+        first_node = parse_toml(decode_text(archived[REGISTRAR + PROFILE]))["nodes"][0]
+        _, client_port = parse_address(first_node["client"])
+        _, officer_port = parse_address(first_node["officer"])
+        organisation = parse_toml(decode_text(archived.get(DESK + ORGANISATION, b"")))
     except (LookupError, ValueError):
         return None
-    settings = local_web_settings(replace(plan, site_port=client - 1))
-    if settings is None or officer != client + NODE_COUNT:
+    settings = local_web_settings(replace(plan, site_port=client_port - 1))
+    has_port_block = officer_port == client_port + NODE_COUNT
+    if settings is None or not has_port_block:
         return None
+    site = organisation.get("site", "")
     if not site or is_local_url(site):
         return settings
     return to_toml(_made_public(parse_toml(settings.decode()), site.removesuffix("/")))
 
 
 def _made_public(settings: dict[str, Any], url: str) -> dict[str, Any]:
+    """Change web settings in place so that the site is served at `url`, and return them."""
     settings.pop("entrances", None)
     settings["site_urls"] = [url]
     if "certificate" not in settings:
@@ -224,25 +246,29 @@ def _made_public(settings: dict[str, Any], url: str) -> dict[str, Any]:
 
 
 def _site_urls(settings: dict[str, Any]) -> list[str]:
+    """Return the site's addresses. `entrances` is the setting's older name."""
     urls = settings.get("site_urls") or settings.get("entrances")
     return [str(url) for url in urls] if isinstance(urls, list) else []
 
 
 def _plan_on_free_ports(site_port: int | None) -> Plan:
+    """Plan a cluster in the first free block of ports, or in the one from `site_port`."""
+    first_ports = SITE_PORTS if site_port is None else (site_port,)
     taken = None
-    for first in SITE_PORTS if site_port is None else (site_port,):
-        ports = range(first + 1, first + PORT_COUNT, NODE_COUNT)
+    for first_port in first_ports:
         plan = plan_cluster(
             nodes=NODE_COUNT,
-            client_port=ports[0],
-            officer_port=ports[1],
-            peer_port=ports[2],
-            metrics_port=ports[3],
+            client_port=first_port + 1,
+            officer_port=first_port + 1 + NODE_COUNT,
+            peer_port=first_port + 1 + 2 * NODE_COUNT,
+            metrics_port=first_port + 1 + 3 * NODE_COUNT,
         )
-        addresses = [f"{LOOPBACK}:{first}", *(a for n in plan.nodes for a in n.listening.values())]
+        addresses = [f"{LOOPBACK}:{first_port}"]
+        for node in plan.nodes:
+            addresses += node.listening.values()
         taken = next(filter(_is_taken, addresses), None)
         if taken is None:
-            return replace(plan, site_port=first)
+            return replace(plan, site_port=first_port)
     raise LocalError(
         f"another program uses {taken}; give --port the first of {PORT_COUNT} free ports"
     )
@@ -251,7 +277,8 @@ def _plan_on_free_ports(site_port: int | None) -> Plan:
 def _taken_address(node_folder: Path) -> str | None:
     """Return one of a node's addresses that is in use. The node itself reports bad settings."""
     try:
-        return next(filter(_is_taken, read_node_settings(node_folder)["listen"].values()), None)
+        addresses = read_node_settings(node_folder)["listen"].values()
+        return next(filter(_is_taken, addresses), None)
     except (LocalError, KeyError, AttributeError, ValueError):
         return None
 

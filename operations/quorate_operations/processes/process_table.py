@@ -68,9 +68,12 @@ def contents_command(data: Path | None = None, target: Path | None = None) -> li
 
     With `target`, it also writes the state to that file.
     """
-    of = [] if data is None else ["--of", str(data.absolute())]
-    to = [] if target is None else ["--to", str(target.absolute())]
-    return [*_NODE, "contents", *of, *to]
+    command = [*_NODE, "contents"]
+    if data is not None:
+        command += ["--of", str(data.absolute())]
+    if target is not None:
+        command += ["--to", str(target.absolute())]
+    return command
 
 
 def apply_command() -> list[str]:
@@ -80,15 +83,19 @@ def apply_command() -> list[str]:
 
 def desk_command(cluster: Path, port: int, *, browser: bool, as_json: bool) -> list[str]:
     """Return the command that runs the officer's desk. Port 0 picks a free port."""
-    flags = [*([] if browser else ["--no-browser"]), *(["--json"] if as_json else [])]
-    where = ["--cluster", str(cluster), "--port", str(port)]
-    return [sys.executable, "-P", "-m", _DESK_MODULE, *where, *flags]
+    flags = ["--cluster", str(cluster), "--port", str(port)]
+    if not browser:
+        flags.append("--no-browser")
+    if as_json:
+        flags.append("--json")
+    return [sys.executable, "-P", "-m", _DESK_MODULE, *flags]
 
 
 def hosted_desk_command(options: Iterable[tuple[str, object]], *, as_json: bool) -> list[str]:
     """Return the command that runs a hosted desk. Options whose value is None are left out."""
     flags = [f"{name}={value}" for name, value in options if value is not None]
-    flags += ["--json"] if as_json else []
+    if as_json:
+        flags.append("--json")
     return [sys.executable, "-P", "-m", f"{_DESK_MODULE}.hosted", *flags]
 
 
@@ -97,19 +104,23 @@ def parse_node_config(arguments: Sequence[str]) -> str | None:
 
     `quorate-node check`, `health` and `replace` are not nodes, and neither is an editor.
     """
-    programs = (
-        index
-        for index, argument in enumerate(arguments)
-        if argument == _MODULE or Path(argument).name == _PROGRAM
-    )
-    flags = arguments[next(programs, len(arguments)) + 1 :]
+    flags = _after_node_program(arguments)
     if not flags or not flags[0].startswith("-") or "--check" in flags:
         return None
-    for flag, value in zip(flags, [*flags[1:], ""], strict=True):
-        name, separator, joined = flag.partition("=")
-        if name == _CONFIG:
-            return (joined if separator else value) or None
+    for flag, next_argument in zip(flags, [*flags[1:], ""], strict=True):
+        if flag == _CONFIG:
+            return next_argument or None
+        if flag.startswith(f"{_CONFIG}="):
+            return flag.removeprefix(f"{_CONFIG}=") or None
     return None
+
+
+def _after_node_program(arguments: Sequence[str]) -> Sequence[str]:
+    """Return the arguments after the node's module or program, or none if neither is there."""
+    for index, argument in enumerate(arguments):
+        if argument == _MODULE or Path(argument).name == _PROGRAM:
+            return arguments[index + 1 :]
+    return ()
 
 
 def quorate_command(verb: str, directory: Path, *flags: str, user: str | None = None) -> str:
@@ -118,7 +129,8 @@ def quorate_command(verb: str, directory: Path, *flags: str, user: str | None = 
     With `user`, it runs through `sudo`, which needs the program's full path.
     """
     folder = str(directory)
-    folder = f"./{folder}" if folder.startswith("-") else folder
+    if folder.startswith("-"):  # it would be taken for an option
+        folder = f"./{folder}"
     program = "quorate" if user is None else f'sudo -u {shlex.quote(user)} "$(command -v quorate)"'
     return f"{program} {shlex.join([verb, folder, *flags])}"
 
@@ -143,7 +155,8 @@ class WebServer:
     @property
     def log(self) -> str:
         """The stem of its log file's name."""
-        return f"{Path(self.settings).stem}-{parse_address(self.listen)[1]}"
+        _, port = parse_address(self.listen)
+        return f"{Path(self.settings).stem}-{port}"
 
     @property
     def command(self) -> list[str]:
@@ -166,7 +179,8 @@ class Desk:
     directory: Path
     folder: Path
     site: str
-    name = log = DESK
+    name = DESK
+    log = DESK
 
     @property
     def command(self) -> list[str]:
@@ -201,19 +215,12 @@ def parse_web_address(arguments: Sequence[str], directory: Path) -> str | None:
     """
     configs = [str(directory.resolve() / name) for name in (WEB_SETTINGS, LAN_SETTINGS)]
     match arguments:
-        case [*_, module, "--config", given, "--listen", listen] | [
-            *_,
-            module,
-            "--config",
-            given,
-            "--listen",
-            listen,
-            "--desk-folder",
-            _,
-        ]:
-            return listen if module == _WEB_MODULE and given in configs else None
-        case [*before, "--link-file", given] if _DESK_MODULE in before:
-            return DESK if given == str(directory.resolve() / DESK_LINK) else None
+        case [*_, module, "--config", config, "--listen", listen]:
+            return listen if module == _WEB_MODULE and config in configs else None
+        case [*_, module, "--config", config, "--listen", listen, "--desk-folder", _]:
+            return listen if module == _WEB_MODULE and config in configs else None
+        case [*before, "--link-file", link_file] if _DESK_MODULE in before:
+            return DESK if link_file == str(directory.resolve() / DESK_LINK) else None
         case _:
             return None
 
@@ -225,14 +232,21 @@ _EXIT_POLL_S = 0.01
 def running_nodes(directory: Path) -> dict[str, int]:
     """Return the pids of this cluster's nodes on this machine, by name."""
     folders = _node_folders(directory)
-    found = {name: pid for pid in _pids() if (name := _node_of(pid, folders))}
-    return dict(sorted(found.items()))
+    return _pids_by_name(lambda pid: _node_of(pid, folders))
 
 
 def running_web_servers(directory: Path) -> dict[str, int]:
     """Return the pids of this cluster's web servers on this machine, by listen address."""
-    found = {listen: pid for pid in _pids() if (listen := _web_address_of(pid, directory))}
-    return dict(sorted(found.items()))
+    return _pids_by_name(lambda pid: _web_address_of(pid, directory))
+
+
+def _pids_by_name(name_of: Callable[[int], str | None]) -> dict[str, int]:
+    """Return the pids of the processes that `name_of` recognizes, sorted by name."""
+    pids = {}
+    for pid in _pids():
+        if name := name_of(pid):
+            pids[name] = pid
+    return dict(sorted(pids.items()))
 
 
 def pid_of(folder: Path) -> int | None:
@@ -252,7 +266,7 @@ def owner_of(pid: int) -> int | None:
 def lock_holder(lock: Path) -> int | None:
     """Return the pid that holds a `flock` on a file, or None if no visible process does."""
     try:
-        wanted = lock.stat()
+        lock_stat = lock.stat()
     except OSError:
         return None
     for pid in _pids():
@@ -260,7 +274,7 @@ def lock_holder(lock: Path) -> int | None:
             descriptors = os.listdir(PROC / str(pid) / "fd")  # noqa: PTH208  names
         except OSError:  # it has ended, or is another user's
             continue
-        if any(_holds(pid, descriptor, wanted) for descriptor in descriptors):
+        if any(_holds(pid, descriptor, lock_stat) for descriptor in descriptors):
             return pid
     return None
 
@@ -317,6 +331,7 @@ class ProcessHandle:
 
 
 Handles = dict[str, tuple[int, ProcessHandle]]
+"""The pid and the handle of each process, by name."""
 
 
 def node_handles(directory: Path) -> Handles:
@@ -358,10 +373,10 @@ def _node_of(pid: int, folders: Mapping[Path, str]) -> str | None:
     process = PROC / str(pid)
     try:
         arguments = os.fsdecode((process / "cmdline").read_bytes()).split("\0")
-        given = parse_node_config(arguments)
-        if given is None:
+        config_argument = parse_node_config(arguments)
+        if config_argument is None:
             return None
-        config = Path(given)
+        config = Path(config_argument)
         if not config.is_absolute():
             config = (process / "cwd").readlink() / config
         name = folders.get(config.parent.resolve())
@@ -378,9 +393,9 @@ def _web_address_of(pid: int, directory: Path) -> str | None:
     except OSError:  # it has ended
         return None
     listen = parse_web_address(arguments, directory)
-    return (
-        listen if listen and _sees_same_file(process, directory.resolve() / WEB_SETTINGS) else None
-    )
+    if listen and _sees_same_file(process, directory.resolve() / WEB_SETTINGS):
+        return listen
+    return None
 
 
 def _sees_same_file(process: Path, config: Path) -> bool:
@@ -393,10 +408,11 @@ def _sees_same_file(process: Path, config: Path) -> bool:
         return True
 
 
-def _holds(pid: int, descriptor: str, wanted: os.stat_result) -> bool:
+def _holds(pid: int, descriptor: str, lock_stat: os.stat_result) -> bool:
+    """Return whether a process's descriptor is of the lock file, and holds a `flock` on it."""
     process = PROC / str(pid)
     with contextlib.suppress(OSError):
-        if os.path.samestat((process / "fd" / descriptor).stat(), wanted):
+        if os.path.samestat((process / "fd" / descriptor).stat(), lock_stat):
             return "FLOCK" in (process / "fdinfo" / descriptor).read_text()
     return False
 

@@ -94,15 +94,19 @@ def last_line(log: Path, start: int = 0) -> str:
     except OSError:
         return ""
     lines = [line.strip() for line in text.splitlines() if line.strip()]
-    shown = _as_text(lines[-1])[:_MAX_LINE_LENGTH] if lines else ""
-    return "".join(c if c.isprintable() else " " for c in shown)
+    if not lines:
+        return ""
+    line = _as_text(lines[-1])[:_MAX_LINE_LENGTH]
+    return "".join(char if char.isprintable() else " " for char in line)
 
 
 def _as_text(line: str) -> str:
+    """Return a JSON log record in the text format, and any other line as it is."""
     try:
         record = json.loads(line)
-        when, level = record["time"].replace("T", " "), record["level"].upper()
-        return f"{when} {level} {record['logger']}: {record['message']}"
+        timestamp = record["time"].replace("T", " ")
+        level = record["level"].upper()
+        return f"{timestamp} {level} {record['logger']}: {record['message']}"
     except (ValueError, TypeError, KeyError, AttributeError):
         return line
 
@@ -110,15 +114,14 @@ def _as_text(line: str) -> str:
 EXIT_CONFIG = 6  # a restart would fail the same way; see `quorate-node --help`
 EXIT_REMOVED = 72  # the node was removed from the cluster
 EXIT_TEMPORARY = 75  # the node could not start, but a later attempt may succeed
-_MEANINGS = {
+_MEANINGS = {  # of a node's exit statuses
     70: "it stopped itself rather than go on with a state that may be wrong",
     74: "its disk refused to write: full, or failing",
     EXIT_TEMPORARY: "it can't start yet",
 }
 CLEAN_EXIT = "exit status 0"  # `ProcessExit.how` of a node that was stopped on request
-_BEFORE_REASON = re.compile(  # in a node's last line
-    r"(error: |\S+ \S+ CRITICAL \S+: )(this node stops: )?"
-)
+_LOG_PREFIX = re.compile(r"(error: |\S+ \S+ CRITICAL \S+: )(this node stops: )?")
+"""The words before the reason, in the last line of a node that has failed."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -131,8 +134,9 @@ class ProcessExit:
     @property
     def reason(self) -> str:
         """The last line without its log prefix, or `how` if the log is empty."""
-        before = _BEFORE_REASON.match(self.last_line)
-        return self.last_line[before.end() if before else 0 :] or self.how
+        prefix = _LOG_PREFIX.match(self.last_line)
+        reason = self.last_line[prefix.end() :] if prefix else self.last_line
+        return reason or self.how
 
     @property
     def error_line(self) -> str:
@@ -143,8 +147,9 @@ class ProcessExit:
     def how(self) -> str:
         """The exit status in words, such as `exit status 2` or `SIGKILL`."""
         if self.returncode >= 0:
+            status = f"exit status {self.returncode}"
             meaning = _MEANINGS.get(self.returncode)
-            return f"exit status {self.returncode}" + (f" ({meaning})" if meaning else "")
+            return f"{status} ({meaning})" if meaning else status
         try:
             return signal.Signals(-self.returncode).name
         except ValueError:
@@ -239,7 +244,7 @@ class RunEntry:
 
 
 class RunFile:
-    """`run.json` in `directory`."""
+    """The file `run.json` in a cluster's folder, which tells scripts what is running."""
 
     def __init__(self, directory: Path) -> None:
         self.path = directory / RUN_FILE
@@ -262,7 +267,7 @@ async def running(
     jobs: Iterable[Coroutine[None, None, T]],
 ) -> AsyncGenerator[list[asyncio.Task[T]]]:
     """Run the coroutines as tasks, and cancel those that are left at the end of the block."""
-    tasks = [asyncio.create_task(each) for each in jobs]
+    tasks = [asyncio.create_task(job) for job in jobs]
     try:
         yield tasks
     finally:
@@ -274,8 +279,8 @@ async def running(
 async def wait_first(*waits: Coroutine[None, None, object]) -> None:
     """Run the coroutines until one ends, raise its exception if any, and cancel the rest."""
     async with running(waits) as tasks:
-        done, _ = await asyncio.wait(tasks, return_when=asyncio.FIRST_COMPLETED)
-        for task in done:
+        finished, _ = await asyncio.wait(tasks, return_when=asyncio.FIRST_COMPLETED)
+        for task in finished:
             task.result()
 
 

@@ -71,9 +71,11 @@ async def run_up(  # noqa: PLR0913  one argument per option
     check_owner(directory)
     profile = Profile.load(directory)
     check_all_local(directory, profile)
-    servers = [*services, *(web_servers(directory, len(profile.nodes)) if web else ())]
+    servers = list(services)
+    if web:
+        servers += web_servers(directory, len(profile.nodes))
     stop = asyncio.Event()
-    reasons: list[str] = []
+    signal_names: list[str] = []
     with exclusive_run(directory):
         supervisor = Supervisor(
             directory,
@@ -86,32 +88,34 @@ async def run_up(  # noqa: PLR0913  one argument per option
         )
 
         def on_signal(name: str) -> None:
-            if reasons:
+            if signal_names:
                 supervisor.hurry()  # a second signal skips the grace period
-            reasons.append(name)
+            signal_names.append(name)
             stop.set()
 
         with handle_signals(on_signal):
             async with supervisor:
                 record_web(directory, web=web)
-                watching = watch_leader(profile, report, supervisor.running)
-                joining = start_new_nodes(directory, supervisor, report)
-                pages = supervise_web_servers(servers, report, restart=restart)
-                starting = serve_start_requests(directory, supervisor, report)
                 await wait_first(
-                    stop.wait(), watching, joining, starting, pages, _all_down(supervisor)
+                    stop.wait(),
+                    watch_leader(profile, report, supervisor.running),
+                    start_new_nodes(directory, supervisor, report),
+                    serve_start_requests(directory, supervisor, report),
+                    supervise_web_servers(servers, report, restart=restart),
+                    _raise_when_all_down(supervisor),
                 )
-                report(Stopping(reasons[0]))
+                report(Stopping(signal_names[0]))
 
 
-async def _all_down(supervisor: Supervisor) -> None:
+async def _raise_when_all_down(supervisor: Supervisor) -> None:
     await supervisor.failed()
     raise NotDone(
         "every node is down; the logs say why, and `quorate chaos start` starts killed ones"
     )
 
 
-_UP_GRACE_S = (GRACE_S + 5.0, 5.0)  # after a second signal, `up` kills its nodes
+_UP_GRACE_S = (GRACE_S + 5.0, 5.0)
+"""The waits after the first and the second SIGTERM to `up`. At the second, it kills its nodes."""
 _KILL_TIMEOUT_S = 5.0  # how long a SIGKILL may take
 
 
@@ -134,30 +138,31 @@ def shut_down(directory: Path, *, grace_s: float = GRACE_S) -> Shutdown:
     pages = running_web_servers(directory)
     _check_may_signal(directory, nodes | pages)
     up = _stop_supervisor(directory / LOCK_FILE)
-    left = stop_leftovers(directory, grace_s=grace_s)
-    nodes = nodes | left.nodes
-    pages = pages | left.pages
+    leftovers = stop_leftovers(directory, grace_s=grace_s)
+    nodes = nodes | leftovers.nodes
+    pages = pages | leftovers.pages
     return Shutdown(up, dict(sorted(nodes.items())), dict(sorted(pages.items())))
 
 
 def stop_leftovers(directory: Path, *, grace_s: float = GRACE_S) -> Shutdown:
     """Stop the processes that no supervisor runs. Raises LocalError if an `up` is running."""
     with _block_supervisor(directory):
-        left = node_handles(directory)
-        left_pages = web_server_handles(directory)
-        nodes = {name: pid for name, (pid, _) in left.items()}
-        pages = {listen: pid for listen, (pid, _) in left_pages.items()}
+        node_processes = node_handles(directory)
+        web_processes = web_server_handles(directory)
+        nodes = {name: pid for name, (pid, _) in node_processes.items()}
+        pages = {listen: pid for listen, (pid, _) in web_processes.items()}
         _check_may_signal(directory, nodes | pages)
-        _stop_all(left | left_pages, grace_s)
+        _stop_all(node_processes | web_processes, grace_s)
         RunFile(directory).remove()
     return Shutdown(None, nodes, pages)
 
 
-def _check_may_signal(directory: Path, nodes: Mapping[str, int]) -> None:
-    me = os.geteuid()
-    for name, pid in nodes.items():
+def _check_may_signal(directory: Path, pids: Mapping[str, int]) -> None:
+    """Raise LocalError if one of these processes is another user's, unless this user is root."""
+    own_uid = os.geteuid()
+    for name, pid in pids.items():
         owner = owner_of(pid)
-        if me not in (0, owner) and owner is not None:
+        if owner is not None and own_uid not in (0, owner):
             user = user_name(owner)
             raise LocalError(
                 f"{name} (pid {pid}) is {user}'s process; to end it: "
@@ -193,14 +198,15 @@ def _block_supervisor(directory: Path) -> Generator[None]:
         yield
 
 
-def _stop_all(nodes: Mapping[str, tuple[int, ProcessHandle]], grace_s: float) -> None:
+def _stop_all(processes: Mapping[str, tuple[int, ProcessHandle]], grace_s: float) -> None:
+    """Send SIGTERM to all, and SIGKILL to those that outlast `grace_s`. Raises NotDone."""
     deadline = time.monotonic() + grace_s
-    for _, process in nodes.values():
+    for _, process in processes.values():
         _terminate(process)
-    for _, process in nodes.values():
+    for _, process in processes.values():
         if not process.wait(max(0.0, deadline - time.monotonic())):
             process.signal(signal.SIGKILL)
-    for name, (pid, process) in nodes.items():
+    for name, (pid, process) in processes.items():
         if not process.wait(_KILL_TIMEOUT_S):
             raise NotDone(f"{name} (pid {pid}) survived SIGKILL; check whether its disk hangs")
 

@@ -34,8 +34,9 @@ LOCK_FILE = "up.lock"
 def exclusive_run(directory: Path) -> Generator[None]:
     """Hold the folder's lock. Raises LocalError if another `up` or a leftover process runs."""
     with supervisor_lock(directory):
-        if left := running_nodes(directory) | running_web_servers(directory):
-            pids = ", ".join(f"{name} (pid {pid})" for name, pid in left.items())
+        running = running_nodes(directory) | running_web_servers(directory)
+        if running:
+            pids = ", ".join(f"{name} (pid {pid})" for name, pid in running.items())
             raise LocalError(
                 f"nodes of {directory} run already: {pids}; end them: "
                 f"{quorate_command('down', directory)}"
@@ -100,24 +101,30 @@ def check_owner(directory: Path) -> None:
     """Raise LocalError if this user cannot or should not run the cluster in `directory`."""
     if not directory.is_dir():
         return  # loading the profile reports this
-    me = os.geteuid()
+    own_uid = os.geteuid()
     owner = directory.stat().st_uid
-    if me == 0 and owner != 0:
+    if own_uid != 0:
+        _check_accessible(directory, own_uid)
+    elif owner != 0:  # rule 2
         name = user_name(owner)
         raise LocalError(
             f"{directory} belongs to {name}, who could not use the files that root would create"
             f" there; run it as {name}: {quorate_command('up', directory, user=name)}"
         )
-    if me != 0 and (
-        theirs := [path for path in _used_paths(directory) if _is_inaccessible(path, me)]
-    ):
-        owners = " and ".join(sorted({user_name(path.lstat().st_uid) for path in theirs}))
-        others = len(theirs) - 1
-        which = f"{theirs[0]} and {others} more belong" if others else f"{theirs[0]} belongs"
-        chown = shlex.join(["sudo", "chown", "-R", user_name(me), str(directory.absolute())])
-        raise LocalError(
-            f"{which} to {owners}, as after a start with sudo; to get them back: {chown}"
-        )
+
+
+def _check_accessible(directory: Path, own_uid: int) -> None:
+    """Raise LocalError if other users' files are in the way (rule 3)."""
+    blocked = [path for path in _used_paths(directory) if _is_inaccessible(path, own_uid)]
+    if not blocked:
+        return
+    owners = " and ".join(sorted({user_name(path.lstat().st_uid) for path in blocked}))
+    first, *others = blocked
+    subject = f"{first} and {len(others)} more belong" if others else f"{first} belongs"
+    chown = shlex.join(["sudo", "chown", "-R", user_name(own_uid), str(directory.absolute())])
+    raise LocalError(
+        f"{subject} to {owners}, as after a start with sudo; to get them back: {chown}"
+    )
 
 
 def user_name(uid: int) -> str:
@@ -132,15 +139,16 @@ def _used_paths(directory: Path) -> Iterator[Path]:
     """Yield the visible paths that `up` and the nodes read and write."""
     yield directory
     for pattern in ("up.lock", "run.json", "logs", "logs/*", "nodes", "nodes/**/*"):
-        yield from sorted(p for p in directory.glob(pattern) if p.name != LOST_AND_FOUND)
+        yield from sorted(path for path in directory.glob(pattern) if path.name != LOST_AND_FOUND)
 
 
-def _is_inaccessible(path: Path, me: int) -> bool:
+def _is_inaccessible(path: Path, own_uid: int) -> bool:
+    """Return whether a path is another user's, and this user lacks the access that it needs."""
     try:
-        if path.lstat().st_uid == me:
+        if path.lstat().st_uid == own_uid:
             return False
         is_written = path.is_dir() or not path.name.endswith((".pem", ".toml"))
-        needed = os.R_OK | (os.W_OK if is_written else 0)
+        needed = os.R_OK | os.W_OK if is_written else os.R_OK
         return not os.access(path, needed, effective_ids=True)
     except OSError:
         return False  # removed meanwhile
@@ -152,11 +160,12 @@ def check_all_local(directory: Path, profile: Profile) -> None:
     if not elsewhere:
         return
     name, host = next(iter(elsewhere.items()))
-    where = f"{name} is on another machine, {host}, and `up` runs only local nodes"
-    if here := [node.name for node in profile.nodes if node.name not in elsewhere]:
-        run = ["quorate", "node", "run", "--cluster", str(directory), "--name", here[0]]
-        raise LocalError(f"{where}; to run {here[0]} alone: {shlex.join(run)}")
+    problem = f"{name} is on another machine, {host}, and `up` runs only local nodes"
+    local = [node.name for node in profile.nodes if node.name not in elsewhere]
+    if local:
+        command = ["quorate", "node", "run", "--cluster", str(directory), "--name", local[0]]
+        raise LocalError(f"{problem}; to run {local[0]} alone: {shlex.join(command)}")
     raise LocalError(
-        f"{where}: unpack archives/{name}.tar.gz there, and run"
+        f"{problem}: unpack archives/{name}.tar.gz there, and run"
         f" quorate-node --config {name}/node.toml"
     )

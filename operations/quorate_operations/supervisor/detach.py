@@ -22,13 +22,15 @@ def detach(directory: Path) -> Callable[[], None] | int:
     """
     sys.stdout.flush()
     reader, writer = os.pipe()
-    if (child := os.fork()) == 0:
+    child = os.fork()
+    if child == 0:
         os.close(reader)
         os.setsid()
         return partial(_release_parent, directory / UP_LOG, writer)
     os.close(writer)
     try:
-        if os.read(reader, 1):
+        is_ready = bool(os.read(reader, 1))  # the pipe closes without a byte if the child ends
+        if is_ready:
             return 0
     except KeyboardInterrupt:
         os.kill(child, signal.SIGTERM)
@@ -36,18 +38,22 @@ def detach(directory: Path) -> Callable[[], None] | int:
         raise
     finally:
         os.close(reader)
-    status = os.waitstatus_to_exitcode(os.waitpid(child, 0)[1])
+    _, wait_status = os.waitpid(child, 0)
+    status = os.waitstatus_to_exitcode(wait_status)
     return status if status > 0 else 1  # it was stopped before it was ready
 
 
 def _release_parent(log: Path, pipe: int) -> None:
+    """Leave the terminal for `log`, and tell the parent through `pipe` that it may exit."""
     sys.stdout.flush()
-    nothing = output = os.open(os.devnull, os.O_RDWR)
-    with suppress(OSError):  # the nodes can run without it
+    devnull = os.open(os.devnull, os.O_RDWR)
+    output = devnull
+    with suppress(OSError):  # the nodes can run without a log
         output = open_log(log)
-    for stream, target in enumerate((nothing, output, output)):
-        os.dup2(target, stream)
+    os.dup2(devnull, 0)  # stdin
+    os.dup2(output, 1)  # stdout
+    os.dup2(output, 2)  # stderr
     with suppress(BrokenPipeError):  # the parent was killed
         os.write(pipe, b"!")
-    for descriptor in {nothing, output, pipe}:
+    for descriptor in {devnull, output, pipe}:
         os.close(descriptor)

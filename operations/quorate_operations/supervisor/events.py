@@ -1,6 +1,7 @@
 """The events of `quorate up`. Class and field names are part of its JSON output.
 
-Each event's `line` is plain text for the operator. The caller must escape control characters.
+Each event's `line` is plain text for the operator, and `style` is its colour. The caller must
+escape control characters.
 
 `wait_until_ready` and `watch_leader` poll the cluster for its readiness and changes of leader.
 """
@@ -45,10 +46,15 @@ class Died:
 
     @property
     def line(self) -> str:
-        back = "" if self.restart_in_s is None else f"; back in {self.restart_in_s:g} s"
-        words = f"; its last line: {self.last_line}" if self.last_line else ""
-        end = f"stopped ({self.how})" if self.how == CLEAN_EXIT else f"died: {self.how}"
-        return f"{self.name} {end}{back}{words}"
+        if self.how == CLEAN_EXIT:
+            line = f"{self.name} stopped ({self.how})"
+        else:
+            line = f"{self.name} died: {self.how}"
+        if self.restart_in_s is not None:
+            line += f"; back in {self.restart_in_s:g} s"
+        if self.last_line:
+            line += f"; its last line: {self.last_line}"
+        return line
 
 
 @dataclass(frozen=True, slots=True)
@@ -63,8 +69,9 @@ class Unfit:
 
     @property
     def line(self) -> str:
-        to_do = f"; {self.to_do}" if self.to_do else ""
-        return f"{self.name} stays down: {self.why.rstrip('.') if to_do else self.why}{to_do}"
+        if not self.to_do:
+            return f"{self.name} stays down: {self.why}"
+        return f"{self.name} stays down: {self.why.rstrip('.')}; {self.to_do}"
 
 
 @dataclass(frozen=True, slots=True)
@@ -281,9 +288,10 @@ async def wait_until_ready(
             now = time.monotonic()
             leader = None if status is None else leader_of(status)
             if status is not None and leader is not None:
-                led_since = now if led_since is None else led_since
-                complete = all(node.ready or not running(node.name) for node in status.nodes)
-                if complete or now - led_since > ALL_READY_WITHIN_S:
+                if led_since is None:
+                    led_since = now
+                are_all_ready = all(node.ready or not running(node.name) for node in status.nodes)
+                if are_all_ready or now - led_since > ALL_READY_WITHIN_S:
                     ready = Ready(leader.name, leader.term, _rows(profile, status, running))
                     report(ready)
                     return ready
@@ -298,15 +306,16 @@ async def watch_leader(
 ) -> None:
     """Report `Ready` once, then every change of leader, until cancelled."""
     ready = await wait_until_ready(profile, report, running)
-    known = (ready.leader, ready.term)
+    last = Leading(ready.leader, ready.term)
     async with AsyncClient(profile, timeout_s=_CALL_TIMEOUT_S) as client:
         while True:
             await asyncio.sleep(LEADER_POLL_S)
             status = await _status(client)
             leader = None if status is None else leader_of(status)
-            if leader is not None and leader.term >= known[1] and leader.name != known[0]:
-                report(Leading(leader.name, leader.term))
-                known = (leader.name, leader.term)
+            # A node that lags may still name a leader of an earlier term.
+            if leader is not None and leader.term >= last.term and leader.name != last.leader:
+                last = Leading(leader.name, leader.term)
+                report(last)
 
 
 async def _status(client: AsyncClient) -> GetClusterStatusResponse | None:

@@ -165,15 +165,15 @@ class Supervisor:
         backoff: Callable[[], Backoff] = Backoff,
         grace_s: float = GRACE_S,
     ) -> None:
-        self._given_directory = directory
+        self._given_directory = directory  # as the operator wrote it, for hints
         self._directory = directory.resolve()
         self._nodes = profile.nodes
         self._report = report
         self._restart = restart
         self._given_needed = needed
-        self._final = {EXIT_CONFIG, EXIT_REMOVED}
+        self._final_statuses = {EXIT_CONFIG, EXIT_REMOVED}  # a node is not restarted after these
         if not restart:
-            self._final.add(EXIT_TEMPORARY)
+            self._final_statuses.add(EXIT_TEMPORARY)
         self._to_replace = set(replace)
         self._without = without
         self._unfit: set[str] = set()
@@ -182,6 +182,7 @@ class Supervisor:
         self._grace_s = grace_s
         self._run_files = RunFiles(self._directory, profile, self._pid_of, report)
         self._processes: dict[str, ChildProcess] = {}
+        # A node's event is cleared while `kill` holds it down.
         self._released = {node.name: asyncio.Event() for node in profile.nodes}
         self._tasks: dict[str, asyncio.Task[None]] = {}
         self._maintenance: asyncio.Task[None] | None = None
@@ -206,8 +207,8 @@ class Supervisor:
 
     async def failed(self) -> None:
         """Return once every node is permanently down. Raises LocalError or NotDone by rule 3."""
-        while left := [task for task in self._tasks.values() if not task.done()]:
-            await asyncio.wait(left, return_when=asyncio.FIRST_COMPLETED)
+        while pending := [task for task in self._tasks.values() if not task.done()]:
+            await asyncio.wait(pending, return_when=asyncio.FIRST_COMPLETED)
             for task in self._tasks.values():
                 if task.done():
                     task.result()
@@ -236,7 +237,8 @@ class Supervisor:
     def _has_quorum(self) -> bool:
         """Whether enough nodes are left (rule 3). Nodes that have yet to join do not count."""
         voters = {node.name for node in self._nodes if not is_joining(self._directory, node.name)}
-        return len(voters - self._unfit) >= (self._given_needed or len(voters) // 2 + 1)
+        needed = self._given_needed or len(voters) // 2 + 1
+        return len(voters - self._unfit) >= needed
 
     def running(self, name: str) -> bool:
         """Return whether the node's process runs."""
@@ -278,12 +280,12 @@ class Supervisor:
             began = time.monotonic()
             exited = await self._processes[node.name].wait()
             self._run_files.update()
-            if exited.returncode in self._final:
+            if exited.returncode in self._final_statuses:
                 self._give_up(node, exited)
                 return
-            if not await self._await_restart(
-                node, exited, backoff.delay_s(time.monotonic() - began)
-            ):
+            delay_s = backoff.delay_s(time.monotonic() - began)
+            will_restart = await self._await_restart(node, exited, delay_s)
+            if not will_restart:
                 return
             await self._restart_node(node, backoff)
 
@@ -300,7 +302,7 @@ class Supervisor:
     def _give_up(self, node: Node, exited: ProcessExit) -> None:
         """Leave a node down (rules 3 and 6). Raises LocalError or NotDone if too few are left."""
         if exited.returncode == EXIT_REMOVED:
-            self._nodes = tuple(each for each in self._nodes if each.name != node.name)
+            self._nodes = tuple(other for other in self._nodes if other.name != node.name)
             self._run_files.nodes = self._nodes
             self._run_files.update()
             self._report(Left(node.name))
@@ -311,8 +313,8 @@ class Supervisor:
         if exited.returncode == EXIT_TEMPORARY:
             to_do = "with --restart it is tried again"
         elif REPLACE in why:
-            again = quorate_command("up", self._given_directory, REPLACE, node.name)
-            to_do = f"then stop this and run: {again}"
+            command = quorate_command("up", self._given_directory, REPLACE, node.name)
+            to_do = f"then stop this and run: {command}"
         if self._has_quorum:
             self._report(Unfit(node.name, why, to_do))
         elif exited.returncode == EXIT_TEMPORARY:
@@ -323,20 +325,23 @@ class Supervisor:
     async def _await_restart(self, node: Node, exited: ProcessExit, delay_s: float) -> bool:
         """Report a death and wait for the restart. Returns False if there will be none."""
         released = self._released[node.name]
-        held = not released.is_set()
-        restart_in_s = delay_s if self._restart and not held else None
+        is_held = not released.is_set()
+        restart_in_s = delay_s if self._restart and not is_held else None
         self._report(Died(node.name, exited.how, exited.error_line, restart_in_s))
-        if held:
+        if is_held:
             await released.wait()
         elif restart_in_s is None:
             return False
         else:
             await asyncio.sleep(restart_in_s)
-        await released.wait()
+        await released.wait()  # `kill` may have been called during the delay
         return True
 
     async def _stop(self) -> None:
-        tasks = [*self._tasks.values(), *filter(None, [self._maintenance])]
+        """Stop supervising, and then stop every node (rule 1)."""
+        tasks = list(self._tasks.values())
+        if self._maintenance is not None:
+            tasks.append(self._maintenance)
         for task in tasks:
             task.cancel()
         await asyncio.gather(*tasks, return_exceptions=True)
@@ -370,6 +375,7 @@ async def supervise_web_servers(
 
 
 async def _supervise(server: Service, report: Callable[[Event], None], *, restart: bool) -> None:
+    """Run one web server or the desk until it is permanently down."""
     backoff = Backoff()
     while True:
         began = time.monotonic()
@@ -379,15 +385,15 @@ async def _supervise(server: Service, report: Callable[[Event], None], *, restar
             exited = await _wait(process)
         except LocalError as error:  # out of disk space or processes
             how = str(error)
-            words = ""
+            error_line = ""
         else:
             if exited.returncode == EXIT_CONFIG:
                 report(Unfit(server.name, exited.reason))
                 return
             how = exited.how
-            words = exited.error_line
+            error_line = exited.error_line
         restart_in_s = backoff.delay_s(time.monotonic() - began) if restart else None
-        report(Died(server.name, how, words, restart_in_s))
+        report(Died(server.name, how, error_line, restart_in_s))
         if restart_in_s is None:
             return
         await asyncio.sleep(restart_in_s)
@@ -425,30 +431,32 @@ async def start_new_nodes(
     tried = set(_new_node_markers(directory).values())
     while True:
         await asyncio.sleep(NEW_NODE_POLL_S)
-        found = {
-            name: mark for name, mark in _new_node_markers(directory).items() if mark not in tried
-        }
-        if not found:
+        markers = _new_node_markers(directory)
+        untried = {name: marker for name, marker in markers.items() if marker not in tried}
+        if not untried:
             continue
-        with suppress(LocalError):  # the profile may be missing briefly
+        try:
             profile = await asyncio.to_thread(Profile.load, directory)
             elsewhere = await asyncio.to_thread(remote_hosts, directory, profile)
-            for node in profile.nodes:
-                if node.name not in found or supervisor.supervises(node.name):
-                    continue
-                tried.add(found[node.name])
-                if node.name not in elsewhere:
-                    try:
-                        await supervisor.join(node)
-                    except LocalError as error:
-                        report(Unfit(node.name, str(error)))
+        except LocalError:  # the profile may be missing briefly
+            continue
+        for node in profile.nodes:
+            if node.name not in untried or supervisor.supervises(node.name):
+                continue
+            tried.add(untried[node.name])
+            if node.name in elsewhere:
+                continue
+            try:
+                await supervisor.join(node)
+            except LocalError as error:
+                report(Unfit(node.name, str(error)))
 
 
 def _new_node_markers(directory: Path) -> dict[str, tuple[int, int]]:
     """Return the inode and modification time of each bootstrap marker, by node name."""
-    found: dict[str, tuple[int, int]] = {}
-    for marker in directory.glob(f"nodes/*/data/{BOOTSTRAP_MARKER}"):
-        with suppress(OSError):  # the node has just started
-            about = marker.stat()
-            found[marker.parent.parent.name] = (about.st_ino, about.st_mtime_ns)
-    return found
+    markers: dict[str, tuple[int, int]] = {}
+    for file in directory.glob(f"nodes/*/data/{BOOTSTRAP_MARKER}"):
+        with suppress(OSError):  # the node has just started, and removed it
+            stat = file.stat()
+            markers[file.parent.parent.name] = (stat.st_ino, stat.st_mtime_ns)
+    return markers
