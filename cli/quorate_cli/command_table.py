@@ -122,9 +122,7 @@ ROLES = {
         "certificate": CommandEntry(
             "certificate", "app", "List, renew, issue and revoke certificates."
         ),
-        "secret": CommandEntry(
-            "certificate", "secret_app", "Rotate the secret that signs login tokens."
-        ),
+        "secret": CommandEntry("secret", "app", "Rotate the secret that signs login tokens."),
         "clock": CommandEntry("clock", "app", "Set the cluster's clock back after a wrong time."),
         "backup": CommandEntry("backup", "backup", "Back up a running cluster to a file."),
         "backups": CommandEntry(
@@ -132,14 +130,14 @@ ROLES = {
         ),
         "restore": CommandEntry("backup", "restore", "Create a new cluster from a backup."),
         "recover": CommandEntry(
-            "backup",
+            "recover",
             "recover",
             "Rebuild a cluster that has lost most of its disks for good.",
         ),
         "deploy": CommandEntry("deploy", "app", "Run single steps of the Ansible playbooks."),
         "compose": CommandEntry(
             "compose",
-            "compose_app",
+            "app",
             "Print a Docker Compose override for a larger new cluster.",
         ),
         "chaos": CommandEntry(

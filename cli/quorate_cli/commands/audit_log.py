@@ -14,11 +14,11 @@ from quorate_client.api.audit_log import log_to_json, sealed_names, with_electio
 from quorate_proto.signing.encoding import to_base64
 from quorate_record.action_types import describe_action
 
-_CLUSTER = "(cluster)"
+_CLUSTER = "(cluster)"  # stands for the officer of an action that the cluster took by itself
 _ID_BYTES = 16
 
 
-def _ids(values: list[str] | None) -> list[str]:
+def _check_cluster_ids(values: list[str] | None) -> list[str]:
     for value in values or ():
         try:
             size = len(bytes.fromhex(value))
@@ -50,7 +50,7 @@ def log(
         typer.Option(
             "--former-id",
             metavar="HEX",
-            callback=_ids,
+            callback=_check_cluster_ids,
             help="The cluster's id before a restore. Needed to verify actions signed under that "
             "id.",
         ),
@@ -64,37 +64,46 @@ def log(
     Example: quorate log --election board
     """
     with settings.client() as client:
-        found = _read(client, former or ())
-    shown = [a for a in found.actions if election is None or a.object.get("name") == election]
-    shown = shown[-last:] if last else shown
+        audit_log = _read_log(client, former or ())
+    actions = list(audit_log.actions)
+    if election is not None:
+        actions = [action for action in actions if action.object.get("name") == election]
+    if last:
+        actions = actions[-last:]
     if settings.json:
-        console.print_json(log_to_json(found, shown))
+        console.print_json(log_to_json(audit_log, actions))
     else:
-        rows = [(format_minute(a.at), a.who or _CLUSTER, _describe(a)) for a in shown]
+        rows = [
+            (format_minute(action.at), action.who or _CLUSTER, _describe(action))
+            for action in actions
+        ]
         console.print_table(("when", "who", "what"), rows)
-    if problems := _problems(found):
+
+    # The verdict covers the whole log, also the actions that are not shown.
+    if problems := _problems(audit_log):
         raise _VerificationError(f"{'; '.join(problems)}; the rest is verified")
-    signed = sum(action.signed for action in found.actions)
+    signed = sum(1 for action in audit_log.actions if action.signed)
     console.print_note(
-        f"{len(found.actions):,} actions, {signed:,} of them signed. All signatures are valid."
+        f"{len(audit_log.actions):,} actions, {signed:,} of them signed. All signatures are valid."
     )
-    console.print_note(f"The Merkle root is valid: {to_base64(found.root)}")
+    console.print_note(f"The Merkle root is valid: {to_base64(audit_log.root)}")
 
 
-def _read(client: Client, former: Sequence[str]) -> AuditLog:
-    found = client.read_audit_log(former_ids=former)
-    if not any("election" in action.object for action in found.actions):
-        return found
-    return with_election_names(found, sealed_names(client.list_elections()))
+def _read_log(client: Client, former_ids: Sequence[str]) -> AuditLog:
+    """Read the log, and add the names of the sealed elections that it knows only by their hash."""
+    audit_log = client.read_audit_log(former_ids=former_ids)
+    if not any("election" in action.object for action in audit_log.actions):
+        return audit_log
+    return with_election_names(audit_log, sealed_names(client.list_elections()))
 
 
-def _problems(found: AuditLog) -> Sequence[str]:
+def _problems(audit_log: AuditLog) -> Sequence[str]:
     problems = [
         f"{format_minute(action.at)}, {action.what} by {action.who or 'nobody'}: {action.error}"
-        for action in found.actions
+        for action in audit_log.actions
         if action.error
     ]
-    if not found.is_complete:
+    if not audit_log.is_complete:
         problems.append(
             "the Merkle root does not match these actions: some were changed or left out"
         )
@@ -103,10 +112,15 @@ def _problems(found: AuditLog) -> Sequence[str]:
 
 def _describe(action: AuditLogEntry) -> str:
     """Describe an action in words, including one that only a newer cluster knows."""
-    words = action.what
-    if described := describe_action(action.what, action.object):
-        template, values = described
-        words = template % {
-            k: format_minute(v) if isinstance(v, datetime) else v for k, v in values.items()
-        }
-    return words if not action.error else f"{words}  <- {action.error}"
+    text = action.what
+    description = describe_action(action.what, action.object)
+    if description:
+        template, values = description
+        text = template % {name: _format_value(value) for name, value in values.items()}
+    if action.error:
+        text += f"  <- {action.error}"
+    return text
+
+
+def _format_value(value: object) -> object:
+    return format_minute(value) if isinstance(value, datetime) else value

@@ -1,8 +1,13 @@
-"""`quorate backups`: scheduled, encrypted backups."""
+"""`quorate backups`: scheduled, encrypted backups.
+
+Each is encrypted to the cluster's backup.pub, and only backup.key opens it. Besides the cluster's
+state, it holds the nodes' receipt keys, and a desk's files if that was asked for.
+"""
 
 import asyncio
 import json
 import sys
+from collections.abc import Sequence
 from dataclasses import replace
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
@@ -10,13 +15,11 @@ from typing import Annotated
 
 import typer
 
-from quorate_cli.commands.backup import OFFICE_LOCKED, contents_json, pluralize, summary_lines
 from quorate_cli.options.backups import (
     ClusterKeyOption,
     ask_target,
     backup_source,
     receipt_keys_for,
-    shown_path,
     source_argument,
 )
 from quorate_cli.options.common import (
@@ -29,18 +32,17 @@ from quorate_cli.options.common import (
     with_settings,
 )
 from quorate_cli.output import console
+from quorate_cli.output.backups import contents_json, contents_lines, pluralize, shown_path
 from quorate_cli.output.console import TolerantConsole
 from quorate_cli.output.times import format_iso, format_time
 from quorate_client import LocalError, Profile, QuorateError, event_loop
 from quorate_client.validation import format_duration, parse_duration
 from quorate_office.sharing import KEY_FILE
+from quorate_operations.backups.archive import Archive
 from quorate_operations.backups.check import check_backups
 from quorate_operations.backups.desk import (
     DESK,
     REGISTRAR,
-    files_to_restore,
-    has_desk_folder,
-    write_desk,
 )
 from quorate_operations.backups.folder import StoredBackup
 from quorate_operations.backups.keys import ensure_backup_key, load_identity
@@ -53,10 +55,11 @@ from quorate_operations.backups.schedule import (
     load_schedule,
 )
 from quorate_operations.backups.scheduler import BackupMade, CopyFailed, CopyMade, Scheduler
-from quorate_operations.backups.source import backups_in, open_backup, with_desk
+from quorate_operations.backups.source import backups_in
 from quorate_operations.backups.target import ENVIRONMENT, Target
 from quorate_operations.cluster_folder import BACKUP_KEY, BACKUP_RECIPIENT, remote_hosts
 from quorate_operations.processes.spawn import handle_signals, wait_first
+from quorate_operations.recovery import desk_restore
 from quorate_operations.recovery.inspect import summarize_backup
 
 app = typer.Typer(help="Make, list and check scheduled, encrypted backups.")
@@ -72,7 +75,8 @@ def _duration_option(name: str, description: str) -> object:
     return typer.Option(name, metavar="DURATION", help=description)
 
 
-def _duration(text: str | None, option: str, most: timedelta) -> timedelta | None:
+def _parse_duration(text: str | None, option: str, most: timedelta) -> timedelta | None:
+    """Parse the value of `option`, if it was given. Raises BadParameter."""
     if text is None:
         return None
     try:
@@ -143,11 +147,13 @@ def run(  # noqa: PLR0913  one argument per option
     Example: quorate backups run backups --desk-folder desk
     """
     cluster = _cluster_folder(settings)
-    defaults = load_schedule(folder)[0] if once else Schedule()
+    defaults = Schedule()
+    if once:
+        defaults, _ = load_schedule(folder)
     schedule = replace(
         defaults,
-        every=_duration(every, "--every", MAX_INTERVAL) or defaults.every,
-        keep=_duration(keep, "--keep", MAX_KEEP) or defaults.keep,
+        every=_parse_duration(every, "--every", MAX_INTERVAL) or defaults.every,
+        keep=_parse_duration(keep, "--keep", MAX_KEEP) or defaults.keep,
         desk_folder=desk_folder or defaults.desk_folder,
         desk_cluster=desk_cluster or defaults.desk_cluster,
     )
@@ -189,35 +195,45 @@ def _run_once(scheduler: Scheduler, *, as_json: bool) -> None:
 
 
 async def _run_until_signal(scheduler: Scheduler, *, as_json: bool) -> None:
-    output = TolerantConsole(sys.stdout)
-    errors = TolerantConsole(sys.stderr)
-
-    def report(event: BackupMade | CopyMade | QuorateError) -> None:
-        if isinstance(event, CopyMade):
-            if as_json:
-                output.write_raw(json.dumps({"event": "copied", **_copied_json(event)}))
-            else:
-                output.print_line(_copied_line(event))
-        elif isinstance(event, CopyFailed):
-            if as_json:
-                output.write_raw(json.dumps({"event": "copy_failed", "message": str(event)}))
-            else:
-                errors.print_line(f"error: backups are not copied off-site, trying again: {event}")
-        elif isinstance(event, QuorateError):
-            if as_json:
-                output.write_raw(json.dumps({"event": "failed", "message": str(event)}))
-            else:
-                errors.print_line(f"error: no backup was made, trying again: {event}")
-        elif as_json:
-            output.write_raw(json.dumps({"event": "made", **_made_json(event)}))
-        else:
-            output.print_line(_made_line(event))
-            for warning in event.warnings:
-                errors.print_line(f"warning: {warning}")
-
+    printer = _EventPrinter(as_json=as_json)
     stop = asyncio.Event()
     with handle_signals(lambda _: stop.set()):
-        await wait_first(stop.wait(), scheduler.run(report))
+        await wait_first(stop.wait(), scheduler.run(printer))
+
+
+class _EventPrinter:
+    """A callback that prints the scheduler's events. A failed write never stops the backups."""
+
+    def __init__(self, *, as_json: bool) -> None:
+        self._as_json = as_json
+        self._output = TolerantConsole(sys.stdout)
+        self._errors = TolerantConsole(sys.stderr)
+
+    def __call__(self, event: BackupMade | CopyMade | QuorateError) -> None:
+        if self._as_json:
+            self._output.write_raw(json.dumps(_event_json(event)))
+        elif isinstance(event, CopyMade):
+            self._output.print_line(_copied_line(event))
+        elif isinstance(event, CopyFailed):
+            self._errors.print_line(
+                f"error: backups are not copied off-site, trying again: {event}"
+            )
+        elif isinstance(event, QuorateError):
+            self._errors.print_line(f"error: no backup was made, trying again: {event}")
+        else:
+            self._output.print_line(_made_line(event))
+            for warning in event.warnings:
+                self._errors.print_line(f"warning: {warning}")
+
+
+def _event_json(event: BackupMade | CopyMade | QuorateError) -> dict[str, object]:
+    if isinstance(event, CopyMade):
+        return {"event": "copied", **_copied_json(event)}
+    if isinstance(event, CopyFailed):
+        return {"event": "copy_failed", "message": str(event)}
+    if isinstance(event, QuorateError):
+        return {"event": "failed", "message": str(event)}
+    return {"event": "made", **_made_json(event)}
 
 
 def _made_line(made: BackupMade) -> str:
@@ -260,14 +276,14 @@ def list_command(folder: StoredArgument, *, as_json: JsonOption = False) -> None
     Example: quorate backups list backups
     """
     source = backup_source(folder)
-    backups = backups_in(source)[::-1]
+    backups = list(reversed(backups_in(source)))
     base = source if isinstance(source, Path) else Path()
     if as_json:
-        console.print_json({"backups": [_stored_json(each) for each in backups]})
+        console.print_json({"backups": [_stored_json(backup) for backup in backups]})
     elif backups:
         rows = [
-            (format_iso(each.made), each.cluster, str(each.path.relative_to(base)))
-            for each in backups
+            (format_iso(backup.made), backup.cluster, str(backup.path.relative_to(base)))
+            for backup in backups
         ]
         console.print_table(("made", "cluster", "file"), rows)
     else:
@@ -297,41 +313,57 @@ def check(
 
     Example: quorate backups check backups --key cluster/backup.key
     """
-    limit = _duration(max_age, "--max-age", MAX_KEEP)
+    limit = _parse_duration(max_age, "--max-age", MAX_KEEP)
     identity = None if key is None else load_identity(key)
     source = backup_source(folder)
     report = check_backups(source, identity, latest_only=latest, limit=limit)
-    not_copied = noted_problem(source) if isinstance(source, Path) else ""
-    if not_copied and not as_json:
-        console.warn(f"backups are not copied off-site: {not_copied}")
+    off_site_problem = noted_problem(source) if isinstance(source, Path) else ""
+    if off_site_problem and not as_json:
+        console.warn(f"backups are not copied off-site: {off_site_problem}")
     document: dict[str, object] = {
         "ok": not report.problems,
         "problems": list(report.problems),
-        "backups": [_stored_json(each) for each in report.checked],
-        "off_site_problem": not_copied or None,
+        "backups": [_stored_json(backup) for backup in report.checked],
+        "off_site_problem": off_site_problem or None,
     }
-    lines = [f"problem: {problem}" for problem in report.problems]
-    if not report.problems:
-        made = report.checked[0].made
-        how = "intact" if key is None else "decrypted and intact"
-        age = format_duration(max(timedelta(), datetime.now(UTC) - made))
-        lines += [
-            f"{pluralize(len(report.checked), 'backup')} {how}",
-            f"the newest is from {format_time(made)}, {'0s' if age == '0' else age} ago",
-        ]
-    if (archive := report.newest) is not None:
-        contents = summarize_backup(archive.backup)
-        nodes = sorted({each.node for each in archive.receipt_keys})
-        files = sorted(archive.files)
-        document["newest"] = {**contents_json(contents), "receipt_keys": nodes, "files": files}
-        lines += [
-            *summary_lines(contents),
-            f"receipt keys: {', '.join(nodes) or 'none'}",
-            f"the desk's files: {sum(name.startswith(DESK) for name in files) or 'none'}",
-        ]
+    if report.problems:
+        lines = [f"problem: {problem}" for problem in report.problems]
+    else:
+        lines = _intact_lines(report.checked, is_decrypted=key is not None)
+    if report.newest is not None:
+        document["newest"], newest_lines = _describe_archive(report.newest)
+        lines += newest_lines
     console.print_result(document, *lines, as_json=as_json)
     if report.problems:
         raise typer.Exit(QuorateError.exit_code)
+
+
+def _intact_lines(backups: Sequence[StoredBackup], *, is_decrypted: bool) -> list[str]:
+    """Return the number of intact backups, and the age of the first, which is the newest."""
+    made_at = backups[0].made
+    state = "decrypted and intact" if is_decrypted else "intact"
+    age = format_duration(max(timedelta(), datetime.now(UTC) - made_at))
+    if age == "0":
+        age = "0s"
+    return [
+        f"{pluralize(len(backups), 'backup')} {state}",
+        f"the newest is from {format_time(made_at)}, {age} ago",
+    ]
+
+
+def _describe_archive(archive: Archive) -> tuple[dict[str, object], list[str]]:
+    """Return the contents of a decrypted backup, as JSON data and as lines of text."""
+    contents = summarize_backup(archive.backup)
+    nodes = sorted({key.node for key in archive.receipt_keys})
+    files = sorted(archive.files)
+    desk_files = [name for name in files if name.startswith(DESK)]
+    document = {**contents_json(contents), "receipt_keys": nodes, "files": files}
+    lines = [
+        *contents_lines(contents),
+        f"receipt keys: {', '.join(nodes) or 'none'}",
+        f"the desk's files: {len(desk_files) or 'none'}",
+    ]
+    return document, lines
 
 
 @app.command("check-target")
@@ -393,7 +425,8 @@ def receipt_key(
     """
     if sys.stdout.isatty() or settings.json:
         raise typer.BadParameter("this prints a private key: pipe it to `quorate-node`")
-    console.print_bytes(receipt_keys_for(_cluster_folder(settings), [node], source, key)[node])
+    receipt_keys = receipt_keys_for(_cluster_folder(settings), [node], source, key)
+    console.print_bytes(receipt_keys[node])
 
 
 @app.command("restore-desk")
@@ -413,21 +446,13 @@ def restore_desk(
     Example: quorate backups restore-desk backups desk --key cluster/backup.key
     """
     identity = load_identity(key)
-    backups = backup_source(source)
-    opened = open_backup(backups, identity)
-    state = None if has_desk_folder(opened.files) else summarize_backup(opened.backup)
-    archive = with_desk(opened, backups, identity, state.recovery_key if state else b"")
-    if archive is None and state and state.office_revision:
-        raise LocalError(f"{backups}: {OFFICE_LOCKED}")
-    if archive is None:
-        raise LocalError(f"{backups}: the backup has no desk; it was made without --desk-folder")
-    files = files_to_restore(archive.files, folder, with_registrar=True)
-    write_desk(files, folder)
-    lines = [f"restored {pluralize(len(files), 'file')} to {folder}, from {archive.backup.path}"]
+    restored = desk_restore.restore_desk(backup_source(source), identity, folder)
+    files = restored.files
+    lines = [f"restored {pluralize(len(files), 'file')} to {folder}, from {restored.backup}"]
     if folder / KEY_FILE in files:
         lines.append("it is shared: a desk that starts there takes the rest from the cluster")
     if any(path.parent == folder / REGISTRAR for path in files):
         lines.append(f"{folder / REGISTRAR} has the registrar's key: give it to --cluster")
     lines.append("keys that open elections are in no backup: restore them from their own copies")
-    document = {"backup": shown_path(archive.backup.path), "files": list(map(str, files))}
+    document = {"backup": shown_path(restored.backup), "files": list(map(str, files))}
     console.print_result(document, *lines, as_json=as_json)

@@ -1,4 +1,4 @@
-"""`quorate clock set-back`: the cure for a cluster clock that is ahead."""
+"""`quorate clock set-back`: correct a cluster clock that is ahead of the real time."""
 
 from datetime import UTC
 
@@ -27,23 +27,23 @@ def set_back(
 
     Example: quorate clock set-back --yes
     """
-    repeated = action_id(request_id_hex)
+    repeated_id = action_id(request_id_hex)
     with settings.client() as client:
         ahead = ClockAhead.of(client.cluster_status().nodes)
-        closed = [] if ahead is None else ended_early(client, ahead.nodes_time)
-        if ahead is not None and not (yes or repeated):
+        closed_early = [] if ahead is None else ended_early(client, ahead.nodes_time)
+        if ahead is not None and not (yes or repeated_id):
             console.print_note(
                 f"The nodes' clocks read {format_time(ahead.nodes_time)}. "
                 f"The cluster's clock is {describe_span(ahead.by)} ahead of them."
             )
             confirm("Is the nodes' time right, and shall the cluster's go back to it?", yes=False)
         with interrupt_hint(["status", *settings.flags()]):
-            outcome = require_done(client.set_clock_back(act_id=repeated))
+            outcome = require_done(client.set_clock_back(act_id=repeated_id))
     lines = ["the cluster's clock is set back"]
-    if closed:
+    if closed_early:
         lines.append("These ended too early, and stay closed; annul and repeat them if necessary:")
-    for election in closed:
+    for election in closed_early:
         planned_end = format_time(election.end_time.ToDatetime(UTC))
         lines.append(f"  {election.name} was to end {planned_end}")
-    document = {"outcome": outcome, "ended_early": [election.name for election in closed]}
+    document = {"outcome": outcome, "ended_early": [election.name for election in closed_early]}
     console.print_result(document, *lines, as_json=settings.json)

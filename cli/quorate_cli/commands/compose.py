@@ -10,13 +10,6 @@ from typing import Annotated
 
 import typer
 
-from quorate_cli.commands.backup import (
-    backup_lines,
-    cut_short_warnings,
-    desk_lines,
-    restored_lines,
-    sealed_lines,
-)
 from quorate_cli.options.backups import (
     OFF_SITE_HELP,
     MoreTimeOption,
@@ -25,18 +18,26 @@ from quorate_cli.options.backups import (
 )
 from quorate_cli.options.common import JsonOption, as_usage_error
 from quorate_cli.output import console
+from quorate_cli.output.backups import (
+    backup_lines,
+    cut_short_warnings,
+    desk_lines,
+    restored_lines,
+    sealed_lines,
+)
 from quorate_client.files.io import write_file
 from quorate_operations.cluster_folder import BACKUP_KEY
 from quorate_operations.compose import Addresses, Volumes, override
 from quorate_operations.compose.addresses import check_off_site_setting, is_lab_setting
 from quorate_operations.provision import plan_containers
+from quorate_operations.recovery.recover import Restored
 
 _MAX_KEY_BYTES = 4096
 
-compose_app = typer.Typer(invoke_without_command=True)
+app = typer.Typer(invoke_without_command=True)
 
 
-@compose_app.callback()
+@app.callback()
 def compose(
     ctx: typer.Context,
     *,
@@ -64,7 +65,7 @@ def compose(
         )
 
 
-@compose_app.command("init")
+@app.command("init")
 def compose_init(  # noqa: PLR0913  one argument per option
     *,
     nodes: Annotated[
@@ -145,27 +146,38 @@ def compose_init(  # noqa: PLR0913  one argument per option
         raise typer.BadParameter("--more-time needs --restore")
     addresses = Addresses.from_environment(os.environ)
     check_off_site_setting()
-    optional = (folder if folder.is_dir() else None for folder in (web, registrar, backups))
-    mounts = Volumes(vault, officers, volumes, *optional)
-    done = []
+    mounts = Volumes(
+        vault, officers, volumes, _if_mounted(web), _if_mounted(registrar), _if_mounted(backups)
+    )
     if only_renew:
         if replace or restore:
             raise typer.BadParameter("cannot restore or replace", param_hint="--only-renew")
-        done = mounts.renew()
-        console.print_result({"done": done}, *done, as_json=as_json)
-        return
-    with _key_file(key) as key_file:
-        if restore is not None:
-            restored = mounts.restore(
-                plan, backup_source(restore), key_file, parse_more_time(more_time)
-            )
-            console.warn(*cut_short_warnings(restored))
-            done += backup_lines(restored.backup, f"restored: {restored.backup.path}")
-            done += [*restored_lines(restored), *sealed_lines(restored)]
-            done += desk_lines(restored, officers)
-            done.append("later changes are not in it: repeat those to the roll")
-        done += mounts.fill(plan, replace or [], addresses, key_file)
-    console.print_result({"done": done}, *done, as_json=as_json)
+        lines = mounts.renew()
+    else:
+        lines = []
+        with _key_file(key) as key_file:
+            if restore is not None:
+                source = backup_source(restore)
+                restored = mounts.restore(plan, source, key_file, parse_more_time(more_time))
+                console.warn(*cut_short_warnings(restored))
+                lines += _restore_report(restored, officers)
+            lines += mounts.fill(plan, replace or [], addresses, key_file)
+    console.print_result({"done": lines}, *lines, as_json=as_json)
+
+
+def _if_mounted(folder: Path) -> Path | None:
+    """Return the mount point of an optional volume, or None if the container lacks it."""
+    return folder if folder.is_dir() else None
+
+
+def _restore_report(restored: Restored, desk_folder: Path) -> list[str]:
+    return [
+        *backup_lines(restored.backup, f"restored: {restored.backup.path}"),
+        *restored_lines(restored),
+        *sealed_lines(restored),
+        *desk_lines(restored, desk_folder),
+        "later changes are not in it: repeat those to the roll",
+    ]
 
 
 @contextmanager
@@ -175,5 +187,6 @@ def _key_file(key: Path | None) -> Generator[Path | None]:
         yield key
         return
     with TemporaryDirectory() as folder:
-        write_file(Path(folder, BACKUP_KEY), sys.stdin.buffer.read(_MAX_KEY_BYTES))
-        yield Path(folder, BACKUP_KEY)
+        key_copy = Path(folder, BACKUP_KEY)
+        write_file(key_copy, sys.stdin.buffer.read(_MAX_KEY_BYTES))
+        yield key_copy

@@ -1,205 +1,70 @@
 """`quorate demo`: run the failover, live, sealed or meeting demo, and print its report."""
 
-import asyncio
 import json
 import math
 import secrets
 import sys
-from collections.abc import Callable, Generator
-from contextlib import contextmanager
+from collections.abc import Callable, Coroutine, Iterable
+from dataclasses import dataclass
 from pathlib import Path
-from textwrap import wrap
-from typing import Annotated, TextIO
+from typing import Annotated, Any, TypeVar
 
 import typer
-from rich.progress import BarColumn, MofNCompleteColumn, Progress, TextColumn
-from rich.table import Table
-from rich.text import Text
 
 from quorate_cli.options.common import JsonOption
 from quorate_cli.output import console
 from quorate_cli.output import live as live_view
-from quorate_cli.output.console import TolerantConsole
+from quorate_cli.output.demo import (
+    Screen,
+    print_meeting_report,
+    print_report,
+    print_sealed_report,
+    sealed_report_json,
+)
 from quorate_client import QuorateError, event_loop
 from quorate_client.validation import MAX_SECONDS
-from quorate_counting.display import visible
 from quorate_operations.demo import DemoOptions, run_in_temp_folder
 from quorate_operations.demo import demo as run_demo
 from quorate_operations.demo.live import VOTERS_PER_S, LiveDemo
-from quorate_operations.demo.meeting import MeetingReport, meeting_document, run_meeting
-from quorate_operations.demo.plain import CLOSED, DemoReport, NodeAnswer, document
-from quorate_operations.demo.sealed import SealedReport, run_sealed
-from quorate_operations.demo.sealed import rehearse as lay_out
-
-_TICK_S = 0.2
-_TITLE = len("waiting 100 s for the end of the election")
-_BAR = 24
-
-
-class Screen:
-    """Prints to `stream`: a bar per part of the demo on a terminal, or a line."""
-
-    def __init__(self, stream: TextIO) -> None:
-        self.console = TolerantConsole(stream)
-
-    def show(self, line: str, *, style: str = "") -> None:
-        """Print a line at once."""
-        self.console.print_line(line, style)
-
-    @contextmanager
-    def part(self, title: str, total: int) -> Generator[Callable[[int], None]]:
-        """Show a part of the demo with `total` steps; call what it yields with the steps done."""
-        if not self.console.is_terminal:
-            self.show(title)
-            yield lambda _: None
-            return
-        columns = (  # of one width in every part, so that the bars stand below each other
-            TextColumn(f"{{task.description:<{_TITLE}}}", markup=False),
-            BarColumn(bar_width=_BAR),
-            MofNCompleteColumn(),
-        )
-        with Progress(*columns, console=self.console) as progress:
-            task = progress.add_task(title, total=total)
-            yield lambda done: progress.update(task, completed=done)
-
-    async def follow(self, done: Callable[[], int], show: Callable[[int], None]) -> None:
-        """Show `done()` again and again, until cancelled."""
-        while True:
-            show(done())
-            await asyncio.sleep(_TICK_S)
-
-
-def show(report: DemoReport, console: TolerantConsole, *facts: str) -> None:
-    """Print the report as text, with further `facts` below the table."""
-    console.show(_results(report))
-    for fact in facts:
-        console.print_line(fact)
-    acknowledged = sum(report.outcomes.acknowledged.values())
-    console.print_line(f"{acknowledged} of {report.voters} ballots acknowledged")
-    late = report.outcomes.rejected.get(CLOSED, 0)
-    if late:
-        console.print_line(
-            f"{late} came after the end and were rejected, as they must be", "yellow"
-        )
-    wait = f"longest wait of a voter, with {report.killed} killed: {report.longest_wait_s:.2f} s"
-    console.print_line(wait)
-    console.print_line(f"took {report.took_s:.0f} s (--seed {report.seed})")
-    for problem in report.problems:
-        console.print_line(problem, "red")
-    if report.passed:
-        verdict = "PASS: every acknowledged ballot is counted once, on every node"
-        console.print_line(verdict, "bold green")
-    else:
-        console.print_line("FAIL", "bold red")
-
-
-def show_meeting(report: MeetingReport, console: TolerantConsole) -> None:
-    """Print the meeting demo's report as text."""
-    show(
-        report.vote,
-        console,
-        f"on every phone: {report.outcome}",
-        f"{report.phones} phones behind one address, with {report.proxies} proxies",
-        f"every phone had the question after {report.question_s:.2f} s",
-        f"{report.failovers} phones turned to another web server",
-    )
-
-
-def _results(report: DemoReport) -> Table:
-    table = Table(title="results, as each node gives them", title_justify="left")
-    table.add_column("choice")
-    table.add_column("acknowledged", justify="right")
-    for name in report.answers:
-        table.add_column(Text(visible(name)), justify="right")
-    for choice in report.choices:
-        expected = report.outcomes.acknowledged.get(choice, 0)
-        counts = [_count(answer, choice, expected) for answer in report.answers.values()]
-        table.add_row(Text(visible(choice)), str(expected), *counts)
-    table.add_section()
-    totals = [
-        Text("-" if answer.error else str(sum(answer.counts.values())))
-        for answer in report.answers.values()
-    ]
-    table.add_row("total", str(sum(report.outcomes.acknowledged.values())), *totals)
-    digests = [Text(answer.digest.hex()[:8] or "-") for answer in report.answers.values()]
-    table.add_row("state", "", *digests)
-    return table
-
-
-def _count(answer: NodeAnswer, choice: str, expected: int) -> Text:
-    if answer.error:
-        return Text("-", "red")
-    count = answer.counts.get(choice, 0)
-    return Text(str(count), "" if count == expected else "bold red")
-
-
-COLUMNS = 80
-
-
-def show_sealed(report: SealedReport, console: TolerantConsole) -> None:
-    """Print the report."""
-    for result in report.results:
-        console.print_line(result)
-    found = report.voters - len(report.lost)
-    console.print_line(
-        f"{found} of {report.voters} voters found their ballots, with {report.killed} killed"
-    )
-    for problem in (
-        *report.findings,
-        *(f"the ballot of {name} is missing" for name in report.lost),
-    ):
-        console.print_line(problem, "red")
-    console.print_line("")
-    console.print_line("Attempts to cheat, each made with the real keys:")
-    for number, attempt in enumerate(report.attempts, 1):
-        named = " and ".join(attempt.found) or "nobody, as anybody may have done it"
-        style = "" if attempt.is_detected else "red"
-        console.print_line(f"{number}. {attempt.what}", "bold")
-        reason = attempt.reason or "not found"
-        for line in wrap(f"found: {reason}", COLUMNS - 3, break_on_hyphens=False):
-            console.print_line(f"   {line}", style)
-        console.print_line(f"   named: {named}", style)
-    console.print_line("")
-    console.print_line(f"took {report.took_s:.0f} s")
-    if report.passed:
-        verdict = "PASS: every ballot was found where it belongs, and every cheat was detected"
-        console.print_line(verdict, "bold green")
-    else:
-        console.print_line("FAIL", "bold red")
-
-
-def sealed_report_json(report: SealedReport) -> dict[str, object]:
-    """Return the sealed demo's report as JSON data."""
-    return {
-        "passed": report.passed,
-        "voters": report.voters,
-        "cast": report.cast,
-        "killed": report.killed,
-        "e": report.e,
-        "results": list(report.results),
-        "flaws": list(report.findings),
-        "lost": list(report.lost),
-        "attempts": [
-            {
-                "what": attempt.what,
-                "found": attempt.reason,
-                "named": list(attempt.found),
-                "is_found_out": attempt.is_detected,
-            }
-            for attempt in report.attempts
-        ],
-        "took_s": round(report.took_s, 3),
-    }
-
+from quorate_operations.demo.meeting import meeting_document, run_meeting
+from quorate_operations.demo.plain import DemoReport, document
+from quorate_operations.demo.sealed import rehearse as run_rehearsal
+from quorate_operations.demo.sealed import run_sealed
 
 VOTERS = 300
 LIVE_VOTERS = 2000
 SEALED_VOTERS = 60
 PHONES = 200
 MAX_PHONES = 2000
+_SEED_LIMIT = 2**32
+
+_KEYS = (
+    "k kill the leader    1 2 3 kill that node, or bring it back",
+    "p pause a node       r bring all back       q quit and check the count",
+)
+_PAUSE_KEYS = ("Pause which node?", "1 2 3 that node      p the leader           Esc none")
+# The characters of a bar chart in one line, from lowest to highest.
+_BARS = "_▁▂▃▄▅▆▇"
+_ASCII_BARS = "_..::||#"
+
+Report = TypeVar("Report")
 
 
-def demo(  # noqa: C901, PLR0912, PLR0913  one argument per option
+@dataclass(frozen=True, slots=True)
+class _Run:
+    """The options that all kinds of demo share."""
+
+    screen: Screen
+    seed: int
+    keep: bool
+    as_json: bool
+
+    def in_temp_folder(self, play: Callable[[Path], Coroutine[Any, Any, Report]]) -> Report:
+        """Run a demo in a new folder, which is deleted afterwards unless it is to be kept."""
+        return event_loop.run(run_in_temp_folder(play, self.screen, keep=self.keep))
+
+
+def demo(  # noqa: PLR0913  one argument per option
     *,
     voters: Annotated[
         int | None,
@@ -290,122 +155,127 @@ def demo(  # noqa: C901, PLR0912, PLR0913  one argument per option
 
     Example: quorate demo --sealed
     """
-    screen = Screen(sys.stderr if as_json else sys.stdout)
-    run_seed = secrets.randbelow(2**32) if seed is None else seed
     if live and (sealed or meeting or phones or rehearse):
         raise typer.BadParameter("--live cannot be used with --sealed, --meeting or their options")
-    if live:
-        options = DemoOptions(voters or LIVE_VOTERS, seconds, run_seed)
-        _live(screen, options, keep=keep, as_json=as_json)
-        return
     if meeting and (voters or seconds or rehearse):
         raise typer.BadParameter("--meeting takes --phones, not --voters, --seconds or --rehearse")
-    if meeting:
-        _meeting(screen, phones or PHONES, run_seed, secret=sealed, keep=keep, as_json=as_json)
-        return
-    if phones:
+    if phones and not meeting:
         raise typer.BadParameter("--phones needs --meeting")
     if rehearse and (as_json or not sealed):
         raise typer.BadParameter("--rehearse needs --sealed, and cannot be used with --json")
-    if rehearse:
-        _rehearse(screen, keep=keep)
-        return
-    report: DemoReport | SealedReport
-    if sealed:
-        if seconds is not None:
-            raise typer.BadParameter("--seconds is for the demo without --sealed")
-        count = voters or SEALED_VOTERS
-        held = run_in_temp_folder(
-            lambda at: run_sealed(at, count, run_seed, screen), screen, keep=keep
-        )
-        report = event_loop.run(held)
+    if sealed and not rehearse and seconds is not None:
+        raise typer.BadParameter("--seconds is for the demo without --sealed")
+
+    run = _Run(
+        screen=Screen(sys.stderr if as_json else sys.stdout),
+        seed=secrets.randbelow(_SEED_LIMIT) if seed is None else seed,
+        keep=keep,
+        as_json=as_json,
+    )
+    if live:
+        _live_demo(run, voters or LIVE_VOTERS, seconds)
+    elif meeting:
+        _meeting_demo(run, phones or PHONES, is_secret=sealed)
+    elif rehearse:
+        _rehearse(run)
+    elif sealed:
+        _sealed_demo(run, voters or SEALED_VOTERS)
     else:
-        options = DemoOptions(voters or VOTERS, seconds, run_seed)
-        report = event_loop.run(run_demo(options, screen, keep=keep))
-    match report:
-        case SealedReport() if as_json:
-            console.print_json(sealed_report_json(report))
-        case SealedReport():
-            show_sealed(report, screen.console)
-        case _ if as_json:
-            console.print_json(document(report))
-        case _:
-            show(report, screen.console)
-    if not report.passed:
-        raise typer.Exit(QuorateError.exit_code)
+        _failover_demo(run, voters or VOTERS, seconds)
 
 
-def _live(screen: Screen, options: DemoOptions, *, keep: bool, as_json: bool) -> None:
-    """Run the live demo, and print its report."""
-    started: list[LiveDemo] = []
+def _failover_demo(run: _Run, voters: int, seconds: float | None) -> None:
+    options = DemoOptions(voters, seconds, run.seed)
+    report = event_loop.run(run_demo(options, run.screen, keep=run.keep))
+    if run.as_json:
+        console.print_json(document(report))
+    else:
+        print_report(report, run.screen.console)
+    _exit_unless(passed=report.passed)
+
+
+def _sealed_demo(run: _Run, voters: int) -> None:
+    report = run.in_temp_folder(lambda folder: run_sealed(folder, voters, run.seed, run.screen))
+    if run.as_json:
+        console.print_json(sealed_report_json(report))
+    else:
+        print_sealed_report(report, run.screen.console)
+    _exit_unless(passed=report.passed)
+
+
+def _meeting_demo(run: _Run, phones: int, *, is_secret: bool) -> None:
+    report = run.in_temp_folder(
+        lambda folder: run_meeting(folder, phones, run.seed, run.screen, is_secret=is_secret)
+    )
+    if run.as_json:
+        console.print_json(meeting_document(report))
+    else:
+        print_meeting_report(report, run.screen.console)
+    _exit_unless(passed=report.passed)
+
+
+def _rehearse(run: _Run) -> None:
+    """Run a cluster for practice until Ctrl-C."""
+    try:
+        run.in_temp_folder(lambda folder: run_rehearsal(folder, run.screen))
+    except KeyboardInterrupt:
+        run.screen.show("The rehearsal is over, and the cluster has stopped.")
+
+
+def _live_demo(run: _Run, voters: int, seconds: float | None) -> None:
+    options = DemoOptions(voters, seconds, run.seed)
+    running_demo: LiveDemo | None = None
 
     async def view(demo: LiveDemo) -> None:
-        if not live_view.has_screen(as_json=as_json):
-            screen.show(f"keys: {'; '.join(_KEYS)}")
-        await live_view.show(demo.watcher, lambda: _panel(demo), demo.press, as_json=as_json)
+        if not live_view.has_screen(as_json=run.as_json):
+            run.screen.show(f"keys: {'; '.join(_KEYS)}")
+        await live_view.show(demo.watcher, lambda: _panel(demo), demo.press, as_json=run.as_json)
 
     async def play(folder: Path) -> DemoReport:
-        started.append(LiveDemo(folder, options, screen, view))
-        return await started[0].play()
+        nonlocal running_demo
+        running_demo = LiveDemo(folder, options, run.screen, view)
+        return await running_demo.play()
 
     def leave() -> bool:
-        return any(each.leave() for each in started)
+        return running_demo is not None and running_demo.leave()
 
-    report = event_loop.run(run_in_temp_folder(play, screen, keep=keep, leave=leave))
-    if as_json:
-        console.print_text(f"{json.dumps({'event': 'report', **document(report)})}\n")
+    report = event_loop.run(run_in_temp_folder(play, run.screen, keep=run.keep, leave=leave))
+    if run.as_json:
+        # One line, like the events before it.
+        line = json.dumps({"event": "report", **document(report)})
+        console.print_text(f"{line}\n")
     else:
-        show(report, screen.console)
-    if not report.passed:
-        raise typer.Exit(QuorateError.exit_code)
-
-
-_KEYS = (
-    "k kill the leader    1 2 3 kill that node, or bring it back",
-    "p pause a node       r bring all back       q quit and check the count",
-)
-_PAUSE_KEYS = ("Pause which node?", "1 2 3 that node      p the leader           Esc none")
-_BARS, _ASCII_BARS = "_▁▂▃▄▅▆▇", "_..::||#"
+        print_report(report, run.screen.console)
+    _exit_unless(passed=report.passed)
 
 
 def _panel(demo: LiveDemo) -> live_view.Panel:
-    bars = _BARS if console.escape_for_output(_BARS) == _BARS else _ASCII_BARS
-    top = len(bars) - 1
-    heights = (min(top, math.ceil(count * top / (2 * VOTERS_PER_S))) for count in demo.history)
+    """Return the live demo's own parts of the screen."""
     rate = demo.history[-1] if demo.history else 0
     return live_view.Panel(
         "Quorate live demo: three Raft nodes hold an election",
         keys=_PAUSE_KEYS if demo.is_pausing else _KEYS,
         facts=(
             f"voters: {demo.acknowledged} acknowledged, {demo.waiting} waiting",
-            f"ballots a second: {rate:>2} {''.join(bars[height] for height in heights)}",
+            f"ballots a second: {rate:>2} {_bar_chart(demo.history)}",
         ),
         notes={node.name: demo.fault(node.name) for node in demo.profile.nodes},
         starting=[name for name in demo.restarted if not demo.fault(name)],
     )
 
 
-def _meeting(  # noqa: PLR0913  its options
-    screen: Screen, phones: int, seed: int, *, secret: bool, keep: bool, as_json: bool
-) -> None:
-    """Run the meeting demo, and print its report."""
-    held = run_in_temp_folder(
-        lambda at: run_meeting(at, phones, seed, screen, is_secret=secret), screen, keep=keep
-    )
-    report = event_loop.run(held)
-    if as_json:
-        console.print_json(meeting_document(report))
-    else:
-        show_meeting(report, screen.console)
-    if not report.passed:
+def _bar_chart(rates: Iterable[int]) -> str:
+    """Draw one bar for each rate. The highest bar stands for twice the voters' usual rate."""
+    has_block_characters = console.escape_for_output(_BARS) == _BARS
+    bars = _BARS if has_block_characters else _ASCII_BARS
+    highest = len(bars) - 1
+    chart = ""
+    for rate in rates:
+        height = math.ceil(rate * highest / (2 * VOTERS_PER_S))
+        chart += bars[min(height, highest)]
+    return chart
+
+
+def _exit_unless(*, passed: bool) -> None:
+    if not passed:
         raise typer.Exit(QuorateError.exit_code)
-
-
-def _rehearse(screen: Screen, *, keep: bool) -> None:
-    """Run a cluster for practice until Ctrl-C."""
-    try:
-        event_loop.run(
-            run_in_temp_folder(lambda folder: lay_out(folder, screen), screen, keep=keep)
-        )
-    except KeyboardInterrupt:
-        screen.show("The rehearsal is over, and the cluster has stopped.")

@@ -1,4 +1,8 @@
-"""`quorate deploy`: the steps that the Ansible playbooks call."""
+"""`quorate deploy`: the steps that the Ansible playbooks call.
+
+A bundle is a tar file with the keys, certificates and settings of one machine. `pack` writes it
+beside the cluster's folder, and `unpack` installs it on the machine.
+"""
 
 import sys
 from pathlib import Path
@@ -6,7 +10,7 @@ from typing import Annotated
 
 import typer
 
-from quorate_cli.commands.cluster import NodeOption
+from quorate_cli.options.cluster_plan import NodeOption
 from quorate_cli.options.common import (
     FolderArgument,
     JsonOption,
@@ -28,6 +32,7 @@ from quorate_operations.provision import Ports, plan_machines
 app = typer.Typer(help="Run single steps of the Ansible playbooks.")
 
 WAIT_S = 60.0
+_MAX_CERTIFICATE_DAYS = 825
 TimeoutOption = Annotated[
     float,
     typer.Option(
@@ -68,8 +73,11 @@ def check(  # noqa: PLR0913  one argument per option
     with as_usage_error():
         plan = plan_machines(node or (), Ports())
         check_domains(domain or ())
-    ids = {name: value for name, _, value in (each.partition("=") for each in found or ())}
-    check_machines(directory, plan.nodes, ids, replace)
+    cluster_ids = {}
+    for pair in found or ():
+        name, _, cluster_id = pair.partition("=")
+        cluster_ids[name] = cluster_id
+    check_machines(directory, plan.nodes, cluster_ids, replace)
     document = {"warnings": list(plan.warnings)}
     console.print_result(document, f"the machines fit {directory}", as_json=as_json)
     if not as_json:
@@ -92,7 +100,7 @@ def pack(  # noqa: PLR0913  one argument per option
             "--days",
             metavar="N",
             min=0,
-            max=825,
+            max=_MAX_CERTIFICATE_DAYS,
             help="Let its certificates end within N days. 0 means with the CA.",
         ),
     ] = None,
@@ -107,11 +115,12 @@ def pack(  # noqa: PLR0913  one argument per option
     """
     check_node_names(directory, names, "NAME")
     with file_errors(target):
-        target.mkdir(0o700, exist_ok=True)
+        target.mkdir(mode=0o700, exist_ok=True)  # private, because bundles hold keys
     files = {name: target / f"{name}.tar" for name in names}
+    desk_nodes = desk or ()
     for name, file in files.items():
-        bundle.pack(directory, name, file, desk=name in (desk or ()), days=days)
-    written = list(map(str, files.values()))
+        bundle.pack(directory, name, file, desk=name in desk_nodes, days=days)
+    written = [str(file) for file in files.values()]
     console.print_result({"files": written}, *written, as_json=as_json)
 
 
@@ -130,7 +139,7 @@ def unpack(
 
     Example: quorate deploy unpack n1.tar
     """
-    changed = list(map(str, bundle.unpack(file, root)))
+    changed = [str(path) for path in bundle.unpack(file, root)]
     console.print_result({"changed": changed}, *changed, as_json=as_json)
 
 

@@ -31,12 +31,18 @@ def show_help(
     Example: quorate help election result
     """
     if command and command[0].endswith(".md"):
-        for page in (root := shipped() / "docs").rglob("*.md"):
-            if page == root / command[0].removeprefix("docs/"):
-                typer.echo(page.read_text("utf-8"), nl=False)
-                return
-        raise typer.BadParameter("the manual has no such page; see `quorate help docs/index.md`")
+        _print_manual_page(command[0])
+        return
     build().main([*(command or ()), "--help"], prog_name="quorate", standalone_mode=False)
+
+
+def _print_manual_page(name: str) -> None:
+    manual = shipped() / "docs"
+    page = manual / name.removeprefix("docs/")
+    # Only a listed page is read, so that `name` cannot reach a file outside the manual.
+    if page not in manual.rglob("*.md"):
+        raise typer.BadParameter("the manual has no such page; see `quorate help docs/index.md`")
+    typer.echo(page.read_text("utf-8"), nl=False)
 
 
 class Shell(StrEnum):

@@ -6,7 +6,6 @@ from typing import Annotated
 
 import typer
 
-from quorate_cli.commands.backup import created_at, cut_short_warnings, sealed_lines
 from quorate_cli.options.backups import MoreTimeOption, parse_more_time
 from quorate_cli.options.common import JsonOption, as_usage_error, file_option
 from quorate_cli.options.server import (
@@ -19,6 +18,7 @@ from quorate_cli.options.server import (
     off_site_target,
 )
 from quorate_cli.output import console
+from quorate_cli.output.backups import created_at, cut_short_warnings, sealed_lines
 from quorate_cli.output.times import format_iso, format_time
 from quorate_operations.cluster_folder import BACKUP_KEY
 from quorate_operations.deploy.ssh import Login
@@ -26,7 +26,7 @@ from quorate_operations.move import HOST_LIST, Arrival, Request
 from quorate_operations.move import move as run_move
 from quorate_operations.workspace import HOME_FOLDER, Workspace
 
-_LOST = "A lost server"
+_LOST = "A lost server"  # a heading in the help
 
 
 def move(  # noqa: PLR0913 - one argument per option
@@ -120,43 +120,64 @@ def move(  # noqa: PLR0913 - one argument per option
             key=key,
             more_time=parse_more_time(more_time),
         )
-    done = run_move(Workspace.at(folder), request, console.print_note, ask_or_read)
-    warnings = [*done.warnings, *(cut_short_warnings(done.restored) if done.restored else ())]
+    arrival = run_move(Workspace.at(folder), request, console.print_note, ask_or_read)
+    warnings = list(arrival.warnings)
+    restored_to = None
+    if arrival.restored:
+        warnings += cut_short_warnings(arrival.restored)
+        restored_to = format_iso(created_at(arrival.restored.backup))
     document = {
-        "site": done.moved.site,
-        "desk": done.moved.desk,
-        "link": done.link,
-        "folder": str(done.folder),
-        "restored_to": done.restored and format_iso(created_at(done.restored.backup)),
-        "keys_left": list(map(str, done.keys_left)),
+        "site": arrival.moved.site,
+        "desk": arrival.moved.desk,
+        "link": arrival.link,
+        "folder": str(arrival.folder),
+        "restored_to": restored_to,
+        "keys_left": [str(key_file) for key_file in arrival.keys_left],
         "warnings": warnings,
     }
-    console.print_result(document, *_lines(done), as_json=as_json)
+    lines = [*_server_lines(arrival), *_advice_lines(arrival)]
+    console.print_result(document, *lines, as_json=as_json)
     if not as_json:
         console.warn(*warnings)
 
 
-def _lines(done: Arrival) -> Iterator[str]:
-    yield from ("", f"Quorate runs on {done.moved.server}.", "")
-    yield f"  Your desk:        {done.link or done.moved.desk}"
-    yield from (f"  The voting site:  {done.moved.site}", "")
-    if done.link:
+def _server_lines(arrival: Arrival) -> Iterator[str]:
+    """Yield the server's addresses, how to sign in, and what a restore has lost."""
+    yield ""
+    yield f"Quorate runs on {arrival.moved.server}."
+    yield ""
+    yield f"  Your desk:        {arrival.link or arrival.moved.desk}"
+    yield f"  The voting site:  {arrival.moved.site}"
+    yield ""
+    if arrival.link:
         yield "The desk's link works once, within 3 days. Open it, and make your passkey."
     else:
         yield "Sign in with your passkey."
-    if done.restored:
-        yield f"It is restored to {format_time(created_at(done.restored.backup))}."
+    if arrival.restored:
+        yield f"It is restored to {format_time(created_at(arrival.restored.backup))}."
         yield "Later changes are lost, and the desk says what to do. Keep the old server off."
-        yield from sealed_lines(done.restored)
-    yield from ("", f"Keep a private copy of {done.folder}, away from this computer. It has:")
+        yield from sealed_lines(arrival.restored)
+
+
+def _advice_lines(arrival: Arrival) -> Iterator[str]:
+    """Yield which files on this computer still matter, and the commands that may come next."""
+    workspace = str(arrival.folder.parent)
+    yield ""
+    yield f"Keep a private copy of {arrival.folder}, away from this computer. It has:"
     yield f"  {BACKUP_KEY}  Only this key opens the backups."
     yield f"  {HOST_LIST} and cluster/, with ca.key  Upgrades and new certificates need them."
-    if done.keys_left:
-        yield from ("", "These keys of secret ballots stayed here. If the desk asks, give it one:")
-        yield from (f"  {key}" for key in done.keys_left)
-    if not done.has_off_site:
-        yield from ("", "Backups stay on the server, and would be lost with it. To change that:")
-        words = ("quorate", "move", done.moved.server, "--folder", str(done.folder.parent))
-        yield f"  {console.command_line(*words, '--off-site', 'ask')}"
-    yield from ("", "To manage the server without this computer:")
-    yield f"  {console.command_line('quorate', 'server', 'adopt', str(done.folder.parent))}"
+    if arrival.keys_left:
+        yield ""
+        yield "These keys of secret ballots stayed here. If the desk asks, give it one:"
+        for key in arrival.keys_left:
+            yield f"  {key}"
+    if not arrival.has_off_site:
+        move_again = console.command_line(
+            "quorate", "move", arrival.moved.server, "--folder", workspace, "--off-site", "ask"
+        )
+        yield ""
+        yield "Backups stay on the server, and would be lost with it. To change that:"
+        yield f"  {move_again}"
+    yield ""
+    yield "To manage the server without this computer:"
+    yield f"  {console.command_line('quorate', 'server', 'adopt', workspace)}"

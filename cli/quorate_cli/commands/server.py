@@ -1,4 +1,9 @@
-"""`quorate server`: install, upgrade and restore rented servers."""
+"""`quorate server`: install, upgrade and restore rented servers.
+
+An installation has one or more servers. Its recovery file has the keys that open its backups and
+issue its certificates, encrypted with words that the operator keeps on paper. Each command opens a
+`_Session`, calls `quorate_operations.server`, and prints the result.
+"""
 
 # ruff: noqa: PLR0913 - one argument per option
 
@@ -11,7 +16,6 @@ from typing import Annotated, Any
 
 import typer
 
-from quorate_cli.commands.backup import created_at, restored_lines, sealed_lines, survey_lines
 from quorate_cli.options.backups import MoreTimeOption, parse_more_time
 from quorate_cli.options.common import JsonOption, as_usage_error, file_argument, non_empty
 from quorate_cli.options.prompts import YesOption, confirm
@@ -27,9 +31,12 @@ from quorate_cli.options.server import (
     open_recovery,
 )
 from quorate_cli.output import console
+from quorate_cli.output.backups import contents_lines, created_at, restored_contents, sealed_lines
+from quorate_cli.output.recovery import survey_lines
 from quorate_cli.output.times import format_time
 from quorate_cli.version import VERSION_LINE
 from quorate_operations.backups.off_site import LABEL, OffSiteFolder
+from quorate_operations.backups.source import Source
 from quorate_operations.backups.target import Target
 from quorate_operations.cluster_folder import RECOVERY_FILE
 from quorate_operations.deploy import bootstrap
@@ -75,19 +82,25 @@ SetOption = Annotated[
 
 
 class _Session(Installation):
-    """An installation whose operator is at this console."""
+    """An installation that asks its questions, and prints its results, in this terminal."""
 
     def __init__(
-        self, logins: Sequence[str] | None = None, file: Path | None = None, *, as_json: bool
+        self,
+        logins: Sequence[str] | None = None,
+        recovery_file: Path | None = None,
+        *,
+        as_json: bool,
     ) -> None:
         self._as_json = as_json
         self._words = ""
-        recovery = functools.cache(functools.partial(open_recovery, file))
-        if file:  # before any password, and any waiting
-            recovery()
-        super().__init__(
-            Operator(console.print_note, ask_or_read, recovery, self._show_words, _logins(logins))
+        """The words of the recovery file that this command has issued, if any."""
+        load_recovery = functools.cache(functools.partial(open_recovery, recovery_file))
+        if recovery_file:
+            load_recovery()  # ask for its words now, before any password and any waiting
+        operator = Operator(
+            console.print_note, ask_or_read, load_recovery, self._show_words, _parse_logins(logins)
         )
+        super().__init__(operator)
 
     def _show_words(self, words: str) -> None:
         self._words = words
@@ -102,7 +115,7 @@ class _Session(Installation):
             console.flush()
 
     def conclude(self, *lines: str, warnings: Sequence[str] = (), **fields: object) -> None:
-        """Print the result."""
+        """Print the result: `lines` as text, or the addresses and `fields` as JSON."""
         if self._words:
             where = "at the desk" if self.desks else f"from {HOME}/{RECOVERY_FILE}"
             lines = (
@@ -112,55 +125,68 @@ class _Session(Installation):
                 "",
                 *lines,
             )
-        urls = {"site": DOMAIN, "desk": DESK, "portal": PORTAL}
-        document = {key: self._url(name) for key, name in urls.items()} | fields
-        document |= {"words": self._words or None, "warnings": list(warnings)}
+        document = {
+            "site": self._url(DOMAIN),
+            "desk": self._url(DESK),
+            "portal": self._url(PORTAL),
+            **fields,
+            "words": self._words or None,
+            "warnings": list(warnings),
+        }
         if not self._as_json:
             console.warn(*warnings)
         console.print_result(document, *lines, as_json=self._as_json)
 
     def _url(self, setting: str) -> str | None:
-        return f"https://{name}" if (name := self.settings.get(setting)) else None
+        domain = self.settings.get(setting)
+        return f"https://{domain}" if domain else None
 
     def conclude_with_links(
-        self, done: Installed, *first: str, warnings: Sequence[str] = ()
+        self, installed: Installed, *first_lines: str, warnings: Sequence[str] = ()
     ) -> None:
         """Print the result, which ends with the desk's link."""
-        lines = list(first)
+        lines = list(first_lines)
         if not self.settings[OFF_SITE] and self.is_single:
             lines += ["Backups stay on this server, and would be lost with it. To change that:"]
             lines += ["  sudo quorate server configure --off-site ask", ""]
-        if done.link and not self._words and self.is_single:
+        if installed.link and not self._words and self.is_single:
             lines.append("If you lack the recovery file's words: sudo quorate server recovery-file")
-        if done.link:
+        if installed.link:
             lines.append(
                 "Open your desk within 3 days, and make your passkey. The link works once."
             )
         lines.append(f"  The voting site:  {self._url(DOMAIN)}")
         if self.desks:
-            lines.append(f"  Your desk:        {done.link or self._url(DESK)}")
-        self.conclude(*lines, warnings=[*warnings, *done.warnings], link=done.link)
+            lines.append(f"  Your desk:        {installed.link or self._url(DESK)}")
+        self.conclude(*lines, warnings=[*warnings, *installed.warnings], link=installed.link)
 
 
-def _logins(typed: Sequence[str] | None) -> list[Login]:
+def _parse_logins(typed: Sequence[str] | None) -> list[Login]:
     with as_usage_error():
-        return [Login.parse(each) for each in typed or ()]
+        return [Login.parse(login) for login in typed or ()]
 
 
-def _changes(
+def _parse_changes(
     settings: Sequence[str] | None,
     off_site: str | None,
     acme_directory: str | None = None,
     acme_root: Path | None = None,
 ) -> dict[str, Any]:
+    """Return the installation's settings that `--set` and the other options change."""
     check_acme(acme_directory, acme_root)
-    acme = {"acme_directory": acme_directory, "acme_root": acme_root}
-    changes = parse_changes(
-        [*(f"{name}={it}" for name, it in acme.items() if it), *(settings or ())]
-    )
+    assignments = []
+    if acme_directory:
+        assignments.append(f"acme_directory={acme_directory}")
+    if acme_root:
+        assignments.append(f"acme_root={acme_root}")
+    assignments += settings or ()
+    changes = parse_changes(assignments)
     with as_usage_error():
-        if (target := off_site_target(off_site)) or off_site:
-            changes[OFF_SITE] = target.portable() if target else ""
+        target = off_site_target(off_site)
+        if target:
+            changes[OFF_SITE] = target.portable()
+        elif off_site:  # it is "none"
+            changes[OFF_SITE] = ""
     return changes
 
 
@@ -185,8 +211,11 @@ def install(
 
     Example: quorate server install --domain vote.example.org
     """
-    changes = _changes(settings, off_site, acme_directory, acme_root)
-    changes |= {name: domain_name(it) for name, it in ((DOMAIN, domain), (DESK, desk_domain)) if it}
+    changes = _parse_changes(settings, off_site, acme_directory, acme_root)
+    if domain:
+        changes[DOMAIN] = domain_name(domain)
+    if desk_domain:
+        changes[DESK] = domain_name(desk_domain)
     with _Session(as_json=as_json) as servers:
         servers.conclude_with_links(installing.install(servers, changes))
 
@@ -204,7 +233,7 @@ def configure(
 
     Example: quorate server configure --off-site ask
     """
-    changes = _changes(settings, off_site)
+    changes = _parse_changes(settings, off_site)
     with _Session(server, recovery_file, as_json=as_json) as servers:
         servers.open()
         if recovery_file:  # a desk may need its files back
@@ -234,16 +263,21 @@ def upgrade(
 
     Example: quorate server upgrade ~/quorate
     """
+    # The upgrade must run from the version that it installs, and from outside the folder that it
+    # replaces. So this process gets that version, and hands the command over to it.
     replaces_itself = sys.prefix == "/opt/quorate"
-    if (source or replaces_itself) and bootstrap.HANDED_OVER not in os.environ:
-        options = [f"--server={login}" for login in _logins(server)] + ["--json"] * as_json
+    is_handed_over = bootstrap.HANDED_OVER in os.environ
+    if (source or replaces_itself) and not is_handed_over:
+        options = [f"--server={login}" for login in _parse_logins(server)]
+        if as_json:
+            options.append("--json")
         console.print_note("Getting that version" if source else "Taking the installed version")
         raise typer.Exit(bootstrap.hand_over(source, options))
     with _Session(server, as_json=as_json) as servers:
         servers.open()
-        notes = upgrade_programs(servers)
-        done = installing.finish(servers)
-        servers.conclude_with_links(done, f"It runs {VERSION_LINE}.", warnings=notes)
+        warnings = upgrade_programs(servers)
+        installed = installing.finish(servers)
+        servers.conclude_with_links(installed, f"It runs {VERSION_LINE}.", warnings=warnings)
 
 
 @app.command()
@@ -273,32 +307,37 @@ def restore(
 
     Example: quorate server restore --recovery-file quorate-recovery.txt --more-time 2d
     """
-    extra = parse_more_time(more_time)
-    chosen = Path(backup or "")
-    is_here = bool(backup) and (chosen.exists() or chosen.parent != LABEL)
-    if off_site == "none" and not is_here:
+    extra_time = parse_more_time(more_time)
+    backup_path = Path(backup or "")
+    is_local = bool(backup) and (backup_path.exists() or backup_path.parent != LABEL)
+    if off_site == "none" and not is_local:
         raise typer.BadParameter("without an off-site target, name a file with --backup")
-    changes = _changes(
-        settings, off_site or (None if is_here else "ask"), acme_directory, acme_root
-    )
-    source = chosen if is_here else OffSiteFolder(Target.parse(changes[OFF_SITE]), chosen.name)
+    if not off_site:
+        off_site = None if is_local else "ask"
+    changes = _parse_changes(settings, off_site, acme_directory, acme_root)
+    source: Source = backup_path
+    if not is_local:
+        source = OffSiteFolder(Target.parse(changes[OFF_SITE]), backup_path.name)
 
-    def ask(restored: Restored) -> None:
+    def confirm_losses(restored: Restored) -> None:
         keep = f"backup_keep={servers.settings['quorate_backup_keep']}"
         note = (
             f"Settings are as when the recovery file was made, such as {keep}. --set changes them."
         )
-        console.print_note("", *_losses(restored), note, "")
+        console.print_note("", *_loss_lines(restored), note, "")
         confirm("Is the old server off for good, and shall this backup be restored?", yes=yes)
 
     with _Session(None, recovery_file, as_json=as_json) as servers:
-        done = installing.restore(servers, source, changes, extra, ask)
-        servers.conclude_with_links(done, "Restored. The desk's first page says what to do now.")
+        installed = installing.restore(servers, source, changes, extra_time, confirm_losses)
+        servers.conclude_with_links(
+            installed, "Restored. The desk's first page says what to do now."
+        )
 
 
-def _losses(restored: Restored) -> Iterator[str]:
+def _loss_lines(restored: Restored) -> Iterator[str]:
     yield f"The backup is of {format_time(created_at(restored.backup))}. It has:"
-    yield from (f"  {line}" for line in restored_lines(restored)[:-1])
+    for line in contents_lines(restored_contents(restored)):
+        yield f"  {line}"
     yield "All later ballots and changes are lost. Removed members and replaced codes work again."
     yield from sealed_lines(restored)
     for name in restored.cut_short:
@@ -323,7 +362,7 @@ def add(
 
     Example: quorate server add you@b you@c --recovery-file quorate-recovery.txt
     """
-    logins = _logins(new)
+    logins = _parse_logins(new)
     with _Session(server, recovery_file, as_json=as_json) as servers:
         _conclude_change(servers, members.add(servers, logins))
 
@@ -347,27 +386,27 @@ def replace(
 
     Example: quorate server replace n1 you@d --recovery-file quorate-recovery.txt
     """
-    [login] = _logins([new])
+    [login] = _parse_logins([new])
     with _Session(server, recovery_file, as_json=as_json) as servers:
-        notes = members.replace(servers, node, login)
-        lines = [
-            "Keys of secret votes that its desk held are lost. Officers restore theirs at the desk."
-        ] * (node in servers.desks)
-        _conclude_change(
-            servers,
-            notes,
-            *lines,
-            "Keep the old server off. If it was stolen, run `quorate server new-ca`.",
-        )
+        warnings = members.replace(servers, node, login)
+        lines = []
+        if node in servers.desks:
+            lines.append(
+                "Keys of secret votes that its desk held are lost."
+                " Officers restore theirs at the desk."
+            )
+        lines.append("Keep the old server off. If it was stolen, run `quorate server new-ca`.")
+        _conclude_change(servers, warnings, *lines)
 
 
-def _conclude_change(servers: _Session, warnings: Sequence[str], *lines: str) -> None:
-    first = f"{servers.settings[DOMAIN]} runs on {', '.join(servers.hosts)}."
-    if records := members.missing_records(servers):
-        lines += ("", "Now complete these DNS records, so that browsers find every server:")
-    servers.conclude(
-        first, *lines, *records, warnings=warnings, nodes=list(servers.hosts), records=records
-    )
+def _conclude_change(servers: _Session, warnings: Sequence[str], *advice: str) -> None:
+    """Print the servers after a change, and the DNS records that they still need."""
+    lines = [f"{servers.settings[DOMAIN]} runs on {', '.join(servers.hosts)}.", *advice]
+    records = members.missing_records(servers)
+    if records:
+        lines += ["", "Now complete these DNS records, so that browsers find every server:"]
+        lines += records
+    servers.conclude(*lines, warnings=warnings, nodes=list(servers.hosts), records=records)
 
 
 @app.command()
@@ -381,13 +420,15 @@ def recover(
     Example: quorate server recover --recovery-file quorate-recovery.txt
     """
 
-    def ask(found: Survey) -> None:
-        console.print_note(*survey_lines(found))
+    def confirm_losses(survey: Survey) -> None:
+        console.print_note(*survey_lines(survey))
         confirm("Are the other servers off for good, and shall this one go on alone?", yes=yes)
 
     with _Session(None, recovery_file, as_json=as_json) as servers:
-        done = lost_majority.recover(servers, ask)
-        servers.conclude_with_links(done, "Recovered. The desk's first page says what to do now.")
+        installed = lost_majority.recover(servers, confirm_losses)
+        servers.conclude_with_links(
+            installed, "Recovered. The desk's first page says what to do now."
+        )
 
 
 @app.command()
@@ -406,9 +447,11 @@ def adopt(
     Example: quorate server adopt ~/quorate-elections
     """
     with _Session(as_json=as_json) as servers:
-        done = adopt_servers(servers, path)
-        lines = ["Once the recovery file is saved, delete the keys on this computer."]
-        servers.conclude_with_links(done, *lines * (servers.cluster / RECOVERY_FILE).exists())
+        installed = adopt_servers(servers, path)
+        lines = []
+        if (servers.cluster / RECOVERY_FILE).exists():
+            lines.append("Once the recovery file is saved, delete the keys on this computer.")
+        servers.conclude_with_links(installed, *lines)
 
 
 @app.command("new-ca")
@@ -440,10 +483,10 @@ def new_ca(
         yes=yes,
     )
     with _Session(server, as_json=as_json) as servers:
-        notes = keys.replace_ca(servers, without or ())
+        warnings = keys.replace_ca(servers, without or ())
         servers.conclude(
             "The former CA is no longer trusted. Earlier backups need the former file.",
-            warnings=notes,
+            warnings=warnings,
         )
 
 

@@ -2,23 +2,23 @@
 
 import os
 import sys
-from collections.abc import Iterator
 from pathlib import Path
 from threading import Thread
 from typing import Annotated
 
 import typer
 
-from quorate_cli.commands.cluster import to_json
 from quorate_cli.options.backups import ask_target
 from quorate_cli.options.common import (
     CLUSTER_VARIABLE,
     Settings,
+    as_usage_error,
     file_argument,
     file_option,
     with_settings,
 )
 from quorate_cli.output.console import TolerantConsole
+from quorate_cli.output.supervisor_events import to_json
 from quorate_client import LocalError, Profile
 from quorate_common.address import MAX_PORT
 from quorate_common.browser import open_privately
@@ -31,7 +31,8 @@ from quorate_operations.supervisor.events import Event, Leading, Opened, Ready, 
 from quorate_operations.workspace import HOME_FOLDER, PORT_COUNT, Workspace, parse_public_url
 
 _ROUTINE = (Started, Ready, Leading, Stopping)
-"""Events that tell an officer nothing."""
+"""The supervisor's events that are not printed, because an officer need not know of them."""
+_QR_STYLE = "#000000 on #ffffff"  # black on white, whatever the terminal's colours
 _PLAIN_HTTP = (
     "The connection is not encrypted (HTTP). Anybody on this network can read and change",
     "members' codes and choices, and vote with a code that they have read.",
@@ -44,7 +45,7 @@ class _Printer:
 
     def __init__(self, *, as_json: bool, browser: bool) -> None:
         self._as_json = as_json
-        self._browser = browser
+        self._is_browser_due = browser
         self._console = TolerantConsole(sys.stdout)
 
     def __call__(self, event: Event | Opened) -> None:
@@ -54,22 +55,46 @@ class _Printer:
             self._console.write_raw(to_json(event))
         else:
             self._console.print_line(event.line, event.style)
-            for line, style in _details(event) if isinstance(event, Opened) else ():
-                self._console.print_line(line, style)
-        if isinstance(event, Opened) and self._browser:
-            self._browser = False
-            # A browser's command may not return, and the supervisor must go on.
-            page = Path(event.folder, BROWSER_PAGE)
-            Thread(
-                target=open_privately, args=(event.link, page), daemon=not event.already_running
-            ).start()
+            if isinstance(event, Opened):
+                self._print_details(event)
+        if isinstance(event, Opened) and self._is_browser_due:
+            self._is_browser_due = False
+            _open_browser(event)
+
+    def _print_details(self, event: Opened) -> None:
+        """Print the addresses of a running Quorate, any warnings, and how to stop it."""
+        if event.lan and sys.stdout.encoding.lower().startswith("utf"):
+            for line in qr_lines(event.site):
+                self._console.print_line(line, _QR_STYLE)
+        for line in _address_lines(event):
+            self._console.print_line(line)
+
+        warnings = list(event.notes)
+        if event.lan and event.site.startswith("http://"):
+            warnings = [*_PLAIN_HTTP, *warnings]
+        if warnings:
+            for line in (*warnings, ""):
+                self._console.print_line(line, "yellow")
+
+        if event.already_running:
+            last_line = "To stop it, press Ctrl-C where you started it."
+        else:
+            last_line = "Keep this window open while people vote. Ctrl-C stops; nothing is lost."
+        self._console.print_line(last_line)
 
 
-def _details(event: Opened) -> Iterator[tuple[str, str]]:
-    """Yield the lines about a running Quorate, each with its style."""
+def _open_browser(event: Opened) -> None:
+    """Open the desk from a thread: a browser's command may not return, and the nodes must run."""
+    page = Path(event.folder, BROWSER_PAGE)
+    # If Quorate was running already, this process ends next, and must wait for the thread.
+    thread = Thread(
+        target=open_privately, args=(event.link, page), daemon=not event.already_running
+    )
+    thread.start()
+
+
+def _address_lines(event: Opened) -> list[str]:
     desk = event.link.partition("#")[0]
-    if event.lan and sys.stdout.encoding.lower().startswith("utf"):
-        yield from ((line, "#000000 on #ffffff") for line in qr_lines(event.site))
     lines = [
         "",
         f"  Your desk, for you alone:  {event.link}",
@@ -87,29 +112,24 @@ def _details(event: Opened) -> Iterator[tuple[str, str]]:
             f"  {desk}going-public",
             "",
         ]
-    yield from ((line, "") for line in lines)
-    is_plain = event.lan and event.site.startswith("http://")
-    if warnings := [*(_PLAIN_HTTP if is_plain else ()), *event.notes]:
-        yield from ((line, "yellow") for line in (*warnings, ""))
-    if event.already_running:
-        yield "To stop it, press Ctrl-C where you started it.", ""
-    else:
-        yield "Keep this window open while people vote. Ctrl-C stops; nothing is lost.", ""
+    return lines
 
 
-def _public_url(text: str | None) -> str | None:
+def _check_public_url(text: str | None) -> str | None:
+    if text is None:
+        return None
+    with as_usage_error():
+        return parse_public_url(text)
+
+
+def _parse_off_site(text: str | None) -> str | None:
+    """Return the setting for `--off-site`. None keeps the present one, and "" turns it off."""
+    if text is None:
+        return None
+    if text == "none":
+        return ""
     try:
-        return None if text is None else parse_public_url(text)
-    except LocalError as error:
-        raise typer.BadParameter(str(error)) from error
-
-
-def _off_site(text: str | None) -> str | None:
-    """Return the setting that `--off-site` stands for: "" turns it off."""
-    if text in {None, "none"}:
-        return text and ""
-    try:
-        target = ask_target() if text == "ask" else Target.parse(str(text))
+        target = ask_target() if text == "ask" else Target.parse(text)
     except LocalError as error:
         raise typer.BadParameter(f"--off-site takes ask, none or a target: {error}") from error
     return target.value
@@ -142,7 +162,7 @@ def start(  # noqa: PLR0913, PLR0917 - one for each option
         typer.Option(
             "--public-url",
             metavar="URL",
-            callback=_public_url,
+            callback=_check_public_url,
             help="Serve the voting site at this https address, through a reverse proxy on this "
             "machine. It is remembered. See docs/operations/own-computer.md.",
         ),
@@ -210,16 +230,24 @@ def start(  # noqa: PLR0913, PLR0917 - one for each option
         raise typer.BadParameter("start runs a cluster from its folder: leave out --endpoints")
     if folder is not None and settings.cluster is not None:
         raise typer.BadParameter("give FOLDER or --cluster, not both")
-    tls = (certificate, key) if certificate and key else None
-    hall = LanOptions(lan_address, tls, lan_name) if lan or lan_address is not None else None
-    if (certificate or key or lan_name) and not (hall and tls):
+    tls_files = (certificate, key) if certificate and key else None
+    lan_options = None
+    if lan or lan_address is not None:
+        lan_options = LanOptions(lan_address, tls_files, lan_name)
+    wants_https = certificate or key or lan_name
+    if wants_https and not (lan_options and tls_files):
         raise typer.BadParameter("for HTTPS in a hall, give all of --lan, --certificate and --key")
-    if hall and public_url:
+    if lan_options and public_url:
         raise typer.BadParameter("give --lan for a hall or --public-url for the internet, not both")
+
     if folder is None and (settings.cluster or os.environ.get(CLUSTER_VARIABLE)):
         folder = settings.folder()
-        Profile.load(folder)  # these name a cluster that exists
-    report = _Printer(as_json=settings.json, browser=browser)
-    workspace = Workspace.at(folder)
-    target = _off_site(off_site)
-    run_start(workspace, report, port=port, public_url=public_url, lan=hall, off_site=target)
+        Profile.load(folder)  # unlike FOLDER, these must name a cluster that exists
+    run_start(
+        Workspace.at(folder),
+        _Printer(as_json=settings.json, browser=browser),
+        port=port,
+        public_url=public_url,
+        lan=lan_options,
+        off_site=_parse_off_site(off_site),
+    )

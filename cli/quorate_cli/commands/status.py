@@ -1,10 +1,9 @@
-"""`quorate status`: show the state of the cluster's nodes."""
+"""`quorate status`: show the state of the cluster's nodes, its backups and sealed elections."""
 
-import math
 import time
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 from contextlib import suppress
-from dataclasses import asdict, replace
+from dataclasses import asdict, dataclass, replace
 from datetime import UTC, datetime
 from typing import Annotated
 
@@ -13,12 +12,12 @@ import typer
 from quorate_cli.options.common import Settings, with_settings
 from quorate_cli.options.on_server import uses_server
 from quorate_cli.output import console, live
-from quorate_cli.output.clocks import clock_fields, clock_lines
+from quorate_cli.output.clocks import clock_fields
+from quorate_cli.output.status import node_json, print_nodes
 from quorate_cli.output.times import format_iso
 from quorate_client import (
     Client,
     LocalError,
-    NodeCondition,
     NotDone,
     Profile,
     QuorateError,
@@ -35,14 +34,19 @@ from quorate_operations.members.change import signing_nodes
 from quorate_operations.pki.inventory import RENEWAL_WINDOW
 from quorate_operations.pki.store import read_certificates
 from quorate_operations.processes.spawn import wait_first
-from quorate_operations.watch import Watcher, describe_role, has_officer_details, role_name
-from quorate_proto.signing.encoding import to_base64
+from quorate_operations.watch import Watcher
 from quorate_proto.v1.cluster_pb2 import GetClusterStatusResponse, NodeStatus, Role
 
 POLL_INTERVAL_S = 0.2
-DIGEST_DIGITS = 8  # enough to see that two differ; --json has them whole
 STRAGGLERS_S = 3.0  # how long --wait waits for the rest, once a majority is ready
-FORMAT_OF_0_1 = 2  # version 0.1 uses this format and does not report it
+
+
+@dataclass(frozen=True, slots=True)
+class _SealedCheck:
+    """The nodes that can sign for each sealed election under way, or why that was not checked."""
+
+    elections: list[SigningNodes]
+    skipped_because: str = ""
 
 
 @with_settings
@@ -89,7 +93,7 @@ def status(
         with suppress(KeyboardInterrupt):
             event_loop.run(_watch(Watcher(settings.profile()), as_json=settings.json))
     else:
-        _status(settings, digest=digest, wait=wait)
+        _print_status(settings, digest=digest, wait=wait)
 
 
 async def _watch(watcher: Watcher, *, as_json: bool) -> None:
@@ -97,59 +101,86 @@ async def _watch(watcher: Watcher, *, as_json: bool) -> None:
     await wait_first(live.show(watcher, lambda: panel, as_json=as_json), watcher.run())
 
 
-def _status(settings: Settings, *, digest: bool, wait: bool) -> None:
+def _print_status(settings: Settings, *, digest: bool, wait: bool) -> None:
+    """Print the status once. Exits with 4 if no majority is ready."""
     deadline = time.monotonic() + settings.timeout_s
-
     with settings.client() as client:
-        cluster = client.cluster_status(include_digest=digest)
-        majority_since = math.inf
-        while wait:
-            now = time.monotonic()
-            majority_since = min(majority_since, now) if _majority_ready(cluster) else math.inf
-            settled = majority_since < math.inf and _all_ready(cluster)
-            if settled or now >= min(deadline, majority_since + STRAGGLERS_S):
-                break
-            time.sleep(POLL_INTERVAL_S)
+        if wait:
+            cluster = _wait_until_ready(client, deadline, digest=digest)
+        else:
             cluster = client.cluster_status(include_digest=digest)
         survey = client.survey_nodes(cluster)
         cluster = survey.status
-        majority = _majority_ready(cluster)
-        sealed, unchecked = _sealed(client, cluster, settings.profile().ca)
-    leader = next((n.name for n in cluster.nodes if n.reachable and n.role == Role.ROLE_LEADER), "")
+        sealed = _check_sealed_elections(client, cluster, settings.profile().ca)
     backups = BackupStatus.of(cluster.nodes)
-    if not settings.json:
-        console.warn(*_officer_expiry_warnings(settings.profile()), *_backup_warnings(backups))
+
     if settings.json:
-        console.print_json(
-            {
-                "cluster_id": cluster.cluster_id,
-                "answered_by": cluster.answered_by,
-                "leader": leader or None,
-                "majority_ready": majority,
-                "nodes": [
-                    _document(node) | _condition_document(survey, node.name)
-                    for node in cluster.nodes
-                ],
-                **clock_fields(cluster.nodes),
-                "last_backup_time": backups.last and format_iso(backups.last),
-                "backup_overdue": backups.is_overdue,
-                "backup_problem": backups.problem or None,
-                "off_site": backups.off_site and _off_site_document(backups.off_site),
-                "sealed_elections": None
-                if unchecked
-                else [{**asdict(each), "stuck": each.is_stuck} for each in sealed],
-            }
-        )
+        console.print_json(_status_json(survey, backups, sealed))
     else:
-        _show(survey, leader, digest)
-        _show_sealed(sealed, unchecked)
-    if not majority:
-        if settings.json:
-            raise typer.Exit(NotDone.exit_code)
-        ready = _ready(cluster)
-        voters = len(_voters(cluster))
-        message = f"{ready} of {voters} nodes are ready, which is not a majority"
-        raise NotDone(f"{message}; wait with --wait, or look at the logs of the others")
+        console.warn(*_officer_expiry_warnings(settings.profile()), *_backup_warnings(backups))
+        print_nodes(survey, _leader_name(cluster), digest=digest)
+        console.print_line(*_sealed_lines(sealed))
+
+    if _is_majority_ready(cluster):
+        return
+    if settings.json:
+        raise typer.Exit(NotDone.exit_code)  # an error would print a second document
+    ready = _count_ready(cluster)
+    total = len(_voting_nodes(cluster))
+    message = f"{ready} of {total} nodes are ready, which is not a majority"
+    raise NotDone(f"{message}; wait with --wait, or look at the logs of the others")
+
+
+def _wait_until_ready(client: Client, deadline: float, *, digest: bool) -> GetClusterStatusResponse:
+    """Poll until a majority and all reachable nodes are ready, and return the last status.
+
+    Gives up at the deadline, or once a majority has waited `STRAGGLERS_S` for the others.
+    """
+    majority_since: float | None = None
+    while True:
+        cluster = client.cluster_status(include_digest=digest)
+        now = time.monotonic()
+        if _is_majority_ready(cluster):
+            if majority_since is None:
+                majority_since = now
+            are_all_ready = all(node.ready for node in cluster.nodes if node.reachable)
+            if are_all_ready or now >= majority_since + STRAGGLERS_S:
+                return cluster
+        else:
+            majority_since = None
+        if now >= deadline:
+            return cluster
+        time.sleep(POLL_INTERVAL_S)
+
+
+def _status_json(survey: Survey, backups: BackupStatus, sealed: _SealedCheck) -> dict[str, object]:
+    cluster = survey.status
+    sealed_elections = None
+    if not sealed.skipped_because:
+        sealed_elections = [
+            {**asdict(signers), "stuck": signers.is_stuck} for signers in sealed.elections
+        ]
+    return {
+        "cluster_id": cluster.cluster_id,
+        "answered_by": cluster.answered_by,
+        "leader": _leader_name(cluster) or None,
+        "majority_ready": _is_majority_ready(cluster),
+        "nodes": [node_json(survey, node) for node in cluster.nodes],
+        **clock_fields(cluster.nodes),
+        "last_backup_time": None if backups.last is None else format_iso(backups.last),
+        "backup_overdue": backups.is_overdue,
+        "backup_problem": backups.problem or None,
+        "off_site": None if backups.off_site is None else _off_site_json(backups.off_site),
+        "sealed_elections": sealed_elections,
+    }
+
+
+def _off_site_json(off_site: OffSiteStatus) -> dict[str, object]:
+    return {
+        "time": None if off_site.last is None else format_iso(off_site.last),
+        "overdue": off_site.is_overdue,
+        "problem": off_site.problem or None,
+    }
 
 
 def _officer_expiry_warnings(profile: Profile) -> Iterator[str]:
@@ -159,13 +190,14 @@ def _officer_expiry_warnings(profile: Profile) -> Iterator[str]:
         try:
             end = read_certificates(officer.certificate)[0].not_valid_after_utc
         except LocalError:
-            continue  # reported when the certificate is used
+            continue  # reported verb the certificate is used
         if end - now <= RENEWAL_WINDOW:
-            when = "has expired, on" if end <= now else "expires on"
-            who = "the holder of ca.key can renew it"
+            verb = "has expired, on" if end <= now else "expires on"
+            advice = "the holder of ca.key can renew it"
             if officer.certificate.is_relative_to(packaged.ROOT) and packaged.is_server():
-                who = "run `sudo quorate server renew`"
-            yield f"the {role}'s certificate {when} {end:%Y-%m-%d} ({officer.certificate}); {who}"
+                advice = "run `sudo quorate server renew`"
+            problem = f"the {role}'s certificate {verb} {end:%Y-%m-%d} ({officer.certificate})"
+            yield f"{problem}; {advice}"
 
 
 def _backup_warnings(backups: BackupStatus) -> Iterator[str]:
@@ -176,174 +208,51 @@ def _backup_warnings(backups: BackupStatus) -> Iterator[str]:
         yield f"the last scheduled backup failed: {backups.problem}"
     if backups.disk is not None and is_low(backups.disk):
         yield f"the folder of backups: {describe_space(backups.disk)}"
-    if (copy := backups.off_site) and copy.problem:
-        yield f"the last off-site copy failed: {copy.problem}"
-    elif copy and copy.is_overdue:
-        yield f"the last off-site copy is {format_duration(copy.age)} old; see `quorate doctor`"
+    off_site = backups.off_site
+    if off_site is None:
+        return
+    if off_site.problem:
+        yield f"the last off-site copy failed: {off_site.problem}"
+    elif off_site.is_overdue:
+        yield f"the last off-site copy is {format_duration(off_site.age)} old; see `quorate doctor`"
 
 
-def _off_site_document(copy: OffSiteStatus) -> dict[str, object]:
-    return {
-        "time": copy.last and format_iso(copy.last),
-        "overdue": copy.is_overdue,
-        "problem": copy.problem or None,
-    }
-
-
-def _sealed(
+def _check_sealed_elections(
     client: Client, cluster: GetClusterStatusResponse, ca: bytes | None
-) -> tuple[list[SigningNodes], str]:
-    """Return who can sign for the sealed elections under way, or why that was not checked."""
-    if not _majority_ready(cluster):
-        return [], "no majority is ready"
+) -> _SealedCheck:
+    if not _is_majority_ready(cluster):
+        return _SealedCheck([], skipped_because="no majority is ready")
     try:
-        return signing_nodes(client, cluster.nodes, ca), ""
+        return _SealedCheck(signing_nodes(client, cluster.nodes, ca))
     except QuorateError as error:
-        return [], str(error)
+        return _SealedCheck([], skipped_because=str(error))
 
 
-def _show_sealed(sealed: Sequence[SigningNodes], unchecked: str) -> None:
-    for each in sealed:
-        console.print_line(f"sealed election {each.election!r}: {each.summary}")
-        if each.advice:
-            console.print_line(f"  {each.advice}")
-    if unchecked:
-        console.print_line(f"not checked: sealed elections: {unchecked}")
+def _sealed_lines(sealed: _SealedCheck) -> Iterator[str]:
+    for signers in sealed.elections:
+        yield f"sealed election {signers.election!r}: {signers.summary}"
+        if signers.advice:
+            yield f"  {signers.advice}"
+    if sealed.skipped_because:
+        yield f"not checked: sealed elections: {sealed.skipped_because}"
 
 
-def _voters(cluster: GetClusterStatusResponse) -> list[NodeStatus]:
-    """Return the voting members, without learners."""
+def _leader_name(cluster: GetClusterStatusResponse) -> str:
+    """Return the name of the node that answers as the leader, or "" if none does."""
+    for node in cluster.nodes:
+        if node.reachable and node.role == Role.ROLE_LEADER:
+            return node.name
+    return ""
+
+
+def _voting_nodes(cluster: GetClusterStatusResponse) -> list[NodeStatus]:
+    """Return the nodes that count towards a majority, which learners do not."""
     return [node for node in cluster.nodes if not node.learner]
 
 
-def _ready(cluster: GetClusterStatusResponse) -> int:
-    return sum(node.reachable and node.ready for node in _voters(cluster))
+def _count_ready(cluster: GetClusterStatusResponse) -> int:
+    return sum(1 for node in _voting_nodes(cluster) if node.reachable and node.ready)
 
 
-def _majority_ready(cluster: GetClusterStatusResponse) -> bool:
-    return _ready(cluster) > len(_voters(cluster)) // 2
-
-
-def _all_ready(cluster: GetClusterStatusResponse) -> bool:
-    """Return whether every reachable node is ready."""
-    return all(node.ready for node in cluster.nodes if node.reachable)
-
-
-def _show(survey: Survey, leader: str, digest: bool) -> None:
-    cluster = survey.status
-    has_details = any(map(has_officer_details, cluster.nodes))
-    columns = ["node", "address", "role", "ready"]
-    columns += ["term", "commit", "applied", "clock"] if has_details else []
-    columns += ["digest"] if digest and has_details else []
-    rows = [_row(node, survey.conditions[node.name], digest=digest) for node in survey.nodes]
-    rows = [(row + [""] * len(columns))[: len(columns)] for row in rows]
-    console.print_table(columns, rows, numbers=("term", "commit", "applied", "clock"))
-    for node in survey.nodes:
-        if failure := survey.failures.get(node.name):
-            console.print_line(f"{node.name} is down: {failure}")
-        if node.reachable and node.not_ready_reason:
-            console.print_line(f"{node.name} is not ready: {node.not_ready_reason}")
-        if node.purge_pending:
-            console.print_line(f"{node.name} is still removing forgotten data from its disk")
-        if node.certificates.warning:
-            console.print_line(f"{node.name}: {node.certificates.warning}")
-        if node.HasField("disk") and is_low(node.disk):
-            console.print_line(f"{node.name}: {describe_space(node.disk)}")
-    console.print_line(*clock_lines(cluster.nodes))
-    if digest and not has_details:
-        console.print_line("not checked: digests: only officers can see them")
-    if has_details:
-        console.print_line(*_upgrade_lines(cluster.nodes))
-    console.print_line(f"leader: {leader}" if leader else "no leader")
-
-
-def _row(node: NodeStatus, condition: NodeCondition, *, digest: bool) -> list[str]:
-    row = [node.name, node.client_endpoint]
-    if not node.reachable:
-        return [*row, "learner, no answer" if node.learner else "no answer"]
-    row += [describe_role(node, condition), "yes" if node.ready else "no"]
-    if has_officer_details(node):
-        row += [str(node.term), str(node.commit_index), str(node.applied_index), _offset(node)]
-        row += [node.digest.hex()[:DIGEST_DIGITS]] if digest else []
-    return row
-
-
-def _condition_document(survey: Survey, name: str) -> dict[str, object]:
-    return {"condition": survey.conditions[name], "failure": survey.failures.get(name)}
-
-
-def _document(node: NodeStatus) -> dict[str, object]:
-    document: dict[str, object] = {
-        "name": node.name,
-        "endpoint": node.client_endpoint,
-        "reachable": node.reachable,
-        "learner": node.learner,
-    }
-    if node.officer_endpoint:
-        document["officer_endpoint"] = node.officer_endpoint
-    if node.reachable:
-        document |= {
-            "role": role_name(node),
-            "leader": node.leader_name or None,
-            "ready": node.ready,
-        }
-    if node.reachable and has_officer_details(node):
-        document |= {
-            "term": node.term,
-            "commit_index": node.commit_index,
-            "applied_index": node.applied_index,
-            "not_ready_reason": node.not_ready_reason or None,
-            "clock_offset_s": node.clock_offset.ToTimedelta().total_seconds(),
-            "version": node.version,
-            "reads_format": _reads(node),
-            "format": node.format or FORMAT_OF_0_1,
-        }
-    if node.HasField("forgotten"):
-        document |= {
-            "forgotten": node.forgotten,
-            "purged": node.purged,
-            "purge_pending": node.purge_pending,
-        }
-    if node.HasField("certificates"):
-        document["certificates"] = {
-            "end": node.certificates.end.ToDatetime(UTC).isoformat(),
-            "warning": node.certificates.warning or None,
-        }
-    if node.HasField("disk"):
-        document["disk"] = {
-            "free_bytes": node.disk.free_bytes,
-            "total_bytes": node.disk.total_bytes,
-        }
-    if node.digest:
-        document["digest"] = node.digest.hex()
-    if node.receipt_key:
-        document["receipt_key"] = to_base64(node.receipt_key)
-    if node.HasField("receipt_key_exported"):
-        document["receipt_key_exported"] = node.receipt_key_exported
-    return document
-
-
-def _upgrade_lines(nodes: Sequence[NodeStatus]) -> Iterator[str]:
-    """Yield a line for each node that blocks a newer data format."""
-    here = [node for node in nodes if node.reachable]
-    newest = max(map(_reads, here))
-    current = max(node.format for node in here)
-    for node in nodes if newest > (current or FORMAT_OF_0_1) else ():
-        if not node.reachable:
-            yield f"format {newest} is switched on once {node.name} answers, and can read it"
-        elif _reads(node) < newest:
-            yield (
-                f"{node.name} runs {node.version}, which can't read format {newest}:"
-                f" it is switched on once {node.name} is updated"
-            )
-
-
-def _reads(node: NodeStatus) -> int:
-    return node.reads_format or FORMAT_OF_0_1
-
-
-def _offset(node: NodeStatus) -> str:
-    offset_ms = round(node.clock_offset.ToTimedelta().total_seconds() * 1000)
-    if not node.ready and not node.clock_offset.ToNanoseconds():
-        return "?"  # a node that has not compared its clock reports no offset
-    return f"{offset_ms:+d} ms" if offset_ms else "0 ms"
+def _is_majority_ready(cluster: GetClusterStatusResponse) -> bool:
+    return _count_ready(cluster) > len(_voting_nodes(cluster)) // 2

@@ -98,12 +98,6 @@ def backup_source(text: str) -> Source:
     return OffSiteFolder(Target.parse(folder_url), backup_name[0])
 
 
-def shown_path(path: Path) -> str:
-    """Return a backup's path for JSON, in a form that commands accept in any current folder."""
-    is_off_site = path.parent == LABEL and not LABEL.exists()
-    return str(path if is_off_site else path.absolute())
-
-
 def receipt_keys_for(
     directory: Path, names: Collection[str], backups: str | None, key: Path | None
 ) -> Mapping[str, bytes]:

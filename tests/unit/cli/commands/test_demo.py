@@ -4,8 +4,8 @@ import io
 
 import pytest
 
-from quorate_cli.commands.demo import show
 from quorate_cli.output.console import TolerantConsole
+from quorate_cli.output.demo import print_report
 from quorate_operations.demo.plain import DemoReport, NodeAnswer, VoterOutcomes
 
 
@@ -26,7 +26,7 @@ def report(found: tuple[str, ...]) -> DemoReport:
 @pytest.mark.parametrize(("found", "verdict"), [((), "PASS"), (("n3: gone",), "FAIL")])
 def test_the_report_shows_the_verdict(found: tuple[str, ...], verdict: str) -> None:
     stream = io.StringIO()
-    show(report(found), TolerantConsole(stream))
+    print_report(report(found), TolerantConsole(stream))
     text = stream.getvalue()
     assert verdict in text
     assert all(problem in text for problem in found)

@@ -16,8 +16,8 @@ from unittest.mock import ANY
 import pytest
 import time_machine
 
-from quorate_cli.commands.cluster import EventPrinter, to_json
 from quorate_cli.main import main
+from quorate_cli.output.supervisor_events import EventPrinter, to_json
 from quorate_client.errors import LocalError, NotDone
 from quorate_client.profile import Node
 from quorate_operations.provision import plan_cluster, provision
