@@ -1,6 +1,6 @@
-"""`quorate chaos run`: a judged fault run on a cluster that exists only for it.
+"""`quorate chaos run`: inject faults into a temporary cluster, and check its guarantees.
 
-The machinery is imported when the command runs, so that the other `chaos` commands stay quick.
+The code of the run is imported only when it starts, so that the other `chaos` commands stay quick.
 """
 
 import secrets

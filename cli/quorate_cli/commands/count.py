@@ -4,12 +4,29 @@ import sys
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from pathlib import Path
-from typing import Annotated, Literal
+from typing import Annotated
 
 import typer
 
 from quorate_cli import streams
 from quorate_cli.options.common import JsonOption, file_name
+from quorate_cli.options.count_input import (
+    BestOption,
+    ColumnsOption,
+    DecimalMarkOption,
+    EmptyOption,
+    EncodingOption,
+    IgnoreOption,
+    KeepOption,
+    NoOpinionOption,
+    OvervoteOption,
+    QuestionOption,
+    RepeatedRankOption,
+    SheetOption,
+    SkippedRankOption,
+    UnreadableOption,
+    WeightOption,
+)
 from quorate_cli.options.count_rules import usage_error, with_rules
 from quorate_cli.output import console
 from quorate_cli.output.results import CountTable
@@ -35,21 +52,13 @@ from quorate_counting.publishing.verdict import brief_verdict
 from quorate_counting.questions import MAX_LIST_SEATS
 from quorate_counting.registry import method_names
 
-
-def _encoding(value: str | None) -> str | None:
-    try:
-        "".encode(value or "utf-8")
-    except LookupError as error:
-        raise typer.BadParameter("there is no text encoding of that name") from error
-    return value
-
-
-_BY_CHANCE = {
+_ARBITRARY_TIE_BREAKS = {
     "lot": "by lot",
     "ballot-order": "by ballot order",
     "reverse-ballot-order": "by reverse ballot order",
     "none": "a tie stands",
 }
+"""The ways to settle a tie that do not follow from the votes, each with its wording."""
 
 FilesArgument = Annotated[
     list[Path],
@@ -98,15 +107,6 @@ GradesOption = Annotated[
         "--grades", metavar="A,B,...", help="The grades for majority-judgment, worst first."
     ),
 ]
-EncodingOption = Annotated[
-    str | None,
-    typer.Option(
-        "--encoding",
-        metavar="NAME",
-        callback=_encoding,
-        help="Text encoding of the files. Default: UTF-8, or else Latin-1 with a warning.",
-    ),
-]
 RoundsOption = Annotated[
     bool, typer.Option("--rounds", help="Show every round, even when you count several files.")
 ]
@@ -117,111 +117,6 @@ BltOption = Annotated[
         metavar="NEW",
         parser=file_name,
         help="Also write the ballots to this new file, in BLT format.",
-    ),
-]
-SheetOption = Annotated[
-    str, typer.Option("--sheet", metavar="NAME", help="The sheet of a workbook that has several.")
-]
-QuestionOption = Annotated[
-    str,
-    typer.Option(
-        "--question",
-        metavar="TEXT",
-        help="The question to count, if a form has several. A part of its text is enough.",
-    ),
-]
-IgnoreOption = Annotated[
-    list[str] | None,
-    typer.Option("--ignore", metavar="COLUMN", help="Leave out this column. Repeatable."),
-]
-KeepOption = Annotated[
-    list[str] | None,
-    typer.Option(
-        "--keep",
-        metavar="COLUMN",
-        help="Count this column or row as a candidate, whatever it looks like. Repeatable.",
-    ),
-]
-EmptyOption = Annotated[
-    list[str] | None,
-    typer.Option(
-        "--empty", metavar="TEXT", help="Read this sign or word as an empty cell. Repeatable."
-    ),
-]
-WeightOption = Annotated[
-    str,
-    typer.Option(
-        "--weight",
-        metavar="COLUMN",
-        help="The column with each ballot's weight. Default: the column called weight, if any.",
-    ),
-]
-ColumnsOption = Annotated[
-    Literal["candidates", "ranks", "voters"] | None,
-    typer.Option(
-        "--columns",
-        metavar="WHAT",
-        help="What the columns stand for, if the headings do not say: candidates, ranks or voters.",
-    ),
-]
-BestOption = Annotated[
-    Literal["lowest", "highest"] | None,
-    typer.Option(
-        "--best",
-        metavar="END",
-        help="Which number is the best rank: lowest or highest. Default: lowest, unless the cells "
-        "say points or stars.",
-    ),
-]
-NoOpinionOption = Annotated[
-    bool,
-    typer.Option(
-        "--no-opinion",
-        help="For schulze: a candidate whom a ballot does not rank takes no part in its "
-        "comparisons. Default: unranked candidates come last.",
-    ),
-]
-OvervoteOption = Annotated[
-    Literal["skip", "stop", "void"] | None,
-    typer.Option(
-        "--overvote",
-        metavar="RULE",
-        help="If several candidates have one rank: skip the rank, stop before it, or void the "
-        "ballot. Default: as the method treats equal ranks.",
-    ),
-]
-RepeatedRankOption = Annotated[
-    Literal["skip", "stop", "void"] | None,
-    typer.Option(
-        "--repeated-rank",
-        metavar="RULE",
-        help="If a candidate is ranked again: skip, stop or void. Default: skip in tables; other "
-        "files are refused.",
-    ),
-]
-SkippedRankOption = Annotated[
-    Literal["skip", "stop", "stop-at-two", "void"] | None,
-    typer.Option(
-        "--skipped-rank",
-        metavar="RULE",
-        help="If a rank is left out: skip, stop, stop-at-two (in a row) or void. Default: skip.",
-    ),
-]
-DecimalMarkOption = Annotated[
-    Literal["point", "comma"] | None,
-    typer.Option(
-        "--decimal-mark",
-        metavar="SIGN",
-        help="In a table's weights: with point, 1.200 is 1.2; with comma, it is 1200.",
-    ),
-]
-UnreadableOption = Annotated[
-    Literal["void", "refuse"] | None,
-    typer.Option(
-        "--unreadable",
-        metavar="RULE",
-        help="If a cell has no meaning: void the ballot, or refuse the file. Default: void for a "
-        "few ballots, otherwise refuse.",
     ),
 ]
 
@@ -268,18 +163,15 @@ def count(  # noqa: PLR0913 - one argument per option
 
     Example: quorate count fee.csv --method motion --majority "at least 2/3" --quorum 20
     """
+    grade_names = tuple(grade.strip() for grade in grades.split(",") if grade.strip())
     try:
-        named = tuple(grade.strip() for grade in grades.split(",") if grade.strip())
-        terms = CountOptions(method, seats, top, named, ties)
+        count_options = CountOptions(method, seats, top, grade_names, ties)
     except QuestionError as error:
         raise typer.BadParameter(str(error)) from error
-    try:
-        rules.check(terms.question())
-    except QuestionError as error:
-        raise usage_error(error) from error
+    _check_rules(rules, count_options)
     if blt is not None and len(files) > 1:
         raise typer.BadParameter("works with one ballot file only", param_hint="--write-blt")
-    how = ReadOptions(
+    read_options = ReadOptions(
         sheet=sheet,
         question=question,
         ignore=tuple(ignore or ()),
@@ -295,55 +187,73 @@ def count(  # noqa: PLR0913 - one argument per option
         unreadable=unreadable,
         decimal_mark=decimal_mark,
     )
-    alone = len(files) == 1
+    is_single_file = len(files) == 1
+    lot_seed = lot.encode(errors="surrogateescape")
     counted = 0
     refused = 0
-    for file in _watched(files):
+    for file in _while_output_is_read(files):
         try:
-            held = read(_content(file), terms, encoding, how)
-            held, result = rules.count(held, lot.encode(errors="surrogateescape"))
+            ballots = read(_read_file(file), count_options, encoding, read_options)
+            ballots, result = rules.count(ballots, lot_seed)
         except BallotFileError as error:
             refused += 1
-            _refuse(file, error, as_json=as_json)
+            _print_errors(file, error, as_json=as_json)
             continue
         counted += 1
-        _print_reading(file, held, as_json=as_json)
+        prefix = "" if is_single_file else f"{file}: "
+        _print_reading_notes(file, ballots, as_json=as_json)
         if as_json:
-            console.print_text(report_line(str(file), held, result).decode())
+            console.print_text(report_line(str(file), ballots, result).decode())
+        elif is_single_file or rounds:
+            _print_full_count(ballots, result, prefix)
         else:
-            _show(held, result, "" if alone else f"{file}: ", whole=alone or rounds)
-        _suggest_star_2(file, held.question, result, len(set(rules.withdrawn)))
+            _print_summary(ballots, result, prefix)
+        _suggest_star_2(file, ballots.question, result, len(set(rules.withdrawn)))
         if blt is not None:
-            _save(blt, held)
-    if refused and not alone:
+            _save_as_blt(blt, ballots)
+    if refused and not is_single_file:
         console.print_error(f"error: {refused} of {refused + counted} files were not counted")
     if refused:
         raise typer.Exit(LocalError.exit_code)
 
 
+def _check_rules(rules: CountRules, options: CountOptions) -> None:
+    """Raise a usage error if the rules do not fit the method, before any file is read."""
+    try:
+        rules.check(options.question())
+    except QuestionError as error:
+        raise usage_error(error) from error
+
+
 def _suggest_star_2(file: Path, question: Question, result: Result, withdrawn: int) -> None:
     """Warn if `star/1` stopped at a tie that `star/2` does not need to break."""
-    is_short = len(result.elected) < len(question.choices) - withdrawn <= question.seats
+    standing = len(question.choices) - withdrawn
+    has_seats_for_all = standing <= question.seats
+    is_someone_left_out = len(result.elected) < standing
     is_tied = any(tie.by == "none" for tie in result.ties) and not question.none_of_the_above
-    if question.method == "star" and is_short and is_tied:
+    if question.method == "star" and has_seats_for_all and is_someone_left_out and is_tied:
         console.warn(
             f"{file}: a tie leaves seats empty, although there is one for every candidate; "
             "--method star/2 fills them"
         )
 
 
-def _watched(files: Sequence[Path]) -> Iterator[Path]:
-    """Yield the files until the output is closed, and show progress."""
-    nobody = streams.is_discarded(sys.stdout)
-    shown = len(files) > 1 and sys.stderr.isatty() and streams.is_file(sys.stdout)
-    for file in _with_bar(files) if shown else files:
-        if streams.is_discarded(sys.stdout) and not nobody:
-            return  # `| head`
+def _while_output_is_read(files: Sequence[Path]) -> Iterator[Path]:
+    """Yield the files until the output's reader has gone, as after `| head`.
+
+    A progress bar is shown if the output goes to a file, so that the terminal would stay empty.
+    """
+    had_reader = not streams.is_discarded(sys.stdout)
+    has_bar = len(files) > 1 and sys.stderr.isatty() and streams.is_file(sys.stdout)
+    queue = _with_progress_bar(files) if has_bar else files
+    for file in queue:
+        if had_reader and streams.is_discarded(sys.stdout):
+            return
         yield file
 
 
-def _with_bar(files: Sequence[Path]) -> Iterator[Path]:
-    # Only here, as this import takes longer than most counts.
+def _with_progress_bar(files: Sequence[Path]) -> Iterator[Path]:
+    # Imported here, because that takes longer than most counts.
     from rich.console import Console  # noqa: PLC0415
     from rich.progress import BarColumn, MofNCompleteColumn, Progress  # noqa: PLC0415
 
@@ -352,12 +262,12 @@ def _with_bar(files: Sequence[Path]) -> Iterator[Path]:
         MofNCompleteColumn(),
         console=Console(stderr=True),
         transient=True,
-        redirect_stdout=False,  # what is printed there belongs there
+        redirect_stdout=False,  # or rich would send the results to the bar's console
     ) as progress:
         yield from progress.track(files)
 
 
-def _content(file: Path) -> bytes:
+def _read_file(file: Path) -> bytes:
     """Read a file. Raises BallotFileError."""
     try:
         return read_bytes(file, MAX_BYTES)
@@ -365,49 +275,62 @@ def _content(file: Path) -> bytes:
         raise BallotFileError(LineError(0, error.strerror or str(error))) from error
 
 
-def _print_reading(file: Path, held: BallotSet, *, as_json: bool) -> None:
-    for note in () if as_json else held.notes:
-        console.print_note(f"note: {file}: {note}")
-    for warning in held.warnings:
+def _print_reading_notes(file: Path, ballots: BallotSet, *, as_json: bool) -> None:
+    if not as_json:
+        for note in ballots.notes:
+            console.print_note(f"note: {file}: {note}")
+    for warning in ballots.warnings:
         console.warn(f"{file}: {warning}")
 
 
-def _refuse(file: Path, error: BallotFileError, *, as_json: bool) -> None:
+def _print_errors(file: Path, error: BallotFileError, *, as_json: bool) -> None:
     for problem in error.problems:
         console.print_error(f"error: {file}: {problem}")
     if as_json:
         console.print_text(error_line(str(file), error).decode())
 
 
-def _show(held: BallotSet, result: Result, start: str, *, whole: bool) -> None:
-    title = f"{held.title}: " if held.title else ""
-    ties = "" if whole else _by_chance(held.question, result)
-    summed_up = result if whole else replace(result, ties=())  # `ties` has said it
-    words = CountWording(held.question, summed_up, held.question.choices, held.decimals)
-    console.print_line(f"{start}{title}{brief_verdict(words)}{ties}")
-    if whole:
-        standing = [each for each in held.candidates if not each.withdrawn]
-        names = [
-            f"{name} ({each.party})" if each.party and each.party not in name else name
-            for name, each in zip(held.question.choices, standing, strict=True)
-        ]
-        for line in CountTable(held.question, result, names, held.decimals).lines():
-            console.print_line(line)
+def _print_full_count(ballots: BallotSet, result: Result, prefix: str) -> None:
+    """Print the outcome, and below it every round and tie."""
+    console.print_line(f"{prefix}{_verdict(ballots, result)}")
+    standing = [candidate for candidate in ballots.candidates if not candidate.withdrawn]
+    names = []
+    for name, candidate in zip(ballots.question.choices, standing, strict=True):
+        if candidate.party and candidate.party not in name:
+            names.append(f"{name} ({candidate.party})")
+        else:
+            names.append(name)
+    for line in CountTable(ballots.question, result, names, ballots.decimals).lines():
+        console.print_line(line)
 
 
-def _by_chance(question: Question, result: Result) -> str:
+def _print_summary(ballots: BallotSet, result: Result, prefix: str) -> None:
+    """Print the outcome in one line, with a brief note on ties in place of the verdict's own."""
+    verdict = _verdict(ballots, replace(result, ties=()))
+    console.print_line(f"{prefix}{verdict}{_tie_note(ballots.question, result)}")
+
+
+def _verdict(ballots: BallotSet, result: Result) -> str:
+    question = ballots.question
+    verdict = brief_verdict(CountWording(question, result, question.choices, ballots.decimals))
+    return f"{ballots.title}: {verdict}" if ballots.title else verdict
+
+
+def _tie_note(question: Question, result: Result) -> str:
     """Describe ties that the method left open, so the reader knows about any lot."""
-    left = [tie for tie in result.ties if tie.by in _BY_CHANCE]
-    about = ", ".join(dict.fromkeys(tie_subject(question, tie) for tie in left))
-    return f" ({_BY_CHANCE[left[0].by]}: {about})" if left else ""
+    ties = [tie for tie in result.ties if tie.by in _ARBITRARY_TIE_BREAKS]
+    if not ties:
+        return ""
+    subjects = ", ".join(dict.fromkeys(tie_subject(question, tie) for tie in ties))
+    return f" ({_ARBITRARY_TIE_BREAKS[ties[0].by]}: {subjects})"
 
 
-def _save(file: Path, held: BallotSet) -> None:
+def _save_as_blt(file: Path, ballots: BallotSet) -> None:
     """Write the ballots to a new BLT file."""
     try:
-        written = write_blt(held)
+        content = write_blt(ballots)
     except ValueError as error:
         raise LocalError(f"{file}: {error}") from error
-    write_file(file, written, mode=None, replace=False)
-    if held.void:
+    write_file(file, content, mode=None, replace=False)
+    if ballots.void:
         console.warn(f"{file}: BLT cannot hold void ballots, so they are left out")

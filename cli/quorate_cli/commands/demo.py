@@ -4,10 +4,10 @@ import json
 import math
 import secrets
 import sys
-from collections.abc import Callable, Coroutine, Iterable
+from collections.abc import Iterable
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Annotated, Any, TypeVar
+from typing import Annotated
 
 import typer
 
@@ -26,10 +26,10 @@ from quorate_client.validation import MAX_SECONDS
 from quorate_operations.demo import DemoOptions, run_in_temp_folder
 from quorate_operations.demo import demo as run_demo
 from quorate_operations.demo.live import VOTERS_PER_S, LiveDemo
-from quorate_operations.demo.meeting import meeting_document, run_meeting
+from quorate_operations.demo.meeting import MeetingReport, meeting_document, run_meeting
 from quorate_operations.demo.plain import DemoReport, document
+from quorate_operations.demo.sealed import SealedReport, run_sealed
 from quorate_operations.demo.sealed import rehearse as run_rehearsal
-from quorate_operations.demo.sealed import run_sealed
 
 VOTERS = 300
 LIVE_VOTERS = 2000
@@ -47,8 +47,6 @@ _PAUSE_KEYS = ("Pause which node?", "1 2 3 that node      p the leader          
 _BARS = "_▁▂▃▄▅▆▇"
 _ASCII_BARS = "_..::||#"
 
-Report = TypeVar("Report")
-
 
 @dataclass(frozen=True, slots=True)
 class _Run:
@@ -58,10 +56,6 @@ class _Run:
     seed: int
     keep: bool
     as_json: bool
-
-    def in_temp_folder(self, play: Callable[[Path], Coroutine[Any, Any, Report]]) -> Report:
-        """Run a demo in a new folder, which is deleted afterwards unless it is to be kept."""
-        return event_loop.run(run_in_temp_folder(play, self.screen, keep=self.keep))
 
 
 def demo(  # noqa: PLR0913  one argument per option
@@ -195,7 +189,10 @@ def _failover_demo(run: _Run, voters: int, seconds: float | None) -> None:
 
 
 def _sealed_demo(run: _Run, voters: int) -> None:
-    report = run.in_temp_folder(lambda folder: run_sealed(folder, voters, run.seed, run.screen))
+    async def play(folder: Path) -> SealedReport:
+        return await run_sealed(folder, voters, run.seed, run.screen)
+
+    report = event_loop.run(run_in_temp_folder(play, run.screen, keep=run.keep))
     if run.as_json:
         console.print_json(sealed_report_json(report))
     else:
@@ -204,9 +201,10 @@ def _sealed_demo(run: _Run, voters: int) -> None:
 
 
 def _meeting_demo(run: _Run, phones: int, *, is_secret: bool) -> None:
-    report = run.in_temp_folder(
-        lambda folder: run_meeting(folder, phones, run.seed, run.screen, is_secret=is_secret)
-    )
+    async def play(folder: Path) -> MeetingReport:
+        return await run_meeting(folder, phones, run.seed, run.screen, is_secret=is_secret)
+
+    report = event_loop.run(run_in_temp_folder(play, run.screen, keep=run.keep))
     if run.as_json:
         console.print_json(meeting_document(report))
     else:
@@ -216,8 +214,11 @@ def _meeting_demo(run: _Run, phones: int, *, is_secret: bool) -> None:
 
 def _rehearse(run: _Run) -> None:
     """Run a cluster for practice until Ctrl-C."""
+    rehearsal = run_in_temp_folder(
+        lambda folder: run_rehearsal(folder, run.screen), run.screen, keep=run.keep
+    )
     try:
-        run.in_temp_folder(lambda folder: run_rehearsal(folder, run.screen))
+        event_loop.run(rehearsal)
     except KeyboardInterrupt:
         run.screen.show("The rehearsal is over, and the cluster has stopped.")
 

@@ -1,10 +1,16 @@
-"""`quorate desk`: the officers' web pages, here or on a server, and sharing their folder."""
+"""`quorate desk`: the officers' web pages, here or on a server, and sharing their folder.
+
+A local desk serves one person on this machine. A hosted desk runs behind a proxy, and its officers
+sign in with passkeys. The office is the data in a desk's folder: codes, mail and settings. Several
+desks can share one office through the cluster, which stores it encrypted with the office key.
+"""
 
 # ruff: noqa: PLC0415 - the store and pydantic are slow to import, and `quorate desk` needs neither
 
 import functools
 from collections.abc import Callable
 from contextlib import suppress
+from dataclasses import asdict
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated, Literal
 
@@ -24,22 +30,23 @@ from quorate_cli.output import console
 from quorate_cli.output.times import format_iso, format_time
 from quorate_client import LocalError
 from quorate_client.files.io import read_file_or_pipe, write_file
+from quorate_common.address import MAX_PORT
 from quorate_common.process import replace_process
-from quorate_office.accounts.address import host_of, invitation_link, parse_public_url
+from quorate_office.accounts.address import invitation_link, parse_public_url
 from quorate_office.cluster_choice import KEY_FILE
 from quorate_operations import packaged
 from quorate_operations.processes.process_table import desk_command, hosted_desk_command
 
 if TYPE_CHECKING:
-    from quorate_office.accounts.model import Invitation, Officer, Rights
+    from quorate_office.accounts.model import Rights
+    from quorate_office.desk_admin import IssuedInvitation
     from quorate_office.sharing import Status
 
 DEFAULT_LISTEN = "127.0.0.1:7850"
 DEFAULT_PORTAL_LISTEN = "127.0.0.1:7851"
-_PORTS = 65_535
 _MAX_KEY_BYTES = 64 << 10
 _POWERS = "Each machine with this file and a registrar's certificate holds the registrar's powers."
-_STATES = {
+_STATE_MESSAGES = {
     "local": "This folder is not shared. `quorate desk share --output FILE` turns sharing on.",
     "current": "This folder is shared, and up to date.",
     "unreachable": "This folder is shared, but no majority of the nodes answers. It may be out of"
@@ -84,11 +91,15 @@ def _hosted_option(name: str, metavar: str, description: str) -> object:
 
 
 def _unless_subcommand(callback: Callable[..., None]) -> Callable[..., None]:
+    """Run a group's callback only without a subcommand. Typer calls it before those too."""
+
     @functools.wraps(callback)
     def wrapper(ctx: typer.Context, **options: object) -> None:
         if ctx.invoked_subcommand is None:
             callback(ctx, **options)
-        elif any(value for name, value in options.items() if name != "browser"):
+            return
+        # `browser` is true by default, and every other option is empty.
+        if any(value for name, value in options.items() if name != "browser"):
             raise typer.BadParameter(f"write the options after `{ctx.invoked_subcommand}`")
 
     return wrapper
@@ -106,7 +117,7 @@ def desk(  # noqa: PLR0913  one argument per option
             "--port",
             metavar="N",
             min=0,
-            max=_PORTS,
+            max=MAX_PORT,
             help="Local port to listen on. 0 picks a free one.",
         ),
     ] = 0,
@@ -177,6 +188,7 @@ def desk(  # noqa: PLR0913  one argument per option
         require_linux("desk --public-url")
         if port:
             raise typer.BadParameter("a hosted desk takes --listen HOST:PORT, not --port")
+        portal_address = (portal_listen or DEFAULT_PORTAL_LISTEN) if portal_url else None
         options = [
             ("--cluster", _cluster_folder(settings)),
             ("--public-url", public_url),
@@ -184,8 +196,8 @@ def desk(  # noqa: PLR0913  one argument per option
             ("--folder", folder or Path.cwd()),
             ("--site", site),
             ("--portal-url", portal_url),
-            ("--portal-listen", portal_url and (portal_listen or DEFAULT_PORTAL_LISTEN)),
-            *(("--trusted-proxy", each) for each in trusted_proxy or ()),
+            ("--portal-listen", portal_address),
+            *(("--trusted-proxy", proxy) for proxy in trusted_proxy or ()),
         ]
         command = hosted_desk_command(options, as_json=settings.json)
     replace_process(command)
@@ -229,52 +241,43 @@ def invite(  # noqa: PLR0913 - one argument per option
 
     Example: quorate desk invite "Ada Lovelace"
     """
-    from quorate_office import sharing
-    from quorate_office.accounts.store import AccountStore
+    from quorate_office import desk_admin
 
-    rights = _rights(role, codes=show_codes, members=add_members)
-    folder = folder or (_default_folder(settings) if public_url is None else Path.cwd())
-    store = AccountStore(folder)
-    given = public_url is not None and parse_public_url(public_url)
-
-    def issue() -> "tuple[list[Officer], Officer | None, tuple[Invitation, str] | None]":
-        with store.changing() as accounts:
-            enrolled = accounts.administrators(host_of(url))
-            known = None if name is None else accounts.named(name)
-            if first and enrolled:
-                return enrolled, known, None
-            if known and role:
-                accounts.set_rights(known, rights, None, host_of(url))
-            issued = accounts.reset(known, None) if known else accounts.invite(name, None, rights)
-            issued[0].is_first = name is None and not enrolled and rights.is_administrator
-            return enrolled, known, issued
-
+    rights = _parse_rights(role, codes=show_codes, members=add_members)
+    if folder is None:
+        folder = _default_folder(settings) if public_url is None else Path.cwd()
+    url = None if public_url is None else parse_public_url(public_url)
     with as_owner_of(folder, settings):  # even reading a shared folder writes to it
-        if not (url := given or store.current().public_url):
-            raise LocalError(
-                f"{folder}: no hosted desk has run in this folder; give its folder with --folder,"
-                " or its address with --public-url"
-            )
-        if folder.is_dir():
-            sharing.mark_if_new(folder)
-        enrolled, known, issued = sharing.retrying(issue)
+        url = url or desk_admin.public_url_of(folder)
+        issued = desk_admin.invite_officer(
+            folder, url, name, rights if role else None, only_first=first
+        )
     if issued is None:
         console.print_note("An officer has a passkey already. Sign in at the desk:")
         document = {"link": None, "name": None, "expires": None, "url": url}
         console.print_result(document, url, as_json=settings.json)
-        return
-    invitation, token = issued
-    if known:
-        console.print_note(f"The passkeys and sessions of {known.name} no longer work.")
-    elif enrolled:
-        names = ", ".join(each.name for each in enrolled)
+    else:
+        _print_invitation(issued, url, as_json=settings.json)
+
+
+def _print_invitation(issued: "IssuedInvitation", url: str, *, as_json: bool) -> None:
+    """Print the link on standard output, and its explanation on standard error."""
+    invitation = issued.invitation
+    if issued.reset_officer is not None:
+        console.print_note(f"The passkeys and sessions of {issued.reset_officer} no longer work.")
+    elif issued.administrators:
+        names = ", ".join(issued.administrators)
         console.print_note(f"This is a new officer. After a lost passkey, give one of: {names}")
-    console.print_note(f"Their role: {_describe(invitation.rights)}.")
+    console.print_note(f"Their role: {_describe_rights(invitation.rights)}.")
     console.print_note(f"This link works once, until {format_time(invitation.expires)}:")
-    link = invitation_link(url, token)
-    expires = format_iso(invitation.expires)
-    made = {"link": link, "name": invitation.name or None, "expires": expires, "url": url}
-    console.print_result(made, link, as_json=settings.json)
+    link = invitation_link(url, issued.token)
+    document = {
+        "link": link,
+        "name": invitation.name or None,
+        "expires": format_iso(invitation.expires),
+        "url": url,
+    }
+    console.print_result(document, link, as_json=as_json)
 
 
 @app.command("role")
@@ -297,35 +300,18 @@ def change_role(  # noqa: PLR0913 - one argument per option
 
     Example: quorate desk role "Ben Okri" door --show-codes
     """
-    from dataclasses import asdict
+    from quorate_office import desk_admin
 
-    from quorate_office import sharing
-    from quorate_office.accounts.store import AccountStore
-
-    rights = _rights(role, codes=show_codes, members=add_members)
+    rights = _parse_rights(role, codes=show_codes, members=add_members)
     folder = folder or _default_folder(settings)
-    store = AccountStore(folder)
-
-    def change() -> str:
-        with store.changing() as accounts:
-            if (officer := accounts.named(name)) is None:
-                known = ", ".join(each.name for each in accounts.officers)
-                raise LocalError(f"no officer is named {name!r}; give one of: {known}")
-            accounts.set_rights(officer, rights, None, host_of(accounts.public_url))
-            return officer.name
-
     _check_exists(folder)
     with as_owner_of(folder, settings):
-        if not store.current().officers:
-            raise LocalError(
-                f"{folder}: has no officers; give a hosted desk's folder with --folder"
-            )
-        found = sharing.retrying(change)
-    line = f"{found}: {_describe(rights)}"
-    console.print_result({"name": found, **asdict(rights)}, line, as_json=settings.json)
+        officer_name = desk_admin.set_officer_rights(folder, name, rights)
+    line = f"{officer_name}: {_describe_rights(rights)}"
+    console.print_result({"name": officer_name, **asdict(rights)}, line, as_json=settings.json)
 
 
-def _rights(role: RoleName | None, *, codes: bool, members: bool) -> "Rights":
+def _parse_rights(role: RoleName | None, *, codes: bool, members: bool) -> "Rights":
     from quorate_office.accounts.model import Rights, Role
 
     if (codes or members) and role != "door":
@@ -333,9 +319,13 @@ def _rights(role: RoleName | None, *, codes: bool, members: bool) -> "Rights":
     return Rights(Role(role or Role.ADMINISTRATOR), codes, members)
 
 
-def _describe(rights: "Rights") -> str:
-    more = ["shows codes"] * rights.shows_codes + ["adds members"] * rights.adds_members
-    return ", ".join([rights.role, *more])
+def _describe_rights(rights: "Rights") -> str:
+    parts: list[str] = [rights.role]
+    if rights.shows_codes:
+        parts.append("shows codes")
+    if rights.adds_members:
+        parts.append("adds members")
+    return ", ".join(parts)
 
 
 @app.command()
@@ -368,10 +358,12 @@ def share(
 
     folder = folder or Path.cwd()
     _check_exists(folder)
-    is_shared = sharing.is_shared(folder) and not replace
-    is_written = output.exists()
-    if is_written and not (is_shared and _read_key(output) == sharing.handover(folder)):
-        raise LocalError(f"{output}: already exists; choose another name")
+    output_exists = output.exists()
+    if output_exists:
+        # Only a copy of this office's own handover file may be written again.
+        keeps_key = sharing.is_shared(folder) and not replace
+        if not keeps_key or _read_key(output) != sharing.handover(folder):
+            raise LocalError(f"{output}: already exists; choose another name")
     if not output.absolute().parent.is_dir():
         raise LocalError(f"{output}: its folder does not exist")
     cluster = _cluster_folder(settings)
@@ -381,18 +373,21 @@ def share(
             yes=yes,
         )
     with as_owner_of(folder, settings):
-        found = sharing.share(folder, cluster, replace=replace)
-    write_file(output, sharing.handover(folder), replace=is_written)
+        sharing_status = sharing.share(folder, cluster, replace=replace)
+    write_file(output, sharing.handover(folder), replace=output_exists)
     join_command = console.command_line("quorate", "desk", "join", output.name)
-    _report(
+    _print_status(
         settings,
         folder,
-        found,
+        sharing_status,
         f"The handover file is {output}. It opens every member's code, so pass it on in person.",
         _POWERS,
         f"On the other machine, run this in an empty folder: {join_command}",
         file=str(output),
     )
+    if settings.json:
+        console.print_note(_POWERS)  # JSON leaves the lines above out, but this one must be seen
+    _warn_about_sharing(folder, sharing_status)
 
 
 @app.command()
@@ -418,21 +413,22 @@ def join(
 
     folder = folder or Path.cwd()
     cluster = _cluster_folder(settings)
-    handover = _read_key(file)
+    content = _read_key(file)
+    lines = ["This machine now holds the registrar's powers. `quorate desk` opens your desk."]
     try:
-        identity = age.Identity.parse(handover)
-    except age.AgeError:
-        after = [f"This folder has the key now, so you can delete {file}."]
+        backup_key = age.Identity.parse(content)
+    except age.AgeError:  # so it is the handover file itself
+        handover = content
+        is_folders_own_key = file.resolve() == (folder / KEY_FILE).resolve()
+        if not is_folders_own_key:
+            lines.append(f"This folder has the key now, so you can delete {file}.")
     else:
         with settings.client() as client:
-            handover = sharing.recover_handover(client.read_records().recovery_key, [identity])
-        after = []
-    if file.resolve() == (folder / sharing.KEY_FILE).resolve():
-        after = []
+            handover = sharing.recover_handover(client.read_records().recovery_key, [backup_key])
     with as_owner_of(folder, settings):
-        found = sharing.join(folder, cluster, handover)
-    powers = "This machine now holds the registrar's powers. `quorate desk` opens your desk."
-    _report(settings, folder, found, powers, *after)
+        sharing_status = sharing.join(folder, cluster, handover)
+    _print_status(settings, folder, sharing_status, *lines)
+    _warn_about_sharing(folder, sharing_status)
 
 
 @app.command()
@@ -450,8 +446,9 @@ def status(settings: Settings, *, folder: ServersFolderOption = None) -> None:
     folder = folder or _default_folder(settings)
     _check_exists(folder)
     with as_owner_of(folder, settings):
-        found = sharing.catch_up(folder)
-    _report(settings, folder, found)
+        sharing_status = sharing.catch_up(folder)
+    _print_status(settings, folder, sharing_status)
+    _warn_about_sharing(folder, sharing_status)
 
 
 @app.command()
@@ -482,12 +479,14 @@ def resume(
     folder = folder or _default_folder(settings)
     _check_exists(folder)
     with as_owner_of(folder, settings):
-        found = sharing.catch_up(folder)
-        if found.state is sharing.State.DIVERGED and keep:
-            found = sharing.choose_copy(folder, own=keep == "own")
-        elif found.state not in {sharing.State.LOCAL, sharing.State.CURRENT}:
-            found = sharing.put_into_service(folder)  # or it raises why not
-    _report(settings, folder, found)
+        sharing_status = sharing.catch_up(folder)
+        if sharing_status.state is sharing.State.DIVERGED and keep:
+            sharing_status = sharing.choose_copy(folder, own=keep == "own")
+        elif sharing_status.state not in {sharing.State.LOCAL, sharing.State.CURRENT}:
+            # This raises the reason for any state in which that is impossible.
+            sharing_status = sharing.put_into_service(folder)
+    _print_status(settings, folder, sharing_status)
+    _warn_about_sharing(folder, sharing_status)
 
 
 def _check_exists(folder: Path) -> None:
@@ -505,30 +504,38 @@ def _cluster_folder(settings: Settings) -> Path:
     return settings.folder()
 
 
-def _report(settings: Settings, folder: Path, found: "Status", *lines: str, **more: str) -> None:
-    from quorate_office import sharing
-
-    times = {"this folder's": found.own_changed, "the cluster's": found.cluster_changed}
+def _print_status(
+    settings: Settings, folder: Path, sharing_status: "Status", *more_lines: str, **fields: str
+) -> None:
+    """Print whether a folder is shared, followed by `more_lines`, or in JSON by `fields`."""
+    state = sharing_status.state.value
+    own_changed = sharing_status.own_changed
+    cluster_changed = sharing_status.cluster_changed
     document = {
         "folder": str(folder),
-        "state": found.state.value,
-        "recoverable": found.is_recoverable,
-        "own_changed": found.own_changed and format_iso(found.own_changed),
-        "cluster_changed": found.cluster_changed and format_iso(found.cluster_changed),
+        "state": state,
+        "recoverable": sharing_status.is_recoverable,
+        "own_changed": None if own_changed is None else format_iso(own_changed),
+        "cluster_changed": None if cluster_changed is None else format_iso(cluster_changed),
+        **fields,
     }
-    shown = [
-        f"Last change of {whose} copy: {format_time(at)}"
-        for whose, at in times.items()
-        if at and found.state.value == "diverged"
-    ]
-    console.print_result(
-        document | more, _STATES[found.state.value], *shown, *lines, as_json=settings.json
-    )
-    if settings.json and _POWERS in lines:
-        console.print_note(_POWERS)
-    for name in sharing.unshared_lists(folder) if found.state.value != "local" else ():
+    lines = [_STATE_MESSAGES[state]]
+    if state == "diverged" and own_changed:
+        lines.append(f"Last change of this folder's copy: {format_time(own_changed)}")
+    if state == "diverged" and cluster_changed:
+        lines.append(f"Last change of the cluster's copy: {format_time(cluster_changed)}")
+    console.print_result(document, *lines, *more_lines, as_json=settings.json)
+
+
+def _warn_about_sharing(folder: Path, sharing_status: "Status") -> None:
+    """Warn of code lists that are not shared, and of an office that backup.key cannot recover."""
+    from quorate_office import sharing
+
+    if sharing_status.state is sharing.State.LOCAL:
+        return
+    for name in sharing.unshared_lists(folder):
         console.warn(f"{name} is not shared: only letters.csv is, so rename it to that")
-    if found.state.value == "current" and not found.is_recoverable:
+    if sharing_status.state is sharing.State.CURRENT and not sharing_status.is_recoverable:
         console.warn(
             "there is no backup.pub here or in the cluster's folder, so backup.key cannot recover"
             " this office; copy it here from your operator, or keep the handover file safe"

@@ -1,4 +1,8 @@
-"""`quorate key`: voters' keys."""
+"""`quorate key`: a voter's keys.
+
+A voter has a key to log in with and, on the signed roll, a ballot key that signs sealed ballots.
+Both are either derived from the code on the voter's letter, or made here and kept in a file.
+"""
 
 import base64
 from pathlib import Path
@@ -73,9 +77,10 @@ def from_code(
     Example: quorate key from-code ada.pem
     """
     by, _ = load_voter(settings, voter, None, code_from, use_code=True)
-    _require_lasting(by)
+    _require_lasting_code(by)
     with settings.client() as client:
-        client.get_my_entry(by=by)  # a wrong name has a wrong key, and would be found out too late
+        # A wrong name gives wrong keys. Find that out now, and not when the voter casts a ballot.
+        client.get_my_entry(by=by)
     if by.ballot_key is not None:
         write_key_files(file, (by.key, by.ballot_key))
     document, lines = _describe_key(file)
@@ -103,40 +108,58 @@ def replace(
 
     Example: quorate key replace mine.pem
     """
-    old, _ = load_voter(settings, voter, key, code_from, use_code=key is None)
-    _require_lasting(old)
+    old_keys, _ = load_voter(settings, voter, key, code_from, use_code=key is None)
+    _require_lasting_code(old_keys)
+    # The new keys are saved before they are sent, and a repeated command takes the same ones.
     if not file.exists():
         write_key_files(file)
-    new = VoterKey.load(old.name, file)
-    for kept, where in ((old, key), (new, file)):
-        if kept.ballot_key is None:
-            raise LocalError(f"{where}: has no ballot key, so its voter is not on the signed roll")
+    new_keys = VoterKey.load(old_keys.name, file)
+    _require_ballot_key(old_keys, key)
+    _require_ballot_key(new_keys, file)
     with settings.client() as client:
-        kept_in = _electorates_of(client, old)
-        outcome = client.replace_my_keys(by=old, new=new)
+        with_old_keys = _running_electorates(client, old_keys)
+        outcome = client.replace_my_keys(by=old_keys, new=new_keys)
     require_outcome(outcome, ReplaceMyKeysOutcome.REPLACED)
-    message = f"replaced: {old.name} votes with {file} from now on, and with nothing else"
-    if kept_in:
-        message = f"replaced: {old.name} votes with {file} in all that is announced from now on"
-        console.warn(f"keep your former code or key: only that votes in {', '.join(kept_in)}")
-    console.print_result({"voter": old.name, "file": str(file)}, message, as_json=settings.json)
+
+    name = old_keys.name
+    if with_old_keys:
+        titles = ", ".join(map(quoted, with_old_keys))
+        console.warn(f"keep your former code or key: only that votes in {titles}")
+        message = f"replaced: {name} votes with {file} in all that is announced from now on"
+    else:
+        message = f"replaced: {name} votes with {file} from now on, and with nothing else"
+    console.print_result({"voter": name, "file": str(file)}, message, as_json=settings.json)
 
 
-def _electorates_of(client: Client, by: VoterKey) -> list[str]:
-    """Return the running elections and meetings whose electorates have these keys."""
+def _running_electorates(client: Client, by: VoterKey) -> list[str]:
+    """Return the running elections and meetings whose own lists of voters have these keys.
+
+    Such a list keeps the keys that it was made with.
+    """
     try:
-        listed, meetings = client.list_my_elections(by=by), client.list_meetings(by=by)
+        entries = client.list_my_elections(by=by)
+        meetings = client.list_meetings(by=by)
     except (Unauthenticated, LocalError):  # the keys are replaced already, or the nodes are old
         return []
     running = {ElectionState.ANNOUNCED, ElectionState.OPEN}
-    names = [it.election.name for it in listed if it.number and it.election.state in running]
-    for each in meetings:
-        if each.state != MeetingState.ENDED and client.get_meeting(each.name).terms.has_electorate:
-            names += [each.name] * client.my_meeting(each.name, by).is_member
-    return [*map(quoted, names)]
+    names = [
+        entry.election.name for entry in entries if entry.number and entry.election.state in running
+    ]
+    for meeting in meetings:
+        if meeting.state == MeetingState.ENDED:
+            continue
+        has_electorate = client.get_meeting(meeting.name).terms.has_electorate
+        if has_electorate and client.my_meeting(meeting.name, by).is_member:
+            names.append(meeting.name)
+    return names
 
 
-def _require_lasting(by: VoterKey) -> None:
+def _require_ballot_key(keys: VoterKey, file: Path | None) -> None:
+    if keys.ballot_key is None:
+        raise LocalError(f"{file}: has no ballot key, so its voter is not on the signed roll")
+
+
+def _require_lasting_code(by: VoterKey) -> None:
     if by.electorate:
         raise LocalError(
             "this code is for one election or meeting, so vote with it directly; for keys of "
@@ -146,13 +169,18 @@ def _require_lasting(by: VoterKey) -> None:
 
 def _describe_key(file: Path) -> tuple[dict[str, object], list[str]]:
     """Return a file's public keys as JSON data and as lines of text."""
-    (public_key, ballot_key), _ = read_public_keys(file)
+    keys, _ = read_public_keys(file)
+    public_key, ballot_key = keys
     raw = public_key.public_bytes(Encoding.Raw, PublicFormat.Raw)
     in_base64 = base64.b64encode(raw).decode()
-    document: dict[str, object] = {"file": str(file), "public_key": raw.hex()}
-    document["public_key_base64"] = in_base64
+    document: dict[str, object] = {
+        "file": str(file),
+        "public_key": raw.hex(),
+        "public_key_base64": in_base64,
+    }
     lines = [f"public key: {raw.hex()}", f"in base64:  {in_base64}"]
     if ballot_key is not None:
-        document["ballot_key"] = ballot_key.public_bytes_raw().hex()
-        lines.append(f"ballot key: {document['ballot_key']}")
+        ballot_key_hex = ballot_key.public_bytes_raw().hex()
+        document["ballot_key"] = ballot_key_hex
+        lines.append(f"ballot key: {ballot_key_hex}")
     return document, lines

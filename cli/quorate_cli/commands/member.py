@@ -1,6 +1,9 @@
-"""`quorate member`: change the cluster's membership."""
+"""`quorate member`: list, add, remove, move and replace the cluster's nodes.
 
-from collections.abc import Callable, Generator, Sequence
+"Member" is Raft's word for a node here, not a person. `quorate node` has the same commands.
+"""
+
+from collections.abc import Generator, Sequence
 from contextlib import contextmanager
 from enum import StrEnum
 from typing import Annotated
@@ -14,104 +17,30 @@ from quorate_cli.options.backups import (
     receipt_keys_for,
     restored_key_lines,
 )
-from quorate_cli.options.common import Settings, folder_of, name_argument, non_empty, with_settings
+from quorate_cli.options.common import (
+    Settings,
+    folder_of,
+    name_argument,
+    non_empty,
+    option_words,
+    with_settings,
+)
 from quorate_cli.output import console
 from quorate_cli.output.console import command_line, with_names
+from quorate_cli.output.membership import (
+    nodes_json,
+    print_added,
+    print_moved,
+    print_nodes,
+    print_removed,
+)
 from quorate_cli.output.outcomes import CommandInterrupted, Rejected, RetryableError
-from quorate_client import Client, NodeCondition, Purpose, PutMemberOutcome, Unknown
+from quorate_client import Client, NodeCondition, Purpose, Unknown
 from quorate_operations.members.change import (
     Membership,
     MembershipChange,
-    fault_tolerance,
-    in_words,
 )
 from quorate_proto.v1.members_pb2 import Member
-
-
-def _print_added(name: str, done: MembershipChange, verb: str, *, as_json: bool) -> None:
-    """Print an added or replaced member, and how to start its node."""
-    if done.up_runs:
-        to_do = "`quorate up`, which runs here, starts its node"
-    elif done.settings is not None:
-        start = command_line("quorate-node", "--config", str(done.settings))
-        to_do = f"start its node: {start}"
-    elif not done.files:
-        to_do = "its folder was made elsewhere; cluster.toml has it now"
-    else:
-        [archive] = done.files
-        to_do = f"unpack {archive} on its machine, and start it there as the others"
-    already = " already" if done.outcome == PutMemberOutcome.UNCHANGED else ""
-    lines = [f"{verb}{already}: {name}; it votes once it has caught up", to_do]
-    _print_change(name, done, lines, as_json=as_json)
-
-
-def _print_change(
-    name: str, done: MembershipChange, lines: Sequence[str], *, as_json: bool
-) -> None:
-    document = {
-        "member": name,
-        "outcome": done.outcome.name,
-        "files": [str(file) for file in done.files],
-        "settings": None if done.settings is None else str(done.settings),
-        **_members_json(done.members),
-        "needs": list(done.needs),
-    }
-    console.print_result(
-        document, *lines, *_fault_tolerance_lines(done.members), *done.needs, as_json=as_json
-    )
-
-
-def _fault_tolerance_lines(members: Sequence[Member]) -> Sequence[str]:
-    """Return how many members can fail, and why it is fewer right now."""
-    tolerance = fault_tolerance(members)
-    if tolerance.now == tolerance.once_complete:
-        return [tolerance.summary]
-    missing = [member.name for member in members if not member.counts]
-    count = "there is no majority, so no ballots are accepted"
-    if tolerance.now >= 0:
-        count = f"{in_words(tolerance.now)} may fail"
-    take = "takes" if len(missing) == 1 else "take"
-    return [tolerance.summary, f"until {', '.join(missing)} {take} part: {count}"]
-
-
-def _cut_off(client: Client, members: Sequence[Member]) -> set[str]:
-    """Return the names of the members that run, but are cut off from the others."""
-    if all(member.reachable for member in members):
-        return set()
-    conditions = client.survey_nodes(client.cluster_status()).conditions
-    return {name for name in conditions if conditions[name] is NodeCondition.CUT_OFF}
-
-
-def _state(member: Member, *, is_cut_off: bool) -> str:
-    if is_cut_off:
-        return "cut off"
-    if member.learner:
-        return "learner, catches up" if member.reachable else "learner, not started"
-    if not member.reachable:
-        return "no answer"
-    return "votes" if member.counts else "catches up"
-
-
-def _members_json(members: Sequence[Member]) -> dict[str, object]:
-    tolerance = fault_tolerance(members)
-    return {
-        "members": [
-            {
-                "name": member.name,
-                "client": member.client_endpoint,
-                "officer": member.officer_endpoint or None,
-                "peer": member.peer_endpoint,
-                "learner": member.learner,
-                "reachable": member.reachable,
-                "counts": member.counts,
-            }
-            for member in members
-        ],
-        "may_fail": tolerance.once_complete,
-        "may_fail_now": tolerance.now if tolerance.now >= 0 else None,
-        "advice": tolerance.summary,
-    }
-
 
 app = typer.Typer(help="List, add, remove, move and replace the cluster's nodes.")
 
@@ -142,6 +71,10 @@ class RemovalRisk(StrEnum):
     SEALED_ELECTION = "sealed-election"
 
 
+_RISK_BY_OUTCOME = {"UNREACHABLE": AddressRisk.UNREACHABLE, "NO_MAJORITY": RemovalRisk.NO_MAJORITY}
+"""The value of `--force` that overrides a refusal."""
+
+
 ForceReachOption = Annotated[
     AddressRisk | None,
     typer.Option(
@@ -160,17 +93,20 @@ def list_(settings: Settings) -> None:
     Example: quorate member list
     """
     with settings.client() as client:
-        members = client.list_members()
-        cut_off = set() if settings.json else _cut_off(client, members)
+        nodes = client.list_members()
+        cut_off = set() if settings.json else _cut_off_names(client, nodes)
     if settings.json:
-        console.print_json(_members_json(members))
-        return
-    rows: list[tuple[str, ...]] = []
-    for member in members:
-        state = _state(member, is_cut_off=member.name in cut_off)
-        rows.append((member.name, member.client_endpoint, member.peer_endpoint, state))
-    console.print_table(("member", "address", "peer address", "state"), rows)
-    console.print_line(*_fault_tolerance_lines(members))
+        console.print_json(nodes_json(nodes))
+    else:
+        print_nodes(nodes, cut_off)
+
+
+def _cut_off_names(client: Client, nodes: Sequence[Member]) -> set[str]:
+    """Return the names of the nodes that run, but are cut off from the others."""
+    if all(node.reachable for node in nodes):
+        return set()
+    conditions = client.survey_nodes(client.cluster_status()).conditions
+    return {name for name in conditions if conditions[name] is NodeCondition.CUT_OFF}
 
 
 @app.command()
@@ -196,8 +132,8 @@ def add(
             " `quorate roll add`."
         )
         prompts.confirm(f"Add a node named {name!r}?", yes=False)
-    done = _put(settings, "add", name, address, force)
-    _print_added(name, done, "added", as_json=settings.json)
+    change = _put(settings, "add", name, address, force)
+    print_added(name, change, "added", as_json=settings.json)
 
 
 @app.command()
@@ -223,19 +159,18 @@ def remove(
     Example: quorate member remove n4
     """
     risks = force or []
-    done = _change(
-        settings,
-        ["remove", name],
-        [("--force", risk) for risk in risks],
-        lambda members: members.remove(
+    risks_accepted = [word for risk in risks for word in ("--force", risk)]
+    without_majority = RemovalRisk.NO_MAJORITY in risks
+    retry_command = _retry_command(settings, "remove", name, risks_accepted)
+    if_unknown = _UNCONFIRMED if without_majority else _TIMED_OUT
+    with _open_membership(settings, retry_command, if_unknown) as membership:
+        change = membership.remove(
             name,
-            even_without_majority=RemovalRisk.NO_MAJORITY in risks,
+            even_without_majority=without_majority,
             even_if_needed=RemovalRisk.SEALED_ELECTION in risks,
-        ),
-    )
-    folder = "; keep its folder for now" if done.needs else ", and its folder is no longer needed"
-    lines = [f"removed: {name}; its node stops by itself{folder}"]
-    _print_change(name, done, lines, as_json=settings.json)
+        )
+    _require_accepted(change)
+    print_removed(name, change, as_json=settings.json)
 
 
 @app.command()
@@ -255,15 +190,8 @@ def move(
 
     Example: quorate member move n2 --address 10.0.0.12
     """
-    done = _put(settings, "move", name, address, force)
-    [moved_member] = [member for member in done.members if member.name == name]
-    files = " ".join(map(str, done.files))
-    to_do = f"copy these into its folder there, if it is not this one, and restart it: {files}"
-    if not done.files:
-        to_do = "its folder is not here: write the new address into its node.toml, and restart it"
-    already = " already" if done.outcome == PutMemberOutcome.UNCHANGED else ""
-    lines = [f"moved{already}: {name} is now at {moved_member.client_endpoint}", to_do]
-    _print_change(name, done, lines, as_json=settings.json)
+    change = _put(settings, "move", name, address, force)
+    print_moved(name, change, as_json=settings.json)
 
 
 @app.command()
@@ -285,65 +213,61 @@ def replace(  # noqa: PLR0913  one argument per option
 
     Example: quorate member replace n2
     """
-    keys: dict[str, bytes] = {}
-
-    def put(members: Membership) -> MembershipChange:
-        keys.update(receipt_keys_for(folder_of(settings.folder()), [name], backups, key))
-        return members.put(
-            "replace", name, address, even_unreachable=force is not None, receipt_key=keys.get(name)
+    options = {"--address": address, "--force": force, "--backups": backups, "--key": key}
+    retry_command = _retry_command(settings, "replace", name, option_words(options))
+    with _open_membership(settings, retry_command) as membership:
+        receipt_keys = receipt_keys_for(folder_of(settings.folder()), [name], backups, key)
+        change = membership.put(
+            "replace",
+            name,
+            address,
+            even_unreachable=force is not None,
+            receipt_key=receipt_keys.get(name),
         )
-
-    paths = [(flag, str(path)) for flag, path in (("--backups", backups), ("--key", key)) if path]
-    done = _change(
-        settings, ["replace", name], [("--address", address), ("--force", force), *paths], put
-    )
-    console.print_note(*restored_key_lines(keys))
-    _print_added(name, done, "replaced", as_json=settings.json)
+    _require_accepted(change)
+    console.print_note(*restored_key_lines(receipt_keys))
+    print_added(name, change, "replaced", as_json=settings.json)
 
 
 def _put(
     settings: Settings, purpose: Purpose, name: str, address: str | None, force: AddressRisk | None
 ) -> MembershipChange:
-    return _change(
-        settings,
-        [purpose, name],
-        [("--address", address), ("--force", force)],
-        lambda members: members.put(purpose, name, address, even_unreachable=force is not None),
-    )
+    """Add or move a node. Raises Rejected."""
+    options = option_words({"--address": address, "--force": force})
+    retry_command = _retry_command(settings, purpose, name, options)
+    with _open_membership(settings, retry_command) as membership:
+        change = membership.put(purpose, name, address, even_unreachable=force is not None)
+    _require_accepted(change)
+    return change
 
 
-def _change(
-    settings: Settings,
-    words: list[str],
-    options: Sequence[tuple[str, str | None]],
-    change: Callable[[Membership], MembershipChange],
-) -> MembershipChange:
-    """Apply the change. Raises Rejected, naming the `--force` value if one would help."""
-    if settings.endpoints is not None:
-        raise typer.BadParameter("members are changed in the cluster's folder: give --cluster DIR")
-    given_options = [word for option, value in options if value for word in (option, value)]
-    verb, name = words
-    again = ["member", verb, *with_names([*settings.flags(), *given_options], name)]
-    forced = ("--force", RemovalRisk.NO_MAJORITY) in options
-    with _retry_hint(again, _UNCONFIRMED if forced else _TIMED_OUT), settings.client() as client:
-        done = change(Membership(folder_of(settings.folder()), settings.profile(), client))
-    if done.reason:
-        risk = {"UNREACHABLE": AddressRisk.UNREACHABLE, "NO_MAJORITY": RemovalRisk.NO_MAJORITY}
-        accepted = risk.get(done.outcome.name)
-        hint = "" if accepted is None else f"; to do it anyway: --force {accepted}"
-        raise Rejected(done.outcome.name, f"{done.reason}{hint}")
-    return done
+def _retry_command(settings: Settings, verb: str, name: str, options: Sequence[str]) -> str:
+    arguments = with_names([*settings.flags(), *options], name)
+    return command_line("quorate", "member", verb, *arguments)
 
 
 @contextmanager
-def _retry_hint(words: list[str], unknown: str) -> Generator[None]:
-    """Add the command to repeat to an error whose outcome is unknown."""
-    again = command_line("quorate", *words)
+def _open_membership(
+    settings: Settings, retry_command: str, if_unknown: str = _TIMED_OUT
+) -> Generator[Membership]:
+    """Connect to the cluster for one change. If its outcome is unknown, name the retry command."""
+    if settings.endpoints is not None:
+        raise typer.BadParameter("members are changed in the cluster's folder: give --cluster DIR")
     try:
-        yield
+        with settings.client() as client:
+            yield Membership(folder_of(settings.folder()), settings.profile(), client)
     except KeyboardInterrupt:
         raise CommandInterrupted(
-            f"interrupted; it may have been done or not. It is safe to repeat: {again}"
+            f"interrupted; it may have been done or not. It is safe to repeat: {retry_command}"
         ) from None
     except Unknown as error:
-        raise RetryableError(unknown, error.request_id, again) from None
+        raise RetryableError(if_unknown, error.request_id, retry_command) from None
+
+
+def _require_accepted(change: MembershipChange) -> None:
+    """Raise Rejected if the change was refused, naming the `--force` value if one would help."""
+    if not change.reason:
+        return
+    risk = _RISK_BY_OUTCOME.get(change.outcome.name)
+    hint = "" if risk is None else f"; to do it anyway: --force {risk}"
+    raise Rejected(change.outcome.name, f"{change.reason}{hint}")

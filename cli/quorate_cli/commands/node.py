@@ -1,9 +1,12 @@
-"""`quorate node`: one node's process and data folder. `app.py` adds the commands of `member`."""
+"""`quorate node`: one node's process and data folder. `app.py` adds the commands of `member`.
+
+This package never imports the node's code, so each command runs the node's own program.
+"""
 
 import subprocess
 import sys
 from pathlib import Path
-from typing import Annotated
+from typing import Annotated, NoReturn
 
 import typer
 
@@ -81,8 +84,8 @@ def node_check(
     """
     sys.stdout.flush()
     command = check_command(directory, as_json=as_json)
-    ran = subprocess.run(command, check=False)  # noqa: S603  no shell; it prints for itself
-    raise typer.Exit(ran.returncode if ran.returncode >= 0 else QuorateError.exit_code)
+    process = subprocess.run(command, check=False)  # noqa: S603  no shell; it prints for itself
+    _exit_like(process.returncode)
 
 
 @app.command("export-receipt-key")
@@ -105,7 +108,7 @@ def node_export_receipt_key(  # noqa: PLR0913 - two ways to name a node
     config = _config_path(ctx, config, cluster, name)
     if file.exists():
         raise LocalError(f"{file} already exists; give another name")
-    _handle_key("export", file, config, passphrase_from)
+    _transfer_receipt_key("export", file, config, passphrase_from)
 
 
 @app.command("import-receipt-key")
@@ -125,17 +128,25 @@ def node_import_receipt_key(  # noqa: PLR0913 - two ways to name a node
     config = _config_path(ctx, config, cluster, name)
     if not file.is_file():
         raise LocalError(f"{file}: no such file")
-    _handle_key("import", file, config, passphrase_from)
+    _transfer_receipt_key("import", file, config, passphrase_from)
 
 
-def _handle_key(action: str, file: Path, config: Path, passphrase_from: Path | None) -> None:
+def _transfer_receipt_key(
+    action: str, file: Path, config: Path, passphrase_from: Path | None
+) -> None:
+    """Let the node's program "export" or "import" its key. It reads the passphrase from a pipe."""
     passphrase = _ask_passphrase(passphrase_from, new=action == "export")
     sys.stdout.flush()
     command = receipt_key_command(config, action, file)
-    ran = subprocess.run(  # noqa: S603  no shell; it prints for itself
+    process = subprocess.run(  # noqa: S603  no shell; it prints for itself
         command, input=f"{passphrase}\n", text=True, check=False, start_new_session=True
     )
-    raise typer.Exit(ran.returncode if ran.returncode >= 0 else QuorateError.exit_code)
+    _exit_like(process.returncode)
+
+
+def _exit_like(return_code: int) -> NoReturn:
+    """Exit with a child's status. A negative one means that a signal killed the child."""
+    raise typer.Exit(return_code if return_code >= 0 else QuorateError.exit_code)
 
 
 def _ask_passphrase(source: Path | None, *, new: bool) -> str:

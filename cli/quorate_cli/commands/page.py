@@ -1,4 +1,8 @@
-"""`quorate page`: verify that the voting page being served is the announced one."""
+"""`quorate page`: verify that the voting page being served is the announced one.
+
+A sealed ballot is encrypted by the page in the voter's browser, so a changed page could reveal it.
+The page's manifest lists its files with their hashes, and the page's hash is that of the manifest.
+"""
 
 from collections.abc import Sequence
 from pathlib import Path
@@ -6,7 +10,7 @@ from typing import Annotated
 
 import typer
 
-from quorate_cli.commands.verify import audited
+from quorate_cli.commands.verify import load_audited_record
 from quorate_cli.options.common import Settings, file_argument, file_option, with_settings
 from quorate_cli.output import console
 from quorate_cli.output.console import command_line
@@ -33,12 +37,12 @@ def read_hash(value: str | None) -> bytes | None:
     if value is None:
         return None
     try:
-        found = bytes.fromhex(value)
+        page_hash = bytes.fromhex(value)
     except ValueError:
-        found = b""
-    if len(found) != HASH_BYTES:
+        page_hash = b""
+    if len(page_hash) != HASH_BYTES:
         raise typer.BadParameter("must be 64 hexadecimal digits, as `quorate page hash` prints")
-    return found
+    return page_hash
 
 
 HashOption = Annotated[
@@ -68,9 +72,10 @@ def hash_(
 
     Example: quorate page hash
     """
-    listed = installed_manifest() if folder is None else folder_manifest(folder)
-    document = {"hash": hash_of(listed).hex(), "files": len(read_manifest(listed))}
-    console.print_result(document, hash_of(listed).hex(), as_json=settings.json)
+    manifest = installed_manifest() if folder is None else folder_manifest(folder)
+    page_hash = hash_of(manifest).hex()
+    document = {"hash": page_hash, "files": len(read_manifest(manifest))}
+    console.print_result(document, page_hash, as_json=settings.json)
 
 
 @app.command()
@@ -89,8 +94,10 @@ def trustee(
     content = installed_trustee_page()
     if save is not None:
         write_file(save, content)
-    found = digest(content).hex()
-    console.print_result({"hash": found, "size": len(content)}, found, as_json=settings.json)
+    page_hash = digest(content).hex()
+    console.print_result(
+        {"hash": page_hash, "size": len(content)}, page_hash, as_json=settings.json
+    )
 
 
 @app.command()
@@ -128,82 +135,92 @@ def check(
     if wanted is not None and election is not None:
         raise typer.BadParameter("give --election or --hash, not both")
     if election is not None:
-        wanted = _announced(settings, election)
-        whose = f"the page of {election}"
+        wanted = _announced_hash(settings, election)
+        expected_page = f"the page of {election}"
     elif wanted is not None:
-        whose = "the page of this hash"
+        expected_page = "the page of this hash"
     else:
         wanted = hash_of(installed_manifest())
-        whose = "the page of this installation"
+        expected_page = "the page of this installation"
+
     served = fetch_page(site, settings.timeout_s)
-    problems = [*served.problems, *_other_files(served, wanted)]
-    is_same = not problems and served.hash == wanted
-    document = {
-        "address": served.address,
-        "same": is_same,
-        "hash": served.hash.hex(),
-        "wanted": wanted.hex(),
-        "differs": [{"file": name, "what": what} for name, what in problems],
-    }
-    lines = [f"  {name}  {what}" for name, what in problems]
-    is_own = bool(served.manifest) and served.manifest == _own_manifest()
-    if election is not None and not is_same and not served.problems and is_own:
+    problems = [*served.problems, *_differing_files(served, wanted)]
+    is_genuine = not problems and served.hash == wanted
+    if election is not None and not is_genuine and _is_installed_page(served):
         console.print_note(
             "The server has the page of this version of Quorate. If it was upgraded, an officer "
             f"signs the new page: {command_line('quorate', 'election', 'page', election)}"
         )
-    verdict = "is" if is_same else "is NOT"
-    console.print_result(
-        document,
-        f"{served.address} {verdict} {whose}",
-        *lines,
-        f"  wanted  {wanted.hex()}",
-        *([] if is_same else [f"  served  {served.hash.hex() or 'no list of files'}"]),
-        as_json=settings.json,
-    )
-    if not is_same:
+
+    document = {
+        "address": served.address,
+        "same": is_genuine,
+        "hash": served.hash.hex(),
+        "wanted": wanted.hex(),
+        "differs": [{"file": name, "what": problem} for name, problem in problems],
+    }
+    verdict = "is" if is_genuine else "is NOT"
+    lines = [f"{served.address} {verdict} {expected_page}"]
+    lines += [f"  {name}  {problem}" for name, problem in problems]
+    lines.append(f"  wanted  {wanted.hex()}")
+    if not is_genuine:
+        lines.append(f"  served  {served.hash.hex() or 'no list of files'}")
+    console.print_result(document, *lines, as_json=settings.json)
+    if not is_genuine:
         raise typer.Exit(1)
 
 
-def _own_manifest() -> bytes:
+def _installed_manifest_or_empty() -> bytes:
     try:
         return installed_manifest()
     except LocalError:
         return b""
 
 
-def _other_files(served: ServedPage, wanted: bytes) -> Sequence[tuple[str, str]]:
-    """Return the files that differ, if this installation has the expected page."""
-    own = _own_manifest()
-    if not own or not served.manifest or hash_of(own) != wanted:
+def _is_installed_page(served: ServedPage) -> bool:
+    """Return whether the server has exactly the page of this installation."""
+    if served.problems or not served.manifest:
+        return False
+    return served.manifest == _installed_manifest_or_empty()
+
+
+def _differing_files(served: ServedPage, wanted: bytes) -> Sequence[tuple[str, str]]:
+    """Return each file that differs, and how. That needs the expected page in this installation."""
+    manifest = _installed_manifest_or_empty()
+    if not manifest or not served.manifest or hash_of(manifest) != wanted:
         return ()
-    return list(differences(read_manifest(own), read_manifest(served.manifest)))
+    return list(differences(read_manifest(manifest), read_manifest(served.manifest)))
 
 
-def _announced(settings: Settings, election: str) -> bytes:
+def _announced_hash(settings: Settings, election: str) -> bytes:
     """Return the election's page hash: the latest signed one, or that of its definition."""
     with settings.client() as client:
-        e = _e_of(client, election)
-    if election != format_fingerprint(e):
-        console.print_note(f"fingerprint  {format_fingerprint(e)}: compare it with a letter")
-    report, record = audited(settings, e, None)
+        election_hash = _find_election_hash(client, election)
+    fingerprint = format_fingerprint(election_hash)
+    if election != fingerprint:  # so far, only the cluster says that this is the election
+        console.print_note(f"fingerprint  {fingerprint}: compare it with a letter")
+    report, record = load_audited_record(settings, election_hash, None)
     if not report.is_good:
         raise LocalError(f"{election}: its record has errors; see `quorate audit`")
-    pages = [record.definition.page, *election_history(record, ()).pages]
-    if not pages[-1]:
+    later_hashes = election_history(record, ()).pages
+    page_hash = later_hashes[-1] if later_hashes else record.definition.page
+    if not page_hash:
         raise NotFound(
             f"{election}: no page hash has been signed for it; see `quorate election page`"
         )
-    return pages[-1]
+    return page_hash
 
 
-def _e_of(client: Client, election: str) -> bytes:
-    """Return a sealed election's full hash, given its name or printed fingerprint."""
+def _find_election_hash(client: Client, name_or_fingerprint: str) -> bytes:
+    """Return a sealed election's full hash, of which the fingerprint is the beginning."""
     try:
-        typed = parse_fingerprint(election)
+        hash_prefix = parse_fingerprint(name_or_fingerprint)
     except ValueError:
-        typed = b""
-    for each in client.list_elections():
-        if each.sealed and (each.name == election or (typed and each.sealed.startswith(typed))):
-            return each.sealed
-    raise NotFound(f"{election}: there is no such sealed election")
+        hash_prefix = None
+    for election in client.list_elections():
+        if not election.sealed:
+            continue
+        has_fingerprint = hash_prefix is not None and election.sealed.startswith(hash_prefix)
+        if has_fingerprint or election.name == name_or_fingerprint:
+            return election.sealed
+    raise NotFound(f"{name_or_fingerprint}: there is no such sealed election")

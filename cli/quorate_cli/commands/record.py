@@ -3,7 +3,6 @@
 `python -m quorate_record audit` gives the same report without the rest of Quorate.
 """
 
-import time
 from pathlib import Path
 from typing import Annotated
 
@@ -11,8 +10,8 @@ import typer
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
 from quorate_cli.commands.election.restored import restore_note
-from quorate_cli.commands.trustee.workdir import KEY_SUFFIX, WordsOption, Workdir
-from quorate_cli.commands.vote_sealed import find
+from quorate_cli.commands.trustee.workdir import KEY_SUFFIX, WordsOption, Workdir, now_us
+from quorate_cli.commands.vote_sealed import find_election
 from quorate_cli.options.access import HINT
 from quorate_cli.options.common import (
     FingerprintOption,
@@ -36,7 +35,7 @@ from quorate_client.sync import download_record
 from quorate_proto.signing.encoding import from_base64
 from quorate_record.audit import report as audit_report
 from quorate_record.audit.audit import audit
-from quorate_record.audit.audit import witness as seen
+from quorate_record.audit.audit import witness as sign_as_witness
 from quorate_record.audit.report import verdict
 from quorate_record.audit.roll import MAX_LIST_BYTES
 from quorate_record.audit_request import AuditRequest, run_audit
@@ -81,16 +80,15 @@ def fetch(  # noqa: PLR0913 - one argument per option
     """
     if key is not None:
         settings.readers.extend(_signing_keys(key, words_from))
-    election = _sealed(settings, name, fingerprint)
+    election = _require_sealed_election(settings, name, fingerprint)
     path = target or file_named_after(election.definition, SUFFIX)
     with download_progress(shown=not settings.json) as progress, settings.client() as client:
         size = client.fetch_record(election.definition.e, path, progress=progress)
-        alike = client.compare_record(election.definition.e, path)
-    nodes = len(election.definition.nodes)
-    most = alike >= election.definition.majority
+        agreeing_nodes = client.compare_record(election.definition.e, path)
+    is_majority = agreeing_nodes >= election.definition.majority
     document = {
-        "alike": alike,
-        "most": most,
+        "alike": agreeing_nodes,
+        "most": is_majority,
         "file": str(path),
         "bytes": size,
         "e": election.fingerprint,
@@ -98,19 +96,14 @@ def fetch(  # noqa: PLR0913 - one argument per option
     }
     if note := restore_note(election):
         console.print_note(f"note: {name}: {note}")
-    judge = command_line("quorate", "audit", str(path))
-    console.print_result(
-        document,
-        f"fetched: {path} ({size:,} bytes), the same at {alike} of {nodes} nodes",
-        *(
-            []
-            if most
-            else ["That is not a majority. Trustees must not open this copy; fetch it again."]
-        ),
-        "to audit it, with the fingerprint from a voter's letter:",
-        f"  {judge} --fingerprint FINGERPRINT",
-        as_json=settings.json,
-    )
+    nodes = len(election.definition.nodes)
+    lines = [f"fetched: {path} ({size:,} bytes), the same at {agreeing_nodes} of {nodes} nodes"]
+    if not is_majority:
+        lines.append("That is not a majority. Trustees must not open this copy; fetch it again.")
+    audit_command = command_line("quorate", "audit", str(path))
+    lines.append("to audit it, with the fingerprint from a voter's letter:")
+    lines.append(f"  {audit_command} --fingerprint FINGERPRINT")
+    console.print_result(document, *lines, as_json=settings.json)
 
 
 @app.command()
@@ -126,20 +119,19 @@ def witness(
 
     Example: quorate record witness board --key aude.pem
     """
-    keys = list(filter(None, load_private_keys(key)))
+    keys = _load_keys(key)
     settings.readers.extend(keys)
-    election = _sealed(settings, name, fingerprint)
-    e = election.definition.e
-    named = {each.key for each in election.definition.auditors}
-    own = next((k for k in keys if k.public_key().public_bytes_raw() in named), keys[0])
+    election = _require_sealed_election(settings, name, fingerprint)
+    election_hash = election.definition.e
+    auditor_key = _choose_auditor_key(keys, election)
     with settings.client() as client:
         with download_progress(shown=not settings.json) as progress:
-            content = download_record(client, e, progress)
-        report, record = audit(archive.read(content), e=e)
+            content = download_record(client, election_hash, progress)
+        report, record = audit(archive.read(content), e=election_hash)
         if record is None or not report.is_good:
             raise LocalError(f"you should not sign for this record. {verdict(report)}")
         try:
-            attestation = seen(record, own, time.time_ns() // 1000)
+            attestation = sign_as_witness(record, auditor_key, now_us())
         except ValueError as error:
             raise LocalError(str(error)) from None
         client.put_note("seen", attestation)
@@ -151,11 +143,30 @@ def _signing_keys(file: Path, words_from: Path | None) -> list[Ed25519PrivateKey
     """Return the keys in a trustee's or an auditor's file."""
     if file.suffix == KEY_SUFFIX:
         return [Workdir.find(file).unlock(words_from).signing]
-    return list(filter(None, load_private_keys(file)))
+    return _load_keys(file)
 
 
-def _sealed(settings: Settings, name: str, fingerprint: str | None) -> SealedElection:
-    election = find(settings, name, fingerprint)
+def _load_keys(file: Path) -> list[Ed25519PrivateKey]:
+    """Return the keys in a key file: one, or two if it also has a ballot key."""
+    return [key for key in load_private_keys(file) if key is not None]
+
+
+def _choose_auditor_key(
+    keys: list[Ed25519PrivateKey], election: SealedElection
+) -> Ed25519PrivateKey:
+    """Return the key that the election names as an auditor's, or else the first."""
+    auditor_keys = {auditor.key for auditor in election.definition.auditors}
+    for key in keys:
+        if key.public_key().public_bytes_raw() in auditor_keys:
+            return key
+    return keys[0]
+
+
+def _require_sealed_election(
+    settings: Settings, name: str, fingerprint: str | None
+) -> SealedElection:
+    """Return a sealed election that still has its record. Raises NotFound or Deleted."""
+    election = find_election(settings, name, fingerprint)
     if election is None:
         raise NotFound(f"{name}: there is no sealed election of that name; {HINT}")
     if election.is_deleted:
@@ -163,13 +174,13 @@ def _sealed(settings: Settings, name: str, fingerprint: str | None) -> SealedEle
     return election
 
 
-def _hash_or_none(value: str | None) -> str | None:
+def _check_ca_hash(value: str | None) -> str | None:
     if value is not None:
         try:
-            known = len(from_base64(value)) == HASH_BYTES
+            is_valid = len(from_base64(value)) == HASH_BYTES
         except ValueError:
-            known = False
-        if not known:
+            is_valid = False
+        if not is_valid:
             raise typer.BadParameter("must be 43 characters, as `ca` in an election's definition")
     return value
 
@@ -186,7 +197,7 @@ CaOption = Annotated[
     typer.Option(
         "--ca",
         metavar="HASH",
-        callback=_hash_or_none,
+        callback=_check_ca_hash,
         help="Hash of the cluster's CA key, if you have no fingerprint. This proves less.",
     ),
 ]
@@ -228,27 +239,27 @@ def audit_record(  # noqa: PLR0913 - one argument per option
     with electorate_progress("ballots", shown=not as_json) as step:
         report = run_audit(
             AuditRequest(
-                records=_contents(files, MAX_RECORD_BYTES),
+                records=_read_files(files, MAX_RECORD_BYTES),
                 e=b"" if fingerprint is None else parse_fingerprint(fingerprint),
                 ca=b"" if ca is None else from_base64(ca),
-                letters=_contents(roll, MAX_LIST_BYTES),
-                evidence=_contents(evidence, MAX_EVIDENCE_BYTES),
-                receipts=_contents(receipt, MAX_EVIDENCE_BYTES),
+                letters=_read_files(roll, MAX_LIST_BYTES),
+                evidence=_read_files(evidence, MAX_EVIDENCE_BYTES),
+                receipts=_read_files(receipt, MAX_EVIDENCE_BYTES),
             ),
             step,
         )
-    now_us = time.time_ns() // 1000
     if as_json:
-        console.print_json(audit_report.as_json(report, now_us))
+        console.print_json(audit_report.as_json(report, now_us()))
     else:
-        console.print_line(*audit_report.as_text(report, now_us).splitlines())
+        console.print_line(*audit_report.as_text(report, now_us()).splitlines())
     if status := audit_report.exit_status(report):
         raise typer.Exit(status)
 
 
-def _contents(files: list[Path] | None, limit: int) -> dict[str, bytes]:
+def _read_files(files: list[Path] | None, limit: int) -> dict[str, bytes]:
     """Return the files' contents by name. Raises LocalError."""
-    named = {str(file): file for file in files or ()}
-    if len(named) < len(files or ()):
+    files = files or []
+    by_name = {str(file): file for file in files}
+    if len(by_name) < len(files):
         raise LocalError("a file is named twice")
-    return {name: read_file_or_pipe(file, limit) for name, file in named.items()}
+    return {name: read_file_or_pipe(file, limit) for name, file in by_name.items()}

@@ -9,7 +9,7 @@ from typing import Annotated
 
 import typer
 
-from quorate_cli.commands.vote_sealed import find
+from quorate_cli.commands.vote_sealed import find_election
 from quorate_cli.options.common import Settings, file_argument, file_option, with_settings
 from quorate_cli.output import console
 from quorate_cli.output.console import command_line
@@ -26,6 +26,7 @@ from quorate_record.audit.report import Report, wrapped
 from quorate_record.formats import archive
 from quorate_record.voters.ballot_file import BallotFile
 from quorate_record.voters.verify import (
+    BallotCheck,
     CheckState,
     check_abstention,
     check_ballot,
@@ -81,21 +82,25 @@ def verify(
 
     Example: quorate verify board.ballot --number 958-863-224-031
     """
-    kept = read_sealed_ballot(ballot)
-    settings.access.read_token = kept.read_token
-    report, parsed = audited(settings, kept.definition.e, record)
+    ballot_file = read_sealed_ballot(ballot)
+    settings.access.read_token = ballot_file.read_token
+    report, audited_record = load_audited_record(settings, ballot_file.definition.e, record)
     try:
-        found = verify_ballot(kept, number, parsed, report)
+        verification = verify_ballot(ballot_file, number, audited_record, report)
     except ValueError as error:
         raise LocalError(f"{ballot}: {error}") from error
-    missing = any(check.state == CheckState.MISSING for check in found.checks[1:])
-    lines = list(found.lines())
-    if missing and not found.never_accepted:
-        words = ["complain", *settings.flags(), str(ballot), *([str(record)] if record else [])]
-        command = command_line("quorate", *words, "-o", "evidence.json")
+    # The first check is that of the voter's key. The others look for the ballot itself.
+    ballot_checks = verification.checks[1:]
+    is_missing = any(check.state == CheckState.MISSING for check in ballot_checks)
+    lines = list(verification.lines())
+    if is_missing and not verification.never_accepted:
+        files = [str(ballot)] if record is None else [str(ballot), str(record)]
+        command = command_line(
+            "quorate", "complain", *settings.flags(), *files, "-o", "evidence.json"
+        )
         lines += ["", "A ballot that was cast must not be missing. For the evidence:", command]
-    console.print_result(found.as_json(), *lines, as_json=settings.json)
-    if not found.is_good:
+    console.print_result(verification.as_json(), *lines, as_json=settings.json)
+    if not verification.is_good:
         raise typer.Exit(1)
 
 
@@ -118,24 +123,28 @@ def complain(
 
     Example: quorate complain board.ballot -o dropped.json
     """
-    kept = read_sealed_ballot(ballot)
-    settings.access.read_token = kept.read_token
-    _, parsed = audited(settings, kept.definition.e, record)
-    found = complaint(kept, parsed)
+    ballot_file = read_sealed_ballot(ballot)
+    settings.access.read_token = ballot_file.read_token
+    _, audited_record = load_audited_record(settings, ballot_file.definition.e, record)
+    grievance = complaint(ballot_file, audited_record)
     document: dict[str, object] = {"evidence": None, "shows_vote_to": ""}
-    if found is None:
-        console.print_result(document, _no_evidence_reason(kept, parsed), as_json=settings.json)
+    if grievance is None:
+        console.print_result(
+            document, _no_evidence_reason(ballot_file, audited_record), as_json=settings.json
+        )
         raise typer.Exit(1)
     if evidence_file.exists():
         raise LocalError(f"{evidence_file}: exists; name another file")
-    write_file(evidence_file, evidence.write(found.evidence))  # private: it may show the vote
-    shown = "It does not show your vote."
-    if found.shown_to == "everybody":
-        shown = "It shows your vote to anyone who reads it."
-    elif found.shown_to:
-        shown = f"Only {found.shown_to} could read your vote from it (all of them together)."
-    document = {"evidence": str(evidence_file), "shows_vote_to": found.shown_to}
-    console.print_result(document, f"written: {evidence_file}", shown, as_json=settings.json)
+    write_file(evidence_file, evidence.write(grievance.evidence))  # private: it may show the vote
+    secrecy_note = "It does not show your vote."
+    if grievance.shown_to == "everybody":
+        secrecy_note = "It shows your vote to anyone who reads it."
+    elif grievance.shown_to:
+        secrecy_note = (
+            f"Only {grievance.shown_to} could read your vote from it (all of them together)."
+        )
+    document = {"evidence": str(evidence_file), "shows_vote_to": grievance.shown_to}
+    console.print_result(document, f"written: {evidence_file}", secrecy_note, as_json=settings.json)
 
 
 def check_number(
@@ -144,12 +153,12 @@ def check_number(
     """Check that no ballot was cast under the number of a voter who did not vote."""
     if name is None:
         raise typer.BadParameter("which election? quorate vote NAME --check --number N")
-    election = find(settings, name, fingerprint)
+    election = find_election(settings, name, fingerprint)
     if election is None:
         raise NotFound(f"{name}: no sealed election; for others, see `quorate election mine`")
-    report, parsed = audited(settings, election.definition.e, None)
+    report, record = load_audited_record(settings, election.definition.e, None)
     try:
-        check = check_abstention(parsed, number)
+        check = check_abstention(record, number)
     except ValueError as error:
         raise typer.BadParameter(str(error)) from error
     if not election.is_identified:
@@ -158,59 +167,68 @@ def check_number(
         console.print_note(
             "the record has errors; see `quorate record fetch`, then `quorate audit`"
         )
-    mark = describe_mark(parsed, number)
+    paper_mark = describe_mark(record, number)
+    # The check is of an abstention, so it is "missing" if somebody has voted under the number.
+    has_voted = check.state == CheckState.MISSING
+    if check.state == CheckState.NOT_YET:
+        if paper_mark:
+            console.print_note(*wrapped(paper_mark))
+        raise Rejected("ELECTION_OPEN", f"not known before the end: {report.reached}")
+
+    lines = _abstention_lines(check, number, paper_mark)
     document = {
         "number": number,
-        "on_paper": bool(mark),
-        "voted": check.state == CheckState.MISSING,
+        "on_paper": bool(paper_mark),
+        "voted": has_voted,
         "state": check.state.value,
     }
-    if check.state == CheckState.NOT_YET:
-        if mark:
-            console.print_note(*wrapped(mark))
-        raise Rejected("ELECTION_OPEN", f"not known before the end: {report.reached}")
-    lines = wrapped(mark) or [check.what]
-    if check.state == CheckState.MISSING and not mark:
-        lines = [
-            f"there is a ballot of number {number}",
-            "If you cast none, somebody has your code or key: tell the registrar.",
-        ]
     console.print_result(document, *lines, as_json=settings.json)
-    if check.state == CheckState.MISSING or not report.is_good:
+    if has_voted or not report.is_good:
         raise typer.Exit(1)
 
 
-def audited(settings: Settings, e: bytes, record: Path | None) -> tuple[Report, Record]:
-    """Return the audit report and the parsed record of an election."""
-    name = "the downloaded record" if record is None else str(record)
+def _abstention_lines(check: BallotCheck, number: int, paper_mark: str) -> list[str]:
+    if paper_mark:
+        return wrapped(paper_mark)
+    if check.state == CheckState.MISSING:
+        return [
+            f"there is a ballot of number {number}",
+            "If you cast none, somebody has your code or key: tell the registrar.",
+        ]
+    return [check.what]
+
+
+def load_audited_record(
+    settings: Settings, election_hash: bytes, file: Path | None
+) -> tuple[Report, Record]:
+    """Audit an election's record, from `file` or else from the cluster. Raises LocalError."""
+    source = "the downloaded record" if file is None else str(file)
     try:
-        report, parsed = audit(archive.read(_content(settings, e, record)), e=e)
+        content = _download(settings, election_hash) if file is None else read_record(file)
+        report, record = audit(archive.read(content), e=election_hash)
     except ValueError as error:
-        raise LocalError(f"{name}: no record: {error}") from error
-    if parsed is None:
-        raise LocalError(f"{name}: there is no definition in it that can be read")
-    return report, parsed
+        raise LocalError(f"{source}: no record: {error}") from error
+    if record is None:
+        raise LocalError(f"{source}: there is no definition in it that can be read")
+    return report, record
 
 
-def _content(settings: Settings, e: bytes, record: Path | None) -> bytes:
-    """Read the record file, or download the record if there is none."""
-    if record is not None:
-        return read_record(record)
+def _download(settings: Settings, election_hash: bytes) -> bytes:
     with download_progress(shown=not settings.json) as progress, settings.client() as client:
         try:
-            return download_record(client, e, progress)
+            return download_record(client, election_hash, progress)
         except NotFound:
-            if client.get_sealed_election("", e=e).is_deleted:
+            if client.get_sealed_election("", e=election_hash).is_deleted:
                 raise Deleted(NEEDS_SAVED_RECORD) from None
             raise
 
 
-def _no_evidence_reason(ballot: BallotFile, parsed: Record) -> str:
-    if parsed.board is None:
+def _no_evidence_reason(ballot: BallotFile, record: Record) -> str:
+    if record.board is None:
         return "no complaint yet: the list of ballots is published after the election ends"
-    if mismatched_weight(ballot, parsed):
+    if mismatched_weight(ballot, record):
         return "no evidence: your ballot was sealed with the wrong weight; tell the officers"
-    _, *found = check_ballot(ballot, ballot.number, parsed)
-    if any(check.state == CheckState.MISSING for check in found):
+    _key_check, *ballot_checks = check_ballot(ballot, ballot.number, record)
+    if any(check.state == CheckState.MISSING for check in ballot_checks):
         return "no evidence: your ballot is missing, and has no receipt that a node has signed"
     return "nothing to complain about: your ballot is in every list published so far"

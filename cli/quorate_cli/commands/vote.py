@@ -1,18 +1,21 @@
-"""`quorate vote`: cast a ballot, or check whether it was counted."""
+"""`quorate vote`: cast a ballot, or check whether it was counted.
+
+This module finds out who votes, in which election and how, and asks for anything missing.
+`vote_plain.py` and `vote_sealed.py` cast the ballot.
+"""
 
 import os
 from collections.abc import Generator
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass, replace
-from functools import partial
 from pathlib import Path
 from typing import Annotated
 
 import typer
 
-from quorate_cli.commands import verify, vote_sealed
+from quorate_cli.commands import verify, vote_plain, vote_sealed
 from quorate_cli.options import prompts
-from quorate_cli.options.ballot import BallotSource, choice_by_number
+from quorate_cli.options.ballot import BallotSource
 from quorate_cli.options.common import (
     FingerprintOption,
     RequestIdOption,
@@ -26,199 +29,20 @@ from quorate_cli.options.common import (
 )
 from quorate_cli.options.failover import showing_failover
 from quorate_cli.options.prompts import CodeFromOption, CodeOption, load_voter
-from quorate_cli.output.ballots import FollowUpCommands, show_receipt
+from quorate_cli.output.ballots import FollowUpCommands
 from quorate_cli.output.outcomes import (
-    MESSAGES,
     CommandInterrupted,
-    Deleted,
-    InterruptedBallot,
-    NotCounted,
-    Rejected,
-    RetryableError,
-    outcome_message,
-    require_outcome,
 )
 from quorate_client import (
-    CastBallot,
-    CastBallotOutcome,
-    CheckBallotOutcome,
-    CheckedBallot,
-    Client,
-    LocalError,
-    NotDone,
     NotFound,
-    QuorateError,
-    Unknown,
     VoterKey,
     new_request_id,
 )
-from quorate_client.files.ballot_file import LockedBallot, SavedBallot, lock_ballot, read_ballot
+from quorate_client.files.ballot_file import SavedBallot, read_ballot
 from quorate_client.sealed.files import is_sealed_ballot
 from quorate_common.sample_members import is_practice
-from quorate_counting.naming import find_choice
-from quorate_proto.signing.encoding import from_base64, to_base64
 
-_OF_OUTSIDERS = {CastBallotOutcome.GROUP_NOT_ALLOWED, CastBallotOutcome.ELECTION_NOT_FOUND}
-_CODES = "letters.csv"  # as `credentials.CODES_FILE`, which is slow to load
-
-
-def is_settled(settings: Settings, ballot: SavedBallot) -> bool:
-    """Return whether the ballot's outcome is final, so filling it in again is pointless."""
-    if ballot.filled:
-        return False
-    return _ask_about(settings, ballot).outcome != CheckBallotOutcome.NOT_COUNTED_YET
-
-
-def _ask_about(settings: Settings, ballot: SavedBallot) -> CheckedBallot:
-    with settings.client() as client:
-        if ballot.read_token:
-            client.use_read_token(from_base64(ballot.read_token))
-        return client.check_ballot(ballot.election, voter=ballot.voter, ballot_id=ballot.ballot_id)
-
-
-def _read_token(settings: Settings, election: str, by: VoterKey) -> str | None:
-    """Return the token that a ballot file needs. Casting reports what goes wrong here."""
-    with suppress(QuorateError), settings.client() as client:
-        if client.get_election(election).members_only:
-            return to_base64(client.get_read_token(election, by=by))
-    return None
-
-
-@dataclass(frozen=True, slots=True)
-class _Casting:
-    """Casts a voter's plain ballot, and prints the outcome."""
-
-    settings: Settings
-    by: VoterKey
-    follow_up: FollowUpCommands
-
-    def cast(self, ballot: SavedBallot, *, repeated: bool) -> None:
-        """Cast a ballot, through its ballot file if it has one."""
-        if self.follow_up.file is None:
-            self._show(ballot, self._send(ballot, repeated=repeated), repeated=repeated)
-            return
-        with lock_ballot(self.follow_up.file, ballot) as held:
-            if held.saved.counted:
-                check_ballot(self.settings, held.saved, self.follow_up)
-            else:
-                self._cast_from_file(held)
-
-    def _cast_from_file(self, held: LockedBallot) -> None:
-        """Cast the ballot in the file, and save the outcome before printing anything."""
-        try:
-            answer = self._send(held.saved, repeated=not held.new)
-        except Unknown:
-            raise
-        except QuorateError as error:
-            if held.new or (isinstance(error, Rejected) and not isinstance(error, Deleted)):
-                held.discard()
-            raise
-        try:
-            held.save_receipt(answer.receipt.cluster_time.ToJsonString())
-        except LocalError as error:  # the file is as it was: it still finds the ballot
-            words = f"the ballot is counted, but its receipt was not kept ({error})"
-            raise LocalError(f"{words}; repeat the command to get it") from error
-        self._show(held.saved, answer, repeated=not held.new)
-
-    def _show(self, ballot: SavedBallot, answer: CastBallot, *, repeated: bool) -> None:
-        more = f"ask any time: {self.follow_up.check(ballot)}"
-        if repeated:  # whatever this request names
-            more = "the choice that counts is that of the first request with this id"
-        show_receipt(ballot, answer.receipt, more, repeated=repeated, as_json=self.settings.json)
-
-    def _send(self, ballot: SavedBallot, *, repeated: bool) -> CastBallot:
-        """Cast the ballot and return the answer that it is counted. Prints nothing."""
-        try:
-            with self.settings.client() as client:
-                if ballot.vote is None:
-                    answer = _cast_choice(client, self.by, ballot, repeated=repeated)
-                else:
-                    answer = client.cast_vote(
-                        ballot.election,
-                        ballot.vote,
-                        by=self.by,
-                        request_id=ballot.ballot_id,
-                        repeated=repeated,
-                    )
-        except NotDone as error:
-            raise NotDone(f"not cast (definite): {error}") from error
-        except Unknown as error:
-            words = f"unknown (safe to repeat): {error}"
-            raise RetryableError(words, error.request_id, self.follow_up.cast(ballot)) from error
-        except KeyboardInterrupt:
-            words = "interrupted: unknown (safe to repeat); to find out the outcome"
-            raise InterruptedBallot(words, ballot.ballot_id, self.follow_up.cast(ballot)) from None
-        if answer.outcome in _OF_OUTSIDERS:
-            vote_sealed.refuse_outsider(
-                self.settings, ballot.election, self.by, answer.outcome.name
-            )
-        require_outcome(
-            answer.outcome,
-            CastBallotOutcome.COUNTED,
-            reason=answer.annulled_because or answer.error,
-        )
-        return answer
-
-
-def _cast_choice(
-    client: Client, by: VoterKey, ballot: SavedBallot, *, repeated: bool
-) -> CastBallot:
-    """Cast a choice as typed; if that is unknown, as the ballot spells it.
-
-    A rejection changes nothing, so the second request has the same id.
-    """
-    typed_choice = ballot.choice or ""
-    send = partial(
-        client.cast_ballot, ballot.election, by=by, request_id=ballot.ballot_id, repeated=repeated
-    )
-    answer = send(typed_choice)
-    if answer.outcome != CastBallotOutcome.CHOICE_NOT_FOUND:
-        return answer
-    try:
-        written = _as_on_the_ballot(client, ballot.election, typed_choice)
-    except NotDone as error:
-        if repeated:  # the command before may have got further
-            raise Unknown(str(error), ballot.ballot_id) from error
-        raise
-    return answer if written == typed_choice else send(written)
-
-
-def _as_on_the_ballot(client: Client, election: str, typed_choice: str) -> str:
-    """Return the ballot's spelling of a typed choice, or the text itself if none matches.
-
-    Raises Rejected if the ballot needs more than one choice.
-    """
-    details = client.get_election_details(election)
-    question, *more = details.definition.questions
-    if more or question.kind != "choosing" or question.min > 1:
-        words = (
-            "this ballot asks for more than one choice: leave out the choice to be asked, or use "
-            "--answers"
-        )
-        raise Rejected("CHOICE_NOT_FOUND", words)
-    number = find_choice(question, typed_choice)
-    if number is not None:
-        return question.choices[number]
-    return choice_by_number(question, typed_choice, details.withdrawn.get(question.id, ()))
-
-
-def check_ballot(settings: Settings, ballot: SavedBallot, follow_up: FollowUpCommands) -> None:
-    """Ask whether the ballot was counted, and print the answer.
-
-    Raises NotCounted if it never will be, and Unknown if a request may still be in flight.
-    """
-    answer = _ask_about(settings, ballot)
-    outcome = answer.outcome.name
-    match answer.outcome:
-        case CheckBallotOutcome.COUNTED:
-            show_receipt(ballot, answer.receipt, repeated=True, as_json=settings.json)
-        case CheckBallotOutcome.NOT_COUNTED_YET:
-            words = f"unknown: {MESSAGES[outcome]}; to cast it under this id, which counts it once"
-            raise RetryableError(words, ballot.ballot_id, follow_up.cast(ballot))
-        case CheckBallotOutcome.ELECTION_DELETED:
-            raise Deleted
-        case _:
-            raise NotCounted(outcome, outcome_message(outcome, answer.annulled_because))
+_CODES_FILE = "letters.csv"  # the office's constant is slow to import
 
 
 @with_settings
@@ -314,28 +138,41 @@ def vote(  # noqa: PLR0913 - one argument per option
     """
     if ballot is not None and request_id_hex is not None:
         raise typer.BadParameter("give --ballot or --request-id, not both: the file has the id")
-    if len({choice, choice_from, answers_from} - {None}) > 1:
+    answer_sources = [
+        source for source in (choice, choice_from, answers_from) if source is not None
+    ]
+    if len(set(answer_sources)) > 1:
         raise typer.BadParameter("give the choice, --choice-from or --answers: one of them")
     source = BallotSource(choice, choice_from, answers_from, review=not yes)
-    given_id = request_id(request_id_hex)
+    ballot_id = request_id(request_id_hex)
     follow_up = FollowUpCommands(
-        settings.flags(), ballot, key, choice_from, answers_from, code_from, code=code
+        flags=settings.flags(),
+        file=ballot,
+        key=key,
+        choice_from=choice_from,
+        answers_from=answers_from,
+        code_from=code_from,
+        code=code,
     )
     if check and number is not None:
         verify.check_number(settings, election, fingerprint, number)
         return
     with showing_failover(settings, node):
-        sample = None if key or code or code_from else _sample_member(settings, election, voter)
-        voter = sample.name if sample else voter
+        sample = None
+        if not (key or code or code_from):
+            sample = _sample_member(settings, election, voter)
+        if sample is not None:
+            voter = sample.name
         if ballot is not None and not source.is_given and is_sealed_ballot(ballot):
             if check:
                 raise typer.BadParameter(f"{ballot} is sealed; see `quorate verify`")
             vote_sealed.cast(settings, ballot, repeated=True)
         elif check:
-            check_ballot(settings, _to_check(ballot, election, voter, given_id), follow_up)
+            saved = _identify_ballot(ballot, election, voter, ballot_id)
+            vote_plain.check_ballot(settings, saved, follow_up)
         else:
-            typed = _VoteArguments(election, voter, fingerprint, given_id, sample)
-            _vote(settings, typed, source, follow_up)
+            arguments = _VoteArguments(election, voter, fingerprint, ballot_id, sample)
+            _vote(settings, arguments, source, follow_up)
 
 
 @dataclass(frozen=True, slots=True)
@@ -347,120 +184,169 @@ class _VoteArguments:
     fingerprint: str | None
     ballot_id: bytes | None
     sample: VoterKey | None
-    """The voter's keys, if they are a sample member."""
+    """The voter's keys, if they are a sample member of a practice election."""
 
 
 def _vote(
-    settings: Settings, typed: _VoteArguments, source: BallotSource, follow_up: FollowUpCommands
+    settings: Settings, arguments: _VoteArguments, source: BallotSource, follow_up: FollowUpCommands
 ) -> None:
-    """Prompt for anything missing, and cast the ballot."""
-    election = typed.election
-    voter = typed.voter
-    repeated = typed.ballot_id is not None
-    with _nothing_sent():
-        pending = None
-        if not source.is_given:  # it may be known already
-            pending = _pending_ballot(follow_up.file, election, voter, typed.ballot_id)
-            if pending is not None and (pending.counted or is_settled(settings, pending)):
-                check_ballot(settings, pending, follow_up)
-                return
+    """Prompt for anything missing, and cast the ballot.
+
+    `follow_up` also has the options for the ballot file and the voter's key or code.
+    """
+    repeated = arguments.ballot_id is not None
+    with _before_sending():
+        # Without answers in the arguments, this may continue the ballot of an earlier command.
+        pending = None if source.is_given else _pending_ballot(follow_up.file, arguments)
         if pending is not None:
-            election = pending.election
-            voter = pending.voter
-        filled = source.is_given or (pending is not None and pending.filled) or None
-        proof = follow_up.key or follow_up.code_from or (True if follow_up.code else None)
-        sample = typed.sample
-        if pending is not None and not (proof or sample):
-            sample = _sample_member(settings, election, voter)
-        needed = {"ELECTION": election, "CHOICE (or --answers FILE)": filled}
-        if follow_up.code_from is None and not follow_up.code:
-            needed["--as VOTER"] = voter
-        prompts.require_or_terminal(needed | {"--key FILE (or --code-from FILE)": proof or sample})
-        election = election or check_name(prompts.ask("election: "))
-        if follow_up.key is not None:
-            voter = voter or check_name(prompts.ask("your name on the roll: "))
-        by, key = (
-            (sample, None)
-            if sample
-            else load_voter(
-                settings, voter, follow_up.key, follow_up.code_from, use_code=follow_up.code
-            )
-        )
-        settings.profile()  # a mistake there must come before there is a file
+            if pending.counted or vote_plain.is_settled(settings, pending):
+                vote_plain.check_ballot(settings, pending, follow_up)
+                return
+            arguments = _completed_from(pending, settings, arguments, follow_up)
+        saved = pending if pending is not None and pending.filled else None
+
+        _require_arguments(arguments, follow_up, has_answers=source.is_given or saved is not None)
+        election = arguments.election or check_name(prompts.ask("election: "))
+        by, key_file = _identify_voter(settings, arguments, follow_up)
+        settings.profile()  # an error in the settings must come before a ballot file is made
+
         if pending is None and not repeated:  # rule 1 of vote_sealed
-            sealed = vote_sealed.find(settings, election, typed.fingerprint)
+            sealed = vote_sealed.find_election(settings, election, arguments.fingerprint)
             if sealed is not None:
                 vote_sealed.Booth(settings, sealed, follow_up.file).vote(by, source)
                 return
-        wanted = SavedBallot(election, by.name, typed.ballot_id or new_request_id())
-        if pending is not None and pending.filled:
-            wanted = pending
-        else:
-            was_saved = source.is_given and follow_up.file is not None and follow_up.file.exists()
+
+        if saved is None:
+            file = follow_up.file
+            was_saved = source.is_given and file is not None and file.exists()
             choice, vote = source.fill_in(settings, election, by, repeated=repeated or was_saved)
-            token = None if follow_up.file is None else _read_token(settings, election, by)
-            wanted = replace(wanted, choice=choice, vote=vote, read_token=token)
-    follow_up = replace(follow_up, key=key, code=key is None and sample is None)
-    _Casting(settings, by, follow_up).cast(wanted, repeated=repeated)
+            token = None if file is None else vote_plain.fetch_read_token(settings, election, by)
+            ballot_id = arguments.ballot_id or new_request_id()
+            saved = SavedBallot(
+                election, by.name, ballot_id, choice=choice, vote=vote, read_token=token
+            )
+
+    has_used_code = key_file is None and arguments.sample is None
+    follow_up = replace(follow_up, key=key_file, code=has_used_code)
+    vote_plain.Caster(settings, by, follow_up).cast(saved, repeated=repeated)
+
+
+def _completed_from(
+    pending: SavedBallot, settings: Settings, arguments: _VoteArguments, follow_up: FollowUpCommands
+) -> _VoteArguments:
+    """Return the arguments with the election and voter of the ballot that is continued."""
+    sample = arguments.sample
+    if sample is None and not _has_credential(follow_up):
+        sample = _sample_member(settings, pending.election, pending.voter)
+    return replace(arguments, election=pending.election, voter=pending.voter, sample=sample)
+
+
+def _has_credential(follow_up: FollowUpCommands) -> bool:
+    return bool(follow_up.key or follow_up.code_from or follow_up.code)
+
+
+def _require_arguments(
+    arguments: _VoteArguments, follow_up: FollowUpCommands, *, has_answers: bool
+) -> None:
+    """Without a terminal to ask on, raise a usage error that lists every missing argument."""
+    uses_code = follow_up.code or follow_up.code_from is not None
+    missing = []
+    if arguments.election is None:
+        missing.append("ELECTION")
+    if not has_answers:
+        missing.append("CHOICE (or --answers FILE)")
+    if arguments.voter is None and not uses_code:
+        missing.append("--as VOTER")
+    if arguments.sample is None and not _has_credential(follow_up):
+        missing.append("--key FILE (or --code-from FILE)")
+    if missing and not prompts.in_terminal():
+        raise typer.BadParameter(f"to vote, you must also give {', '.join(missing)}")
+
+
+def _identify_voter(
+    settings: Settings, arguments: _VoteArguments, follow_up: FollowUpCommands
+) -> tuple[VoterKey, Path | None]:
+    """Return the voter's keys, and the file that they are from, if any."""
+    if arguments.sample is not None:
+        return arguments.sample, None
+    name = arguments.voter
+    if follow_up.key is not None and not name:
+        name = check_name(prompts.ask("your name on the roll: "))
+    return load_voter(settings, name, follow_up.key, follow_up.code_from, use_code=follow_up.code)
 
 
 def _sample_member(settings: Settings, election: str | None, voter: str | None) -> VoterKey | None:
-    """Return the keys of a sample member of this folder's practice, unless the election is real."""
-    if election is None or voter is None or not os.path.exists(_CODES):  # noqa: PTH110 - no errors
+    """Return the keys of a sample member of this folder's practice, unless the election is real.
+
+    `voter` is the member's short name or their name on the roll.
+    """
+    if election is None or voter is None:
+        return None
+    if not os.path.exists(_CODES_FILE):  # noqa: PTH110 - unlike Path.exists, it never raises
         return None
     from quorate_office.elections import practice  # noqa: PLC0415 - it is slow to load
 
-    letters = practice.sample_letters(Path())
-    if not letters:
+    by_short_name = practice.sample_letters(Path())
+    if not by_short_name:
         return None
-    letter = (letters | {each.name.casefold(): each for each in letters.values()}).get(
-        voter.casefold()
-    )
+    by_roll_name = {letter.name.casefold(): letter for letter in by_short_name.values()}
+    letter = (by_short_name | by_roll_name).get(voter.casefold())
     with settings.client() as client:
         with suppress(NotFound):  # casting reports that
-            found = client.get_election(election)
-            if found.sealed or not is_practice(found.groups):  # the first has its own codes
+            details = client.get_election(election)
+            # A sealed election has its own codes.
+            if details.sealed or not is_practice(details.groups):
                 return None
             if letter is None:
-                raise typer.BadParameter(f"choose one of {', '.join(letters)}", param_hint="--as")
+                names = ", ".join(by_short_name)
+                raise typer.BadParameter(f"choose one of {names}", param_hint="--as")
         if letter is None:
             return None
-        settings.readers.append(by := client.voter_by_code(letter.name, letter.code))
-    return by
+        voter_key = client.voter_by_code(letter.name, letter.code)
+    settings.readers.append(voter_key)
+    return voter_key
 
 
-def _pending_ballot(
-    ballot: Path | None, election: str | None, voter: str | None, ballot_id: bytes | None
-) -> SavedBallot | None:
+def _pending_ballot(file: Path | None, arguments: _VoteArguments) -> SavedBallot | None:
     """Return the ballot of an earlier command that this one continues, if any."""
-    if ballot is not None:
+    election = arguments.election
+    voter = arguments.voter
+    if file is not None:
         # A crash before the first try leaves an empty file.
-        known = ballot.exists() and ballot.stat().st_size > 0
-        return _to_check(ballot, election, voter, None) if known else None
-    if election is None or voter is None or ballot_id is None:
+        has_ballot = file.exists() and file.stat().st_size > 0
+        return _read_ballot_of(file, election, voter) if has_ballot else None
+    if election is None or voter is None or arguments.ballot_id is None:
         return None
-    return SavedBallot(election, voter, ballot_id)
+    return SavedBallot(election, voter, arguments.ballot_id)
 
 
 @contextmanager
-def _nothing_sent() -> Generator[None]:
+def _before_sending() -> Generator[None]:
+    """Report Ctrl-C as harmless, for the steps in which nothing has been sent."""
     try:
         yield
     except KeyboardInterrupt:
         raise CommandInterrupted("interrupted; no ballot was sent") from None
 
 
-def _to_check(
-    ballot: Path | None, election: str | None, voter: str | None, ballot_id: bytes | None
+def _identify_ballot(
+    file: Path | None, election: str | None, voter: str | None, ballot_id: bytes | None
 ) -> SavedBallot:
-    """Return the ballot that the options identify."""
-    if ballot is not None:
-        kept = read_ballot(ballot)
-        if (election or kept.election, voter or kept.voter) != (kept.election, kept.voter):
-            raise typer.BadParameter(f"{ballot} is the file of another election or voter")
-        return kept
+    """Return the ballot that `--check` asks about."""
+    if file is not None:
+        return _read_ballot_of(file, election, voter)
     if election is None or voter is None or ballot_id is None:
         raise typer.BadParameter(
             "to check: --ballot FILE, or ELECTION --as VOTER --request-id HEX (see the receipt)"
         )
     return SavedBallot(election, voter, ballot_id)
+
+
+def _read_ballot_of(file: Path, election: str | None, voter: str | None) -> SavedBallot:
+    """Read a ballot file. Refuse it if the arguments name another election or voter."""
+    saved = read_ballot(file)
+    is_other_election = election is not None and election != saved.election
+    is_other_voter = voter is not None and voter != saved.voter
+    if is_other_election or is_other_voter:
+        raise typer.BadParameter(f"{file} is the file of another election or voter")
+    return saved

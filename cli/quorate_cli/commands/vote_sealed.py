@@ -16,7 +16,7 @@ import typer
 
 from quorate_cli.options import prompts
 from quorate_cli.options.access import HINT
-from quorate_cli.options.ballot import BallotSource
+from quorate_cli.options.ballot import MAX_LISTED_ELECTIONS, BallotSource, shuffle_seed
 from quorate_cli.options.ballot_prompts import Paper
 from quorate_cli.options.common import Settings
 from quorate_cli.output import console
@@ -49,16 +49,16 @@ from quorate_client import (
     Unknown,
     VoterKey,
 )
-from quorate_client.files.ballot_file import Answers
 from quorate_client.sealed.files import is_sealed_ballot, read_sealed_ballot
 from quorate_client.sealed.verify_election import check_ballot_key
+from quorate_client.validation import REQUEST_ID_BYTES
 from quorate_proto.signing.encoding import to_json
 from quorate_record.formats.definition import parse_fingerprint
 from quorate_record.voters.ballot_file import BallotFile
 
 BRIEF_TIMEOUT_S = 3.0
 _NEVER_COUNTS = {CastSealedBallotOutcome.ALREADY_CAST, CastSealedBallotOutcome.ON_PAPER}
-"""The other ballot, or the mark for paper, stays for good."""
+"""The rejections that no retry can change: the other ballot, or the mark for paper, stays."""
 _REJECTION_BY_STAGE = {
     SealedStage.ANNOUNCED: "ELECTION_NOT_OPEN",
     SealedStage.READY: "ELECTION_NOT_OPEN",
@@ -66,13 +66,18 @@ _REJECTION_BY_STAGE = {
 }
 
 
-def find(settings: Settings, name: str, fingerprint: str | None) -> SealedElection | None:
-    """Return a sealed election; None if the one of that name is not sealed."""
-    e = b"" if fingerprint is None else parse_fingerprint(fingerprint)
-    client = settings.client()  # an error in the settings says nothing about the election
+def find_election(settings: Settings, name: str, fingerprint: str | None) -> SealedElection | None:
+    """Return the sealed election of that name.
+
+    Without a fingerprint, returns None if there is none. With one, that is an error: the voter
+    expects a sealed election, and must not be led into a plain one.
+    """
+    hash_prefix = b"" if fingerprint is None else parse_fingerprint(fingerprint)
+    # Outside the `try`: an error in the settings says nothing about the election.
+    client = settings.client()
     try:
         with client:
-            return client.get_sealed_election(name, e=e)
+            return client.get_sealed_election(name, e=hash_prefix)
     except NotFound as error:
         if fingerprint is None:
             return None
@@ -86,17 +91,22 @@ def find(settings: Settings, name: str, fingerprint: str | None) -> SealedElecti
 
 
 def refuse_outsider(settings: Settings, name: str, by: VoterKey, outcome: str) -> None:
-    """Raise Rejected with the cause, if an election's electorate is why it refuses a voter."""
-    if outcome == "ELECTION_NOT_FOUND" and not by.electorate:
+    """Raise Rejected with a clearer reason, if the voter is not in the election's electorate.
+
+    An electorate is an election's own list of voters, often with codes for that election alone.
+    """
+    has_electorate_code = bool(by.electorate)
+    if outcome == "ELECTION_NOT_FOUND" and not has_electorate_code:
         return
-    mine = None
+    entry = None
     with suppress(QuorateError), settings.client() as client:
-        listed = client.list_my_elections(by=by, page_size=1000)
-        mine = next((each for each in listed if each.election.name == name), None)
-    if mine.needs_other_code if mine else by.electorate:
+        entries = client.list_my_elections(by=by, page_size=MAX_LISTED_ELECTIONS)
+        entry = next((entry for entry in entries if entry.election.name == name), None)
+    needs_other_code = has_electorate_code if entry is None else entry.needs_other_code
+    if needs_other_code:
         reason = "this code is not for this election; use the one in its own invitation"
         raise Rejected(outcome, reason)
-    if mine and mine.excluded and mine.election.electorate:
+    if entry is not None and entry.excluded and entry.election.electorate:
         reason = "you are not on this election's list of voters; ask an officer to add you"
         raise Rejected("GROUP_NOT_ALLOWED", reason)
 
@@ -111,7 +121,7 @@ class Booth:
 
     @property
     def path(self) -> Path:
-        """Where the ballot is kept."""
+        """The path of the ballot file."""
         return self.file or file_named_after(self.election.definition, ".ballot")
 
     def vote(self, by: VoterKey, source: BallotSource) -> None:
@@ -123,11 +133,7 @@ class Booth:
             self._check_pending(path, by, source)
             cast(self.settings, path, repeated=True)
             return
-        refusal = _REJECTION_BY_STAGE.get(self.election.stage)
-        if refusal is None and self.election.stage > SealedStage.OPEN:
-            refusal = "ELECTION_CLOSED"
-        if refusal is not None:
-            raise rejected(refusal, self.election.response.annulled_because)
+        self._require_open()
         self.election.check()
         definition = self.election.definition
         with self.settings.client() as client:
@@ -136,66 +142,77 @@ class Booth:
             if not self.election.is_identified:
                 _confirm_fingerprint()
             console.print_note(*introduction(definition, weight, path))
-            notices = 0
-            look = None
-            if definition.codes:
-                look = partial(client.get_election_details, definition.title)
-                details = look()
-                console.print_note(*notice_lines(details))
-                notices = len(details.election.corrections.notices)
-            seed = f"{definition.title}\0{by.name}"
-            withdrawn = self.election.withdrawn
-            paper = Paper(
-                definition.description,
-                seed,
-                withdrawn,
-                client.get_attachment,
-                definition.weight_unit,
-                notices,
-                look,
-            )
+            paper = self._prepare_paper(client, by)
             vote = source.vote(definition.questions, title=definition.title, paper=paper)
             client.seal_vote(self.election, vote, path, by=by)
         cast(self.settings, path, repeated=False)
 
-    def _weight_of(self, client: Client, by: VoterKey) -> int:
-        """Return the weight of the voter's ballot. Raises Rejected if they have none."""
+    def _require_open(self) -> None:
+        outcome = _REJECTION_BY_STAGE.get(self.election.stage)
+        if outcome is None and self.election.stage > SealedStage.OPEN:
+            outcome = "ELECTION_CLOSED"
+        if outcome is not None:
+            raise rejected(outcome, self.election.response.annulled_because)
+
+    def _prepare_paper(self, client: Client, by: VoterKey) -> Paper:
+        """Return the voter's ballot paper, and print any notices on it."""
         definition = self.election.definition
+        paper = Paper(
+            description=definition.description,
+            seed=shuffle_seed(definition.title, by),
+            withdrawn=self.election.withdrawn,
+            fetch_attachment=client.get_attachment,
+            weight_unit=definition.weight_unit,
+        )
+        has_electorate = bool(definition.codes)
+        if not has_electorate:
+            return paper
+        reload = partial(client.get_election_details, definition.title)
+        details = reload()
+        console.print_note(*notice_lines(details))
+        return replace(paper, notices_seen=len(details.election.corrections.notices), reload=reload)
+
+    def _weight_of(self, client: Client, by: VoterKey) -> int:
+        """Return the weight of the voter's ballot. Raises Rejected if they may not cast one."""
+        definition = self.election.definition
+        has_electorate = bool(definition.codes)
         entry = client.get_my_entry(by=by, election=definition.title)
-        if definition.codes and not entry.number:
+        if has_electorate and not entry.number:
             refuse_outsider(self.settings, definition.title, by, "GROUP_NOT_ALLOWED")
             raise rejected("GROUP_NOT_ALLOWED")
-        mine = [
-            each
-            for each in client.list_my_elections(by=by, page_size=1000)
-            if each.election.sealed == definition.e
+        listings = [
+            listing
+            for listing in client.list_my_elections(by=by, page_size=MAX_LISTED_ELECTIONS)
+            if listing.election.sealed == definition.e
         ]
-        if any(each.on_paper for each in mine):
+        if any(listing.on_paper for listing in listings):
             raise rejected("ON_PAPER")
         check_ballot_key(entry, by)
-        weights = {of.weight for of in definition.classes}
+
         weight = definition.ballot_weight(entry.number, entry.weight)
-        is_member = bool(definition.codes) or entry.group in definition.groups
-        is_entitled = is_member and weight in weights
         if definition.meeting:
             is_entitled = bool(definition.meeting.weight_of(entry.number))
+        else:
+            is_member = has_electorate or entry.group in definition.groups
+            weights = {weight_class.weight for weight_class in definition.classes}
+            is_entitled = is_member and weight in weights
         if not is_entitled:
             raise rejected("GROUP_NOT_ALLOWED")
-        if any(each.excluded for each in mine):
+        if any(listing.excluded for listing in listings):
             reason = "you were added after this election's roll was frozen, and cannot vote"
             raise Rejected("GROUP_NOT_ALLOWED", reason)
         return weight
 
     def _check_pending(self, path: Path, by: VoterKey, source: BallotSource) -> None:
-        """Refuse a ballot file of another voter, or one with a different vote."""
+        """Refuse a ballot file of another election or voter, or one with a different vote."""
         pending = read_sealed_ballot(path)
         definition = self.election.definition
-        key = None if by.ballot_key is None else by.public_pair[1]
-        if (pending.definition.e, pending.key) != (definition.e, key):
+        ballot_key = None if by.ballot_key is None else by.public_pair[1]
+        if pending.definition.e != definition.e or pending.key != ballot_key:
             raise LocalError(f"{path}: the file of another ballot; name another with --ballot")
         if source.is_given:
             paper = Paper(withdrawn=self.election.withdrawn)
-            vote: Answers = source.vote(definition.questions, title=definition.title, paper=paper)
+            vote = source.vote(definition.questions, title=definition.title, paper=paper)
             if to_json(vote) != to_json(pending.answers):
                 raise LocalError(
                     f"{path}: this ballot was sealed with another vote, and may already be cast. "
@@ -207,13 +224,10 @@ def _confirm_fingerprint() -> None:
     """Ask the voter to compare the fingerprint. Raises typer.Abort if it differs."""
     if not prompts.in_terminal():
         raise typer.BadParameter(
-            "give the election's fingerprint from your letter with --fingerprint FINGERPRINT",
-            param_hint=None,
+            "give the election's fingerprint from your letter with --fingerprint FINGERPRINT"
         )
-    if prompts.ask("is the fingerprint the same on your letter? [yes/no] ").casefold() not in {
-        "y",
-        "yes",
-    }:
+    answer = prompts.ask("is the fingerprint the same on your letter? [yes/no] ")
+    if answer.casefold() not in {"y", "yes"}:
         console.print_note(
             "Then do not vote here. Show the letter, and these lines, to the officers."
         )
@@ -226,10 +240,12 @@ def _refuse_deleted(settings: Settings, ballot: BallotFile) -> None:
     No node's answer overrides a receipt, so casting would not show that. This asks only briefly,
     because a complete receipt needs no cluster.
     """
+    if ballot.receipt is None:
+        return
     is_deleted = False
-    if ballot.receipt is not None:
-        with suppress(QuorateError), replace(settings, timeout=BRIEF_TIMEOUT_S).client() as client:
-            is_deleted = client.get_sealed_election("", e=ballot.definition.e).is_deleted
+    impatient = replace(settings, timeout=BRIEF_TIMEOUT_S)
+    with suppress(QuorateError), impatient.client() as client:
+        is_deleted = client.get_sealed_election("", e=ballot.definition.e).is_deleted
     if is_deleted:
         raise Deleted
 
@@ -239,26 +255,32 @@ def cast(settings: Settings, file: Path, *, repeated: bool) -> None:
     ballot = read_sealed_ballot(file)
     settings.access.read_token = ballot.read_token
     _refuse_deleted(settings, ballot)
-    again = command_line("quorate", "vote", *settings.flags(), "--ballot", str(file))
-    printed_lines = list[str]()
+    retry_command = command_line("quorate", "vote", *settings.flags(), "--ballot", str(file))
+    # A sealed ballot has no request id. The start of its signature stands for one in errors.
+    ballot_id = ballot.signature[:REQUEST_ID_BYTES]
+    printed_lines: set[str] = set()
 
-    def progress(now: SealedCast) -> None:
-        if signature_status(now) not in printed_lines:
-            printed_lines.append(signature_status(now))
-            console.print_note(printed_lines[-1])
+    def progress(state: SealedCast) -> None:
+        line = signature_status(state)
+        if line not in printed_lines:
+            printed_lines.add(line)
+            console.print_note(line)
 
     try:
         with settings.client() as client:
             result = client.cast_sealed(file, repeated=repeated, progress=progress)
     except NotDone as error:
-        raise NotDone(f"not cast (definite): {error}; the ballot is in {file}: {again}") from error
+        raise NotDone(
+            f"not cast (definite): {error}; the ballot is in {file}: {retry_command}"
+        ) from error
     except Unknown as error:
         raise RetryableError(
-            f"unknown (safe to repeat): {error}", error.request_id, again
+            f"unknown (safe to repeat): {error}", error.request_id, retry_command
         ) from error
     except KeyboardInterrupt:
-        words = "interrupted: unknown (safe to repeat); to find out the outcome"
-        raise InterruptedBallot(words, ballot.signature[:16], again) from None
+        message = "interrupted: unknown (safe to repeat); to find out the outcome"
+        raise InterruptedBallot(message, ballot_id, retry_command) from None
+
     if result.outcome in _NEVER_COUNTS and not repeated:
         file.unlink(missing_ok=True)
     if result.outcome == CastSealedBallotOutcome.ALREADY_CAST:
@@ -268,16 +290,17 @@ def cast(settings: Settings, file: Path, *, repeated: bool) -> None:
             "device, somebody has your code or key: tell the registrar",
         )
     if result.outcome != CastSealedBallotOutcome.ACCEPTED:
-        name = str(result.outcome)
-        raise rejected(name, result.annulled_because)
+        raise rejected(str(result.outcome), result.annulled_because)
     if not result.is_cast:
-        words = f"{signature_status(result)}; to get the others"
-        raise RetryableError(words, ballot.signature[:16], again)
-    verify = command_line("quorate", "verify", *settings.flags(), str(file), "--number", "N")
+        message = f"{signature_status(result)}; to get the others"
+        raise RetryableError(message, ballot_id, retry_command)
+    verify_command = command_line(
+        "quorate", "verify", *settings.flags(), str(file), "--number", "N"
+    )
     console.print_result(
         sealed_ballot_json(ballot.definition, result, file),
         signature_status(result),
         "Keep the file. After the end, check your ballot; N is the number on your letter:",
-        verify,
+        verify_command,
         as_json=settings.json,
     )

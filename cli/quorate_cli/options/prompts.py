@@ -8,7 +8,6 @@ A code is never an argument, because other users of the machine could read it.
 
 import getpass
 import sys
-from collections.abc import Mapping
 from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
@@ -55,13 +54,6 @@ def ask_secret(question: str) -> str:
         return getpass.getpass(question, sys.stderr)
     except EOFError:
         raise typer.Abort from None
-
-
-def require_or_terminal(arguments: Mapping[str, object]) -> None:
-    """Raise a usage error if an argument's value is None and there is no terminal to ask on."""
-    missing = [name for name, value in arguments.items() if value is None]
-    if missing and not in_terminal():
-        raise typer.BadParameter(f"to vote, you must also give {', '.join(missing)}")
 
 
 def read_line(source: Path, what: str) -> str:

@@ -1,4 +1,9 @@
-"""The `quorate trustee` commands, which run on the trustee's own machine."""
+"""The `quorate trustee` commands, which run on the trustee's own machine.
+
+A sealed ballot is encrypted in layers, one for each trustee. Before the election, each trustee
+makes a key and accepts the definition (`keys.py`). Afterwards they decrypt their layers in turn
+(`open.py`). The files between the steps are passed by hand, or through a relay (`relayed.py`).
+"""
 
 import typer
 

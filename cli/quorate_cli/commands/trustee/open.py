@@ -1,4 +1,9 @@
-"""Opening ballots: `quorate trustee open`, and the commands for a lost key."""
+"""Opening ballots: `quorate trustee open`, and the commands for a lost key.
+
+Trustee number N decrypts layer N of all ballots, and signs an account (an `Opening`) for each class
+of weight. If a key is lost, another trustee stands in: the others give them their shares of that
+key, from which they rebuild it. The owner can object during a waiting period.
+"""
 
 from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
@@ -11,10 +16,10 @@ from quorate_cli.commands.trustee.workdir import (
     RecordArgument,
     WordsOption,
     Workdir,
-    audited,
     now_us,
+    parse_file,
     progress_bar,
-    read,
+    read_audited_record,
     unlocked_key,
 )
 from quorate_cli.options.common import (
@@ -45,6 +50,7 @@ from quorate_record.trustees.decrypt import (
 )
 from quorate_record.trustees.files import RecoveryShares
 from quorate_record.trustees.key_recovery import DepositError, recover_key
+from quorate_record.trustees.session import TrusteeSession
 
 EvidenceOption = Annotated[
     list[Path] | None, file_option("--evidence", "Evidence that someone gave you. Repeatable.")
@@ -67,7 +73,7 @@ def open_(  # noqa: PLR0913 - one argument per option
             "--share", "When you stand in: a NAME.help.json file from another trustee. Repeatable."
         ),
     ] = None,
-    known: EvidenceOption = None,
+    evidence_files: EvidenceOption = None,
     paper: Annotated[
         str | None,
         typer.Option(
@@ -97,43 +103,38 @@ def open_(  # noqa: PLR0913 - one argument per option
     Example: quorate trustee open board.qrecord
     """
     with unlocked_key(key, words_from, as_json=as_json) as (workdir, trustee):
-        checked = audited(trustee.definition(), *records)
-        evidence_files = [read(file, evidence.read) for file in known or ()]
-        context = DecryptionContext(trustee, checked, now_us(), evidence_files)
-        done = _already_opened(workdir, context)
-        if done is None:
+        audited_record = read_audited_record(trustee.definition(), *records)
+        context = _decryption_context(trustee, audited_record, evidence_files)
+        opened = _already_opened(workdir, context)
+        if opened is None:
             layer_key = _opening_key(workdir, context, shares or ())
-            typed = None if paper is None else parse_fingerprint(paper)
-            for note in _notes(checked):
+            code_on_paper = None if paper is None else parse_fingerprint(paper)
+            for note in _officers_changes(audited_record):
                 console.print_note(note, "")
-            _confirm(begin(context, layer_key.layer, typed, first=never_opened), yes=yes)
-            done = _open(workdir, context, layer_key)
+            step = begin(context, layer_key.layer, code_on_paper, first=never_opened)
+            _confirm_step_code(step, yes=yes)
+            opened = _open_layer(workdir, context, layer_key)
         for file in shares or ():
             file.unlink(missing_ok=True)  # keep nothing of another trustee's key
-    document: dict[str, object] = {
-        "opening": str(done.path),
-        "layer": done.layer,
-        "began": format_fingerprint(checked.steps[done.layer - 1]),
-    }
-    if checked.corrections is not None:
-        document["corrections"] = checked.corrections.as_json()
-    if checked.paper is not None:
-        document["paper"] = checked.paper.as_json()
-    console.print_result(
-        document | _numbers(done.accounts),
-        *_summary_lines(done.accounts),
-        workdir.deliver(
-            done.path, f"Give {done.path} to the officer, or to anybody: it is no secret."
-        ),
-        as_json=as_json,
-    )
+    _print_opened(workdir, audited_record, opened, as_json=as_json)
 
 
-def _notes(checked: AuditedRecord) -> Iterator[str]:
-    """Yield what officers have done that a trustee should know before opening."""
-    yield from (str(each) for each in (checked.corrections, checked.paper) if each is not None)
-    if checked.paper is not None and checked.paper.warning:
-        yield f"warning: {checked.paper.warning} Ask the officer before you open."
+def _decryption_context(
+    trustee: TrusteeSession, audited_record: AuditedRecord, evidence_files: Sequence[Path] | None
+) -> DecryptionContext:
+    known_evidence = [parse_file(file, evidence.read) for file in evidence_files or ()]
+    return DecryptionContext(trustee, audited_record, now_us(), known_evidence)
+
+
+def _officers_changes(audited_record: AuditedRecord) -> Iterator[str]:
+    """Yield the corrections and paper ballots that a trustee should know of before opening."""
+    if audited_record.corrections is not None:
+        yield str(audited_record.corrections)
+    paper = audited_record.paper
+    if paper is not None:
+        yield str(paper)
+        if paper.warning:
+            yield f"warning: {paper.warning} Ask the officer before you open."
 
 
 class _OpenedLayer(NamedTuple):
@@ -145,43 +146,53 @@ class _OpenedLayer(NamedTuple):
 
 
 def _already_opened(workdir: Workdir, context: DecryptionContext) -> _OpenedLayer | None:
-    """Return the result of an earlier run, which has deleted any key shares."""
+    """Return the output of an earlier run, if it is intact.
+
+    A stand-in could not open the layer again, because that run has deleted the key shares.
+    """
     layer = context.audited.turn
-    path = _path(workdir, context, layer)
+    path = _opening_path(workdir, context, layer)
     try:
         files = archive.read(read_bytes(path, archive.MAX_BYTES, regular_only=True))
     except (OSError, ValueError):
         return None  # missing or damaged: open the layer again
     if not is_opened(context, layer, files):
         return None
-    return _OpenedLayer(path, layer, _accounts(context, layer, files))
+    return _OpenedLayer(path, layer, _read_accounts(context, layer, files))
 
 
-def _open(workdir: Workdir, context: DecryptionContext, layer_key: LayerKey) -> _OpenedLayer:
-    checked = context.audited
+def _open_layer(workdir: Workdir, context: DecryptionContext, layer_key: LayerKey) -> _OpenedLayer:
+    """Decrypt a layer of all ballots, and write the output file."""
+    audited_record = context.audited
     layer = layer_key.layer
-    count = sum(len(checked.layer_input(layer, weight)) for weight in checked.record.weights())
+    weights = audited_record.record.weights()
+    count = sum(len(audited_record.layer_input(layer, weight)) for weight in weights)
     with progress_bar("Opening the ballots", count) as progress:
         files = open_ballots(context, layer_key, progress)
-    path = _path(workdir, context, layer)
-    write_file(path, b"".join(archive.write(checked.record.definition.e, files)))
-    return _OpenedLayer(path, layer, _accounts(context, layer, files))
+    path = _opening_path(workdir, context, layer)
+    write_file(path, b"".join(archive.write(audited_record.record.definition.e, files)))
+    return _OpenedLayer(path, layer, _read_accounts(context, layer, files))
 
 
-def _path(workdir: Workdir, context: DecryptionContext, layer: int) -> Path:
-    whose = "" if layer == context.session.number else f"-for-{layer}"
-    return workdir.beside(f"{whose}.qopening")
+def _opening_path(workdir: Workdir, context: DecryptionContext, layer: int) -> Path:
+    """Return the output file for a layer: `ada.qopening`, or `ada-for-2.qopening` as a stand-in."""
+    if layer == context.session.number:
+        return workdir.beside(".qopening")
+    return workdir.beside(f"-for-{layer}.qopening")
 
 
-def _accounts(
+def _read_accounts(
     context: DecryptionContext, layer: int, files: Mapping[str, bytes]
 ) -> Sequence[Opening]:
     weights = context.audited.record.weights()
     return [Opening.read(files[account_name(layer, weight)]) for weight in weights]
 
 
-def _confirm(step: bytes, *, yes: bool) -> None:
-    """Make the trustee write down which ballots they open."""
+def _confirm_step_code(step: bytes, *, yes: bool) -> None:
+    """Make the trustee write down which ballots they open.
+
+    A second copy of the key has its own signing log, so only the paper ties both to one input.
+    """
     if not yes:
         console.print_note(
             "Write this code on your paper. It identifies the only ballots your key will open:"
@@ -200,36 +211,46 @@ def _opening_key(workdir: Workdir, context: DecryptionContext, shares: Sequence[
     Writes evidence if the lost key's owner deposited false shares.
     """
     trustee = context.session
-    checked = context.audited
-    loss = checked.loss(checked.turn)
-    if not shares and (loss is None or loss.by != trustee.number):
+    audited_record = context.audited
+    loss = audited_record.loss(audited_record.turn)
+    is_standing_in = loss is not None and loss.by == trustee.number
+    if not shares and not is_standing_in:
         require_ready(context, trustee.number)
         return LayerKey(trustee.number, trustee.keys.opening)
     try:
-        return recover_key(context, [read(file, RecoveryShares.read) for file in shares])
+        return recover_key(context, [parse_file(file, RecoveryShares.read) for file in shares])
     except DepositError as error:
         path = workdir.write_output(".evidence.json", evidence.write(error.evidence))
         console.print_note(workdir.deliver(path, f"{path} is the evidence: give it to the officer"))
         raise
 
 
-def _numbers(accounts: Sequence[Opening]) -> dict[str, int]:
-    return {
-        "taken": sum(each.taken for each in accounts),
-        "unopened": sum(len(each.unopened) for each in accounts),
-        "copies": sum(each.surplus for each in accounts),
+def _print_opened(
+    workdir: Workdir, audited_record: AuditedRecord, opened: _OpenedLayer, *, as_json: bool
+) -> None:
+    """Send the output file if there is a relay, and report the numbers of ballots."""
+    taken = sum(account.taken for account in opened.accounts)
+    unopened = sum(len(account.unopened) for account in opened.accounts)
+    copies = sum(account.surplus for account in opened.accounts)
+    document: dict[str, object] = {
+        "opening": str(opened.path),
+        "layer": opened.layer,
+        "began": format_fingerprint(audited_record.steps[opened.layer - 1]),
     }
+    if audited_record.corrections is not None:
+        document["corrections"] = audited_record.corrections.as_json()
+    if audited_record.paper is not None:
+        document["paper"] = audited_record.paper.as_json()
+    document |= {"taken": taken, "unopened": unopened, "copies": copies}
 
-
-def _summary_lines(accounts: Sequence[Opening]) -> Iterator[str]:
-    numbers = _numbers(accounts)
-    yield f"opened: {numbers['taken']:,} ballots"
-    yield from (
-        f"  {words}  {numbers[what]:,}" for what, words in _ANOMALIES.items() if numbers[what]
-    )
-
-
-_ANOMALIES = {"unopened": "did not open", "copies": "copies left out"}
+    lines = [f"opened: {taken:,} ballots"]
+    if unopened:
+        lines.append(f"  did not open  {unopened:,}")
+    if copies:
+        lines.append(f"  copies left out  {copies:,}")
+    by_hand = f"Give {opened.path} to the officer, or to anybody: it is no secret."
+    lines.append(workdir.deliver(opened.path, by_hand))
+    console.print_result(document, *lines, as_json=as_json)
 
 
 def stand_in(
@@ -251,10 +272,10 @@ def stand_in(
         names = [trustee.name for trustee in definition.trustees]
         if owner not in names:
             raise typer.BadParameter(f"the trustees are {', '.join(names)}", param_hint="--for")
-        made = key_recovery.offer_takeover(
-            trustee, audited(definition, record), names.index(owner) + 1
-        )
-        path = workdir.write_output(".takes.json", made.written)
+        lost_layer = names.index(owner) + 1
+        audited_record = read_audited_record(definition, record)
+        offer = key_recovery.offer_takeover(trustee, audited_record, lost_layer)
+        path = workdir.write_output(".takes.json", offer.written)
     console.print_result(
         {"takes": str(path)},
         workdir.deliver(path, f"Give {path} to the officer, who declares the loss with it."),
@@ -265,7 +286,7 @@ def stand_in(
 def give_share(  # noqa: PLR0913 - one argument per option
     record: RecordArgument,
     *,
-    known: EvidenceOption = None,
+    evidence_files: EvidenceOption = None,
     key: KeyOption = None,
     words_from: WordsOption = None,
     yes: YesOption = False,
@@ -278,18 +299,17 @@ def give_share(  # noqa: PLR0913 - one argument per option
     Example: quorate trustee give-share board.qrecord
     """
     with unlocked_key(key, words_from, as_json=as_json) as (workdir, trustee):
-        checked = audited(trustee.definition(), record)
-        context = DecryptionContext(
-            trustee, checked, now_us(), [read(file, evidence.read) for file in known or ()]
-        )
-        loss = key_recovery.current_loss(checked)
-        owner = checked.name(loss.layer)
-        by = checked.name(loss.by)
+        audited_record = read_audited_record(trustee.definition(), record)
+        context = _decryption_context(trustee, audited_record, evidence_files)
+        loss = key_recovery.current_loss(audited_record)
+        owner = audited_record.name(loss.layer)
+        substitute = audited_record.name(loss.by)
         confirm(f"Has {owner} told you personally that their key is lost?", yes=yes)
-        path = workdir.write_output(".help.json", key_recovery.release_shares(context).written)
+        shares = key_recovery.release_shares(context)
+        path = workdir.write_output(".help.json", shares.written)
     console.print_result(
-        {"help": str(path), "owner": owner, "to": by},
-        workdir.deliver(path, f"Give {path} to {by}: nobody else can read it."),
+        {"help": str(path), "owner": owner, "to": substitute},
+        workdir.deliver(path, f"Give {path} to {substitute}: nobody else can read it."),
         as_json=as_json,
     )
 
@@ -307,8 +327,9 @@ def have_key(
     Example: quorate trustee have-key board.qrecord
     """
     with unlocked_key(key, words_from, as_json=as_json) as (workdir, trustee):
-        made = key_recovery.object_to_loss(trustee, audited(trustee.definition(), record))
-        path = workdir.write_output(".here.json", made.written)
+        audited_record = read_audited_record(trustee.definition(), record)
+        objection = key_recovery.object_to_loss(trustee, audited_record)
+        path = workdir.write_output(".here.json", objection.written)
     console.print_result(
         {"here": str(path)},
         workdir.deliver(path, f"Hand in {path} at once: any officer or voter can do it."),

@@ -1,4 +1,9 @@
-"""`quorate trustee next`: fetches a trustee's files by their link, and runs the due step."""
+"""`quorate trustee next`: fetch a trustee's files by their link, and run the step that is due.
+
+The relay is a mailbox for the files that trustees and officers would otherwise pass by hand. This
+command saves them as `relay.*` in the current folder, and runs the same command on them that the
+trustee would. A view is the relay's content for this trustee at one moment.
+"""
 
 from collections.abc import Callable
 from dataclasses import replace
@@ -16,8 +21,8 @@ from quorate_cli.commands.trustee.workdir import (
     Refused,
     WordsOption,
     Workdir,
-    audited,
-    read,
+    parse_file,
+    read_audited_record,
     stored_link,
     use_signing_log,
 )
@@ -55,6 +60,8 @@ Step = Callable[[], None] | str
 
 
 class _Options(NamedTuple):
+    """The options that are passed on to the step's command."""
+
     words_from: Path | None
     yes: bool
     as_json: bool
@@ -89,17 +96,22 @@ def next_(  # noqa: PLR0913 - one argument per option
 
     Example: quorate trustee next
     """
-    if sum((lost, owner is not None, have_key, sync_only)) > 1:
+    actions = [lost, owner is not None, have_key, sync_only]
+    if actions.count(True) > 1:
         raise typer.BadParameter("give only one of --lost, --stand-in-for, --have-key, --sync-only")
+    options = _Options(words_from, yes, as_json)
     link, view = _connect(link_from)
     _fetch(link, view)
-    if sent := _send_missing(link, view):
-        _fetch(link, view := link.view())
+    sent = _send_missing(link, view)
+    if sent:
+        view = link.view()
+        _fetch(link, view)
     if (owner is not None or have_key) and not view.is_announced:
         raise Refused("the election is not announced yet")
     step: Step
     if sync_only:
-        step = f"the files are up to date: {', '.join(map(str, sorted(Path().glob('relay.*'))))}"
+        names = ", ".join(map(str, _files_here("relay.*")))
+        step = f"the files are up to date: {names}"
     elif lost:
         step = _report_loss(link, view, yes=yes)
     elif owner is not None:
@@ -107,14 +119,15 @@ def next_(  # noqa: PLR0913 - one argument per option
             opening.stand_in, RECORD, owner=owner, words_from=words_from, as_json=as_json
         )
     elif have_key:
-        step = _have_key_step(link, view, _Options(words_from, yes, as_json))
+        step = _have_key_step(link, view, options)
     else:
         if _loss_notice(view) is not None:
             console.print_note("note: you have reported your key as lost; if not, add --have-key")
-        step = _due_step(view, _Options(words_from, yes, as_json))
+        step = _due_step(view, options)
+
     if isinstance(step, str):
         document = {"trustee": view.name, "sent": sent, "status": step}
-        console.print_result(document, *(f"sent: {each}" for each in sent), step, as_json=as_json)
+        console.print_result(document, *(f"sent: {name}" for name in sent), step, as_json=as_json)
     else:
         step()
         _send_missing(link, link.view())  # fails if the step's file has not arrived
@@ -122,24 +135,31 @@ def next_(  # noqa: PLR0913 - one argument per option
 
 def _connect(link_from: Path | None) -> tuple[RelayLink, RelayView]:
     """Return the link and its files. A link is stored once it has worked."""
-    link = stored_link(Path()) if link_from is None else None
-    if link is not None:
+    if link_from is not None:
+        typed = prompts.read_line(link_from, "your link")
+    elif link := stored_link(Path()):
         return link, link.view()
-    if link_from is None and not prompts.in_terminal():
+    elif prompts.in_terminal():
+        typed = prompts.ask_secret("The link in your mail (hidden): ")
+    else:
         raise typer.BadParameter("cannot ask for your link without a terminal; use --link-from")
-    typed = (
-        prompts.ask_secret("The link in your mail (hidden): ")
-        if link_from is None
-        else prompts.read_line(link_from, "your link")
-    )
+
     link = RelayLink.parse(typed)
     view = link.view()
-    if any(Path().glob(f"*{KEY_SUFFIX}")):
+    if _has_key_here():
         key = Workdir.find(None).file
-        if (key.election_id, key.trustee.name) != (view.draft.election_id, view.name):
+        if key.election_id != view.draft.election_id or key.trustee.name != view.name:
             raise LocalError("the key in this folder is not for this link; use an empty folder")
     write_file(Path(LINK_FILE), f"{typed.strip()}\n".encode())
     return link, view
+
+
+def _files_here(pattern: str) -> list[Path]:
+    return sorted(Path().glob(pattern))
+
+
+def _has_key_here() -> bool:
+    return bool(_files_here(f"*{KEY_SUFFIX}"))
 
 
 def _fetch(link: RelayLink, view: RelayView) -> None:
@@ -147,7 +167,8 @@ def _fetch(link: RelayLink, view: RelayView) -> None:
     write_file(DRAFT, view.draft.written)
     if view.definition is not None:
         write_file(DEFINITION_FILE, view.definition.written)
-        if (accepts := _all_accepted(view, view.definition)) is not None:
+        accepts = _all_accepted(view, view.definition)
+        if accepts is not None:
             write_file(ACCEPTS, accepts.written)
     if view.is_announced:
         write_file(RECORD, link.record())
@@ -157,32 +178,47 @@ def _send_missing(link: RelayLink, view: RelayView) -> list[str]:
     """Send the trustee's files that the relay or the fetched record lacks. Return their names."""
     if view.closed:
         return []
-    endings = _RECOVERY_ENDINGS if view.is_announced else _SETUP_ENDINGS
-    paths = [path for ending in endings for path in sorted(Path().glob(f"*{ending}"))]
-    if view.is_announced:
-        paths += filter(_is_deposit_evidence, _local_evidence())
-    own = {path: read_file(path, limit=MAX_BYTES) for path in paths}
-    unsent = {path: content for path, content in own.items() if content not in view.files}
+    unsent = {}
+    for path in _outgoing_files(view):
+        content = read_file(path, limit=MAX_BYTES)
+        if content not in view.files:
+            unsent[path] = content
     if view.is_announced and RECORD.exists():
-        opened = _layers(RECORD)
-        paths = [path for path in sorted(Path().glob("*.qopening")) if _layers(path) - opened]
-        unsent |= {path: read_record(path) for path in paths}
+        recorded_layers = _layers(RECORD)
+        for path in _files_here("*.qopening"):
+            if not _layers(path) <= recorded_layers:
+                unsent[path] = read_record(path)
     for content in unsent.values():
         link.send(content)
     return list(map(str, unsent))
 
 
+def _outgoing_files(view: RelayView) -> list[Path]:
+    """Return the small files in this folder that belong on the relay at the election's stage."""
+    endings = _RECOVERY_ENDINGS if view.is_announced else _SETUP_ENDINGS
+    paths = []
+    for ending in endings:
+        paths += _files_here(f"*{ending}")
+    if view.is_announced:
+        paths += [path for path in _local_evidence() if _is_deposit_evidence(path)]
+    return paths
+
+
 def _local_evidence() -> list[Path]:
     """Return the evidence that the trustee has written, or was given and put into the folder."""
-    return sorted(Path().glob("*evidence.json"))
+    return _files_here("*evidence.json")
 
 
 def _is_deposit_evidence(path: Path) -> bool:
-    """Return whether evidence is of the one kind that is relayed. A voter's can show their vote."""
-    return isinstance(read(path, evidence.read), evidence.DepositEvidence)
+    """Return whether evidence is about false key shares.
+
+    No other kind is relayed, because a voter's evidence can show their vote.
+    """
+    return isinstance(parse_file(path, evidence.read), evidence.DepositEvidence)
 
 
 def _layers(path: Path) -> set[int]:
+    """Return the numbers of the opened layers in a record, or in a trustee's output file."""
     try:
         return {layer for layer, _ in archive.layers_in(archive.read(read_record(path)))}
     except ValueError as error:
@@ -190,10 +226,11 @@ def _layers(path: Path) -> set[int]:
 
 
 def _all_accepted(view: RelayView, definition: Definition) -> AllAccepted | None:
-    """Return the officer's file of all acceptances, or else assemble it."""
-    single = {each.accept.trustee: each.accept for each in view.parsed(Accepted.read)}
-    if sorted(single) == list(range(1, len(definition.trustees) + 1)):
-        return AllAccepted(definition.e, tuple(accept for _, accept in sorted(single.items())))
+    """Return all trustees' acceptances: assembled from their own files, or else the officer's."""
+    by_trustee = {file.accept.trustee: file.accept for file in view.parsed(Accepted.read)}
+    numbers = range(1, len(definition.trustees) + 1)
+    if set(by_trustee) == set(numbers):
+        return AllAccepted(definition.e, tuple(by_trustee[number] for number in numbers))
     return next(iter(view.parsed(AllAccepted.read)), None)
 
 
@@ -207,82 +244,103 @@ def _report_loss(link: RelayLink, view: RelayView, *, yes: bool) -> str:
 
 def _loss_notice(view: RelayView) -> LossNotice | None:
     """Return the trustee's report of a lost key, unless it was taken back."""
-    notices = view.parsed(LossNotice.read)
-    return next((each for each in notices if each.trustee == view.number and not each.found), None)
+    for notice in view.parsed(LossNotice.read):
+        if notice.trustee == view.number and not notice.found:
+            return notice
+    return None
 
 
 def _have_key_step(link: RelayLink, view: RelayView, options: _Options) -> Step:
     """Take back the report of a lost key, and object if the loss is declared already."""
-    if (notice := _loss_notice(view)) is not None:
-        with use_signing_log(Workdir.find(None)) as log:
-            checked = audited(accepted_definition(log), RECORD)
+    notice = _loss_notice(view)
+    if notice is not None:
+        with use_signing_log(Workdir.find(None)) as signing_log:
+            audited_record = read_audited_record(accepted_definition(signing_log), RECORD)
         link.send(replace(notice, found=True).written)
-        if not checked.history.active_losses(view.number):
+        if not audited_record.history.active_losses(view.number):
             return "sent: the others are told that you have your key. Phone them, and the officer."
     return partial(opening.have_key, RECORD, words_from=options.words_from, as_json=options.as_json)
 
 
 def _due_step(view: RelayView, options: _Options) -> Step:
-    words_from, yes, as_json = options
-    if not any(Path().glob(f"*{KEY_SUFFIX}")):
-        has_keys = any(each.trustee.name == view.name for each in view.parsed(PublicKeys.read))
-        if view.closed:
-            return "the election is over, and your key is no longer here"
-        if has_keys or view.definition is not None:
-            raise LocalError(
-                "your key is not in this folder. Go to its folder, or restore it: "
-                f"quorate trustee new {DRAFT} --paper. If the paper is lost too, add --lost"
-            )
-        return partial(keys.new, DRAFT, view.name, as_json=as_json)
-    with use_signing_log(Workdir.find(None)) as log:
-        accepted = accepted_definition(log) if log.get(DEFINITION) else None
-        has_checked = "checked" in log.keys
+    """Return the trustee's next step, by what the relay has and the signing log records."""
+    if not _has_key_here():
+        return _step_without_key(view, options)
+    with use_signing_log(Workdir.find(None)) as signing_log:
+        accepted = accepted_definition(signing_log) if signing_log.get(DEFINITION) else None
+        has_checked = "checked" in signing_log.keys
     if view.definition is None:
-        return _waiting("the other trustees' keys and the officer")
+        return _waiting_for("the other trustees' keys and the officer")
     if accepted is None:
-        return partial(
-            keys.accept, DEFINITION_FILE, words_from=words_from, yes=yes, as_json=as_json
-        )
+        return partial(keys.accept, DEFINITION_FILE, **options._asdict())
     if view.is_announced:
         return _opening_step(view, accepted, options)
     if not has_checked and _all_accepted(view, view.definition) is not None:
-        return partial(keys.check, ACCEPTS, words_from=words_from, as_json=as_json)
-    return _waiting("the other trustees and the officer")
+        return partial(keys.check, ACCEPTS, words_from=options.words_from, as_json=options.as_json)
+    return _waiting_for("the other trustees and the officer")
+
+
+def _step_without_key(view: RelayView, options: _Options) -> Step:
+    """Return the step that makes a key. Raises LocalError if the trustee has made one elsewhere."""
+    has_sent_keys = any(file.trustee.name == view.name for file in view.parsed(PublicKeys.read))
+    if view.closed:
+        return "the election is over, and your key is no longer here"
+    if has_sent_keys or view.definition is not None:
+        raise LocalError(
+            "your key is not in this folder. Go to its folder, or restore it: "
+            f"quorate trustee new {DRAFT} --paper. If the paper is lost too, add --lost"
+        )
+    return partial(keys.new, DRAFT, view.name, as_json=options.as_json)
 
 
 def _opening_step(view: RelayView, definition: Definition, options: _Options) -> Step:
-    checked = audited(definition, RECORD)
-    me = view.number
-    if checked.is_over:
+    """Return the next step in an announced election. `definition` is the accepted one."""
+    audited_record = read_audited_record(definition, RECORD)
+    turn = audited_record.turn
+    if audited_record.is_over:
         return partial(keys.destroy, RECORD, yes=options.yes, as_json=options.as_json)
-    if not 0 < checked.turn <= len(definition.trustees):
-        return _waiting("the result to be final" if checked.turn else "the end of voting")
-    if me >= checked.turn and checked.loss(me) is not None:
+    if turn == 0:
+        return _waiting_for("the end of voting")
+    if turn > len(definition.trustees):
+        return _waiting_for("the result to be final")
+    if view.number >= turn and audited_record.loss(view.number) is not None:
         return "your key is declared lost. If it is not, object: quorate trustee next --have-key"
-    known = _save("evidence", [evidence.write(each) for each in view.parsed(evidence.read)])
-    known += _local_evidence()
-    open_ = partial(opening.open_, [RECORD], known=known, **options._asdict())
-    if (loss := checked.loss(checked.turn)) is None:
-        return open_ if checked.turn == me else _waiting(checked.name(checked.turn))
-    helps = [
-        each for each in view.parsed(RecoveryShares.read) if is_help_for(definition, loss, each)
+
+    relayed_evidence = [evidence.write(item) for item in view.parsed(evidence.read)]
+    evidence_files = _save("evidence", relayed_evidence) + _local_evidence()
+    arguments = {"evidence_files": evidence_files, **options._asdict()}
+    open_layer = partial(opening.open_, [RECORD], **arguments)
+    loss = audited_record.loss(turn)
+    if loss is None:
+        return open_layer if turn == view.number else _waiting_for(audited_record.name(turn))
+
+    # The key whose turn it is was declared lost, and trustee number `loss.by` stands in.
+    shares = [
+        file for file in view.parsed(RecoveryShares.read) if is_help_for(definition, loss, file)
     ]
-    needed = definition.helpers - 1
-    if loss.by == me and (len(helps) >= needed or definition.wait_last_s):  # this starts the wait
-        return partial(open_, shares=_save("share", [each.written for each in helps[:needed]]))
-    if loss.by == me:
-        return _waiting("the other trustees' shares")
-    if len(helps) >= needed or any(each.signed.by == me for each in helps):
-        return _waiting(checked.name(loss.by))
-    return partial(opening.give_share, RECORD, known=known, **options._asdict())
+    needed = definition.helpers - 1  # the stand-in has one share already
+    has_enough_shares = len(shares) >= needed
+    if loss.by == view.number:
+        # With a waiting period, run the step even without the shares: that starts the wait.
+        if has_enough_shares or definition.wait_last_s:
+            share_files = _save("share", [file.written for file in shares[:needed]])
+            return partial(open_layer, shares=share_files)
+        return _waiting_for("the other trustees' shares")
+    has_given_share = any(file.signed.by == view.number for file in shares)
+    if has_enough_shares or has_given_share:
+        return _waiting_for(audited_record.name(loss.by))
+    return partial(opening.give_share, RECORD, **arguments)
 
 
 def _save(kind: str, contents: list[bytes]) -> list[Path]:
-    paths = [Path(f"relay.{kind}-{number}.json") for number in range(1, len(contents) + 1)]
-    for path, content in zip(paths, contents, strict=True):
+    """Write files from the relay as `relay.KIND-1.json` and so on, and return their paths."""
+    paths = []
+    for number, content in enumerate(contents, 1):
+        path = Path(f"relay.{kind}-{number}.json")
         write_file(path, content)
+        paths.append(path)
     return paths
 
 
-def _waiting(what: str) -> str:
-    return f"nothing to do now: waiting for {what}"
+def _waiting_for(cause: str) -> str:
+    return f"nothing to do now: waiting for {cause}"

@@ -1,8 +1,10 @@
 """A trustee's working folder, and helpers shared by the trustee commands.
 
-`ada.secret` is the key and `ada.signed` its signing log; both stay in the folder. All other files
-are for other people, and repeating a command writes them again. If the folder has the trustee's
-link, commands send these files through the relay.
+`ada.secret` is the key, and `ada.signed` its signing log: the record of what the key has signed
+and opened, which keeps it from doing so for two different inputs. Both stay in the folder.
+
+All other files are for other people, and repeating a command writes them again. If the folder has
+the trustee's link, commands send these files through the relay, a mailbox that the link opens.
 """
 
 import sys
@@ -42,9 +44,13 @@ KEY_SUFFIX = ".secret"
 SIGNING_LOG_SUFFIX = ".signed"
 LINK_FILE = "trustee.link"
 MAX_TRIES = 3
+_PROGRESS_INTERVAL = 200  # ballots between updates of the progress bar
 
-Read = TypeVar("Read")
+Parsed = TypeVar("Parsed")
 
+RecordArgument = Annotated[
+    Path, file_argument("RECORD", "The record, from `quorate record fetch`.")
+]
 KeyOption = Annotated[
     Path | None,
     file_option("--key", f"Your key file. Default: the only {KEY_SUFFIX} file in this folder."),
@@ -66,21 +72,23 @@ class Refused(QuorateError):  # noqa: N818 - an outcome, shown as one
 
 @dataclass(frozen=True, slots=True)
 class Workdir:
-    """A key and its folder."""
+    """A trustee's key, and the folder that it is in."""
 
     secret: Path
+    """The path of the key file."""
     file: KeyFile
+    """The content of the key file. Its private keys are still encrypted."""
 
     @classmethod
     def find(cls, key: Path | None) -> "Workdir":
         """Load `key`, or the only key in the current folder. Raises LocalError."""
         if key is None:
-            found = sorted(Path().glob(f"*{KEY_SUFFIX}"))
-            if len(found) != 1:
-                names = ", ".join(map(str, found)) or "none is here"
+            key_files = sorted(Path().glob(f"*{KEY_SUFFIX}"))
+            if len(key_files) != 1:
+                names = ", ".join(map(str, key_files)) or "none is here"
                 raise LocalError(f"which key? {names}; give --key FILE, or go to its folder")
-            key = found[0]
-        return cls(key, read(key, KeyFile.read))
+            key = key_files[0]
+        return cls(key, parse_file(key, KeyFile.read))
 
     @property
     def signed(self) -> Path:
@@ -94,9 +102,13 @@ class Workdir:
         return path
 
     def deliver(self, path: Path, by_hand: str) -> str:
-        """Send a file through the relay, and say so. Without a link, return `by_hand`."""
+        """Send a file through the relay, and return the line that reports it.
+
+        Without a link, the line is `by_hand`, which tells the trustee who gets the file.
+        """
         try:
-            if (link := stored_link(self.secret.parent)) is None:
+            link = stored_link(self.secret.parent)
+            if link is None:
                 return by_hand
             link.send(read_record(path))
         except QuorateError as error:  # the command's result must still be shown
@@ -133,7 +145,9 @@ class Workdir:
 def stored_link(folder: Path) -> RelayLink | None:
     """Return the link that `quorate trustee next` has stored in a folder. Raises LocalError."""
     path = folder / LINK_FILE
-    return RelayLink.parse(prompts.read_line(path, "your link")) if path.exists() else None
+    if not path.exists():
+        return None
+    return RelayLink.parse(prompts.read_line(path, "your link"))
 
 
 @contextmanager
@@ -177,28 +191,21 @@ def now_us() -> int:
 
 def check_log_matches_key(signing_log: SigningLog, workdir: Workdir) -> None:
     """Raise LocalError if the signing log belongs to another key."""
-    own = workdir.file.trustee.signing_key
-    if signing_log.record_once("key", own) != own:
+    public_key = workdir.file.trustee.signing_key
+    # The first use of a log stores the key in it. Later uses get that first value back.
+    if signing_log.record_once("key", public_key) != public_key:
         raise LocalError(f"{workdir.signed}: belongs to a different key than {workdir.secret}")
 
 
-def read(path: Path, reader: Callable[[bytes], Read]) -> Read:
-    """Parse a small file. Raises LocalError."""
+def parse_file(path: Path, parse: Callable[[bytes], Parsed]) -> Parsed:
+    """Read and parse a small file. Raises LocalError."""
     try:
-        return reader(read_file_or_pipe(path, MAX_BYTES))
+        return parse(read_file_or_pipe(path, MAX_BYTES))
     except ValueError as error:
         raise LocalError(f"{path}: {error}; is it the right file?") from None
 
 
-STEP = 200
-"""Ballots between updates of the progress bar."""
-
-RecordArgument = Annotated[
-    Path, file_argument("RECORD", "The record, from `quorate record fetch`.")
-]
-
-
-def audited(definition: Definition, path: Path, *others: Path) -> AuditedRecord:
+def read_audited_record(definition: Definition, path: Path, *others: Path) -> AuditedRecord:
     """Read and audit a record, with a progress bar in a terminal.
 
     `others` are copies from other nodes. Raises LocalError if they differ.
@@ -219,24 +226,24 @@ def audited(definition: Definition, path: Path, *others: Path) -> AuditedRecord:
 
 
 @contextmanager
-def progress_bar(what: str, total: int | None) -> Generator[Callable[[], object]]:
+def progress_bar(title: str, total: int | None) -> Generator[Callable[[], object]]:
     """Show a bar in a terminal, and yield a callback for each of `total` steps."""
     if not sys.stderr.isatty():
         yield lambda: None
         return
-    # Only here, as this import takes longer than many a command.
+    # Imported here, because that takes longer than many commands.
     from rich.console import Console  # noqa: PLC0415
     from rich.progress import BarColumn, Progress, TextColumn, TimeRemainingColumn  # noqa: PLC0415
 
     columns = (TextColumn("{task.description}"), BarColumn(), TimeRemainingColumn())
     with Progress(*columns, console=Console(stderr=True), transient=True) as progress:
-        task = progress.add_task(what, total=total)
-        done = 0
+        task = progress.add_task(title, total=total)
+        completed = 0
 
         def step() -> None:
-            nonlocal done
-            done += 1
-            if done % STEP == 0:
-                progress.advance(task, STEP)
+            nonlocal completed
+            completed += 1
+            if completed % _PROGRESS_INTERVAL == 0:
+                progress.advance(task, _PROGRESS_INTERVAL)
 
         yield step

@@ -13,7 +13,7 @@ from quorate_cli.options import prompts
 def added(monkeypatch):
     names = []
     monkeypatch.setattr(member, "_put", lambda _settings, _purpose, name, *_: names.append(name))
-    monkeypatch.setattr(member, "_print_added", lambda *_, **__: None)
+    monkeypatch.setattr(member, "print_added", lambda *_, **__: None)
     return names
 
 

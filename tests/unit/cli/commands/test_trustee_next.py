@@ -29,8 +29,8 @@ def test_a_voters_evidence_is_not_sent():
 
 def test_all_evidence_is_checked_before_opening(monkeypatch):
     record = SimpleNamespace(is_over=False, turn=1, loss=lambda _: None)
-    monkeypatch.setattr(relayed, "audited", lambda *_: record)
-    monkeypatch.setattr(relayed.opening, "open_", lambda _, *, known, **__: known)
+    monkeypatch.setattr(relayed, "read_audited_record", lambda *_: record)
+    monkeypatch.setattr(relayed.opening, "open_", lambda _, *, evidence_files, **__: evidence_files)
     options = relayed._Options(None, yes=True, as_json=False)
     known = relayed._opening_step(VIEW, SimpleNamespace(trustees="abc"), options)()
     assert list(map(str, known)) == ["ada.evidence.json", "board.evidence.json", "evidence.json"]

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from quorate_cli.commands import vote
+from quorate_cli.commands import vote_plain
 from quorate_cli.options import ballot_prompts, prompts
 from quorate_client import ElectionDetails, NotDone
 from quorate_counting import Question
@@ -207,7 +207,7 @@ def test_a_choice_that_is_not_found_may_have_been_cast_otherwise_the_time_before
         raise NotDone("no node answers")
 
     lunch.cluster.state.cast_outcome = CastBallotOutcome.CAST_BALLOT_OUTCOME_CHOICE_NOT_FOUND
-    monkeypatch.setattr(vote, "_as_on_the_ballot", gone)
+    monkeypatch.setattr(vote_plain, "_as_on_the_ballot", gone)
     lunch.ask(*VOTE, "pizza ", *kept, exit_code=exit_code)
 
 
