@@ -17,8 +17,9 @@ from hypothesis import strategies as st
 from hypothesis.internal.conjecture.providers import AVAILABLE_PROVIDERS, PrimitiveProvider
 from hypothesis.stateful import RuleBasedStateMachine, initialize, rule, run_state_machine_as_test
 
+from lifecycle.script import ELECTORATES, OFFLINE_VOTES, OLD_ROLL, THREE_NODES, Step
 from lifecycle.steps import FREQUENCIES
-from lifecycle.story import ELECTORATES, OFFLINE_VOTES, OLD_ROLL, THREE_NODES, Step, Story
+from lifecycle.story import Story
 
 DRAWS = 42
 """About 30 of these find something to do. Three nodes are slower, and get the first half."""
@@ -27,7 +28,7 @@ NAMES = st.sampled_from(
 )
 NUMBERS = st.integers(0, 99_999)
 """0 is no step, so that the simplest example is the empty story."""
-WIND_UP = Step("wind_up", 0)
+WIND_UP = Step("wind_up", seed=0)
 ABSENCE = "call_for_proxies", "send_apologies", "follow_instructions", "end_meeting"
 """Every eighth seed from 1000 begins with these. Tests pin the stories of lower seeds."""
 
@@ -40,14 +41,19 @@ class Search:
     """The verdicts on one seed's story and its shorter versions. `failure` is the shortest."""
 
     def __init__(self, mishap, nodes):
-        self.mishap, self.nodes, self.verdicts = mishap, nodes, {}
+        self.mishap = mishap
+        self.nodes = nodes
+        self.verdicts = {}
         self.story = self.failure = None
 
     def admits(self, steps, step):
+        """Return whether a step may follow these."""
         if self.failure is None:
-            return all(step.number != each.number % THREE_NODES for each in steps)  # as in names
-        rest = iter(self.failure.steps)
-        return all(each in rest for each in (*steps, step))
+            # Elections and people are named after their step's seed, so no seed may repeat.
+            return all(step.seed != earlier.seed % THREE_NODES for earlier in steps)
+        # `in` consumes the iterator, so this asks for a subsequence of the failed story.
+        remaining = iter(self.failure.steps)
+        return all(wanted in remaining for wanted in (*steps, step))
 
     def judge(self, story, steps):
         """Raise ViolationError if the last of these steps fails as the first failure did."""
@@ -71,7 +77,9 @@ def kind_of_story(number):
 class Lifecycle(RuleBasedStateMachine):
     def __init__(self, search):
         super().__init__()
-        self._search, self._story, self._steps = search, Story(), ()
+        self._search = search
+        self._story = Story()
+        self._steps = ()
         self._goes_on = True
 
     @initialize(number=NUMBERS)

@@ -9,10 +9,12 @@ from collections import deque
 from concurrent.futures import ProcessPoolExecutor
 from itertools import cycle, islice
 from multiprocessing import get_context
+from typing import NamedTuple
 
 from lifecycle.machine import explore
 from lifecycle.mutations import MUTATIONS, mutated
-from lifecycle.story import MISHAPS, parse_steps, play
+from lifecycle.script import MISHAPS, parse_steps
+from lifecycle.story import Failure, play
 
 
 def main():
@@ -38,50 +40,77 @@ def main():
         return _replay(options) if options.steps else _search(options)
 
 
+class Verdict(NamedTuple):
+    """What became of one seed's story. `failure` is None if it passed."""
+
+    seed: int
+    steps_taken: int
+    lines: list[str]
+    failure: Failure | None
+
+
 def _replay(options):
     story = play(options.steps)
-    _print(
-        story.failure.report(options.mutation)
-        if story.failure
-        else "\n".join([*story.lines, "passed"])
-    )
+    if story.failure:
+        _print(story.failure.report(options.mutation))
+    else:
+        _print(*story.lines, "passed")
     return bool(story.failure)
 
 
 def _search(options):
-    seeds = (
-        range(options.first, options.first + options.seeds)
-        if options.seed is None
-        else [options.seed]
-    )
-    began, passed, steps = time.monotonic(), 0, 0
-    for seed, (taken, lines, failure) in _verdicts(seeds, options):
-        if failure:
-            _print(f"seed {seed} fails after {taken} steps: {failure.message}")
+    seeds = range(options.first, options.first + options.seeds)
+    if options.seed is not None:
+        seeds = [options.seed]
+    began = time.monotonic()
+    passed = steps = 0
+    failed = None
+    for verdict in _verdicts(seeds, options):
+        if verdict.failure:
+            failed = verdict
             _print(
-                f"to replay: make lifecycle SEED={seed}"
-                + f" MUTATION={options.mutation}" * bool(options.mutation)
-                + f" MISHAP={options.mishap}" * bool(options.mishap)
-                + " NODES=3" * (options.nodes == 3)
+                f"seed {failed.seed} fails after {failed.steps_taken} steps: "
+                f"{failed.failure.message}",
+                f"to replay: {_replay_command(failed.seed, options)}",
             )
             break
-        _print(*lines * options.trace, f"seed {seed}: {taken} steps")
-        passed, steps = passed + 1, steps + taken
-    if failure:
-        _print("shrinking, for five minutes at most ...")
-        shortest = explore(seed, mishap=options.mishap, nodes=options.nodes).failure
-        _print(
-            (shortest or failure).report(options.mutation),
-            *["It did not fail again."] * (not shortest),
-        )
-    took_s, failed = time.monotonic() - began, int(bool(failure))
-    _print(f"{passed} seeds with {steps} steps passed in {took_s:.0f} s, and {failed} failed")
-    return bool(failure)
+        if options.trace:
+            _print(*verdict.lines)
+        _print(f"seed {verdict.seed}: {verdict.steps_taken} steps")
+        passed += 1
+        steps += verdict.steps_taken
+    if failed:
+        _shrink(failed, options)
+    took_s = time.monotonic() - began
+    failures = 1 if failed else 0
+    _print(f"{passed} seeds with {steps} steps passed in {took_s:.0f} s, and {failures} failed")
+    return bool(failed)
+
+
+def _replay_command(seed, options):
+    command = f"make lifecycle SEED={seed}"
+    if options.mutation:
+        command += f" MUTATION={options.mutation}"
+    if options.mishap:
+        command += f" MISHAP={options.mishap}"
+    if options.nodes == 3:
+        command += " NODES=3"
+    return command
+
+
+def _shrink(verdict, options):
+    _print("shrinking, for five minutes at most ...")
+    shortest = explore(verdict.seed, mishap=options.mishap, nodes=options.nodes).failure
+    if shortest:
+        _print(shortest.report(options.mutation))
+    else:
+        _print(verdict.failure.report(options.mutation), "It did not fail again.")
 
 
 def _verdicts(seeds, options):
-    """Yield each seed with its verdict, in order. None begins once the time is over."""
-    deadline, running = time.monotonic() + options.seconds, deque()
+    """Yield each seed's verdict, in order. No seed begins once the time is over."""
+    deadline = time.monotonic() + options.seconds
+    running = deque()
     context = get_context("spawn")
     cores = context.SimpleQueue()
     for core in islice(cycle(os.sched_getaffinity(0)), options.jobs):
@@ -95,7 +124,8 @@ def _verdicts(seeds, options):
                 yield running.popleft().result()
             if time.monotonic() > deadline:
                 break
-        yield from (each.result() for each in running)
+        for future in running:
+            yield future.result()
 
 
 def _keep_to_one_core(cores):
@@ -108,7 +138,7 @@ def _verdict(seed, mutation, mishap, nodes):
     with mutated(mutation):
         story = explore(seed, shrink=False, mishap=mishap, nodes=nodes).story
     lines = [*story.lines, f"kinds: {' '.join(sorted(story.kinds))}"]
-    return seed, (len(story.taken), lines, story.failure)
+    return Verdict(seed, len(story.taken), lines, story.failure)
 
 
 def _print(*lines):

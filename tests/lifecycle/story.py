@@ -12,18 +12,10 @@ from lifecycle.officers.command_line import CommandLine
 from lifecycle.officers.desk import Desk
 from lifecycle.officers.pair import Pair
 from lifecycle.outages import disturb
+from lifecycle.script import ELECTORATES, MISHAPS, OFFLINE_VOTES, THREE_NODES, Step, format_steps
 from lifecycle.steps import STEPS
 from lifecycle.world import World
 
-MISHAPS = ("none", "refused", "repeated", "killed", "raced")
-OLD_ROLL = 0
-"""From this number of `found` on, members have lasting codes, and elections are public."""
-ELECTORATES = 100_000
-"""From this one on, elections and meetings have their own electorates, as the desk preselects."""
-OFFLINE_VOTES = 200_000
-"""From this one on, they also have paper ballots, shows of hands, roll calls and guests."""
-THREE_NODES = 1_000_000
-"""Added to any of these, the same story runs on three nodes, with outages between its steps."""
 EVENTS = {
     "old-roll": r"^found:(\d{1,5}|10\d{5})\b",
     "shared-office": "the office is shared",
@@ -56,30 +48,6 @@ OUTAGES = {
 """The further kinds of a story on three nodes."""
 
 
-class Step(NamedTuple):
-    """A function in `STEPS`, and the number that all its choices follow from.
-
-    `mishap` is one of `MISHAPS`, in place of the one that follows from the number.
-    """
-
-    name: str
-    number: int
-    mishap: str = ""
-
-    def __repr__(self):
-        return f"{self.name}:{self.number}:{self.mishap}".removesuffix(":")
-
-
-def parse_steps(text):
-    """Read steps as they are printed: `found:7 announce:12:killed`."""
-    parts = (each.split(":") for each in text.split())
-    steps = [Step(name, int(number), *mishap) for name, number, *mishap in parts]
-    are_known = all(each.name in STEPS and each.mishap in {"", *MISHAPS} for each in steps)
-    if not steps or steps[0].name != "found" or not are_known:
-        raise ValueError(text)
-    return steps
-
-
 class Failure(NamedTuple):
     """The steps up to a violation. `origin` is the check that found it."""
 
@@ -89,26 +57,32 @@ class Failure(NamedTuple):
     origin: str
 
     def report(self, mutation=None):
-        command = (
-            f"make lifecycle STEPS='{' '.join(map(str, self.steps))}'"
-            + f" MUTATION={mutation}" * bool(mutation)
-        )
+        """Return the story, the violation, and the command that repeats them."""
+        command = f"make lifecycle STEPS='{format_steps(self.steps)}'"
+        if mutation:
+            command += f" MUTATION={mutation}"
         return "\n".join(
             [*self.lines, f"violation at {self.origin}: {self.message}", f"to replay: {command}"]
         )
 
 
 def _origin(error):
-    here = Path(__file__).parent
-    frames = [(Path(it.filename), it.lineno) for it in traceback.extract_tb(error.__traceback__)]
-    own = [f"{file.relative_to(here)}:{line}" for file, line in frames if here in file.parents]
-    return own[-1]
+    """Return the last line of the harness in an error's traceback."""
+    harness = Path(__file__).parent
+    places = []
+    for frame in traceback.extract_tb(error.__traceback__):
+        file = Path(frame.filename)
+        if harness in file.parents:
+            places.append(f"{file.relative_to(harness)}:{frame.lineno}")
+    return places[-1]
 
 
-def _mishap(choose):
+def _draw_mishap(choose):
     if choose.chance("unlucky", 0.2):
         return choose.one("mishap", ["refused", "repeated"])
-    return choose.one("interruption", ["killed", "raced"]) if choose.chance("cut", 0.3) else "none"
+    if choose.chance("cut", 0.3):
+        return choose.one("interruption", ["killed", "raced"])
+    return "none"
 
 
 def play(steps):
@@ -119,18 +93,29 @@ def play(steps):
 
 
 class Story:
-    """`taken` has those of the `offered` steps that did something, and `lines` their events."""
+    """The steps so far, and what came of them.
+
+    Attributes:
+        offered: the number of steps that it was given.
+        taken: those steps that found something to do.
+        lines: their events, for people to read.
+        failure: the first violation, or None.
+    """
 
     def __init__(self):
-        self.offered, self.taken, self.lines, self.failure = 0, [], [], None
-        self.world, self._done = World(), set()
+        self.offered = 0
+        self.taken = []
+        self.lines = []
+        self.failure = None
+        self.world = World()
+        self._effective_steps = set()
 
     @property
     def kinds(self):
         """Those of `KINDS` that have happened. A step that was only refused does not count."""
         text = "\n".join(self.lines)
         events = {name for name, pattern in (EVENTS | OUTAGES).items() if re.search(pattern, text)}
-        return self._done | self.world.mishaps | events
+        return self._effective_steps | self.world.mishaps | events
 
     def close(self):
         self.world.close()
@@ -146,35 +131,54 @@ class Story:
         return self.failure
 
     def take(self, step):
+        """Take one step, and check the invariants."""
         self.offered += 1
-        has_three_nodes, number = divmod(step.number, THREE_NODES)
-        world, choose = self.world, Choices(number)
         self.taken.append(step)
-        if self.offered == 1:
-            world.start(lambda line: self.lines.append(f"    {line}"), 3 if has_three_nodes else 1)
-            world.is_shared = choose.chance("shared store", 1 / 3)
-            world.club.has_electorates = number >= ELECTORATES
-            world.club.has_offline_votes = number >= OFFLINE_VOTES
-        is_at_desk = choose.chance("at the desk")
-        world.officer = Desk(world) if is_at_desk else CommandLine(world)
-        mishap = step.mishap or _mishap(choose)
-        world.mishap = None if mishap == "none" else mishap
-        world.luck, world.actions, world.allowed = choose.about("luck"), count(), []
-        if mishap == "raced":
-            world.officer = Pair(world, world.officer)
-        place = "desk" if is_at_desk else "command line"
-        self.lines.append(f"{step} ({place}{f', {mishap}' * bool(world.mishap)})")
+        is_first = self.offered == 1
+        world = self.world
+        choose = Choices(step.seed % THREE_NODES)
+        if is_first:
+            self._start(step, choose)
+        self._prepare(step, choose)
         try:
-            if world.is_shared and self.offered == 1:
+            if is_first and world.is_shared:
                 world.share()
             STEPS[step.name](world, choose)
         except NothingToDoError:
-            del self.taken[-1], self.lines[-1]
-        else:
-            if any(world.allowed) or not world.allowed:
-                self._done.add(step.name)
-            if world.is_shared and choose.chance("the machine is lost", 0.15):
-                world.hand_over()
-            world.invariants.check()
-            if world.installation.nodes:
-                disturb(world, choose.about("outage"))
+            del self.taken[-1]
+            del self.lines[-1]
+            return
+        was_only_refused = bool(world.allowed) and not any(world.allowed)
+        if not was_only_refused:
+            self._effective_steps.add(step.name)
+        if world.is_shared and choose.chance("the machine is lost", 0.15):
+            world.hand_over()
+        world.invariants.check()
+        if world.installation.nodes:
+            disturb(world, choose.about("outage"))
+
+    def _start(self, founding, choose):
+        """Start the installation, in the setting that the first step's seed selects."""
+        has_three_nodes, seed = divmod(founding.seed, THREE_NODES)
+        world = self.world
+        world.start(lambda line: self.lines.append(f"    {line}"), 3 if has_three_nodes else 1)
+        world.is_shared = choose.chance("shared store", 1 / 3)
+        world.club.has_electorates = seed >= ELECTORATES
+        world.club.has_offline_votes = seed >= OFFLINE_VOTES
+
+    def _prepare(self, step, choose):
+        """Choose where the officer takes a step, and its mishap."""
+        world = self.world
+        is_at_desk = choose.chance("at the desk")
+        world.officer = Desk(world) if is_at_desk else CommandLine(world)
+        mishap = step.mishap or _draw_mishap(choose)
+        world.mishap = None if mishap == "none" else mishap
+        world.luck = choose.about("luck")
+        world.actions = count()
+        world.allowed = []
+        if mishap == "raced":
+            world.officer = Pair(world, world.officer)
+        circumstances = "desk" if is_at_desk else "command line"
+        if world.mishap:
+            circumstances += f", {mishap}"
+        self.lines.append(f"{step} ({circumstances})")

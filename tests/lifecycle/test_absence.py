@@ -10,10 +10,11 @@ import pytest
 
 from lifecycle.installation import RefusedError, until
 from lifecycle.officers.desk import Desk
+from lifecycle.script import ELECTORATES, OFFLINE_VOTES, Step, found
 from lifecycle.steps.absence import Absentee
 from lifecycle.steps.recovery import back_up
 from lifecycle.steps.sign_in import portal_of
-from lifecycle.story import Story, parse_steps, play
+from lifecycle.story import Story, play
 from quorate_office.jobs import proxies
 from quorate_office.mail import Mailer
 from quorate_office.meetings.proxy_requests import change_requests, read_requests, settle
@@ -23,31 +24,53 @@ from support.services.mail_server import text_of
 
 pytestmark = pytest.mark.long
 ACCEPT = "Accept the ticked"
-STEPS = "found:100001:none call_for_proxies:1:none send_apologies:1:none follow_instructions:1:none"
+STEPS = [
+    found(seed=1, setting=ELECTORATES, mishap="none"),
+    Step("call_for_proxies", seed=1, mishap="none"),
+    Step("send_apologies", seed=1, mishap="none"),
+    Step("follow_instructions", seed=1, mishap="none"),
+]
 
 
 def test_instructions_are_given_and_followed():
-    failure = play(parse_steps(STEPS)).failure
+    failure = play(STEPS).failure
     assert not failure, failure.report()
 
 
 @pytest.mark.extended
 def test_instructions_are_followed_behind_an_item_without_a_vote():
-    story = play(parse_steps(STEPS.replace("proxies:1", "proxies:4") + " end_meeting:1:none"))
+    steps = [
+        found(seed=1, setting=ELECTORATES, mishap="none"),
+        Step("call_for_proxies", seed=4, mishap="none"),
+        Step("send_apologies", seed=1, mishap="none"),
+        Step("follow_instructions", seed=1, mishap="none"),
+        Step("end_meeting", seed=1, mishap="none"),
+    ]
+    story = play(steps)
     assert not story.failure, story.failure.report()
     assert any("begins with a report" in each for each in story.lines)
 
 
 @pytest.mark.extended
 @pytest.mark.parametrize(
-    ("club", "mishap"),
-    [(100001, "killed"), (200011, "killed"), (100003, "repeated"), (100004, "raced")],
+    ("setting", "seed", "mishap"),
+    [
+        (ELECTORATES, 1, "killed"),
+        (OFFLINE_VOTES, 11, "killed"),
+        (ELECTORATES, 3, "repeated"),
+        (ELECTORATES, 4, "raced"),
+    ],
 )
-def test_instructions_survive_mishaps(club, mishap):
-    steps = f"send_apologies:{club}:{mishap} follow_instructions:{club}:{mishap} end_meeting:1"
-    failure = play(
-        parse_steps(f"found:{club}:none call_for_proxies:1:none {steps} erase:1")
-    ).failure
+def test_instructions_survive_mishaps(setting, seed, mishap):
+    steps = [
+        found(seed=seed, setting=setting, mishap="none"),
+        Step("call_for_proxies", seed=1, mishap="none"),
+        Step("send_apologies", seed=setting + seed, mishap=mishap),
+        Step("follow_instructions", seed=setting + seed, mishap=mishap),
+        Step("end_meeting", seed=1),
+        Step("erase", seed=1),
+    ]
+    failure = play(steps).failure
     assert not failure, failure.report()
 
 
@@ -75,8 +98,8 @@ class Planned:
 
     def instructions(self, holder):
         meeting = self.world.club.meeting
-        found = self.world.post.voter(holder, meeting).instructions(self.portal, meeting)
-        return sum(map(len, found.values()))
+        by_giver = self.world.post.voter(holder, meeting).instructions(self.portal, meeting)
+        return sum(map(len, by_giver.values()))
 
     def await_mail(self, text):
         server, address = self.world.post.server, self.person.email
@@ -94,7 +117,10 @@ class Planned:
 @pytest.fixture
 def planned():
     with closing(Story()) as story:
-        assert not story.play(parse_steps("found:100001:none call_for_proxies:1:none"))
+        assert not story.play[
+            found(seed=1, setting=ELECTORATES, mishap="none"),
+            Step("call_for_proxies", seed=1, mishap="none"),
+        ]
         with portal_of(story.world.installation) as portal:
             yield Planned(story.world, portal)
 

@@ -9,95 +9,204 @@ import pytest
 from lifecycle import model
 from lifecycle.machine import explore
 from lifecycle.mutations import MUTATIONS, mutated
-from lifecycle.story import parse_steps, play
+from lifecycle.script import ELECTORATES, OFFLINE_VOTES, Step, found
+from lifecycle.story import play
 
 pytestmark = pytest.mark.long
 
-APOLOGIES = "found:100001:none call_for_proxies:1:none send_apologies:1:none"
+APOLOGIES = [
+    found(seed=1, setting=ELECTORATES, mishap="none"),
+    Step("call_for_proxies", seed=1, mishap="none"),
+    Step("send_apologies", seed=1, mishap="none"),
+]
 FOUND = {
     "equal-votes-sorted-by-weight": (
-        "found:13347 import_list:25086 announce:61098 count:67516",
+        [
+            found(seed=13347),
+            Step("import_list", seed=25086),
+            Step("announce", seed=61098),
+            Step("count", seed=67516),
+        ],
         "counts {'Yes': 1, 'No': 1",
     ),
-    "withheld-ballots-decide": ("found:82745 announce:34810 count:15941", "`undecided` wrong"),
+    "withheld-ballots-decide": (
+        [
+            found(seed=82745),
+            Step("announce", seed=34810),
+            Step("count", seed=15941),
+        ],
+        "`undecided` wrong",
+    ),
     "new-motion-counts-heads": (
-        "found:82745 call_meeting:93046 put_to_vote:79363 pass_time:67071",
+        [
+            found(seed=82745),
+            Step("call_meeting", seed=93046),
+            Step("put_to_vote", seed=79363),
+            Step("pass_time", seed=67071),
+        ],
         "counts {'Yes': 0, 'No': 3",
     ),
     "restore-annuls-result": (
-        "found:72263 announce:58684 count:52518 restore:42411",
+        [
+            found(seed=72263),
+            Step("announce", seed=58684),
+            Step("count", seed=52518),
+            Step("restore", seed=42411),
+        ],
         "is ANNULLED, and not PUBLISHED",
     ),
     "number-passes-code-on": (
-        "found:72263 call_meeting:46350 import_list:69472",
+        [
+            found(seed=72263),
+            Step("call_meeting", seed=46350),
+            Step("import_list", seed=69472),
+        ],
         "is sent somebody else's code",
     ),
     "refusal-overwrites-code": (
-        "found:70145 call_meeting:92869 put_to_vote:46221 new_code:92521",
+        [
+            found(seed=70145),
+            Step("call_meeting", seed=92869),
+            Step("put_to_vote", seed=46221),
+            Step("new_code", seed=92521),
+        ],
         "a refusal changed the code list",
     ),
     "new-code-does-not-log-in": (
-        "found:70145 new_code:63658 call_meeting:92869",
+        [
+            found(seed=70145),
+            Step("new_code", seed=63658),
+            Step("call_meeting", seed=92869),
+        ],
         "does not log in",
     ),
-    "latecomer-is-invited": ("found:72263 announce:58684 import_list:80200", "may not vote"),
-    "proxy-outlives-member": ("found:1 call_meeting:2 remove_member:4", "the proxies"),
+    "latecomer-is-invited": (
+        [
+            found(seed=72263),
+            Step("announce", seed=58684),
+            Step("import_list", seed=80200),
+        ],
+        "may not vote",
+    ),
+    "proxy-outlives-member": (
+        [
+            found(seed=1),
+            Step("call_meeting", seed=2),
+            Step("remove_member", seed=4),
+        ],
+        "the proxies",
+    ),
     "minutes-follow-the-roll": (
-        "found:7 call_meeting:3 end_meeting:5 import_list:4",
+        [
+            found(seed=7),
+            Step("call_meeting", seed=3),
+            Step("end_meeting", seed=5),
+            Step("import_list", seed=4),
+        ],
         "minutes have changed",
     ),
     "new-group-hides-ballot": (
-        (
-            "found:54772 erase:87393 erase:56352 call_meeting:29664 proxy:36092 "
-            "come_and_go:90171 put_to_vote:77599 import_list:14720"
-        ),
+        [
+            found(seed=54772),
+            Step("erase", seed=87393),
+            Step("erase", seed=56352),
+            Step("call_meeting", seed=29664),
+            Step("proxy", seed=36092),
+            Step("come_and_go", seed=90171),
+            Step("put_to_vote", seed=77599),
+            Step("import_list", seed=14720),
+        ],
         "is offered 0 ballots",
     ),
     "new-surname-votes-twice": (
-        "found:200011:none announce:3:none import_list:193:none",
+        [
+            found(seed=11, setting=OFFLINE_VOTES, mishap="none"),
+            Step("announce", seed=3, mishap="none"),
+            Step("import_list", seed=193, mishap="none"),
+        ],
         "did what the rules forbid",
     ),
     "new-code-leaves-link-working": (
-        "found:200011:none announce:3:none new_code:21:none",
+        [
+            found(seed=11, setting=OFFLINE_VOTES, mishap="none"),
+            Step("announce", seed=3, mishap="none"),
+            Step("new_code", seed=21, mishap="none"),
+        ],
         "is sent a code that was replaced",
     ),
     "second-cross-is-dropped": (
-        "found:200011:none announce:3:none mark:3:none count:7:none",
+        [
+            found(seed=11, setting=OFFLINE_VOTES, mishap="none"),
+            Step("announce", seed=3, mishap="none"),
+            Step("mark", seed=3, mishap="none"),
+            Step("count", seed=7, mishap="none"),
+        ],
         "counts {'Yes': 6, 'No': 3",
     ),
-    "percent-has-its-own-scale": ("found:200011:none add_member:9:none", "'members', 700)"),
+    "percent-has-its-own-scale": (
+        [
+            found(seed=11, setting=OFFLINE_VOTES, mishap="none"),
+            Step("add_member", seed=9, mishap="none"),
+        ],
+        "'members', 700)",
+    ),
     "uncounted-papers-decide-nothing": (
-        "found:200011:none announce:3:none mark:3:none pass_time:4:none",
+        [
+            found(seed=11, setting=OFFLINE_VOTES, mishap="none"),
+            Step("announce", seed=3, mishap="none"),
+            Step("mark", seed=3, mishap="none"),
+            Step("pass_time", seed=4, mishap="none"),
+        ],
         "`undecided` wrong",
     ),
     "request-outlives-code": (APOLOGIES, "the proxies"),
-    "instruction-outlives-wording": (f"{APOLOGIES} follow_instructions:1:none", "0 instructions"),
+    "instruction-outlives-wording": (
+        [*APOLOGIES, Step("follow_instructions", seed=1, mishap="none")],
+        "0 instructions",
+    ),
     "proxy-outlives-killed-removal": (
-        "found:1 call_meeting:2 remove_member:39:killed",
+        [
+            found(seed=1),
+            Step("call_meeting", seed=2),
+            Step("remove_member", seed=39, mishap="killed"),
+        ],
         "the proxies",
     ),
     "intents-stay-open": (
-        "found:7 " + " ".join(f"new_code:{each}:killed" for each in range(1, 5)),
+        [
+            found(seed=7),
+            Step("new_code", seed=1, mishap="killed"),
+            Step("new_code", seed=2, mishap="killed"),
+            Step("new_code", seed=3, mishap="killed"),
+            Step("new_code", seed=4, mishap="killed"),
+        ],
         "does not accept the listed code",
     ),
     "writers-do-not-take-turns": (
-        "found:7 two_officers:7 two_officers:20 two_officers:26 two_officers:80",
+        [
+            found(seed=7),
+            Step("two_officers", seed=7),
+            Step("two_officers", seed=20),
+            Step("two_officers", seed=26),
+            Step("two_officers", seed=80),
+        ],
         "refused because of the other",
     ),
 }
 """By mutation: a short story that finds it, and its violation."""
 
 
-@pytest.mark.parametrize(
-    "mutation",
-    [
-        pytest.param(it, marks=[pytest.mark.extended] * FOUND[it][0].startswith(APOLOGIES))
-        for it in MUTATIONS
-    ],
-)
+def mutation_case(mutation):
+    """The gate already plays the story of the apologies, in `test_absence.py`."""
+    steps, _ = FOUND[mutation]
+    is_repetition = steps[: len(APOLOGIES)] == APOLOGIES
+    return pytest.param(mutation, marks=[pytest.mark.extended] if is_repetition else [])
+
+
+@pytest.mark.parametrize("mutation", [mutation_case(mutation) for mutation in MUTATIONS])
 def test_a_fixed_fault_has_not_returned(mutation):
     steps, _ = FOUND[mutation]
-    failure = play(parse_steps(steps)).failure
+    failure = play(steps).failure
     assert not failure, failure.report()
 
 
@@ -114,10 +223,10 @@ def test_every_mutation_still_finds_the_text_that_it_edits():
 def test_a_kept_story_fails_without_its_fix_and_passes_with_it(mutation):
     steps, violation = FOUND[mutation]
     with mutated(mutation):
-        failure = play(parse_steps(steps)).failure
+        failure = play(steps).failure
     assert failure
     assert violation in failure.message, failure.report(mutation)
-    failure = play(parse_steps(steps)).failure
+    failure = play(steps).failure
     assert not failure, failure.report()
 
 
@@ -125,13 +234,32 @@ def test_a_kept_story_fails_without_its_fix_and_passes_with_it(mutation):
 @pytest.mark.parametrize(
     "steps",
     [
-        "found:135944 call_meeting:83277 remove_member:22140",
-        "found:134621 import_list:18123 edit_member:72117 add_member:8085",
-        "found:228625 announce:61362 two_officers:20663 add_member:8225",
-        (
-            "found:227081 announce:7935 count:30086 new_code:90005 two_officers:54707 "
-            "call_meeting:2926:none new_code:96404"
-        ),
+        [
+            found(seed=35944, setting=ELECTORATES),
+            Step("call_meeting", seed=83277),
+            Step("remove_member", seed=22140),
+        ],
+        [
+            found(seed=34621, setting=ELECTORATES),
+            Step("import_list", seed=18123),
+            Step("edit_member", seed=72117),
+            Step("add_member", seed=8085),
+        ],
+        [
+            found(seed=28625, setting=OFFLINE_VOTES),
+            Step("announce", seed=61362),
+            Step("two_officers", seed=20663),
+            Step("add_member", seed=8225),
+        ],
+        [
+            found(seed=27081, setting=OFFLINE_VOTES),
+            Step("announce", seed=7935),
+            Step("count", seed=30086),
+            Step("new_code", seed=90005),
+            Step("two_officers", seed=54707),
+            Step("call_meeting", seed=2926, mishap="none"),
+            Step("new_code", seed=96404),
+        ],
     ],
     ids=[
         "a-repeated-removal-finishes-a-killed-one",
@@ -141,23 +269,33 @@ def test_a_kept_story_fails_without_its_fix_and_passes_with_it(mutation):
     ],
 )
 def test_a_kept_story_passes(steps):
-    story = play(parse_steps(steps))
+    story = play(steps)
     assert not story.failure, story.failure.report()
-    assert story.taken == parse_steps(steps)
+    assert story.taken == steps
 
 
 @pytest.mark.extended
 @pytest.mark.mutation
 def test_a_failing_seed_shrinks_to_the_steps_that_matter():
-    seed, steps = 574, "found:9603 announce:56518 new_code:65345"
+    seed = 574
+    steps = [
+        found(seed=9603),
+        Step("announce", seed=56518),
+        Step("new_code", seed=65345),
+    ]
     with mutated("new-code-does-not-log-in"):
         search = explore(seed)
-    assert list(search.failure.steps) == parse_steps(steps)
+    assert list(search.failure.steps) == steps
     assert len(search.story.taken) > len(search.failure.steps)
 
 
 def test_kills_and_turns_follow_from_the_numbers():
-    steps = parse_steps("found:7:killed new_code:2:killed two_officers:2 add_member:5:raced")
+    steps = [
+        found(seed=7, mishap="killed"),
+        Step("new_code", seed=2, mishap="killed"),
+        Step("two_officers", seed=2),
+        Step("add_member", seed=5, mishap="raced"),
+    ]
     first, second = (play(steps) for _ in range(2))
     assert not first.failure, first.failure.report()
     assert any("is killed" in line for line in first.lines)
@@ -166,8 +304,14 @@ def test_kills_and_turns_follow_from_the_numbers():
 
 def test_only_what_has_happened_counts_as_a_kind():
     """The vote is skipped, the erasure refused, and a backup has no point to be killed at."""
-    steps = "found:200010:none vote:1:none announce:36:none erase:1:none back_up:1:killed"
-    story = play(parse_steps(steps))
+    steps = [
+        found(seed=10, setting=OFFLINE_VOTES, mishap="none"),
+        Step("vote", seed=1, mishap="none"),
+        Step("announce", seed=36, mishap="none"),
+        Step("erase", seed=1, mishap="none"),
+        Step("back_up", seed=1, mishap="killed"),
+    ]
+    story = play(steps)
     assert not story.failure, story.failure.report()
     happened = {"found", "own-words", "announce", "back_up"}
     assert story.kinds - {"shared-office"} == happened | {"languages"}, story.lines

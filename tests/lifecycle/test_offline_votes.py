@@ -10,30 +10,53 @@ from lifecycle.installation import RefusedError
 from lifecycle.interruptions import KillAtNewPoint, resume_logging
 from lifecycle.model import Paper
 from lifecycle.officers.command_line import CommandLine
+from lifecycle.script import OFFLINE_VOTES, Step, found
 from lifecycle.steps.elections import bring_to_result
 from lifecycle.steps.paper import try_mark
-from lifecycle.story import Story, parse_steps, play
+from lifecycle.story import Story, play
 
 pytestmark = pytest.mark.long
 
 STORIES = {
     "a secret postal vote outlives its desks": (
-        "found:200020:none announce:7:none lose_desk:1:none count:21:killed",
+        [
+            found(seed=20, setting=OFFLINE_VOTES, mishap="none"),
+            Step("announce", seed=7, mishap="none"),
+            Step("lose_desk", seed=1, mishap="none"),
+            Step("count", seed=21, mishap="killed"),
+        ],
         ["online ballot is refused", "machine is lost", "papers of the weight", "papers in"],
     ),
     "a restore loses all marks, and two officers count": (
-        "found:200010:none announce:20:none back_up:1 mark:1:refused restore:1:none count:23:raced",
+        [
+            found(seed=10, setting=OFFLINE_VOTES, mishap="none"),
+            Step("announce", seed=20, mishap="none"),
+            Step("back_up", seed=1),
+            Step("mark", seed=1, mishap="refused"),
+            Step("restore", seed=1, mishap="none"),
+            Step("count", seed=23, mishap="raced"),
+        ],
         ["restore:", "asks for paper", "count:", "not compared", "papers in"],
     ),
     "the deadline passes without the papers": (
-        "found:200010:none announce:36:none pass_time:1 mark:1:none pass_time:4",
+        [
+            found(seed=10, setting=OFFLINE_VOTES, mishap="none"),
+            Step("announce", seed=36, mishap="none"),
+            Step("pass_time", seed=1),
+            Step("mark", seed=1, mishap="none"),
+            Step("pass_time", seed=4),
+        ],
         ["10 days", "asks for paper", "90 days"],
     ),
     "a guest votes in a roll call, and hands replace a vote": (
-        (
-            "found:200010:none call_meeting:4:none put_to_vote:52:repeated put_to_vote:153:raced "
-            "end_meeting:1:none erase:1:none"
-        ),
+        [
+            found(seed=10, setting=OFFLINE_VOTES, mishap="none"),
+            Step("call_meeting", seed=4, mishap="none"),
+            Step("put_to_vote", seed=52, mishap="repeated"),
+            Step("put_to_vote", seed=153, mishap="raced"),
+            Step("end_meeting", seed=1, mishap="none"),
+            Step("erase", seed=1, mishap="none"),
+        ],
         ["a roll call", "by a guest", "spoilt", "hand too many", "are annulled", "erase:"],
     ),
 }
@@ -47,7 +70,7 @@ REPETITIONS = {"a guest votes in a roll call, and hands replace a vote"}
 )
 def test_a_story_keeps_every_promise(name):
     steps, events = STORIES[name]
-    story = play(parse_steps(steps))
+    story = play(steps)
     assert not story.failure, story.failure.report()
     lines = "\n".join(story.lines)
     assert re.search("(?s:.*)".join(events), lines), lines
@@ -55,11 +78,17 @@ def test_a_story_keeps_every_promise(name):
 
 @pytest.mark.parametrize(
     "announcement",
-    [pytest.param("announce:36:none", marks=pytest.mark.extended), "announce:7:none"],
+    [
+        pytest.param(
+            Step("announce", seed=36, mishap="none"), marks=pytest.mark.extended, id="plain"
+        ),
+        pytest.param(Step("announce", seed=7, mishap="none"), id="secret"),
+    ],
 )
 def test_every_paper_counts_once_wherever_its_sender_is_killed(announcement):
     with closing(Story()) as story:
-        assert not story.play(parse_steps(f"found:200010:none {announcement}"))
+        founding = found(seed=10, setting=OFFLINE_VOTES, mishap="none")
+        assert not story.play([founding, announcement])
         world, used = story.world, []
         [election] = world.club.elections
         world.officer = officer = CommandLine(world)

@@ -4,23 +4,34 @@ import re
 
 import pytest
 
-from lifecycle.story import parse_steps, play
+from lifecycle.script import OFFLINE_VOTES, Step, found
+from lifecycle.story import play
 
 pytestmark = pytest.mark.long
 
 STORIES = {
     "voting goes on after its end, and a secret ballot is held again": (
-        (
-            "found:200020:none announce:36:none announce:7:none back_up:1:none vote:1:none "
-            "pass_time:1:none restore_with_more_time:1:none make_up:2:none"
-        ),
+        [
+            found(seed=20, setting=OFFLINE_VOTES, mishap="none"),
+            Step("announce", seed=36, mishap="none"),
+            Step("announce", seed=7, mishap="none"),
+            Step("back_up", seed=1, mishap="none"),
+            Step("vote", seed=1, mishap="none"),
+            Step("pass_time", seed=1, mishap="none"),
+            Step("restore_with_more_time", seed=1, mishap="none"),
+            Step("make_up", seed=2, mishap="none"),
+        ],
         ["shared", "10 days", "members are told", "held again as Repeat"],
     ),
     "an election has closed with the ballots of an off-site backup": (
-        (
-            "found:7:none announce:36:none back_up_off_site:1:none pass_time:1:none "
-            "restore:1:none make_up:2:none"
-        ),
+        [
+            found(seed=7, mishap="none"),
+            Step("announce", seed=36, mishap="none"),
+            Step("back_up_off_site", seed=1, mishap="none"),
+            Step("pass_time", seed=1, mishap="none"),
+            Step("restore", seed=1, mishap="none"),
+            Step("make_up", seed=2, mishap="none"),
+        ],
         ["10 days", "held again as repeat", "ballots in repeat"],
     ),
 }
@@ -30,8 +41,8 @@ STORIES = {
 @pytest.mark.parametrize("name", STORIES)
 def test_a_story_keeps_every_promise(name):
     steps, events = STORIES[name]
-    story = play(parse_steps(steps))
+    story = play(steps)
     assert not story.failure, story.failure.report()
-    assert story.taken == parse_steps(steps)
+    assert story.taken == steps
     lines = "\n".join(story.lines)
     assert re.search("(?s:.*)".join(events), lines), lines

@@ -9,8 +9,9 @@ import pytest
 
 from lifecycle import test_absence, test_restores, test_sign_in, test_wrong_clock
 from lifecycle.machine import ABSENCE, explore, kind_of_story
+from lifecycle.script import ELECTORATES, OFFLINE_VOTES, OLD_ROLL, Step, found, parse_steps
 from lifecycle.steps import SCRIPTED
-from lifecycle.story import ELECTORATES, KINDS, OFFLINE_VOTES, OLD_ROLL, OUTAGES, parse_steps
+from lifecycle.story import KINDS, OUTAGES, Failure
 
 GATE = {
     11: "missed-deadline",
@@ -67,13 +68,23 @@ def _play(seed, nodes, kinds):
     assert not missing, "\n".join([*story.lines, f"seed {seed} no longer takes {missing}"])
 
 
+def test_script_is_read_back_from_the_command_that_repeats_it():
+    steps = [
+        found(seed=7, setting=ELECTORATES, nodes=3),
+        Step("announce", seed=12, mishap="killed"),
+    ]
+    report = Failure(tuple(steps), [], "wrong", "model.py:1").report()
+    assert report.endswith("make lifecycle STEPS='found:1100007 announce:12:killed'")
+    assert parse_steps("found:1100007 announce:12:killed") == steps
+
+
 def test_the_gate_takes_every_kind_of_step_and_mishap():
     scripted = {each.__name__ for each in SCRIPTED}
     assert set(" ".join(GATE.values()).split()) == KINDS - scripted
     stories = [test_sign_in.STEPS, *(steps for steps, _ in test_restores.STORIES.values())]
     stories.append(test_absence.STEPS)
     stories += test_wrong_clock.STORIES.values()
-    assert scripted <= {step.name for each in stories for step in parse_steps(each)}
+    assert scripted <= {step.name for steps in stories for step in steps}
 
 
 @pytest.mark.parametrize(

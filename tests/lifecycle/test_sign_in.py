@@ -4,20 +4,26 @@ import re
 
 import pytest
 
-from lifecycle.story import parse_steps, play
+from lifecycle.script import OFFLINE_VOTES, Step, found
+from lifecycle.story import play
 
 pytestmark = pytest.mark.long
 
-STEPS = (
-    "found:200010:none offer_sign_in:1:none announce:36:none mark:1:none edit_member:5:none "
-    "count:24:none erase:1:none"
-)
+STEPS = [
+    found(seed=10, setting=OFFLINE_VOTES, mishap="none"),
+    Step("offer_sign_in", seed=1, mishap="none"),
+    Step("announce", seed=36, mishap="none"),
+    Step("mark", seed=1, mishap="none"),
+    Step("edit_member", seed=5, mishap="none"),
+    Step("count", seed=24, mishap="none"),
+    Step("erase", seed=1, mishap="none"),
+]
 EVENTS = ("link, shared", "with a new code", "on-paper", "papers in", "erase:")
 
 
 def test_sign_ins_keep_every_promise():
-    story = play(parse_steps(STEPS))
+    story = play(STEPS)
     assert not story.failure, story.failure.report()
-    assert story.taken == parse_steps(STEPS)
+    assert story.taken == STEPS
     lines = "\n".join(story.lines)
     assert re.search("(?s:.*)".join(EVENTS), lines), lines

@@ -4,27 +4,38 @@ import re
 
 import pytest
 
-from lifecycle.story import parse_steps, play
+from lifecycle.script import OFFLINE_VOTES, Step, found
+from lifecycle.story import play
 from support.suite.levels import first_in_gate
 
 pytestmark = pytest.mark.long
 
 STORIES = {
-    "a plain and a secret ballot are counted afterwards, and another election is held": (
-        "found:200020:none announce:36:none announce:7:none vote:1:none wrong_clock:1:none "
-        "announce:8:none wind_up:1:none"
-    ),
-    "the same on three nodes, with lasting codes": (
-        "found:1000007:none announce:36:none announce:7:none vote:1:none wrong_clock:2:none "
-        "announce:8:none wind_up:1:none"
-    ),
+    "a plain and a secret ballot are counted afterwards, and another election is held": [
+        found(seed=20, setting=OFFLINE_VOTES, mishap="none"),
+        Step("announce", seed=36, mishap="none"),
+        Step("announce", seed=7, mishap="none"),
+        Step("vote", seed=1, mishap="none"),
+        Step("wrong_clock", seed=1, mishap="none"),
+        Step("announce", seed=8, mishap="none"),
+        Step("wind_up", seed=1, mishap="none"),
+    ],
+    "the same on three nodes, with lasting codes": [
+        found(seed=7, nodes=3, mishap="none"),
+        Step("announce", seed=36, mishap="none"),
+        Step("announce", seed=7, mishap="none"),
+        Step("vote", seed=1, mishap="none"),
+        Step("wrong_clock", seed=2, mishap="none"),
+        Step("announce", seed=8, mishap="none"),
+        Step("wind_up", seed=1, mishap="none"),
+    ],
 }
 EVENTS = r"(\w+): secret,(?s:.*)days ahead, and ends .*\1(?s:.*) \1 should be"
 
 
 @pytest.mark.parametrize("name", first_in_gate(STORIES))
 def test_a_story_keeps_every_promise(name):
-    steps = parse_steps(STORIES[name])
+    steps = STORIES[name]
     story = play(steps)
     assert not story.failure, story.failure.report()
     assert story.taken == steps
