@@ -40,7 +40,7 @@ from quorate_node.retention import RetentionTask
 from quorate_node.sealed.attestation import NodeInfo
 from quorate_node.sealed.receipt_key import FOLDER as RECEIPTS
 from quorate_node.sealed.receipt_key import was_exported
-from quorate_node.sealed.record.sync_task import RecordStore
+from quorate_node.sealed.record.record_store import RecordStore
 from quorate_node.sealed.scheduled_backups import ScheduledBackups
 from quorate_node.sealed.service import SealedServices
 from quorate_node.services.server import Servers, check_bindable

@@ -25,7 +25,7 @@ _HURRIED = {
     "quorate_node.cluster.peers.INTERVAL_S": 0.1,
     "quorate_node.process.DRAIN_S": 0,
     "quorate_node.process.GRACE_S": 0,
-    "quorate_node.sealed.record.sync_task.MIN_POLL_S": 0.03,
+    "quorate_node.sealed.record.record_store.MIN_POLL_S": 0.03,
     "quorate_node.timers.MAX_SLEEP_S": 0.1,
     "quorate_node.timers.MIN_POLL_S": 0.03,
     "quorate_office.jobs.mail.RETRY_S": 0.02,

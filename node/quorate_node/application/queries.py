@@ -51,7 +51,8 @@ from quorate_node.auth.tokens import Bearer
 from quorate_node.counting.cache import ResultCache
 from quorate_node.counting.child import encode_result, result_of
 from quorate_node.errors import Refusal, election_deleted, invalid_field, invalid_token
-from quorate_node.sealed.record.sync_task import ElectionProgress, RecordStore
+from quorate_node.sealed.record.progress import ElectionProgress
+from quorate_node.sealed.record.record_store import RecordStore
 from quorate_proto.internal.command_pb2 import KeptResult
 from quorate_proto.signing.electorate import GUEST
 from quorate_proto.signing.encoding import from_base64, to_json
@@ -103,7 +104,7 @@ async def sealed_result(
     if stage in (pb.SEALED_STAGE_PROVISIONAL, pb.SEALED_STAGE_FINAL):
         outcome = Outcome.read(await record_store.outcome(progress))
         result = _encode_outcome(progress, view, outcome)
-        history = progress.life
+        history = progress.history
         return SealedResult(result, is_counted=True, casting_votes=history.casting_votes)
     if stage == pb.SEALED_STAGE_COUNTED:
         return SealedResult(is_counted=True)
@@ -677,7 +678,7 @@ class ResultQueries:
             return ActOutcome.ELECTION_NOT_FOUND
         if progress.source.annulled_because:
             return ActOutcome.ELECTION_ANNULLED
-        history = progress.life
+        history = progress.history
         if not history.outcome:
             return ActOutcome.ELECTION_OPEN
 

@@ -10,7 +10,7 @@ from quorate_node.sealed.attestation import AttestationService, NodeInfo
 from quorate_node.sealed.comparison import BoardComparer
 from quorate_node.sealed.receipt_key import load_or_create_key, load_restored_keys, receipts_dir
 from quorate_node.sealed.receipts import EagerSigner, ReceiptCollector, ReceiptSigner
-from quorate_node.sealed.record.sync_task import RecordStore
+from quorate_node.sealed.record.record_store import RecordStore
 from quorate_node.sealed.scheduled_backups import ScheduledBackups
 from quorate_node.sealed.signed_log import STATEMENTS, SignedLog
 from quorate_replication import Replica

@@ -8,7 +8,7 @@ import grpc
 from quorate_node.application.voting import Application
 from quorate_node.auth.officers import OPERATOR, REGISTRAR, check_signature
 from quorate_node.errors import Refusal, invalid_field
-from quorate_node.sealed.record.sync_task import RecordStore
+from quorate_node.sealed.record.record_store import RecordStore
 from quorate_node.services.common import (
     Context,
     OfficerAuthorizer,

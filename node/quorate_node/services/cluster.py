@@ -17,7 +17,7 @@ from quorate_node.cluster.state_export import StateCopy
 from quorate_node.cluster.status import StatusReporter
 from quorate_node.config import validate_address
 from quorate_node.errors import Refusal, SetupError, invalid
-from quorate_node.sealed.record.sync_task import RecordStore
+from quorate_node.sealed.record.record_store import RecordStore
 from quorate_node.sealed.scheduled_backups import ScheduledBackups, is_valid_report
 from quorate_node.services.common import (
     Context,

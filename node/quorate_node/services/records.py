@@ -21,7 +21,7 @@ from quorate_node.auth.audience import not_found
 from quorate_node.errors import Refusal
 from quorate_node.sealed.record.archive import announcement_of
 from quorate_node.sealed.record.blobs import Blob, StoreError
-from quorate_node.sealed.record.sync_task import RecordStore
+from quorate_node.sealed.record.record_store import RecordStore
 from quorate_node.sealed.record.uploads import UNKNOWN, receive_files
 from quorate_node.services.common import (
     Context,
@@ -95,10 +95,10 @@ class RecordService(record_pb2_grpc.RecordServiceServicer):
             withheld_ballots=losses.withheld_ballots,
             withheld_weight=losses.withheld_weight,
             # The ballots that a node has signed for, and that the board lacks.
-            contested=len(progress.life.differs) if sealed.outcome else 0,
+            contested=len(progress.history.differs) if sealed.outcome else 0,
             withdrawn={
                 question_id: pb.GetSealedElectionResponse.Withdrawn(choices=choices)
-                for question_id, choices in progress.life.withdrawn.items()
+                for question_id, choices in progress.history.withdrawn.items()
             },
         )
 

@@ -10,7 +10,7 @@ from cryptography import x509
 from cryptography.hazmat.primitives.serialization import Encoding
 
 from quorate_node.cluster.peer_rpc import PeerRpc
-from quorate_node.sealed.record.sync_task import RecordStore
+from quorate_node.sealed.record.record_store import RecordStore
 from quorate_proto.internal import command_pb2 as pb
 from quorate_proto.signing.encoding import from_base64
 from quorate_record.formats import archive

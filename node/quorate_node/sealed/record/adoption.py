@@ -1,5 +1,8 @@
 """Adopting the old cluster's newest record of an election, after a restore.
 
+A backup may be older than the end of the count. An officer then uploads the record that the old
+cluster had published, and the action `resume` takes over the rows and steps that the backup lacks.
+
 Rule 1: the record must pass the audit, and agree with all that this cluster has. An older one adds
 nothing.
 Rule 2: a majority of the nodes has its files before the Raft log refers to them.
@@ -49,61 +52,83 @@ class RecordAdopter:
             await asyncio.to_thread(writer.finish)
 
     async def complete(self, act: pb.Act) -> None:
-        """Add what its record has beyond the backup, if the action names one."""
+        """If an action names a record, attach the parts of it that the backup lacks."""
         try:
             action = parse_action(act.what, act.object)
         except MemberError:  # the application reports it
             return
         if not isinstance(action, Resume) or not action.record:
             return
-        source = await self._replica.read_latest(lambda state: _held(state, action.name), READ_S)
-        if source is None:  # the state machine answers
+        source = await self._replica.read_latest(
+            lambda state: _source_if_held(state, action.name), READ_S
+        )
+        if source is None:  # the state machine refuses the action, and says why
             return
         async with self._lock:
-            adopted = await self._unpack(source, action.record)
-        files = [f for put in adopted.steps for of in put.files for f in (of.list, of.account)]
-        files += {each.subject for each in adopted.attests if each.subject}
-        if files and not await self._blob_sync.replicate(files, REPLICATE_TIMEOUT_S):
+            adoption = await self._unpack(source, action.record)
+        digests = _blobs_of(adoption)
+        if digests and not await self._blob_sync.replicate(digests, REPLICATE_TIMEOUT_S):
             raise NotCommitted("no majority of the nodes has the record's files yet; try again")
-        act.adopted.CopyFrom(adopted)
+        act.adopted.CopyFrom(adoption)
 
-    async def _unpack(self, source: RecordSource, record: bytes) -> pb.Adoption:
-        if len(record) != HASH_BYTES or await self._blob_sync.fetch(record) is None:
+    async def _unpack(self, source: RecordSource, record_hash: bytes) -> pb.Adoption:
+        """Audit an uploaded record, and return the rows and steps that `source` lacks."""
+        if len(record_hash) != HASH_BYTES or await self._blob_sync.fetch(record_hash) is None:
             raise invalid("no node has the record; upload it again")
         sealed = source.sealed
-        result = await self._documents.run(  # the file's size does not limit its count's work
-            "record", in_thread=False, e=to_base64(sealed.e), record=to_base64(record)
+        # Always in the child process: even a small file may be expensive to count.
+        result = await self._documents.run(
+            "record", in_thread=False, e=to_base64(sealed.e), record=to_base64(record_hash)
         )
         if "error" in result:
             raise invalid(f"the file {result['error']}")
-        whole = pb.Adoption.FromString(
-            await asyncio.to_thread(self._store.read, from_base64(result["file"]))
-        )
+        serialized = await asyncio.to_thread(self._store.read, from_base64(result["file"]))
+        adoption = pb.Adoption.FromString(serialized)
         if not result["board"] or sealed.ballots is None:
             raise invalid("the record or the backup is from before the end of voting")
-        steps = [from_base64(result["board"]), *(put.step for put in whole.steps)]
-        outcomes = [each.subject for each in whole.attests if each.subject and sealed.outcome]
-        if not (
-            _agree(steps, sealed.step_hashes())
-            and _agree(whole.rows, list(source.acts.rows()))
-            and _agree(outcomes, [sealed.outcome])
-        ):
+        if not _agrees_with_backup(adoption, from_base64(result["board"]), source):
             raise invalid("the record contradicts the backup; it may be from a trial restore")
-        del whole.rows[: source.acts.count]
-        del whole.steps[: len(sealed.steps)]
-        if whole.ByteSize() > MAX_ADOPTION_BYTES:
+        del adoption.rows[: source.actions.count]
+        del adoption.steps[: len(sealed.steps)]
+        if adoption.ByteSize() > MAX_ADOPTION_BYTES:
             raise invalid("the record's log is too far ahead of the backup; restore a newer one")
-        return whole
+        return adoption
 
 
-def _agree(one: Sequence[bytes], other: Sequence[bytes]) -> bool:
+def _blobs_of(adoption: pb.Adoption) -> list[bytes]:
+    """Return the hashes of the blobs that an adoption refers to."""
+    digests = []
+    for step in adoption.steps:
+        for files in step.files:
+            digests += [files.list, files.account]
+    # Every node's attestation names the same outcome.
+    digests += {attest.subject for attest in adoption.attests if attest.subject}
+    return digests
+
+
+def _agrees_with_backup(adoption: pb.Adoption, board_step: bytes, source: RecordSource) -> bool:
+    """Return whether the record and this cluster have the same history, as far as both have one."""
+    sealed = source.sealed
+    step_hashes = [board_step, *(step.step for step in adoption.steps)]
+    if not _have_same_start(step_hashes, sealed.step_hashes()):
+        return False
+    if not _have_same_start(adoption.rows, list(source.actions.rows())):
+        return False
+    outcomes = [attest.subject for attest in adoption.attests if attest.subject]
+    return not sealed.outcome or _have_same_start(outcomes, [sealed.outcome])
+
+
+def _have_same_start(first: Sequence[bytes], second: Sequence[bytes]) -> bool:
     """Return whether one of two lists begins with the other."""
-    return all(a == b for a, b in zip(one, other, strict=False))
+    return all(ours == theirs for ours, theirs in zip(first, second, strict=False))
 
 
-def _held(state: Elections, name: str) -> RecordSource | None:
+def _source_if_held(state: Elections, name: str) -> RecordSource | None:
+    """Return the source of an election's record, if a restore has put the election on hold."""
     election = state.elections.get(name)
     if not holds(election, SealedBox) or election.annulled_because:
         return None
     restored = election.box.restored
-    return record_source(state, election.box.e) if restored and restored.is_held else None
+    if restored is None or not restored.is_held:
+        return None
+    return record_source(state, election.box.e)

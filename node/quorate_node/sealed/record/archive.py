@@ -18,7 +18,7 @@ import grpc
 
 from quorate_node.auth.audience import ANYBODY, Reader
 from quorate_node.errors import election_deleted
-from quorate_node.sealed.record.blob_sync import CaArchive
+from quorate_node.sealed.record.authorities import CaArchive
 from quorate_node.sealed.record.blobs import Blob, BlobStore, StoreError
 from quorate_node.sealed.record.documents import DocumentBuilder
 from quorate_proto.internal.command_pb2 import Attest
@@ -39,10 +39,15 @@ from quorate_replication.state.roll.signers import Signer
 
 MAX_CACHED_RECORDS = 100
 """The most recently requested records stay on disk."""
-_BATCH_BY = re.compile(rb'"by":"([\w-]+)","seq":\d+,"signature":"[\w-]+"\}$')
-_ACT_BY = re.compile(rb'\{"at":\d+,"by":"([\w-]+)"')
-_ARCHIVE_START = archive.CONTENTS.encode().ljust(100, b"\0")  # the name in a tar header
-_TAIL = 300  # the end of a row, long enough to include its signature
+_ARCHIVE_START = archive.CONTENTS.encode().ljust(100, b"\0")  # the first name in a tar header
+
+# The logs can be long, so rows are searched as bytes and not parsed. That is reliable, since rows
+# are canonical JSON with sorted fields.
+_ROLL_BATCH_SIGNER = re.compile(rb'"by":"([\w-]+)","seq":\d+,"signature":"[\w-]+"\}$')
+_ACTION_SIGNER = re.compile(rb'\{"at":\d+,"by":"([\w-]+)"')
+_UNSIGNED_ACTION = b',"signature":"","what":'
+_TAIL_BYTES = 300  # the end of a row, long enough to include its signature
+
 _issued_by = lru_cache(4096)(officers.issued_by)
 
 
@@ -53,27 +58,48 @@ class RecordSource(NamedTuple):
     annulled_because: str
     roll: FrozenRollLog
     """The log of its electorate, if it has one."""
-    acts: FrozenAuditLog
+    actions: FrozenAuditLog
     signers: tuple[Signer, ...]
     deletion: Deletion | None = None
     may_be_signed: bool = True
+    """False while a restore keeps the nodes from signing anything for this election."""
 
 
-def record_source(state: Elections, e: bytes) -> RecordSource | None:
+def record_source(state: Elections, election_hash: bytes) -> RecordSource | None:
     """Return the source of a record, or None if there is no such election."""
-    election = state.sealed(e)
+    election = state.sealed(election_hash)
     if election is None:
         return None
     box = election.box.copy()
     log = state.audit_log.freeze()
-    logs = (
-        state.roll_of(election.electorate_id).log.freeze(),
-        box.record_log(log),
-        state.signed.signers.freeze(),
-    )
     return RecordSource(
-        box, election.annulled_because, *logs, election.deletion, box.may_be_signed(log)
+        sealed=box,
+        annulled_because=election.annulled_because,
+        roll=state.roll_of(election.electorate_id).log.freeze(),
+        actions=box.record_log(log),
+        signers=state.signed.signers.freeze(),
+        deletion=election.deletion,
+        may_be_signed=box.may_be_signed(log),
     )
+
+
+class _CachedRecord(NamedTuple):
+    """An archive on disk. It is current while the election has the same `version`."""
+
+    version: object
+    blob: Blob
+
+
+class _CachedCertificates(NamedTuple):
+    version: object
+    content: bytes
+
+
+class _LogScan(NamedTuple):
+    """How many rows of the audit log were searched, and which of them name the election."""
+
+    scanned: int = 0
+    positions: tuple[int, ...] = ()
 
 
 class RecordBuilder:
@@ -93,193 +119,239 @@ class RecordBuilder:
         self._store = store
         self._documents = documents
         self._authorities = authorities
-        self._made: dict[bytes, tuple[object, Blob]] = {}  # by election hash, with its version
-        # By election hash: the number of audit rows scanned, and those that name it.
-        self._own_rows: dict[bytes, tuple[int, list[int]]] = {}
-        self._certificates: dict[bytes, tuple[object, bytes]] = {}
+        # All three are by election hash. `_records` has the least recently used first.
+        self._records: dict[bytes, _CachedRecord] = {}
+        self._scans: dict[bytes, _LogScan] = {}
+        self._certificates: dict[bytes, _CachedCertificates] = {}
         self._lock = asyncio.Lock()
 
     @property
     def files(self) -> set[bytes]:
         """The hashes of the cached records."""
-        return {file.sha256 for _, file in self._made.values()}
+        return {record.blob.sha256 for record in self._records.values()}
 
-    async def record(self, e: bytes, timeout_s: float, reader: Reader = ANYBODY) -> Blob | None:
+    async def record(
+        self, election_hash: bytes, timeout_s: float, reader: Reader = ANYBODY
+    ) -> Blob | None:
         """Return the current record, or None if it is unknown or hidden. Raises Refusal."""
-        source = await self._replica.read_latest(
-            lambda state: record_source(state, e) if reader.sealed(state, e) else None, timeout_s
-        )
+
+        def visible_source(state: Elections) -> RecordSource | None:
+            if not reader.sealed(state, election_hash):
+                return None
+            return record_source(state, election_hash)
+
+        source = await self._replica.read_latest(visible_source, timeout_s)
         if source is None:
             return None
         if source.deletion is not None:
             raise election_deleted(grpc.StatusCode.NOT_FOUND)
         async with self._lock:
-            end = await asyncio.to_thread(self._end_of, source)
-            version = (end, len(source.sealed.steps), frozenset(source.sealed.attested))
-            known = self._made.pop(e, None)
-            if known is None or known[0] != version:
-                members = await self.members(source)
-                known = version, await asyncio.to_thread(self._store.put, write_files(e, members))
-            self._made[e] = known  # now the most recently used
-            while len(self._made) > MAX_CACHED_RECORDS:
-                del self._made[next(iter(self._made))]
-            return known[1]
+            row_count = await asyncio.to_thread(self._row_count, source)
+            version = (row_count, len(source.sealed.steps), frozenset(source.sealed.attested))
+            cached = self._records.pop(election_hash, None)
+            if cached is None or cached.version != version:
+                files = await self.archive_files(source)
+                blob = await asyncio.to_thread(self._store.put, write_files(election_hash, files))
+                cached = _CachedRecord(version, blob)
+            self._records[election_hash] = cached
+            while len(self._records) > MAX_CACHED_RECORDS:
+                least_recent = next(iter(self._records))
+                del self._records[least_recent]
+            return cached.blob
 
     async def remove(self, deleted: Iterable[bytes]) -> None:
         """Remove the archives of deleted elections from the disk, those of earlier stages too."""
         async with self._lock:
-            for e in deleted:
-                self._made.pop(e, None)
-            await asyncio.to_thread(self._remove_unused)
+            for election_hash in deleted:
+                self._records.pop(election_hash, None)
+            await asyncio.to_thread(self._remove_uncached)
 
-    def _remove_unused(self) -> None:
-        """Remove every archive that is not cached. Nothing says whose it is after a restart."""
-        stored = (blob.sha256 for blob in self._store.blobs())
-        archives = [each for each in stored if self._store.begins_with(each, _ARCHIVE_START)]
+    def _remove_uncached(self) -> None:
+        """Remove every archive that is not cached.
+
+        After a restart, the node no longer knows which election an archive belongs to.
+        """
+        archives = [
+            blob.sha256
+            for blob in self._store.blobs()
+            if self._store.begins_with(blob.sha256, _ARCHIVE_START)
+        ]
         self._store.drop(archives, self.files)
 
-    async def members(self, source: RecordSource) -> list[ArchiveFile]:
+    async def archive_files(self, source: RecordSource) -> list[ArchiveFile]:
         """Return the record's files, unordered and without the manifest."""
         board = None
-        if source.sealed.ballots is not None:  # first, since it fails if they are deleted by now
+        if source.sealed.ballots is not None:
+            # This comes first, since it fails if the ballots have been deleted meanwhile.
             board = (await self._documents.board_of(source.sealed.e)).file
-        await self._documents.get(file for file, _ in source.sealed.files())
-        return await asyncio.to_thread(lambda: list(self._members(source, board)))
+        await self._documents.fetch_all(digest for digest, _ in source.sealed.files())
+        return await asyncio.to_thread(lambda: list(self._all_files(source, board)))
 
     def certificates(self, source: RecordSource) -> bytes:
-        """Return the record's file of certificates."""
-        terms = source.sealed.terms
-        end = self._end_of(source)
-        version = end, source.sealed.ballots is None
-        known = self._certificates.get(terms.e)
-        if known is not None and known[0] == version:
-            return known[1]
-        signed = _officers_in(_roll(source), source.acts.rows(0, end))
-        used = {from_base64(by.decode()) for by in signed}
-        ders = (each.certificate for each in source.signers if signer_of(each.certificate) in used)
-        written = officers.write(self._authorities.certificate(terms.ca), ders)
-        self._certificates[terms.e] = version, written
-        return written
+        """Return the record's file with the certificates of the CA and of all who signed a row."""
+        definition = source.sealed.terms
+        row_count = self._row_count(source)
+        version = (row_count, source.sealed.ballots is None)
+        cached = self._certificates.get(definition.e)
+        if cached is not None and cached.version == version:
+            return cached.content
+        signer_ids = _signer_ids(_roll_rows(source), source.actions.rows(0, row_count))
+        have_signed = {from_base64(signer_id.decode()) for signer_id in signer_ids}
+        certificates = [
+            signer.certificate
+            for signer in source.signers
+            if signer_of(signer.certificate) in have_signed
+        ]
+        content = officers.write(self._authorities.certificate(definition.ca), certificates)
+        self._certificates[definition.e] = _CachedCertificates(version, content)
+        return content
 
-    def _members(self, source: RecordSource, board: Blob | None) -> Iterator[ArchiveFile]:
+    def _all_files(self, source: RecordSource, board: Blob | None) -> Iterator[ArchiveFile]:
         sealed = source.sealed
-        end = self._end_of(source)
-        yield _text(archive.DEFINITION, sealed.definition)
-        yield _text(archive.CERTIFICATES, self.certificates(source))
+        row_count = self._row_count(source)
+        yield _small_file(archive.DEFINITION, sealed.definition)
+        yield _small_file(archive.CERTIFICATES, self.certificates(source))
         if Attest.KIND_ANNOUNCED in sealed.attested:
-            yield _text(archive.ANNOUNCEMENT, announcement_of(sealed))
-        name = archive.roll_name(has_electorate=bool(sealed.terms.codes))
-        yield ArchiveFile.of(name, lambda: (row + b"\n" for row in _roll(source)))
+            yield _small_file(archive.ANNOUNCEMENT, announcement_of(sealed))
+        roll_name = archive.roll_name(has_electorate=bool(sealed.terms.codes))
+        yield _file_of_rows(roll_name, partial(_roll_rows, source))
         if sealed.meeting_terms:
-            yield _text(archive.TERMS, sealed.meeting_terms)
-        yield ArchiveFile.of(
-            archive.ACTIONS, lambda: (row + b"\n" for row in source.acts.rows(0, end))
-        )
+            yield _small_file(archive.TERMS, sealed.meeting_terms)
+        yield _file_of_rows(archive.ACTIONS, partial(source.actions.rows, 0, row_count))
         if board is not None:
-            yield self._stored(archive.BOARD_ROWS, board.sha256, board.size)
-            yield _text(archive.BOARD, board_of(sealed))
+            yield self._stored_file(archive.BOARD_ROWS, board.sha256, board.size)
+            yield _small_file(archive.BOARD, board_of(sealed))
         for layer, step in enumerate(sealed.steps, 1):
-            for of in step.files:
-                yield self._stored(archive.list_name(layer, of.weight), of.list, of.list_size)
-                name = archive.account_name(layer, of.weight)
-                yield self._stored(name, of.account, of.account_size)
-        yield from self._final_members(source)
+            for files in step.files:
+                list_name = archive.list_name(layer, files.weight)
+                yield self._stored_file(list_name, files.list, files.list_size)
+                account_name = archive.account_name(layer, files.weight)
+                yield self._stored_file(account_name, files.account, files.account_size)
+        yield from self._final_files(source)
 
-    def _final_members(self, source: RecordSource) -> Iterator[ArchiveFile]:
+    def _final_files(self, source: RecordSource) -> Iterator[ArchiveFile]:
         """Yield the outcome once it is published, and the final attestation."""
         sealed = source.sealed
-        ours = (audit_log.read(row) for row in self._rows_about(source))
-        published = next((each for each in ours if each.what == "outcome"), None)
-        if published is not None and sealed.outcome:
-            file = self._store.find(sealed.outcome)
-            if file is None:
+        publication = self._publication_row(source)
+        if publication is not None and sealed.outcome:
+            outcome = self._store.find(sealed.outcome)
+            if outcome is None:
                 raise StoreError("this node does not have the outcome yet: ask another one")
-            yield self._stored(archive.OUTCOME, *file)
-            signed = Attestation(published, _signed(sealed, Attest.KIND_OUTCOME))
-            yield _text(archive.OUTCOME_SIGNED, signed.written)
+            yield self._stored_file(archive.OUTCOME, outcome.sha256, outcome.size)
+            attestation = Attestation(publication, _signatures(sealed, Attest.KIND_OUTCOME))
+            yield _small_file(archive.OUTCOME_SIGNED, attestation.written)
         if Attest.KIND_FINAL in sealed.attested and sealed.last_actions is not None:
-            end = sealed.last_actions.count
-            last = audit_log.read(next(source.acts.rows(end - 1, end)))
-            signed = Attestation(last, _signed(sealed, Attest.KIND_FINAL))
-            yield _text(archive.FINAL, signed.written)
+            last_row = _read_row(source, sealed.last_actions.count - 1)
+            attestation = Attestation(last_row, _signatures(sealed, Attest.KIND_FINAL))
+            yield _small_file(archive.FINAL, attestation.written)
 
-    def _stored(self, name: str, sha256: bytes, size: int) -> ArchiveFile:
+    def _stored_file(self, name: str, sha256: bytes, size: int) -> ArchiveFile:
         return ArchiveFile(name, size, sha256, partial(self._store.chunks, sha256))
 
     # ------------------------------------------------------------------ the audit log
 
-    def _end_of(self, source: RecordSource) -> int:
-        """Return how many rows of the audit log the record has."""
+    def _row_count(self, source: RecordSource) -> int:
+        """Return how many rows of the audit log the record has: up to the election's last one."""
         if Attest.KIND_FINAL in source.sealed.attested and source.sealed.last_actions is not None:
             return source.sealed.last_actions.count
         positions = self._positions(source)
         return positions[-1] + 1 if positions else 0
 
-    def _rows_about(self, source: RecordSource) -> Iterator[bytes]:
-        return (
-            next(source.acts.rows(position, position + 1)) for position in self._positions(source)
-        )
+    def _publication_row(self, source: RecordSource) -> audit_log.Action | None:
+        """Return the row that published the election's outcome, if there is one."""
+        for position in self._positions(source):
+            row = _read_row(source, position)
+            if row.what == "outcome":
+                return row
+        return None
 
     def _positions(self, source: RecordSource) -> list[int]:
         """Return the positions of the audit rows that name the election, scanning only new rows."""
-        e = source.sealed.e
-        named = b'"election":"%b"' % to_base64(e).encode()
-        seen, positions = self._own_rows.get(e, (0, []))
-        if seen < source.acts.count:
-            rows = list(takewhile(self._is_checkable(source), source.acts.rows(seen)))
-            positions = [*positions, *(at for at, row in enumerate(rows, seen) if named in row)]
-            self._own_rows[e] = seen + len(rows), positions
-        return [position for position in positions if position < source.acts.count]
+        election_hash = source.sealed.e
+        scan = self._scans.get(election_hash, _LogScan())
+        if scan.scanned < source.actions.count:
+            mention = b'"election":"%b"' % to_base64(election_hash).encode()
+            rows = list(takewhile(self._checkable_test(source), source.actions.rows(scan.scanned)))
+            new = [position for position, row in enumerate(rows, scan.scanned) if mention in row]
+            scan = _LogScan(scan.scanned + len(rows), (*scan.positions, *new))
+            self._scans[election_hash] = scan
+        # Another request may have scanned a longer log than this source has.
+        return [position for position in scan.positions if position < source.actions.count]
 
-    def _is_checkable(self, source: RecordSource) -> Callable[[bytes], bool]:
-        """Return the test of rule 3."""
-        terms = source.sealed.terms
-        ca = self._authorities.certificate(terms.ca)
-        foreign = {
-            to_base64(signer_of(each.certificate)).encode()
-            for each in source.signers
-            if not _issued_by(ca, terms.other_cas, each.certificate)
+    def _checkable_test(self, source: RecordSource) -> Callable[[bytes], bool]:
+        """Return a function that says whether an auditor can check a row (rule 3)."""
+        definition = source.sealed.terms
+        ca = self._authorities.certificate(definition.ca)
+        foreign_signers = {
+            to_base64(signer_of(signer.certificate)).encode()
+            for signer in source.signers
+            if not _issued_by(ca, definition.other_cas, signer.certificate)
         }
-        return lambda row: not foreign or foreign.isdisjoint(_officers_in((), [row]))
+
+        def is_checkable(row: bytes) -> bool:
+            return not foreign_signers or foreign_signers.isdisjoint(_signer_ids((), [row]))
+
+        return is_checkable
 
 
 def announcement_of(sealed: SealedBox) -> bytes:
     """Return the record's announcement file: everything signed before voting began."""
-    nodes = signatures_json(_signed(sealed, Attest.KIND_ANNOUNCED), "node")
-    documents = {"accepts": sealed.accepts, "act": sealed.act, "checked": sealed.checked}
-    return to_json(
-        {name: from_json(written) for name, written in documents.items()} | {"nodes": nodes}
-    )
+    announcement = {
+        "accepts": from_json(sealed.accepts),
+        "act": from_json(sealed.act),
+        "checked": from_json(sealed.checked),
+        "nodes": signatures_json(_signatures(sealed, Attest.KIND_ANNOUNCED), "node"),
+    }
+    return to_json(announcement)
 
 
 def board_of(sealed: SealedBox) -> bytes:
     """Return the record's board file, with the nodes' signatures."""
     if sealed.actions is None or sealed.ballots is None or sealed.roll is None:
         raise StoreError("there is no board yet")
-    signed = _signed(sealed, Attest.KIND_BOARD)
-    return Board(sealed.actions, sealed.ballots, sealed.roll, signed).written
+    signatures = _signatures(sealed, Attest.KIND_BOARD)
+    return Board(sealed.actions, sealed.ballots, sealed.roll, signatures).written
 
 
-def _signed(sealed: SealedBox, kind: int) -> tuple[Signed, ...]:
+def _signatures(sealed: SealedBox, kind: int) -> tuple[Signed, ...]:
+    """Return the nodes' signatures under one kind of attestation."""
     attested = sealed.attested.get(kind)
-    return () if attested is None else tuple(Signed(*each) for each in attested.signatures)
+    if attested is None:
+        return ()
+    return tuple(Signed(node, signature) for node, signature in attested.signatures)
 
 
-def _roll(source: RecordSource) -> Iterable[bytes]:
+def _read_row(source: RecordSource, position: int) -> audit_log.Action:
+    return audit_log.read(next(source.actions.rows(position, position + 1)))
+
+
+def _roll_rows(source: RecordSource) -> Iterable[bytes]:
     """Return the roll's rows up to the definition's head, or the board's once there is one."""
-    whole = source.sealed.roll if source.sealed.ballots is not None else source.sealed.terms.roll
-    return () if whole is None else source.roll.live[: whole.count]
+    has_board = source.sealed.ballots is not None
+    head = source.sealed.roll if has_board else source.sealed.terms.roll
+    if head is None:
+        return ()
+    return source.roll.live[: head.count]
 
 
-def _officers_in(roll: Iterable[bytes], acts: Iterable[bytes]) -> Iterator[bytes]:
-    """Yield the certificate ids of the officers who signed rows."""
-    for row in roll:
-        if batch := _BATCH_BY.search(row, max(0, len(row) - _TAIL)):
-            yield batch[1]
-    for row in acts:
-        if b',"signature":"","what":' not in row[-_TAIL:] and (act := _ACT_BY.match(row)):
-            yield act[1]
+def _signer_ids(roll_rows: Iterable[bytes], action_rows: Iterable[bytes]) -> Iterator[bytes]:
+    """Yield the certificate ids of the officers who signed these rows, in base64."""
+    for row in roll_rows:
+        match = _ROLL_BATCH_SIGNER.search(row, max(0, len(row) - _TAIL_BYTES))
+        if match:
+            yield match[1]
+    for row in action_rows:
+        if _UNSIGNED_ACTION in row[-_TAIL_BYTES:]:
+            continue
+        match = _ACTION_SIGNER.match(row)
+        if match:
+            yield match[1]
 
 
-def _text(name: str, content: bytes) -> ArchiveFile:
+def _small_file(name: str, content: bytes) -> ArchiveFile:
     return ArchiveFile.of(name, lambda: (content,))
+
+
+def _file_of_rows(name: str, rows: Callable[[], Iterable[bytes]]) -> ArchiveFile:
+    """Return a file with one row on each line. It reads the rows anew whenever it needs them."""
+    return ArchiveFile.of(name, lambda: (row + b"\n" for row in rows()))

@@ -23,6 +23,7 @@ from quorate_common.attachments import (
     photo_type,
     statement_text,
 )
+from quorate_common.files.reading import MIB
 from quorate_counting.definition import MEMBERS
 from quorate_counting.display import quoted
 from quorate_counting.questions import Question, attachments_of
@@ -45,7 +46,7 @@ class _Definitions(NamedTuple):
 
     audit_rows: int
     elections: list[tuple[bytes, bytes]]
-    """Each with the token that reading it needs, or b""."""
+    """Each definition, with the token that reading it needs. A public one has b""."""
     drafts: list[bytes]
 
 
@@ -58,10 +59,10 @@ class AttachmentStore:
         self._blob_sync = blob_sync
         self.named = frozenset[bytes]()
         """The hashes that the state named at the last `refresh`."""
-        self._public = frozenset[bytes]()
-        self._drafted = frozenset[bytes]()
-        self._read_tokens = dict[bytes, set[bytes]]()  # by hash
-        self._audit_rows = -1
+        self._public = frozenset[bytes]()  # anybody may read these
+        self._drafted = frozenset[bytes]()  # a draft names these
+        self._read_tokens = dict[bytes, set[bytes]]()  # by hash, the tokens that may read it
+        self._audit_rows = -1  # the length of the audit log at the last `refresh`
         self._by_definition: dict[bytes, tuple[bytes, ...]] = {}
         self._uploaded = set[bytes]()
         self._refreshing = asyncio.Lock()
@@ -70,16 +71,18 @@ class AttachmentStore:
     async def refresh(self) -> None:
         """Update `named`, and start fetching the new files that this node lacks."""
         async with self._refreshing:
-            found = await self._replica.read(self._changed_definitions)
-            if found is None:
+            definitions = await self._replica.read(self._changed_definitions)
+            if definitions is None:
                 return
-            written = [*(definition for definition, _ in found.elections), *found.drafts]
-            self._by_definition = await asyncio.to_thread(self._index, written)
-            self._note_readers(found)
+            serialized = [definition for definition, _ in definitions.elections]
+            serialized += definitions.drafts
+            self._by_definition = await asyncio.to_thread(self._index, serialized)
+            self._note_readers(definitions)
             named = frozenset[bytes]().union(*self._by_definition.values())
-            self._blob_sync.want(await asyncio.to_thread(self._store.missing, named - self.named))
+            missing = await asyncio.to_thread(self._store.missing, named - self.named)
+            self._blob_sync.want(missing)
             self.named = named
-            self._audit_rows = found.audit_rows
+            self._audit_rows = definitions.audit_rows
 
     async def put(self, content: bytes, timeout_s: float) -> bytes:
         """Store a file on a majority of the nodes, and return its hash."""
@@ -106,6 +109,7 @@ class AttachmentStore:
         In `lab` mode anybody may have any file but those of announced elections for members only.
         """
         if not self._may_read(digest, reader):
+            # The file may belong to an election that this node has yet to learn of.
             if not lab:
                 await self._replica.barrier(timeout_s)
             await self.refresh()
@@ -127,18 +131,26 @@ class AttachmentStore:
         if await self._replica.read(lambda state: state.audit_log.has_id(act.id)):
             return  # a repeated request gets its first answer
         for number, question in enumerate(questions):
-            for choice, details in zip(question.choices, question.details, strict=False):
-                for field, digest, is_valid in (
-                    ("photo", details.photo, photo_type),
-                    ("statement_file", details.statement_file, statement_text),
-                ):
-                    if digest and not is_valid(await self._read(bytes.fromhex(digest)) or b""):
-                        raise invalid_field(
-                            f"questions[{number}].details",
-                            f"the cluster does not have the {field} of {quoted(choice)}, or it is "
-                            "another kind of file; upload it again",
-                        )
+            await self._check_files(number, question)
         await self._replicate(digests, timeout_s)
+
+    async def _check_files(self, number: int, question: Question) -> None:
+        """Refuse a question that names a missing file, or a file of the wrong kind."""
+        for choice, details in zip(question.choices, question.details, strict=False):
+            files = (
+                ("photo", details.photo, photo_type),
+                ("statement_file", details.statement_file, statement_text),
+            )
+            for field, digest, is_valid in files:
+                if not digest:
+                    continue
+                content = await self._read(bytes.fromhex(digest))
+                if not is_valid(content or b""):
+                    raise invalid_field(
+                        f"questions[{number}].details",
+                        f"the cluster does not have the {field} of {quoted(choice)}, or it is "
+                        "another kind of file; upload it again",
+                    )
 
     async def for_backup(self) -> list[bytes]:
         """Return the named files, once they are stored here. A lost photo prevents no backup."""
@@ -158,30 +170,33 @@ class AttachmentStore:
         return {blob.sha256 for blob in blobs if blob.size <= MAX_ATTACHMENT_BYTES}
 
     def _may_read(self, digest: bytes, reader: Reader) -> bool:
-        tokens = self._read_tokens.get(digest, ())
-        return reader.sees_all or digest in self._public or any(map(reader.has, tokens))
+        if reader.sees_all or digest in self._public:
+            return True
+        return any(reader.has(token) for token in self._read_tokens.get(digest, ()))
 
-    def _note_readers(self, found: _Definitions) -> None:
+    def _note_readers(self, definitions: _Definitions) -> None:
         """Work out who may read each file (rule 3)."""
         public = set[bytes]()
         drafted = set[bytes]()
         tokens = dict[bytes, set[bytes]]()
-        for definition, read_token in found.elections:
+        for definition, read_token in definitions.elections:
             for digest in self._by_definition[definition]:
                 if read_token:
                     tokens.setdefault(digest, set()).add(read_token)
                 else:
                     public.add(digest)
-        for draft in found.drafts:
-            drafted.update(digests := self._by_definition[draft])
+        for draft in definitions.drafts:
+            digests = self._by_definition[draft]
+            drafted.update(digests)
             if digests and parse_definition(draft).audience != MEMBERS:
                 public.update(digests)
-        self._public, self._drafted = frozenset(public), frozenset(drafted)
+        self._public = frozenset(public)
+        self._drafted = frozenset(drafted)
         self._read_tokens = tokens
 
     async def _read(self, digest: bytes) -> bytes | None:
         """Return a file from the disk or another member. A corrupt copy is replaced."""
-        for _ in range(2):
+        for _ in range(2):  # reading removes a corrupt copy, so the second round fetches it
             blob = await self._blob_sync.fetch(digest)
             if blob is None or blob.size > MAX_ATTACHMENT_BYTES:
                 return None
@@ -197,48 +212,53 @@ class AttachmentStore:
         """Store a file if the total allows it. Blocks."""
         digest = sha256(content).digest()
         others = (self.named | self._uploaded) - {digest}
-        stored = [blob for each in others if (blob := self._store.find(each))]
+        blobs = [self._store.find(other) for other in others]
+        stored = [blob for blob in blobs if blob is not None]
         if sum(blob.size for blob in stored) + len(content) > MAX_TOTAL_BYTES:
             raise invalid_field(
                 "content",
-                f"the cluster's attachments would exceed {MAX_TOTAL_BYTES >> 20} MiB; delete "
+                f"the cluster's attachments would exceed {MAX_TOTAL_BYTES // MIB} MiB; delete "
                 "drafts with photos, or do without",
             )
         self._uploaded = {digest, *(blob.sha256 for blob in stored)}
         return self._store.put([content]).sha256
 
     def _changed_definitions(self, state: Elections) -> _Definitions | None:
+        """Return all definitions, or None if none can have changed since the last `refresh`."""
         if len(state.audit_log) == self._audit_rows:
             return None
         elections = list[tuple[bytes, bytes]]()
-        for each in state.in_order():
-            if isinstance(each.box, ContestBox | SealedBox):
-                access = state.access(each.name)
-                elections.append(
-                    (each.box.definition, access.read_token if access.members_only else b"")
-                )
+        for election in state.in_order():
+            if isinstance(election.box, ContestBox | SealedBox):
+                access = state.access(election.name)
+                read_token = access.read_token if access.members_only else b""
+                elections.append((election.box.definition, read_token))
         drafts = [draft for _, draft in state.drafts.in_order()]
         return _Definitions(len(state.audit_log), elections, drafts)
 
     def _index(self, definitions: list[bytes]) -> dict[bytes, tuple[bytes, ...]]:
-        known = self._by_definition
-        return {
-            each: known[each] if each in known else tuple(_digests(_detailed_questions(each)))
-            for each in definitions
-        }
+        """Return the hashes that each definition names. Only new definitions are parsed."""
+        index = {}
+        for definition in definitions:
+            digests = self._by_definition.get(definition)
+            if digests is None:
+                digests = tuple(_digests(_detailed_questions(definition)))
+            index[definition] = digests
+        return index
 
 
 def _digests(questions: Iterable[Question]) -> list[bytes]:
     return [bytes.fromhex(digest) for digest in attachments_of(questions)]
 
 
-def _detailed_questions(written: bytes) -> list[Question]:
+def _detailed_questions(serialized: bytes) -> list[Question]:
     """Return the questions of a definition or a sealed announcement, if any has details."""
-    if b'"details"' not in written:
+    if b'"details"' not in serialized:
         return []
     try:
-        fields = cast("dict[str, Any]", from_json(written))
-        return [Question.from_json(each) for each in fields.get("definition", fields)["questions"]]
+        fields = cast("dict[str, Any]", from_json(serialized))
+        definition = fields.get("definition", fields)  # a sealed announcement wraps it
+        return [Question.from_json(question) for question in definition["questions"]]
     except (ValueError, LookupError, TypeError, AttributeError):
         return []  # the state machine rejects it, and says why
 
@@ -255,5 +275,6 @@ def _questions_in(state: Elections, act: pb.Act) -> list[Question]:
 
 
 def _is_setting_up(state: Elections) -> bool:
+    """Return whether a freeze or an electorate waits for its election to be announced."""
     is_frozen = any(state.by_id(election_id) is None for election_id, _ in state.freezes)
-    return is_frozen or any(not each.name for each in state.electorates)
+    return is_frozen or any(not electorate.name for electorate in state.electorates)

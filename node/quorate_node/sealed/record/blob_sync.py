@@ -13,16 +13,11 @@ import logging
 from collections import defaultdict
 from collections.abc import Callable, Collection, Iterable, Sequence
 from contextlib import closing, suppress
-from itertools import takewhile
-
-from cryptography import x509
-from cryptography.hazmat.primitives.serialization import Encoding
 
 from quorate_node.cluster.peer_rpc import FILE_CHUNK, HAVE_FILE, MAX_PAYLOAD_BYTES, PeerRpc
 from quorate_node.cluster.peers import HUNG_S
 from quorate_node.sealed.record.blobs import Blob, BlobStore, BlobWriter, StoreError
 from quorate_proto.signing.encoding import u64
-from quorate_proto.signing.x509 import ca_fingerprint, has_issued
 from quorate_replication.cluster_config import ClusterConfig
 
 log = logging.getLogger(__name__)
@@ -33,12 +28,16 @@ CHUNK_BYTES = MAX_PAYLOAD_BYTES - SIZE_BYTES
 MAX_PARALLEL_CHUNKS = 8
 MAX_HASHES_PER_REQUEST = 500
 MAX_WANTED = 8000
+"""The length of the queue of blobs to fetch in the background."""
 MAX_ATTEMPTS = 3
+"""A transfer ends after this many rounds in a row that bring no chunk."""
 REQUEST_TIMEOUT_S = 5.0
 FIRST_POLL_S = 0.02
 POLL_S = 0.25
 PAUSE_S = 1.0
-_FILES, _NOTE = b"f", b"n"  # the subtypes of HAVE_FILE
+# The first byte of a HAVE_FILE request says what it asks for.
+_ASKS_FOR_FILES = b"f"
+_ASKS_FOR_NOTE = b"n"
 
 
 class BlobSync:
@@ -78,7 +77,8 @@ class BlobSync:
 
     def want(self, digests: Sequence[bytes]) -> None:
         """Queue blobs to be fetched in the background."""
-        for digest in digests[: max(0, MAX_WANTED - len(self._wanted))]:
+        room = max(0, MAX_WANTED - len(self._wanted))
+        for digest in digests[:room]:
             self._wanted[digest] = None
             self._has_wanted.set()
 
@@ -107,7 +107,7 @@ class BlobSync:
                         return False
                     done, _ = await asyncio.wait(pending, return_when=asyncio.FIRST_COMPLETED)
                     for poll in done:
-                        poll.result()
+                        poll.result()  # raises the error of a poll that has failed
         except TimeoutError:
             return False
         finally:
@@ -117,12 +117,13 @@ class BlobSync:
 
     async def notes(self, name: str) -> list[bytes]:
         """Return the notes with this name of the other members that do not hang."""
-        request = _NOTE + name.encode()
-        asked = (
-            self._rpc.ask(each, HAVE_FILE, request, REQUEST_TIMEOUT_S)
-            for each in self._responsive()
-        )
-        return [answer for answer in await asyncio.gather(*asked) if answer]
+        request = _ASKS_FOR_NOTE + name.encode()
+        calls = [
+            self._rpc.ask(member, HAVE_FILE, request, REQUEST_TIMEOUT_S)
+            for member in self._responsive()
+        ]
+        answers = await asyncio.gather(*calls)
+        return [answer for answer in answers if answer]
 
     # ------------------------------------------------------------------ fetching
 
@@ -134,13 +135,17 @@ class BlobSync:
         return [name for name in self._others() if self._rpc.silent_s(name) < HUNG_S]
 
     def _silence(self, name: str) -> tuple[float, bool]:
-        """Return a sort key. The status polls notice a frozen member before any blob is needed."""
+        """Return a sort key that puts silent members last.
+
+        The status polls notice a frozen member before any blob is needed.
+        """
         return self._rpc.silent_s(name), name in self._silent
 
     def _is_majority(self, others: Iterable[str]) -> bool:
         """Return whether this node and these others are a majority of the voting members."""
         voters = self._config().voters
-        return 2 * len({self._name, *others}.intersection(voters)) > len(voters)
+        holders = {self._name, *others}.intersection(voters)
+        return 2 * len(holders) > len(voters)
 
     async def _poll(self, name: str, digests: Sequence[bytes]) -> None:
         """Return once a member has the blobs."""
@@ -150,11 +155,12 @@ class BlobSync:
             pause_s = min(2 * pause_s, POLL_S)
 
     async def _has(self, name: str, digests: Sequence[bytes]) -> bool:
-        for at in range(0, len(digests), MAX_HASHES_PER_REQUEST):
-            asked = digests[at : at + MAX_HASHES_PER_REQUEST]
-            request = _FILES + b"".join(asked)
+        """Ask a member whether it has all these blobs, which makes it fetch the others."""
+        for start in range(0, len(digests), MAX_HASHES_PER_REQUEST):
+            batch = digests[start : start + MAX_HASHES_PER_REQUEST]
+            request = _ASKS_FOR_FILES + b"".join(batch)
             answer = await self._rpc.ask(name, HAVE_FILE, request, REQUEST_TIMEOUT_S)
-            if answer is None or len(answer) != len(asked) or not all(answer):
+            if answer is None or len(answer) != len(batch) or not all(answer):
                 return False
         return True
 
@@ -165,6 +171,7 @@ class BlobSync:
             async with self._transfers[name]:
                 if digest in self._deleted:
                     return None
+                # Another task may have fetched it while this one waited for its turn.
                 if stored := await asyncio.to_thread(self._store.find, digest):
                     return stored
                 with suppress(StoreError):
@@ -173,9 +180,13 @@ class BlobSync:
         return None
 
     async def _fetch_from(self, name: str, digest: bytes) -> Blob | None:
+        """Transfer a blob from one member. Returns None if it lacks the blob, or stops sending."""
         first = await self._request_chunk(name, digest, 0)
-        (self._silent.add if first is None else self._silent.discard)(name)
-        if not first:
+        if first is None:
+            self._silent.add(name)
+            return None
+        self._silent.discard(name)
+        if not first:  # the member does not have it
             return None
         size = int.from_bytes(first[:SIZE_BYTES])
         with await asyncio.to_thread(self._store.begin) as writer:
@@ -194,85 +205,44 @@ class BlobSync:
     async def _fetch_chunks(self, name: str, digest: bytes, writer: BlobWriter, size: int) -> bool:
         """Write the next chunks up to the first missing one. Return whether any arrived."""
         offsets = range(writer.size, size, CHUNK_BYTES)[:MAX_PARALLEL_CHUNKS]
-        answers = await asyncio.gather(*(self._request_chunk(name, digest, at) for at in offsets))
-        chunks = [(answer or b"")[SIZE_BYTES:] for answer in answers]
-        complete = (
-            len(chunk) == min(CHUNK_BYTES, size - at)
-            for at, chunk in zip(offsets, chunks, strict=True)
-        )
-        received = b"".join(
-            chunk for chunk, _ in zip(chunks, takewhile(bool, complete), strict=False)
-        )
-        await asyncio.to_thread(writer.add, received)
-        return bool(received)
+        requests = [self._request_chunk(name, digest, offset) for offset in offsets]
+        answers = await asyncio.gather(*requests)
+        chunks = []
+        for offset, answer in zip(offsets, answers, strict=True):
+            chunk = (answer or b"")[SIZE_BYTES:]
+            if len(chunk) != min(CHUNK_BYTES, size - offset):
+                break
+            chunks.append(chunk)
+        await asyncio.to_thread(writer.add, b"".join(chunks))
+        return bool(chunks)
 
-    async def _request_chunk(self, name: str, digest: bytes, at: int) -> bytes | None:
-        return await self._rpc.ask(name, FILE_CHUNK, digest + u64(at), REQUEST_TIMEOUT_S)
+    async def _request_chunk(self, name: str, digest: bytes, offset: int) -> bytes | None:
+        return await self._rpc.ask(name, FILE_CHUNK, digest + u64(offset), REQUEST_TIMEOUT_S)
 
     # ------------------------------------------------------------------ serving
 
     async def _serve_chunk(self, request: bytes) -> bytes:
         """Return a blob's size and one chunk, or b"" if it is not stored here."""
         digest = request[:HASH_BYTES]
-        at = int.from_bytes(request[HASH_BYTES:])
-        return await asyncio.to_thread(self._read_chunk, digest, at)
+        offset = int.from_bytes(request[HASH_BYTES:])
+        return await asyncio.to_thread(self._read_chunk, digest, offset)
 
-    def _read_chunk(self, digest: bytes, at: int) -> bytes:
+    def _read_chunk(self, digest: bytes, offset: int) -> bytes:
         file = self._store.open(digest)
         if file is None:
             return b""
         with closing(file):
-            return u64(file.size) + file.read(at, CHUNK_BYTES)
+            return u64(file.size) + file.read(offset, CHUNK_BYTES)
 
     async def _serve_inventory(self, request: bytes) -> bytes:
         """Return a note, or a byte for each hash: 1 if the blob is stored here."""
         kind = request[:1]
-        asked = request[1:]
-        if kind == _NOTE:
-            return await asyncio.to_thread(self._store.read_note, asked.decode())
-        digests = [asked[at : at + HASH_BYTES] for at in range(0, len(asked), HASH_BYTES)]
+        body = request[1:]
+        if kind == _ASKS_FOR_NOTE:
+            return await asyncio.to_thread(self._store.read_note, body.decode())
+        digests = [body[start : start + HASH_BYTES] for start in range(0, len(body), HASH_BYTES)]
         self._store.renew(digests)
-        have = await asyncio.to_thread(lambda: [bool(self._store.find(each)) for each in digests])
-        self.want([each for each, here in zip(digests, have, strict=True) if not here])
-        return bytes(have)
-
-
-class CaArchive:
-    """Keeps the CA certificates that elections name, which their records need permanently.
-
-    The cluster's CA may be rotated, so each node saves the certificate when it first sees an
-    election. A node that joins later fetches it and verifies it against the hash in the definition.
-    `trusted` returns the current CAs as PEM.
-    """
-
-    def __init__(self, store: BlobStore, blob_sync: BlobSync, trusted: Callable[[], bytes]) -> None:
-        self._store = store
-        self._blob_sync = blob_sync
-        self._trusted = trusted
-
-    def certificate(self, key: bytes) -> bytes:
-        """Return the certificate (DER) for a key hash. Blocks; raises StoreError and OSError."""
-        if known := self._store.read_note(_note(key)):
-            return known
-        for each in x509.load_pem_x509_certificates(self._trusted()):
-            if ca_fingerprint(each) == key:
-                der = each.public_bytes(Encoding.DER)
-                self._store.write_note(_note(key), der)
-                return der
-        raise StoreError("this node does not know the authority that the election names")
-
-    async def get(self, key: bytes) -> bool:
-        """Fetch a certificate if necessary, and return whether it is stored. Raises OSError."""
-        with suppress(StoreError):
-            return bool(await asyncio.to_thread(self.certificate, key))
-        for der in await self._blob_sync.notes(_note(key)):
-            with suppress(ValueError):
-                certificate = x509.load_der_x509_certificate(der)
-                if ca_fingerprint(certificate) == key and has_issued(certificate, certificate):
-                    await asyncio.to_thread(self._store.write_note, _note(key), der)
-                    return True
-        return False
-
-
-def _note(key: bytes) -> str:
-    return f"authority-{key.hex()}"
+        missing = await asyncio.to_thread(self._store.missing, digests)
+        self.want(missing)  # rule 2
+        not_stored = set(missing)
+        return bytes(digest not in not_stored for digest in digests)

@@ -53,14 +53,14 @@ class BlobWriter:
         self._name = name
         self._file = disk.create(name)
         self._sha = sha256()
-        self._is_there = True
+        self._is_temporary = True
 
     def __enter__(self) -> Self:
         return self
 
     def __exit__(self, *_: object) -> None:
         self._file.close()
-        if self._is_there:
+        if self._is_temporary:
             self._disk.remove(self._name)
 
     @property
@@ -77,14 +77,14 @@ class BlobWriter:
 
     def finish(self, expected: bytes = b"") -> Blob:
         """Commit the blob durably. Raises StoreError if its hash is not the `expected` one."""
-        file = Blob(self._sha.digest(), self.size)
-        if expected not in (b"", file.sha256):
+        blob = Blob(self._sha.digest(), self.size)
+        if expected not in (b"", blob.sha256):
             raise StoreError("the received data does not match the file's hash")
         self._file.sync()
-        self._disk.rename(self._name, file.sha256.hex())
-        self._is_there = False
+        self._disk.rename(self._name, blob.sha256.hex())
+        self._is_temporary = False
         self._disk.sync_folder()
-        return file
+        return blob
 
 
 class BlobStore:
@@ -112,13 +112,13 @@ class BlobStore:
     def put(self, chunks: Iterable[bytes]) -> Blob:
         """Write a blob. Raises OSError and StoreError."""
         with self.begin() as writer:
-            waiting = bytearray()
+            buffer = bytearray()
             for chunk in chunks:  # often single rows, so buffer them
-                waiting += chunk
-                if len(waiting) >= CHUNK_BYTES:
-                    writer.add(bytes(waiting))
-                    waiting.clear()
-            writer.add(bytes(waiting))
+                buffer += chunk
+                if len(buffer) >= CHUNK_BYTES:
+                    writer.add(bytes(buffer))
+                    buffer.clear()
+            writer.add(bytes(buffer))
             return writer.finish()
 
     def open(self, digest: bytes) -> ReadFile | None:
@@ -150,7 +150,8 @@ class BlobStore:
 
     def blobs(self) -> list[Blob]:
         """Return every stored blob."""
-        return [blob for name in self._blob_names() if (blob := self.find(bytes.fromhex(name)))]
+        blobs = [self.find(bytes.fromhex(name)) for name in self._blob_names()]
+        return [blob for blob in blobs if blob is not None]  # one may be deleted meanwhile
 
     def _blob_names(self) -> list[str]:
         return [name for name in self._disk.names() if _DIGEST.fullmatch(name)]
@@ -158,14 +159,14 @@ class BlobStore:
     def chunks(self, digest: bytes) -> Iterator[bytes]:
         """Yield a blob's bytes. Raises StoreError at the end if they are corrupt."""
         file = self.open(digest)
-        sha = sha256()
-        at = 0
         if file is None:
             raise StoreError("this node does not have a required file yet: ask another one")
+        sha = sha256()
+        offset = 0
         with closing(file):
-            while chunk := file.read(at, CHUNK_BYTES):
+            while chunk := file.read(offset, CHUNK_BYTES):
                 sha.update(chunk)
-                at += len(chunk)
+                offset += len(chunk)
                 yield chunk
         if sha.digest() != digest:
             self._disk.remove(digest.hex())
@@ -179,10 +180,10 @@ class BlobStore:
 
     def lines(self, digest: bytes) -> Iterator[bytes]:
         """Yield a blob's lines without line ends. Raises StoreError as `chunks` does."""
-        rest = b""
+        incomplete = b""
         for chunk in self.chunks(digest):
-            *whole, rest = (rest + chunk).split(b"\n")
-            yield from whole
+            *lines, incomplete = (incomplete + chunk).split(b"\n")
+            yield from lines
 
     @property
     def folder(self) -> str:
@@ -216,10 +217,10 @@ class BlobStore:
 
     def size(self, digest: bytes) -> int:
         """Return a blob's size. Raises StoreError if it is missing."""
-        found = self.find(digest)
-        if found is None:
+        blob = self.find(digest)
+        if blob is None:
             raise StoreError("this node does not have a required file yet: ask another one")
-        return found.size
+        return blob.size
 
     def drop(self, digests: Iterable[bytes], kept: Container[bytes]) -> None:
         """Delete blobs at once, except those in `kept`."""
@@ -243,4 +244,5 @@ class BlobStore:
 
 
 def _heading(name: str, size: int) -> bytes:
+    """Return what precedes a file in a backup: its name's length, its name and its size."""
     return bytes([len(name)]) + name.encode() + u64(size)

@@ -1,5 +1,9 @@
 """Builds the documents that a node attests: the board and the outcome.
 
+The board lists every valid ballot, still encrypted. Each trustee then opens one layer, and uploads
+two files for each weight: the next *list* of ballots, and an *account* of those left out. The
+outcome is counted from the last lists.
+
 Rule 1: every node builds the same bytes independently, from the state and the trustees' uploads.
 They are on disk before they are attested.
 Rule 2: work on all ballots runs in a child process. Small work uses a thread, since starting a
@@ -10,7 +14,6 @@ rebuild that board, and fetches it from another member.
 
 import asyncio
 import json
-from collections import deque
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from typing import Any, NamedTuple, TypeVar
 
@@ -35,6 +38,13 @@ from quorate_replication.state.paper import Mark
 from quorate_replication.state.roll.voters import unpack
 
 _T = TypeVar("_T")
+
+HASH_BYTES = 32
+SIZE_BYTES = 8
+CHILD_TIMEOUT_S = 3600.0
+MAX_BYTES_IN_THREAD = 256 << 10
+"""The size of all files that a task reads. It limits the signatures to verify, too."""
+MAX_MEETING_VOTERS_IN_THREAD = 2000
 
 
 class Losses(NamedTuple):
@@ -63,14 +73,6 @@ class OpeningReader:
         return await asyncio.to_thread(lambda: Opening.read(self._store.read(sha256)))
 
 
-HASH_BYTES = 32
-SIZE_BYTES = 8
-CHILD_TIMEOUT_S = 3600.0
-MAX_BYTES_IN_THREAD = 256 << 10
-"""The size of all files that a task reads. It limits the signatures to verify, too."""
-MAX_MEETING_VOTERS_IN_THREAD = 2000
-
-
 class StoredBoard(NamedTuple):
     """The blob with a board's rows, and their Merkle head."""
 
@@ -87,12 +89,11 @@ class StoredBoard(NamedTuple):
         """Decode a note, or return None if it is malformed."""
         if len(note) != 2 * (HASH_BYTES + SIZE_BYTES):
             return None
-        file = note[: HASH_BYTES + SIZE_BYTES]
-        head = note[HASH_BYTES + SIZE_BYTES :]
-        return cls(
-            Blob(file[:HASH_BYTES], int.from_bytes(file[HASH_BYTES:])),
-            Head(int.from_bytes(head[:SIZE_BYTES]), head[SIZE_BYTES:]),
-        )
+        file_part = note[: HASH_BYTES + SIZE_BYTES]
+        head_part = note[HASH_BYTES + SIZE_BYTES :]
+        file = Blob(sha256=file_part[:HASH_BYTES], size=int.from_bytes(file_part[HASH_BYTES:]))
+        head = Head(count=int.from_bytes(head_part[:SIZE_BYTES]), root=head_part[SIZE_BYTES:])
+        return cls(file, head)
 
 
 class _FrozenBallots(NamedTuple):
@@ -117,102 +118,119 @@ class DocumentBuilder:
         self._lock = asyncio.Lock()
         self._losses: dict[bytes, Losses] = {}  # cached by the outcome's hash
 
-    async def board(self, e: bytes) -> Head:
+    async def board(self, election_hash: bytes) -> Head:
         """Store the board and return its Merkle head."""
-        return (await self.board_of(e)).head
+        return (await self.board_of(election_hash)).head
 
-    async def rows(self, e: bytes) -> Iterable[bytes]:
+    async def rows(self, election_hash: bytes) -> Iterable[bytes]:
         """Return the board's rows. Iterate over them in a thread."""
-        board = await self.board_of(e)
+        board = await self.board_of(election_hash)
         return self._store.lines(board.file.sha256)
 
-    async def board_of(self, e: bytes) -> StoredBoard:
+    async def board_of(self, election_hash: bytes) -> StoredBoard:
         """Return the board: the one that a majority has signed, if there is one."""
         async with self._lock:
-            sealed = await self._sealed(e)
+            sealed = await self._sealed(election_hash)
             if not sealed.closed:
                 raise StoreError("the election is not over")
-            name = f"board-{e.hex()}"
-            known = StoredBoard.read(await asyncio.to_thread(self._store.read_note, name))
-            if known is None or not await self._is_current(known, sealed):
-                known = await self._make_board(sealed.terms)
-                if sealed.ballots not in (None, known.head):
-                    known = await self._fetch_board(name, sealed)
-                await asyncio.to_thread(self._store.write_note, name, known.as_note)
-            return known
+            note_name = _board_note(election_hash)
+            note = await asyncio.to_thread(self._store.read_note, note_name)
+            board = StoredBoard.read(note)
+            if board is None or not await self._is_current(board, sealed):
+                board = await self._make_board(sealed.terms)
+                if _has_signed_another(sealed, board):  # rule 3
+                    board = await self._fetch_board(note_name, sealed)
+                await asyncio.to_thread(self._store.write_note, note_name, board.as_note)
+            return board
 
-    async def stored_board(self, e: bytes) -> Blob | None:
+    async def stored_board(self, election_hash: bytes) -> Blob | None:
         """Return the blob of the board that this node has built or fetched last, if any."""
         async with self._lock:
-            note = await asyncio.to_thread(self._store.read_note, f"board-{e.hex()}")
-        return None if (board := StoredBoard.read(note)) is None else board.file
+            note = await asyncio.to_thread(self._store.read_note, _board_note(election_hash))
+        board = StoredBoard.read(note)
+        return None if board is None else board.file
 
-    async def weights(self, e: bytes) -> list[int]:
+    async def weights(self, election_hash: bytes) -> list[int]:
         """Return the weights whose ballots are to be opened."""
-        return await self._query_board(e, Record.weights)
+        return await self._query_board(election_hash, Record.weights)
 
     async def losses(self, sealed: SealedBox) -> Losses:
         """Return an election's losses, which are zero until it is counted."""
         if not sealed.outcome or sealed.ballots is None:
             return Losses()
         if sealed.outcome not in self._losses:
-            files = (of for step in sealed.steps for of in step.files)
-            every = [await self.trustees.read(of.account) for of in files]
-            withheld = Headcount()
-            if sum(each.taken for each in every if each.layer == 1) < sealed.ballots.count:
-                withheld = await self._query_board(sealed.e, withheld_ballots)
-            self._losses[sealed.outcome] = Losses(
-                sum(len(each.unopened) for each in every),
-                sum(each.surplus for each in every),
-                *withheld,
-            )
+            self._losses[sealed.outcome] = await self._count_losses(sealed, sealed.ballots.count)
         return self._losses[sealed.outcome]
 
-    async def _query_board(self, e: bytes, query: Callable[[Record], _T]) -> _T:
-        board = await self.board_of(e)
-        sealed = await self._sealed(e)
-        return await asyncio.to_thread(
-            lambda: query(board_record(sealed.terms, self._store.lines(board.file.sha256)))
+    async def _count_losses(self, sealed: SealedBox, ballots_on_board: int) -> Losses:
+        accounts = list[Opening]()
+        for step in sealed.steps:
+            accounts += [await self.trustees.read(files.account) for files in step.files]
+        # Ballots that the first trustee did not get are withheld. Only the board has their weight.
+        taken = sum(account.taken for account in accounts if account.layer == 1)
+        withheld = Headcount()
+        if taken < ballots_on_board:
+            withheld = await self._query_board(sealed.e, withheld_ballots)
+        return Losses(
+            unopened=sum(len(account.unopened) for account in accounts),
+            copies=sum(account.surplus for account in accounts),
+            withheld_ballots=withheld.voters,
+            withheld_weight=withheld.weight,
         )
 
-    async def accounts(self, e: bytes) -> list[Opening]:
-        """Return the accounts of the last layer that was opened."""
-        sealed = await self._sealed(e)
-        files = sealed.steps[-1].files if sealed.steps else ()
-        return [await self.trustees.read(of.account) for of in files]
+    async def _query_board(self, election_hash: bytes, query: Callable[[Record], _T]) -> _T:
+        """Ask the auditor's code a question about the board, in a thread."""
+        board = await self.board_of(election_hash)
+        sealed = await self._sealed(election_hash)
+        rows = self._store.lines(board.file.sha256)
+        return await asyncio.to_thread(lambda: query(board_record(sealed.terms, rows)))
 
-    async def outcome(self, e: bytes) -> bytes:
+    async def accounts(self, election_hash: bytes) -> list[Opening]:
+        """Return the accounts of the last layer that was opened."""
+        sealed = await self._sealed(election_hash)
+        if not sealed.steps:
+            return []
+        return [await self.trustees.read(files.account) for files in sealed.steps[-1].files]
+
+    async def outcome(self, election_hash: bytes) -> bytes:
         """Store the outcome and return its hash."""
-        board = await self.board_of(e)
+        board = await self.board_of(election_hash)
         async with self._lock:
-            sealed = await self._sealed(e)
+            sealed = await self._sealed(election_hash)
             if sealed.counted_actions is None:
                 raise StoreError("not all layers are opened yet")
-            name = f"outcome-{e.hex()}"
-            counted = sealed.outcome or await asyncio.to_thread(self._store.read_note, name)
-            if counted and await self._blob_sync.fetch(counted) is not None:
-                return counted
-            lists = {str(of.weight): of.list for of in sealed.steps[-1].files}
-            await self.get(lists.values())
-            in_thread = _is_simple_vote(sealed.terms) or (
-                _is_small_count(sealed.terms, board.head.count)
-                and await self.are_small([board.file.sha256, *lists.values()])
-            )
-            result = await self.run(
-                "outcome",
-                in_thread=in_thread,
-                definition=sealed.definition.decode(),
-                board=to_base64(board.file.sha256),
-                lists={weight: to_base64(digest) for weight, digest in lists.items()},
-                actions=head_json(sealed.counted_actions),
-                step=to_base64(sealed.steps[-1].step),
-                **await self._replica.read(lambda state: _circumstances(state, e)),
-            )
-            counted = from_base64(result["file"])
-            await asyncio.to_thread(self._store.write_note, name, counted)
-            return counted
+            note_name = f"outcome-{election_hash.hex()}"
+            outcome_hash = sealed.outcome
+            if not outcome_hash:  # no majority has signed one, but this node may have counted
+                outcome_hash = await asyncio.to_thread(self._store.read_note, note_name)
+            if outcome_hash and await self._blob_sync.fetch(outcome_hash) is not None:
+                return outcome_hash
+            outcome_hash = await self._count(sealed, board, sealed.counted_actions)
+            await asyncio.to_thread(self._store.write_note, note_name, outcome_hash)
+            return outcome_hash
 
-    async def get(self, digests: Iterable[bytes]) -> None:
+    async def _count(self, sealed: SealedBox, board: StoredBoard, actions: Head) -> bytes:
+        """Count the last layer's lists, store the outcome, and return its hash."""
+        last_step = sealed.steps[-1]
+        lists = {str(files.weight): files.list for files in last_step.files}
+        await self.fetch_all(lists.values())
+        in_thread = _is_simple_vote(sealed.terms)
+        if not in_thread and _is_small_count(sealed.terms, board.head.count):
+            in_thread = await self.are_small([board.file.sha256, *lists.values()])
+        circumstances = await self._replica.read(lambda state: _circumstances(state, sealed.e))
+        result = await self.run(
+            "outcome",
+            in_thread=in_thread,
+            definition=sealed.definition.decode(),
+            board=to_base64(board.file.sha256),
+            lists={weight: to_base64(digest) for weight, digest in lists.items()},
+            actions=head_json(actions),
+            step=to_base64(last_step.step),
+            **circumstances,
+        )
+        return from_base64(result["file"])
+
+    async def fetch_all(self, digests: Iterable[bytes]) -> None:
         """Fetch the blobs that are not stored here yet."""
         for digest in digests:
             if await self._blob_sync.fetch(digest) is None:
@@ -220,113 +238,136 @@ class DocumentBuilder:
 
     async def are_small(self, digests: Iterable[bytes]) -> bool:
         """Return whether a task that reads these blobs may run in a thread."""
-        blobs = await asyncio.to_thread(lambda: [self._store.find(each) for each in digests])
+        blobs = await asyncio.to_thread(lambda: [self._store.find(digest) for digest in digests])
         return sum(blob.size for blob in blobs if blob) <= MAX_BYTES_IN_THREAD
 
     async def run(self, task: str, *, in_thread: bool, **arguments: object) -> Mapping[str, Any]:
         """Run a task of `worker` in a thread or in the child process, and return its result."""
-        if in_thread and (done := await try_in_thread(lambda: TASKS[task](arguments, self._store))):
-            return done
+        if in_thread:
+            # This gives None if the task fails. The child process then reports it in the usual way.
+            result = await try_in_thread(lambda: TASKS[task](arguments, self._store))
+            if result:
+                return result
         async with child_process("quorate_node.sealed.record.worker", CHILD_TIMEOUT_S) as child:
             request = json.dumps(arguments | {"task": task, "folder": self._store.folder})
-            answer, _ = await child.communicate(request.encode())
+            output, _ = await child.communicate(request.encode())
             if child.returncode == 0:
-                result: Mapping[str, Any] = json.loads(answer)
-                return result
+                answer: Mapping[str, Any] = json.loads(output)
+                return answer
         raise StoreError(f"the work on an election's {task} failed: is there enough memory?")
 
     # ------------------------------------------------------------------ the board
 
-    async def _sealed(self, e: bytes) -> SealedBox:
-        sealed = await self._replica.read(lambda state: _sealed_of(state, e))
+    async def _sealed(self, election_hash: bytes) -> SealedBox:
+        sealed = await self._replica.read(lambda state: _sealed_of(state, election_hash))
         if sealed is None:
             raise StoreError("there is no such election, or its ballots are deleted")
         return sealed
 
-    async def _is_current(self, known: StoredBoard, sealed: SealedBox) -> bool:
-        if sealed.ballots not in (None, known.head):
+    async def _is_current(self, board: StoredBoard, sealed: SealedBox) -> bool:
+        """Return whether a board that was built earlier is still valid, and still on disk."""
+        if _has_signed_another(sealed, board):
             return False
-        return await asyncio.to_thread(self._store.find, known.file.sha256) is not None
+        return await asyncio.to_thread(self._store.find, board.file.sha256) is not None
 
     async def _make_board(self, definition: Definition) -> StoredBoard:
-        e = definition.e
-        cast = await self._replica.read(lambda state: freeze_ballots(state, e))
-        rows = await asyncio.to_thread(self._write_rows, definition, cast)
+        election_hash = definition.e
+        frozen = await self._replica.read(lambda state: freeze_ballots(state, election_hash))
+        rows = await asyncio.to_thread(self._write_rows, definition, frozen)
         in_thread = _is_simple_vote(definition) or rows.size <= MAX_BYTES_IN_THREAD
         result = await self.run(
-            "board", in_thread=in_thread, e=to_base64(e), rows=to_base64(rows.sha256)
+            "board", in_thread=in_thread, e=to_base64(election_hash), rows=to_base64(rows.sha256)
         )
         return StoredBoard(
             Blob(from_base64(result["file"]), result["size"]),
             Head(result["count"], from_base64(result["root"])),
         )
 
-    def _write_rows(self, definition: Definition, cast: _FrozenBallots) -> Blob:
+    def _write_rows(self, definition: Definition, frozen: _FrozenBallots) -> Blob:
         try:
-            return self._store.put(board_rows(definition, cast))
+            return self._store.put(board_rows(definition, frozen))
         finally:
-            for view in (cast.ballots, cast.voters):
-                deque(view.dismantle(), maxlen=0)
+            # Freeing a large copy at once would hold the GIL for long.
+            for view in (frozen.ballots, frozen.voters):
+                for _ in view.dismantle():
+                    pass
 
-    async def _fetch_board(self, name: str, sealed: SealedBox) -> StoredBoard:
-        for note in await self._blob_sync.notes(name):
-            there = StoredBoard.read(note)
-            if there is None or there.head != sealed.ballots:
+    async def _fetch_board(self, note_name: str, sealed: SealedBox) -> StoredBoard:
+        """Fetch the board that a majority has signed. A member's note is only a hint."""
+        for note in await self._blob_sync.notes(note_name):
+            theirs = StoredBoard.read(note)
+            if theirs is None or theirs.head != sealed.ballots:
                 continue
-            file = await self._blob_sync.fetch(there.file.sha256)
+            file = await self._blob_sync.fetch(theirs.file.sha256)
             if file and await asyncio.to_thread(self._head_of, file) == sealed.ballots:
-                return StoredBoard(file, there.head)
+                return StoredBoard(file, theirs.head)
         raise StoreError("no member that answers has the board")
 
     def _head_of(self, file: Blob) -> Head:
         return Head.of(self._store.lines(file.sha256))
 
 
-def _is_simple_vote(terms: Definition) -> bool:
+def _board_note(election_hash: bytes) -> str:
+    return f"board-{election_hash.hex()}"
+
+
+def _has_signed_another(sealed: SealedBox, board: StoredBoard) -> bool:
+    """Return whether a majority has signed a board that differs from this one."""
+    return sealed.ballots is not None and sealed.ballots != board.head
+
+
+def _is_simple_vote(definition: Definition) -> bool:
     """Return whether this is a meeting's vote that rule 2 gives to a thread."""
-    voters = sum(each.holders for each in terms.classes)
-    is_linear = all(question.kind == "choosing" for question in terms.questions)
-    return bool(terms.meeting) and is_linear and voters <= MAX_MEETING_VOTERS_IN_THREAD
+    voters = sum(weight_class.holders for weight_class in definition.classes)
+    is_linear = all(question.kind == "choosing" for question in definition.questions)
+    return bool(definition.meeting) and is_linear and voters <= MAX_MEETING_VOTERS_IN_THREAD
 
 
-def _is_small_count(terms: Definition, ballots: int) -> bool:
-    heaviest = max(each.weight for each in terms.classes)
-    return is_small(((question, ballots) for question in terms.questions), ballots * heaviest)
+def _is_small_count(definition: Definition, ballots: int) -> bool:
+    """Return whether the counting methods have little work, even if every ballot is heavy."""
+    heaviest = max(weight_class.weight for weight_class in definition.classes)
+    return is_small(((question, ballots) for question in definition.questions), ballots * heaviest)
 
 
-def _sealed_of(state: Elections, e: bytes) -> SealedBox | None:
-    election = state.sealed(e)
-    return None if election is None or election.deletion is not None else election.box.copy()
+def _sealed_of(state: Elections, election_hash: bytes) -> SealedBox | None:
+    election = state.sealed(election_hash)
+    if election is None or election.deletion is not None:
+        return None
+    return election.box.copy()
 
 
-def _circumstances(state: Elections, e: bytes) -> dict[str, object]:
+def _circumstances(state: Elections, election_hash: bytes) -> dict[str, object]:
     """Return a closed election's electorate and withdrawals, as the child process takes them."""
-    election = state.sealed(e)
+    election = state.sealed(election_hash)
     if election is None:
         return {}
     withdrawn = history_of(state, election.box).withdrawn
     return {"electorate": state.eligible.size(election), "withdrawn": withdrawn}
 
 
-def freeze_ballots(state: Elections, e: bytes) -> _FrozenBallots:
+def freeze_ballots(state: Elections, election_hash: bytes) -> _FrozenBallots:
     """Return what a board is built from, for another thread to read."""
-    election = state.sealed(e)
+    election = state.sealed(election_hash)
     if election is None:
         return _FrozenBallots(SortedView[bytes](), SortedView[bytes](), {})
     voters = state.roll_of(election.electorate_id).roll.freeze()
     return _FrozenBallots(election.participation.freeze(), voters, dict(election.marks))
 
 
-def board_rows(definition: Definition, cast: _FrozenBallots) -> Iterator[bytes]:
-    """Yield the candidate rows of the board by voter number, with line ends."""
-    numbers = ((unpack(cast.voters[name]).number, name) for name in cast.ballots)
-    for number, name in sorted(numbers):
-        voter = unpack(cast.voters[name])
-        ballot = cast.ballots[name]
-        if number:
-            signature = ballot[:SIGNATURE_BYTES]
-            c_0 = ballot[SIGNATURE_BYTES:]
-            weight = definition.ballot_weight(number, voter.weight)
-            key = cast.marks[number].key if number in cast.marks else voter.ballot_key
-            row = BoardRow(number, key, c_0, signature, weight)
-            yield row.written + b"\n"
+def board_rows(definition: Definition, frozen: _FrozenBallots) -> Iterator[bytes]:
+    """Yield a row for each ballot, by voter number and with line ends.
+
+    The worker then verifies their signatures, and puts the valid ones on the board.
+    """
+    numbered_names = [(unpack(frozen.voters[name]).number, name) for name in frozen.ballots]
+    for number, name in sorted(numbered_names):
+        if not number:  # the voter is not on the signed roll
+            continue
+        voter = unpack(frozen.voters[name])
+        signed_ballot = frozen.ballots[name]
+        signature = signed_ballot[:SIGNATURE_BYTES]
+        ciphertext = signed_ballot[SIGNATURE_BYTES:]
+        weight = definition.ballot_weight(number, voter.weight)
+        # A paper ballot is signed with the key of its mark, and not with the voter's.
+        key = frozen.marks[number].key if number in frozen.marks else voter.ballot_key
+        yield BoardRow(number, key, ciphertext, signature, weight).written + b"\n"

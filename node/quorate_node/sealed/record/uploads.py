@@ -1,5 +1,8 @@
 """Trustees' uploads: verified by the auditor's rules, replicated, and then proposed.
 
+An *opening* removes one layer of encryption. For each weight it has two files: the list of ballots
+for the next layer, and the trustee's signed account. An accepted opening is a *step*.
+
 Rule 1: the first valid opening of a layer counts. Repeating it gets the same response.
 Rule 2: an upload needs no login, only the trustee's signature.
 Rule 3: the Raft log refers only to blobs that a majority of the nodes has.
@@ -8,7 +11,6 @@ Rule 4: an upload is never allowed to be larger than an honest one can be.
 
 import asyncio
 from collections.abc import AsyncIterator, Mapping, Sequence
-from itertools import chain
 from typing import NamedTuple
 
 import grpc
@@ -36,6 +38,10 @@ EXTERNAL_NOTES = ("seen", "here")
 """The kinds of notes that auditors and trustees may submit."""
 MAX_REPORTED = 5
 """The problems listed in a refusal."""
+ACCOUNT_BYTES = 16 << 10  # an account without entries
+ENTRY_BYTES = 40  # the overhead of one entry in an account
+
+Stream = AsyncIterator[v1_pb.PutOpeningRequest]
 
 
 class Opened(NamedTuple):
@@ -67,13 +73,17 @@ class OpeningReceiver:
         self._records = records
         self._lock = asyncio.Lock()
 
-    async def is_known(self, e: bytes, reader: Reader) -> bool:
+    async def is_known(self, election_hash: bytes, reader: Reader) -> bool:
         """Return whether this node has the election, and the reader may see it."""
-        return await self._replica.read(lambda state: reader.sealed(state, e) is not None)
+        return await self._replica.read(
+            lambda state: reader.sealed(state, election_hash) is not None
+        )
 
-    async def check_layer(self, e: bytes, layer: int) -> RecordSource:
+    async def check_layer(self, election_hash: bytes, layer: int) -> RecordSource:
         """Return the election if this layer is the next one or already opened."""
-        source = await self._replica.read_latest(lambda state: record_source(state, e), READ_S)
+        source = await self._replica.read_latest(
+            lambda state: record_source(state, election_hash), READ_S
+        )
         if source is None:
             raise not_found(UNKNOWN)
         if source.deletion is not None:
@@ -82,26 +92,25 @@ class OpeningReceiver:
             raise _not_now(f"the election is annulled: {source.annulled_because}")
         if source.sealed.ballots is None:
             raise _not_now("the nodes have yet to sign the board: nothing can be opened before")
-        if (restored := source.sealed.restored) is not None and not source.may_be_signed:
-            raise _not_now(
-                HELD if restored.is_held else "the restored nodes lack the keys to count"
-            )
-        following = len(source.sealed.steps) + 1
-        if not 0 < layer <= min(following, len(source.sealed.terms.trustees)):
-            raise _not_now(f"it is the turn of layer {following}, not of layer {layer}")
+        restored = source.sealed.restored
+        if restored is not None and not source.may_be_signed:
+            reason = HELD if restored.is_held else "the restored nodes lack the keys to count"
+            raise _not_now(reason)
+        next_layer = len(source.sealed.steps) + 1
+        if not 0 < layer <= min(next_layer, len(source.sealed.terms.trustees)):
+            raise _not_now(f"it is the turn of layer {next_layer}, not of layer {layer}")
         return source
 
-    async def accept(self, e: bytes, layer: int, opened: Sequence[Opened]) -> bytes:
+    async def accept(self, election_hash: bytes, layer: int, opened: Sequence[Opened]) -> bytes:
         """Accept a layer, and return the hash of the completed step."""
         async with self._lock:
-            source = await self.check_layer(e, layer)
+            source = await self.check_layer(election_hash, layer)
             if layer <= len(source.sealed.steps):
                 return _repeated_step(source.sealed, layer, opened)
-            files = [each.sha256 for of in opened for each in (of.list, of.account)]
             step = await self._verify(source, layer, opened)
-            if not await self._blob_sync.replicate(files, REPLICATE_TIMEOUT_S):
+            if not await self._blob_sync.replicate(_digests(opened), REPLICATE_TIMEOUT_S):
                 raise NotCommitted("no majority of the nodes has the files yet: hand them in again")
-            return await self._propose(e, layer, opened, step)
+            return await self._propose(election_hash, layer, opened, step)
 
     async def put_note(
         self, what: str, payload: bytes, timeout_s: float, reader: Reader = ANYBODY
@@ -117,58 +126,56 @@ class OpeningReceiver:
                 return "names no sealed election of this cluster, or one for members only"
             return problem
 
+        # The check keeps an invalid note out of the Raft log.
         problem = await self._replica.read_latest(query, timeout_s)
-        if not problem:  # keep an invalid note out of the Raft log
-            outcome = await self._replica.propose(pb.Command(put_note=note), timeout_s)
-            problem = "" if outcome is Outcome.ACCEPTED else "another note came first"
         if problem:
             raise invalid(f"the note {problem}")
+        outcome = await self._replica.propose(pb.Command(put_note=note), timeout_s)
+        if outcome is not Outcome.ACCEPTED:
+            raise invalid("the note another note came first")
 
     async def _verify(self, source: RecordSource, layer: int, opened: Sequence[Opened]) -> bytes:
         """Return the step's hash. Raises Refusal if an auditor would find a problem."""
         files = await self._inputs(source, layer)
-        for of in opened:
-            files[archive.list_name(layer, of.weight)] = of.list.sha256
-            files[archive.account_name(layer, of.weight)] = of.account.sha256
-        written = {name: to_base64(file) for name, file in files.items()}
-        small = await self._documents.are_small(files.values())
-        result = await self._documents.run("opening", in_thread=small, files=written, layer=layer)
-        if result["flaws"]:
-            why = "; ".join(result["flaws"][:MAX_REPORTED])
-            raise Refusal(grpc.StatusCode.INVALID_ARGUMENT, why, reason="OPENING_REFUSED")
+        for upload in opened:
+            files[archive.list_name(layer, upload.weight)] = upload.list.sha256
+            files[archive.account_name(layer, upload.weight)] = upload.account.sha256
+        encoded = {name: to_base64(digest) for name, digest in files.items()}
+        is_small = await self._documents.are_small(files.values())
+        result = await self._documents.run(
+            "opening", in_thread=is_small, files=encoded, layer=layer
+        )
+        problems = result["flaws"]
+        if problems:
+            message = "; ".join(problems[:MAX_REPORTED])
+            raise Refusal(grpc.StatusCode.INVALID_ARGUMENT, message, reason="OPENING_REFUSED")
         return from_base64(result["step"])
 
     async def _inputs(self, source: RecordSource, layer: int) -> dict[str, bytes]:
-        """Return the blobs needed to verify a layer, with only the previous layer's lists."""
+        """Return the hashes of the files needed to verify a layer, by their names in the record."""
         needed: dict[str, bytes] = {}
-        for member in await self._records.members(source):
-            is_list = member.name.endswith(".list")
-            if member.name in (archive.ROLL, archive.ELECTORATE) or (
-                is_list and not member.name.startswith(f"layer-{layer - 1}/")
-            ):
+        for file in await self._records.archive_files(source):
+            if not _is_input_of(layer, file.name):
                 continue
-            if await asyncio.to_thread(self._store.find, member.sha256) is None:
-                await asyncio.to_thread(self._store.put, member.chunks())
-            needed[member.name] = member.sha256
+            # The worker reads only blobs, and the small files come from the state.
+            if await asyncio.to_thread(self._store.find, file.sha256) is None:
+                await asyncio.to_thread(self._store.put, file.chunks())
+            needed[file.name] = file.sha256
         return needed
 
-    async def _propose(self, e: bytes, layer: int, opened: Sequence[Opened], step: bytes) -> bytes:
-        put = pb.PutStep(
-            election=e,
-            layer=layer,
-            step=step,
-            files=[
-                pb.StepFile(
-                    weight=of.weight,
-                    list=of.list.sha256,
-                    list_size=of.list.size,
-                    account=of.account.sha256,
-                    account_size=of.account.size,
-                )
-                for of in opened
-            ],
-        )
-        outcome = await self._replica.propose(pb.Command(put_step=put), PROPOSE_S)
+    async def _propose(
+        self, election_hash: bytes, layer: int, opened: Sequence[Opened], step: bytes
+    ) -> bytes:
+        put_step = pb.PutStep(election=election_hash, layer=layer, step=step)
+        for upload in opened:
+            put_step.files.add(
+                weight=upload.weight,
+                list=upload.list.sha256,
+                list_size=upload.list.size,
+                account=upload.account.sha256,
+                account_size=upload.account.size,
+            )
+        outcome = await self._replica.propose(pb.Command(put_step=put_step), PROPOSE_S)
         if outcome is Outcome.ACCEPTED:
             return step
         if outcome is Outcome.ELECTION_ANNULLED:
@@ -178,32 +185,46 @@ class OpeningReceiver:
 
 def files_of(sealed: SealedBox, *, is_deleted: bool = False) -> Mapping[bytes, int]:
     """Return the sizes of the blobs that an election needs. The outcome's is given as 0."""
-    found = {} if is_deleted else dict(sealed.files())
-    return found | ({sealed.outcome: 0} if sealed.outcome else {})
+    sizes = {} if is_deleted else dict(sealed.files())
+    if sealed.outcome:
+        sizes[sealed.outcome] = 0
+    return sizes
+
+
+def _is_input_of(layer: int, file_name: str) -> bool:
+    """Return whether verifying a layer needs a file. It needs no roll, and no older lists."""
+    if file_name in (archive.ROLL, archive.ELECTORATE):
+        return False
+    if file_name.endswith(".list"):
+        return file_name.startswith(f"layer-{layer - 1}/")
+    return True
+
+
+def _digests(opened: Sequence[Opened]) -> list[bytes]:
+    digests = []
+    for upload in opened:
+        digests += [upload.list.sha256, upload.account.sha256]
+    return digests
 
 
 def _repeated_step(sealed: SealedBox, layer: int, opened: Sequence[Opened]) -> bytes:
     """Return the accepted step's hash if the upload repeats it. Raises Refusal otherwise."""
     step = sealed.steps[layer - 1]
-    accepted = chain.from_iterable((of.list, of.account) for of in step.files)
-    if list(accepted) != [each.sha256 for of in opened for each in (of.list, of.account)]:
+    accepted = []
+    for files in step.files:
+        accepted += [files.list, files.account]
+    if accepted != _digests(opened):
         raise _conflict(layer)
     return step.step
 
 
 def _conflict(layer: int) -> Refusal:
-    why = f"another opening of layer {layer} was accepted first"
-    return Refusal(grpc.StatusCode.ALREADY_EXISTS, why)
+    reason = f"another opening of layer {layer} was accepted first"
+    return Refusal(grpc.StatusCode.ALREADY_EXISTS, reason)
 
 
-def _not_now(why: str) -> Refusal:
-    return Refusal(grpc.StatusCode.FAILED_PRECONDITION, why)
-
-
-ACCOUNT_BYTES = 16 << 10  # an account without entries
-ENTRY_BYTES = 40  # the overhead of one entry
-
-Stream = AsyncIterator[v1_pb.PutOpeningRequest]
+def _not_now(reason: str) -> Refusal:
+    return Refusal(grpc.StatusCode.FAILED_PRECONDITION, reason)
 
 
 async def receive_files(
@@ -214,21 +235,21 @@ async def receive_files(
     Each is appended to `files` as soon as it is stored, so the caller can clean up.
     """
     opened = list[Opened]()
-    while (announced := await anext(stream, None)) is not None:
-        of = announced.file
-        is_first = len(files) % 2 == 0
-        ascends = not opened or of.weight > opened[-1].weight
-        if not announced.HasField("file") or of.is_list != is_first or not ascends:
+    while (message := await anext(stream, None)) is not None:
+        header = message.file
+        expects_list = len(files) % 2 == 0
+        ascends = not opened or header.weight > opened[-1].weight
+        if not message.HasField("file") or header.is_list != expects_list or not ascends:
             raise invalid("files must ascend by weight, the list before the account of each")
         if len(opened) >= len(sealed.terms.classes):
             raise invalid("there are more weights than the definition has")
-        if not 0 <= of.size <= _max_size(sealed, layer, is_list=of.is_list):
-            raise invalid(f"a file of weight {of.weight} is longer than what there was to open")
+        if not 0 <= header.size <= _max_size(sealed, layer, is_list=header.is_list):
+            raise invalid(f"a file of weight {header.weight} is longer than what there was to open")
         with await asyncio.to_thread(store.begin) as writer:
-            await _receive(stream, writer, of.size)
+            await _receive(stream, writer, header.size)
             files.append(await asyncio.to_thread(writer.finish))
-        if not of.is_list:
-            opened.append(Opened(of.weight, *files[-2:]))
+        if not header.is_list:
+            opened.append(Opened(header.weight, list=files[-2], account=files[-1]))
     if len(files) != 2 * len(opened):
         raise invalid("the last list came without its account")
     return opened
@@ -239,7 +260,9 @@ def _max_size(sealed: SealedBox, layer: int, *, is_list: bool) -> int:
     ballots = 0 if sealed.ballots is None else sealed.ballots.count
     if is_list:
         return ballots * sealed.terms.entry_bytes(layer)
-    return ACCOUNT_BYTES + ballots * (ENTRY_BYTES + sealed.terms.entry_bytes(layer - 1) * 4 // 3)
+    # An account may repeat each entry of the previous layer, in base64.
+    encoded_entry_bytes = sealed.terms.entry_bytes(layer - 1) * 4 // 3
+    return ACCOUNT_BYTES + ballots * (ENTRY_BYTES + encoded_entry_bytes)
 
 
 async def _receive(stream: Stream, writer: BlobWriter, size: int) -> None:

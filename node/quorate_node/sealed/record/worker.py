@@ -41,22 +41,26 @@ def main() -> None:
     with suppress(OSError):  # out of memory, kill this process rather than the node
         Path("/proc/self/oom_score_adj").write_text("1000", "ascii")
     task: Json = json.load(sys.stdin)
-    json.dump(TASKS[task["task"]](task, BlobStore(OsDisk(Path(task["folder"])))), sys.stdout)
+    store = BlobStore(OsDisk(Path(task["folder"])))
+    result = TASKS[task["task"]](task, store)
+    json.dump(result, sys.stdout)
 
 
 def make_board(task: Json, store: BlobStore) -> Json:
-    """Build the board from the validly signed `rows` of election `e`."""
-    e = from_base64(task["e"])
+    """Build the board from the validly signed `rows` of the election with the hash `e`."""
+    election_hash = from_base64(task["e"])
     tree = MerkleTree()
 
-    def good() -> Iterator[bytes]:
-        for written in store.lines(from_base64(task["rows"])):
-            row = BoardRow.read(written)
-            if is_signed(row.key, signed_messages.ballot(e, row.key, row.ballot), row.signature):
-                tree.append(written)
-                yield written + b"\n"
+    def valid_rows() -> Iterator[bytes]:
+        for line in store.lines(from_base64(task["rows"])):
+            row = BoardRow.read(line)
+            message = signed_messages.ballot(election_hash, row.key, row.ballot)
+            if is_signed(row.key, message, row.signature):
+                tree.append(line)
+                yield line + b"\n"
 
-    return _named(store.put(good())) | {"count": tree.count, "root": to_base64(tree.root)}
+    board = store.put(valid_rows())
+    return _blob_fields(board) | {"count": tree.count, "root": to_base64(tree.root)}
 
 
 def count_outcome(task: Json, store: BlobStore) -> Json:
@@ -67,23 +71,22 @@ def count_outcome(task: Json, store: BlobStore) -> Json:
     """
     definition = Definition.read(task["definition"].encode())
     record = board_record(definition, store.lines(from_base64(task["board"])))
-    layers = len(definition.trustees)
-    lists = {
-        int(weight): split_entries(store.read(from_base64(file)), definition.entry_bytes(layers))
-        for weight, file in task["lists"].items()
-    }
+    entry_bytes = definition.entry_bytes(len(definition.trustees))
+    lists = {}
+    for weight, digest in task["lists"].items():
+        lists[int(weight)] = split_entries(store.read(from_base64(digest)), entry_bytes)
     actions = Head(task["actions"]["count"], from_base64(task["actions"]["root"]))
-    standing = (actions, from_base64(task["step"]))
+    last_step = from_base64(task["step"])
     electorate = Headcount(*task.get("electorate", ()))
     withdrawn = task.get("withdrawn", {})
-    given = tally.Circumstances(electorate, record.voted(), withdrawn, record.withheld())
-    counted = tally.tally(definition, lists, given, standing)
-    return _named(store.put([counted.written]))
+    circumstances = tally.Circumstances(electorate, record.voted(), withdrawn, record.withheld())
+    outcome = tally.tally(definition, lists, circumstances, (actions, last_step))
+    return _blob_fields(store.put([outcome.written]))
 
 
 def verify_opening(task: Json, store: BlobStore) -> Json:
     """Verify a `layer`. `files` has the record so far, and the layer's files."""
-    files = {name: store.read(from_base64(file)) for name, file in task["files"].items()}
+    files = {name: store.read(from_base64(digest)) for name, digest in task["files"].items()}
     problems, step = check_next_layer(files, task["layer"])
     return {"flaws": problems, "step": to_base64(step)}
 
@@ -93,36 +96,68 @@ def unpack_record(task: Json, store: BlobStore) -> Json:
 
     Returns the first problem, or the step `board` and a file with all of it as an `Adoption`.
     """
-    e = from_base64(task["e"])
+    election_hash = from_base64(task["e"])
     try:
-        report, record = audit(archive.read(store.read(from_base64(task["record"]))), e=e)
+        files = archive.read(store.read(from_base64(task["record"])))
+        report, record = audit(files, e=election_hash)
     except ValueError as error:
         return {"error": f"is not a record: {error}"}
     if report.is_other:
         return {"error": "is the record of another election"}
     if record is None or report.findings:
         return {"error": "fails the audit; see `quorate audit`"}
-    whole = pb.Adoption(rows=[row.written for row in record.actions])
-    steps = step_hashes(record)
-    for der in map(from_base64, json.loads(record.files[archive.CERTIFICATES])["officers"]):
-        officer = record.officers.known[signer_of(der)]
-        whole.signers.add(certificate=der, key=officer.key, roles=sorted(officer.roles))
+    adoption = pb.Adoption(rows=[row.written for row in record.actions])
+    steps = step_hashes(record)  # the board's, and then one for each layer
+    _add_signers(adoption, record)
     for layer, step in enumerate(steps[1:], 1):
-        put = whole.steps.add(election=e, layer=layer, step=step)
-        for weight in record.weights():
-            of = put.files.add(weight=weight)
-            of.list, of.list_size = store.put([record.files[archive.list_name(layer, weight)]])
-            account = record.files[archive.account_name(layer, weight)]
-            of.account, of.account_size = store.put([account])
-    outcome = store.put([record.files[archive.OUTCOME]]).sha256 if record.outcome else b""
-    for kind, subject, signed in (
-        (pb.Attest.KIND_OUTCOME, outcome, record.outcome_signed),
+        put_step = adoption.steps.add(election=election_hash, layer=layer, step=step)
+        _store_layer(put_step, record, store)
+    _add_attestations(adoption, record, store)
+    board_step = to_base64(steps[0]) if steps else ""
+    return _blob_fields(store.put([adoption.SerializeToString()])) | {"board": board_step}
+
+
+def _add_signers(adoption: pb.Adoption, record: Record) -> None:
+    for encoded in json.loads(record.files[archive.CERTIFICATES])["officers"]:
+        certificate = from_base64(encoded)
+        officer = record.officers.known[signer_of(certificate)]
+        adoption.signers.add(certificate=certificate, key=officer.key, roles=sorted(officer.roles))
+
+
+def _store_layer(put_step: pb.PutStep, record: Record, store: BlobStore) -> None:
+    """Store a layer's files as blobs, and name them in its step."""
+    for weight in record.weights():
+        entries = store.put([record.files[archive.list_name(put_step.layer, weight)]])
+        account = store.put([record.files[archive.account_name(put_step.layer, weight)]])
+        put_step.files.add(
+            weight=weight,
+            list=entries.sha256,
+            list_size=entries.size,
+            account=account.sha256,
+            account_size=account.size,
+        )
+
+
+def _add_attestations(adoption: pb.Adoption, record: Record, store: BlobStore) -> None:
+    """Store the outcome, and add the old nodes' signatures under it and under the final row."""
+    outcome_hash = b""
+    if record.outcome:
+        outcome_hash = store.put([record.files[archive.OUTCOME]]).sha256
+    attestations = (
+        (pb.Attest.KIND_OUTCOME, outcome_hash, record.outcome_signed),
         (pb.Attest.KIND_FINAL, b"", record.final),
-    ):
-        for node, given in () if signed is None else signed.nodes:
-            whole.attests.add(election=e, kind=kind, node=node, subject=subject, signature=given)
-    board = to_base64(steps[0]) if steps else ""
-    return _named(store.put([whole.SerializeToString()])) | {"board": board}
+    )
+    for kind, subject, attestation in attestations:
+        if attestation is None:
+            continue
+        for node, signature in attestation.nodes:
+            adoption.attests.add(
+                election=record.definition.e,
+                kind=kind,
+                node=node,
+                subject=subject,
+                signature=signature,
+            )
 
 
 def board_record(definition: Definition, board: Iterable[bytes]) -> Record:
@@ -135,8 +170,8 @@ def board_record(definition: Definition, board: Iterable[bytes]) -> Record:
     return Record(files={}, definition=definition, officers=nobody, roll=(), actions=(), rows=rows)
 
 
-def _named(file: Blob) -> dict[str, object]:
-    return {"file": to_base64(file.sha256), "size": file.size}
+def _blob_fields(blob: Blob) -> dict[str, object]:
+    return {"file": to_base64(blob.sha256), "size": blob.size}
 
 
 TASKS: Mapping[str, Callable[[Json, BlobStore], Json]] = {

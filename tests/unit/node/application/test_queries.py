@@ -146,7 +146,7 @@ class RecordsOf:
         if source is None:
             return None
         life = SimpleNamespace(outcome=self._election.counted)
-        return SimpleNamespace(source=source, terms=self._election.definition, life=life)
+        return SimpleNamespace(source=source, terms=self._election.definition, history=life)
 
     async def outcome(self, _progress):
         return self._election.counted.written

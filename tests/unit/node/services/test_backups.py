@@ -10,7 +10,7 @@ import pytest
 
 from quorate_node.cluster.state_export import StateCopy
 from quorate_node.cluster.status import StatusReporter
-from quorate_node.sealed.record.sync_task import RecordStore
+from quorate_node.sealed.record.record_store import RecordStore
 from quorate_node.sealed.scheduled_backups import ScheduledBackups
 from quorate_node.services import cluster as cluster_service
 from quorate_node.services.cluster import BackupService

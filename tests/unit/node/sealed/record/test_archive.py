@@ -9,7 +9,7 @@ import pytest
 
 from quorate_client.profile import Node, Profile
 from quorate_client.sealed import verify_election
-from quorate_node.sealed.record.sync_task import RecordStore
+from quorate_node.sealed.record.record_store import RecordStore
 from quorate_node.services.common import Context, OfficerAuthorizer
 from quorate_node.services.records import RecordService
 from quorate_office.publishing import describe_sealed
@@ -29,7 +29,7 @@ def hand_in(node: RecordStore) -> None:
                 node.store.put([trust.member(name)])
 
 
-def test_it_is_byte_for_byte_the_record_of_another_implementation(tmp_path: Path) -> None:
+def test_record_equals_that_of_another_implementation_byte_for_byte(tmp_path: Path) -> None:
     replay = Replay()
     node = keeper(tmp_path, replay)
     hand_in(node)

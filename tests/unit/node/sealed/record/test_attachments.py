@@ -13,7 +13,9 @@ from support.fakes.record_node import keeper
 from support.state.replay import Replay
 
 
-async def test_the_total_is_limited(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_attachment_beyond_the_total_limit_is_refused(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setattr(attachments, "MAX_TOTAL_BYTES", 10)
     node = keeper(tmp_path, Replay())
     first = await node.attachments.put(b"123456", 1)

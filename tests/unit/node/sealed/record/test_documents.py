@@ -58,7 +58,7 @@ def test_only_a_large_opening_is_verified_in_a_process(tmp_path, monkeypatch):
 
 
 @pytest.mark.long
-async def test_a_task_fails_alike_wherever_it_begins(tmp_path):
+async def test_failing_task_gives_the_same_error_in_a_thread_and_in_a_process(tmp_path):
     builder = keeper(tmp_path, Replay()).documents
     for in_thread in (True, False):
         with pytest.raises(StoreError, match="the work on an election's board failed"):

@@ -6,7 +6,7 @@ import pytest
 
 from quorate_common.data_format import DataFormat
 from quorate_node.application.queries import view_of
-from quorate_node.sealed.record.sync_task import progress_of
+from quorate_node.sealed.record.progress import progress_of
 from quorate_proto.internal import command_pb2 as pb
 from quorate_proto.signing.encoding import to_base64
 from quorate_proto.v1.record_pb2 import SEALED_STAGE_OPEN
