@@ -132,7 +132,7 @@ class OpeningReceiver:
             raise invalid(f"the note {problem}")
         outcome = await self._replica.propose(pb.Command(put_note=note), timeout_s)
         if outcome is not Outcome.ACCEPTED:
-            raise invalid("the note another note came first")
+            raise invalid("another note came first")
 
     async def _verify(self, source: RecordSource, layer: int, opened: Sequence[Opened]) -> bytes:
         """Return the step's hash. Raises Refusal if an auditor would find a problem."""
