@@ -38,6 +38,9 @@ class LoneReplica(AskingLine):
     async def read_latest(self, query: Callable[[Elections], T], _: float) -> T:
         return query(self.replay.state)
 
+    async def barrier(self, _: float) -> None:
+        pass
+
     async def propose(self, command: pb.Command, _: float) -> Outcome:
         return self.replay.propose(command)
 
@@ -61,7 +64,7 @@ def keeper(folder: Path, replay: Replay) -> RecordStore:
     lone = LoneReplica(replay)
     questions = PeerRpc(lone, cast(Reply, None))
     replica = cast(Replica, lone)
-    keeper = RecordStore("n1", folder, replica, questions, _authority, lambda: replay.now_us)
+    keeper = RecordStore("n1", folder, replica, questions, authority, lambda: replay.now_us)
     keeper.open()
     return keeper
 
@@ -72,6 +75,6 @@ def record(of: RecordStore, e: bytes) -> bytes:
     return of.store.read(made.sha256)
 
 
-def _authority() -> bytes:
+def authority() -> bytes:
     written = json.loads(trust.member(archive.CERTIFICATES))["ca"]
     return x509.load_der_x509_certificate(from_base64(written)).public_bytes(Encoding.PEM)

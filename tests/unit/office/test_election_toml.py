@@ -78,6 +78,7 @@ def test_a_file_of_windows_is_read_too(file: Path) -> None:
         ("title = ", "titel = ", "line 5: titel ('Board of the sailing club'): is not known here"),
         ("ends = ", "ends = 2030-01-31 # ", "2030-01-31): has no time of day; write for example 2"),
         ("ends = ", "ends = 2030-01-31T20:00:00 # ", "has no time zone; write 2030-01-31T20:00:00"),
+        ("ends = ", 'ends = "2030-01-31T25:00Z" # ', "is not a time such as 2030-01-31T20"),
         ("ends = ", "ends = 7 # ", "ends: must be a time such as 2030"),
         ("ends = ", "# ", "board.toml: ends: is missing"),
         ('name = "board"', 'name = ""', "line 4: name: must be a text"),

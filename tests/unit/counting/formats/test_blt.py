@@ -15,6 +15,7 @@ from quorate_counting.formats import (
     read,
     write_blt,
 )
+from quorate_counting.formats.blt import read_blt
 
 PUBLISHED = Path(__file__).parent / "published"
 
@@ -327,3 +328,8 @@ def test_withdrawing_an_unknown_candidate_or_all_of_them_is_refused(withdrawn: s
 def test_a_ballot_that_is_only_a_weight_is_refused() -> None:
     with pytest.raises(BallotFileError, match=r"^line 2: '3': a ballot ends with 0"):
         read(CORE.replace("3 1 2 0", "3").encode(), RANKED)
+
+
+def test_file_with_nothing_but_a_comment_is_refused_at_its_end() -> None:
+    with pytest.raises(BallotFileError, match="the file ends here: a BLT file begins with"):
+        read_blt(b"# no ballots yet\n", ReadOptions())

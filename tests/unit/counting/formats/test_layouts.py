@@ -237,6 +237,11 @@ def test_a_column_of_answers_is_split_only_where_it_has_lists() -> None:
     assert "choose a --method for rankings" in refusal(ranked, "approval")
 
 
+def test_numbers_under_a_questions_numbered_choices_are_ranks_of_candidates() -> None:
+    ballots = held("Chair [Choice 1],Chair [Choice 2]\n2,1\n", "irv")
+    assert ballots.question.choices == ("Choice 1", "Choice 2")
+
+
 def test_motions_and_lists_are_read_by_meaning() -> None:
     result = held("Timestamp,Adopt?\nt,Nein\nt,Yes\nt,Ja\nt,Abstain\n", "motion").count(b"")
     assert (result.counts, result.decision) == ((2, 1, 1), "adopted")

@@ -4,6 +4,7 @@ import grpc
 import pytest
 
 from quorate_common.batching import MAX_BATCH_BYTES, MAX_UNANSWERED_CALLS
+from quorate_node.admission import limits
 from quorate_node.admission.batching import BatchService
 from quorate_node.admission.concurrency import AdmissionControl
 from quorate_proto.v1 import batch_pb2 as pb
@@ -42,3 +43,12 @@ async def test_invalid_message_ends_the_stream(message, reason):
     status = await expect_status(service.serve, None, Sender(message))
     assert status.code is grpc.StatusCode.INVALID_ARGUMENT
     assert reason in status.message
+
+
+@pytest.mark.parametrize("limit", ["MAX_BATCH_STREAMS", "MAX_BATCH_STREAMS_PER_ADDRESS"])
+async def test_stream_beyond_a_limit_is_refused(monkeypatch, limit):
+    monkeypatch.setattr(limits, limit, 0)
+    service = BatchService(AdmissionControl(lambda _: None), {}, answer_nothing, lambda: ("", ""))
+    status = await expect_status(service.serve, None, Sender(b""))
+    assert status.code is grpc.StatusCode.RESOURCE_EXHAUSTED
+    assert "too many batch streams" in status.message

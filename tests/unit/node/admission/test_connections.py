@@ -207,3 +207,10 @@ def test_allow_reuse_leaves_listeners_at_other_ports_alone() -> None:
         scanner.allow_reuse(replaced.getsockname()[1])
         assert replaced.getsockopt(socket.SOL_SOCKET, socket.SO_REUSEPORT)
         assert not other.getsockopt(socket.SOL_SOCKET, socket.SO_REUSEPORT)
+
+
+def test_unix_sockets_are_neither_connections_nor_listeners(own: SocketScanner) -> None:
+    left, right = socket.socketpair()
+    with left, right:
+        assert os.fstat(left.fileno()).st_ino not in {connection.inode for connection in own.scan()}
+        own.allow_reuse(1)  # such a socket has no port to compare

@@ -7,6 +7,7 @@ import asyncio
 import datetime as dt
 from collections.abc import AsyncIterator, Callable
 from contextlib import suppress
+from datetime import UTC, datetime
 from functools import partial
 from pathlib import Path
 from types import SimpleNamespace
@@ -360,3 +361,10 @@ def test_valid_certificate_of_an_expired_ca_is_refused(tls: TlsConfig) -> None:
     expired = builder.sign(key, authority.signature_hash_algorithm)
     tls.ca.write_bytes(expired.public_bytes(Encoding.PEM))
     assert error(tls).startswith(f"{tls.ca} has expired")
+
+
+def test_node_reports_that_its_own_certificate_has_expired(tls: TlsConfig, monkeypatch) -> None:
+    certificates = CertificateReloader(tls, "n1", load_credentials(tls, "n1"))
+    assert certificates.problem() == ""
+    monkeypatch.setattr(CertificateReloader, "expires_at", datetime(2020, 1, 1, tzinfo=UTC))
+    assert certificates.problem() == "its certificate has expired"

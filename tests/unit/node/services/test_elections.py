@@ -1,10 +1,12 @@
 """What the election service refuses, and what it shows only to officers."""
 
+from types import SimpleNamespace
+
 import grpc
 import pytest
 
 from quorate_node.auth.officers import OPERATOR, REGISTRAR
-from quorate_node.services.elections import ElectionService
+from quorate_node.services.elections import ElectionService, _missing_papers_message
 from quorate_proto.v1 import election_pb2 as pb
 from support.fakes.lone_node import (
     FORGED_TOKEN,
@@ -117,3 +119,10 @@ async def test_new_election_with_an_illegible_name_is_refused():
     )
     status = await expect_status(service_of(node).CreateElection, request)
     assert status.message == "the name 'lunch ' begins or ends with a space"
+
+
+def test_missing_papers_are_reported_only_if_their_weight_is_known():
+    unknown = SimpleNamespace(missing_weight=None, has_uncounted_paper=False)
+    known = SimpleNamespace(missing_weight=3, has_uncounted_paper=False)
+    assert _missing_papers_message(unknown) is None
+    assert _missing_papers_message(known) == pb.Paper.Missing(confirmed=True, weight=3)

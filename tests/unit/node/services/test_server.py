@@ -5,8 +5,8 @@ from types import SimpleNamespace
 
 import pytest
 
-from quorate_node.errors import TransientSetupError
-from quorate_node.services.server import _bind
+from quorate_node.errors import SetupError, TransientSetupError
+from quorate_node.services.server import _bind, check_bindable
 
 
 def test_name_that_does_not_resolve_is_a_transient_error(monkeypatch):
@@ -27,3 +27,10 @@ def test_address_that_grpc_cannot_bind_is_a_transient_error(add_port):
     server = SimpleNamespace(add_insecure_port=add_port)
     with pytest.raises(TransientSetupError, match="is the port in use"):
         _bind(server, "127.0.0.1:1", None)
+
+
+def test_port_in_use_is_refused_with_the_systems_reason():
+    with socket.create_server(("127.0.0.1", 0)) as other_program:
+        address = f"127.0.0.1:{other_program.getsockname()[1]}"
+        with pytest.raises(SetupError, match=f"for clients on {address}: Address already in use"):
+            check_bindable(address, "clients")

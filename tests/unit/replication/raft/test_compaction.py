@@ -12,6 +12,7 @@ import pytest
 
 from quorate_replication.errors import EngineStartError
 from quorate_replication.machine_adapter import ElectionMachine
+from quorate_replication.raft import compaction
 from quorate_replication.state.snapshot import digest, load
 from quorate_replication.storage.disk import OsDisk
 from quorate_replication.storage.snapshots import SnapshotDamaged, SnapshotStore, encode
@@ -425,3 +426,17 @@ def test_a_partial_snapshot_survives_the_loss_of_another_peer(
     member.member.disconnected("n3")
     member.receive("n2", second)
     assert member.sent(SnapshotReply)[-1].offset == 2 * PIECE
+
+
+@pytest.mark.parametrize(("max_retained_bytes", "is_kept"), [(1 << 30, True), (0, False)])
+def test_leader_keeps_the_entries_that_a_follower_lacks_unless_the_log_is_too_large(
+    lone: MakeLone, monkeypatch, max_retained_bytes: int, is_kept: bool
+) -> None:
+    monkeypatch.setattr(compaction, "MAX_RETAINED_BYTES", max_retained_bytes)
+    member = lone(0, 1, term=1, snapshot_entries=50)
+    applied(member, 60)  # the snapshot of these is being written
+    member.lead()
+    lagging_index = 5
+    monkeypatch.setattr(type(member.member.raft), "next_index", lambda *_: lagging_index + 1)
+    member.later.finish()
+    assert (member.log[0].index <= lagging_index) == is_kept

@@ -11,6 +11,7 @@ from quorate_common.data_format import LATEST_FORMAT
 from quorate_replication.errors import DiskFailure, FailStop, RejectedByCluster, Removed
 from quorate_replication.machine_adapter import ElectionMachine
 from quorate_replication.raft.driver import Driver
+from quorate_replication.raft.node import RaftNode
 from quorate_replication.runtime import PeerTls, RaftOptions
 from quorate_replication.storage import data_dir
 from quorate_replication.storage.disk import OsDisk
@@ -120,3 +121,22 @@ async def test_a_stop_that_cannot_be_recorded_is_only_a_warning(
         await driver.stop()
     assert failures == []
     assert "could not note where the journal ends: full" in caplog.text
+
+
+@pytest.mark.parametrize(("has_quorum", "attempts"), [(True, 3), (False, 1)])
+async def test_stopping_member_waits_for_another_leader_only_with_a_quorum(
+    tmp_path: Path, monkeypatch, has_quorum: bool, attempts: int
+) -> None:
+    driver = await start(tmp_path, [])
+
+    def elect_another_at_the_third_attempt():
+        if transfer.call_count == 3:
+            driver.status = Mock(leader="n2")
+
+    transfer = Mock(side_effect=elect_another_at_the_third_attempt)
+    monkeypatch.setattr(RaftNode, "transfer_leadership", transfer)
+    monkeypatch.setattr(Driver, "_publish", Mock())
+    monkeypatch.setattr(Driver, "_schedule_step", Mock())
+    monkeypatch.setattr(type(driver._node.raft), "hasQuorum", has_quorum)  # noqa: SLF001
+    await driver.stop()
+    assert transfer.call_count == attempts

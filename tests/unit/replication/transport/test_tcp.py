@@ -528,3 +528,15 @@ async def test_a_peer_that_has_rejected_this_member_is_not_dialed_at_once_when_i
     assert second.network.send("n1", Vote(1))
     await until(lambda: first.events.heard, "n1 has heard n2")
     assert "n2:7000: its name did not resolve" not in caplog.text
+
+
+async def test_same_run_that_reconnects_is_welcomed_without_the_check_for_a_copy(
+    start: Start, tmp_path: Path
+) -> None:
+    one = await start("n1", timeouts=Timeouts(duplicate_check_s=3600))
+    former, newer = [await dial_as("n2", tmp_path, one.port) for _ in range(2)]
+    for stream in (former, newer):
+        await greet_as_start(stream, b"f" * 16)
+        assert isinstance(await asyncio.wait_for(read(stream), 20), Welcome)
+    for stream in (former, newer):
+        await close(stream)
