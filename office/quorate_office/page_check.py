@@ -9,18 +9,16 @@ Rule 2. Every response has a size limit, and one deadline covers them all.
 """
 
 import zlib
-from collections.abc import Generator, Iterator
-from contextlib import contextmanager, suppress
+from collections.abc import Iterator
 from dataclasses import dataclass
-from http.client import HTTPConnection, HTTPException, HTTPSConnection
+from http import HTTPStatus
 from importlib.util import find_spec
 from pathlib import Path, PurePosixPath
-from socket import SHUT_RDWR, socket
-from threading import Event, Timer
 from urllib.parse import urlsplit
 
 from quorate_client import LocalError, NotDone
-from quorate_common.address import format_host
+from quorate_office import http_client
+from quorate_office.http_client import Connection, ProtocolError
 from quorate_office.tls import system_context
 from quorate_record.formats import trustee_page
 from quorate_record.formats.booth_manifest import (
@@ -35,15 +33,15 @@ from quorate_record.formats.booth_manifest import (
     write_manifest,
 )
 
-_VERSION = 156
+_CHROME_VERSION = 156
 _CLIENT_HINTS = {
-    "sec-ch-ua": f'"Not:A-Brand";v="8", "Chromium";v="{_VERSION}"',
+    "sec-ch-ua": f'"Not:A-Brand";v="8", "Chromium";v="{_CHROME_VERSION}"',
     "sec-ch-ua-mobile": "?0",
     "sec-ch-ua-platform": '"Linux"',
 }
 _USER_AGENT = (
     "Mozilla/5.0 (X11; Linux x86_64) AppleWebKit/537.36 (KHTML, like Gecko) "
-    f"Chrome/{_VERSION}.0.0.0 Safari/537.36"
+    f"Chrome/{_CHROME_VERSION}.0.0.0 Safari/537.36"
 )
 _PREFERENCES = {"Accept-Encoding": "gzip, deflate, br, zstd", "Accept-Language": "en-US,en;q=0.9"}
 _NAVIGATION = {
@@ -66,17 +64,19 @@ _RESOURCES = {
 }
 """Accept, Sec-Fetch-Mode and Sec-Fetch-Dest, by a file's name or else its suffix."""
 _FETCHED = ("*/*", "cors", "empty")
+"""The same three headers for any other file, which a script loads with `fetch`."""
 
 
 def headers_for(origin: str, path: str) -> dict[str, str]:
     """Return the headers with which a browser asks for a file of the voting page."""
-    hints = {} if PurePosixPath(path).name in _WORKERS else _CLIENT_HINTS
+    file = PurePosixPath(path)
+    hints = {} if file.name in _WORKERS else _CLIENT_HINTS
     common = {"Connection": "keep-alive", **hints, "User-Agent": _USER_AGENT}
     if path.endswith(("/", ".html")):
         return common | _NAVIGATION | _PREFERENCES
-    file = PurePosixPath(path)
     accept, mode, destination = _RESOURCES.get(file.name) or _RESOURCES.get(file.suffix, _FETCHED)
-    if (mode, destination) == ("cors", "script"):  # a module
+    is_module = mode == "cors" and destination == "script"
+    if is_module:
         common["Origin"] = origin
     return {
         **common,
@@ -137,7 +137,6 @@ def _decode_zstandard(body: bytes, limit: int) -> bytes:
 _COMPRESSION_OVERHEAD = 1024  # bytes by which compression may make a file longer
 _LOADS_MORE = ("Refresh", "Link")
 """Headers that make browsers load what is in no file."""
-_HTTP_OK = 200
 
 
 @dataclass(frozen=True, slots=True)
@@ -157,25 +156,14 @@ class ServedPage:
         return hash_of(self.manifest) if self.manifest else b""
 
 
-def connection_to(url: str, timeout_s: float) -> HTTPConnection:
-    """Return a connection to a URL's server, not yet open. HTTPS trusts the system's CAs."""
-    parts = urlsplit(url)
-    host = parts.hostname or ""
-    port = parts.port
-    if parts.scheme == "https":
-        return HTTPSConnection(host, port or 443, timeout=timeout_s, context=system_context())
-    return HTTPConnection(host, port or 80, timeout=timeout_s)
-
-
 def fetch_page(site_url: str, timeout_s: float) -> ServedPage:
     """Fetch and check a site's voting page within `timeout_s`. Raises NotDone."""
-    parts = urlsplit(site_url)
-    connection = connection_to(site_url, timeout_s)
     address = f"{site_url}{PATH}"
+    path = f"{urlsplit(site_url).path}{PATH}"
     try:
-        with deadline(connection, timeout_s):
-            return _fetch_files(connection, address, f"{parts.path}{PATH}")
-    except (OSError, HTTPException) as error:
+        with http_client.connect(site_url, deadline_s=timeout_s, tls=system_context) as connection:
+            return _fetch_files(connection, address, path)
+    except (OSError, ProtocolError) as error:
         reason = str(error) or type(error).__name__
         raise NotDone(f"{address}: can't be fetched: {reason}") from error
 
@@ -195,10 +183,11 @@ def installed_trustee_page() -> bytes:
 
 
 def _web_package(wanted: str) -> Path:
-    found = find_spec("quorate_web")
-    if found is None or not found.submodule_search_locations:
+    """Return the folder of `quorate_web`, without importing that higher layer."""
+    spec = find_spec("quorate_web")
+    if spec is None or not spec.submodule_search_locations:
         raise LocalError(f"this installation serves no {wanted}")
-    return Path(found.submodule_search_locations[0])
+    return Path(spec.submodule_search_locations[0])
 
 
 def folder_manifest(folder: Path) -> bytes:
@@ -209,24 +198,27 @@ def folder_manifest(folder: Path) -> bytes:
         raise LocalError(f"{folder}: no voting page: {error}") from None
 
 
-def _fetch_files(connection: HTTPConnection, address: str, path: str) -> ServedPage:
+def _fetch_files(connection: Connection, address: str, path: str) -> ServedPage:
     """Fetch the manifest and every file in it."""
     manifest, problem = _get(connection, path + MANIFEST, MAX_MANIFEST_BYTES)
+    if problem:
+        return ServedPage(address, b"", ((MANIFEST, problem),))
     try:
-        files = () if problem else read_manifest(manifest)
+        files = read_manifest(manifest)
     except ValueError as error:
         problem = f"can't be read: {error}"
-        files = ()
-    if problem:
         return ServedPage(address, b"", ((MANIFEST, problem),))
     return ServedPage(address, manifest, tuple(_check_files(connection, path, files)))
 
 
 def _check_files(
-    connection: HTTPConnection, path: str, files: tuple[PageFile, ...]
+    connection: Connection, path: str, files: tuple[PageFile, ...]
 ) -> Iterator[tuple[str, str]]:
+    """Yield the name and the problem of each file that is not as the manifest lists it."""
     for file in files:
-        for name in ("", INDEX) if file.name == INDEX else (file.name,):
+        # Browsers ask for the index by the folder's address, so both addresses must serve it.
+        names = ("", INDEX) if file.name == INDEX else (file.name,)
+        for name in names:
             content, problem = _get(connection, path + name, file.size)
             if not problem and PageFile.of(file.name, content) != file:
                 problem = "does not match the list of files"
@@ -234,56 +226,25 @@ def _check_files(
                 yield name or "(the page itself)", problem
 
 
-def _get(connection: HTTPConnection, path: str, limit: int) -> tuple[bytes, str]:
+def _get(connection: Connection, path: str, limit: int) -> tuple[bytes, str]:
     """Return a file's content, and its problem if it has one."""
-    connection.request("GET", path, headers=headers_for(_origin(connection), path))
-    answer = connection.getresponse()
-    body = answer.read(limit + _COMPRESSION_OVERHEAD + 1)
-    if len(body) > limit + _COMPRESSION_OVERHEAD:
-        connection.close()  # the rest is not worth its time
+    headers = headers_for(connection.origin, path)
+    response = connection.request(path, max_bytes=limit + _COMPRESSION_OVERHEAD, headers=headers)
+    if response.is_too_long:
         return b"", "is longer than allowed"
-    if to := answer.headers.get("Location"):
-        return b"", f"sends browsers to {to:.200}"
-    if answer.status != _HTTP_OK:
-        return b"", f"is not there: the answer is {answer.status}"
+    if location := response.headers.get("Location"):
+        return b"", f"sends browsers to {location:.200}"
+    if response.status != HTTPStatus.OK:
+        return b"", f"is not there: the answer is {response.status}"
     for name in _LOADS_MORE:
-        if name in answer.headers:
+        if name in response.headers:
             return b"", f"has a header {name}, which loads something else"
+    # A browser applies all such headers. Joined, several are refused as an unknown encoding.
+    encoding = ", ".join(response.headers.get_all("Content-Encoding", []))
     try:
-        content = decode(body, answer.getheader("Content-Encoding", ""), limit + 1)
+        content = decode(response.body, encoding, limit + 1)
     except ValueError as error:
         return b"", f"can't be decompressed: {error}"
-    return (b"", "is longer than allowed") if len(content) > limit else (content, "")
-
-
-def _origin(connection: HTTPConnection) -> str:
-    scheme = "https" if isinstance(connection, HTTPSConnection) else "http"
-    host = format_host(connection.host)
-    port = "" if connection.port == connection.default_port else f":{connection.port}"
-    return f"{scheme}://{host}{port}"
-
-
-@contextmanager
-def deadline(connection: HTTPConnection, timeout_s: float) -> Generator[None]:
-    """Shut the connection down after `timeout_s`, and then raise TimeoutError."""
-    is_over = Event()
-
-    def end() -> None:
-        is_over.set()
-        if connection.sock is not None:
-            with suppress(OSError):  # it is closed already
-                socket.shutdown(connection.sock, SHUT_RDWR)  # wakes a blocked read
-
-    timer = Timer(timeout_s, end)
-    timer.daemon = True
-    timer.start()
-    try:
-        yield
-    except (OSError, HTTPException):
-        if not is_over.is_set():
-            raise
-    finally:
-        timer.cancel()
-        connection.close()
-    if is_over.is_set():
-        raise TimeoutError(f"it takes longer than {timeout_s:g} seconds")
+    if len(content) > limit:
+        return b"", "is longer than allowed"
+    return content, ""

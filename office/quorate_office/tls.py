@@ -13,3 +13,11 @@ def system_context() -> ssl.SSLContext:
     context = truststore.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     context.set_default_verify_paths()  # SSL_CERT_FILE also counts on macOS and Windows
     return context
+
+
+def unverified_context() -> ssl.SSLContext:
+    """Return a client context that accepts any certificate. Send no secret through it."""
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+    context.check_hostname = False
+    context.verify_mode = ssl.CERT_NONE
+    return context

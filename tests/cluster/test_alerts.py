@@ -19,8 +19,8 @@ from quorate_client import Client, LocalError, Profile
 from quorate_client.pool import POOL
 from quorate_node.cluster import peers
 from quorate_office import sharing
-from quorate_office.checks.continuous import probes, rule
-from quorate_office.checks.continuous.debounce import LOOKS
+from quorate_office.checks.continuous import heartbeat, rule
+from quorate_office.checks.continuous.debounce import ROUNDS
 from quorate_office.checks.continuous.settings import alerts_change
 from quorate_office.jobs import continuous_checks
 from quorate_office.organisation.mail_account import MailAccount
@@ -59,7 +59,7 @@ def server():
 def beats(monkeypatch):
     """Retry mail at once, and return the heartbeat's calls."""
     monkeypatch.setattr(continuous_checks, "RETRY_S", 0)
-    monkeypatch.setattr(probes, "call_heartbeat", (calls := []).append)
+    monkeypatch.setattr(heartbeat, "call_heartbeat", (calls := []).append)
     return calls
 
 
@@ -107,13 +107,13 @@ def first_page(desk: DeskSite) -> str:
     return page
 
 
-def watch(*desks: DeskSite, looks: int = LOOKS + 1) -> None:
+def watch(*desks: DeskSite, looks: int = ROUNDS + 1) -> None:
     for _ in range(looks):
         for desk in desks:
-            watch_of(desk).look()
+            watch_of(desk).check()
             watch_of(desk).alert()
     for desk in desks:
-        watch_of(desk).beat()
+        watch_of(desk).send_heartbeat()
 
 
 def subjects(server: MailServer, address: str = SENDER) -> list[str]:

@@ -48,7 +48,7 @@ def test_warm_pages_and_jobs_open_no_connection(cluster, opened, monkeypatch):
             browser.post("/open", data={"secret": secret})
             for _ in range(3):
                 assert {browser.get(page).status_code for page in PAGES} == {200}
-                watch_of(app.state.site).look()
+                watch_of(app.state.site).check()
                 counts.append(len(opened))
             browser.portal.call(app.state.site.client.close)
 

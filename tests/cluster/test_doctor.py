@@ -13,7 +13,7 @@ import pytest
 import tomli_w
 
 from quorate_client.transport import diagnosis
-from quorate_operations.doctor import Finding, Level, cluster_checks, run_checks
+from quorate_operations.doctor import Finding, Level, node_probes, run_checks
 from quorate_operations.doctor.cluster_checks import check_cluster
 from quorate_operations.doctor.model import load_target
 from quorate_operations.pki.issue import issue_officer, renew
@@ -162,7 +162,7 @@ def test_a_node_that_was_slow_for_a_moment_is_not_said_to_be_behind_a_firewall(
             return diagnosis.TIMED_OUT
         return await really(endpoint, *given, **named)
 
-    monkeypatch.setattr(cluster_checks, "diagnose", slow_once)
+    monkeypatch.setattr(node_probes, "diagnose", slow_once)
     assert ("address-unreachable", "n1") not in found(cluster.folder)
 
 

@@ -6,7 +6,7 @@ import pytest
 
 from quorate_client import Client
 from quorate_office.accounts.store import AccountStore
-from quorate_office.checks.on_demand import Checkup, check_folder
+from quorate_office.checks.on_demand import FolderReport, check_folder
 from quorate_office.mail.queue import MailQueue, State
 from quorate_office.roll.credentials import CodeList
 from release.archives import check_reports, counts, expected, unpack
@@ -44,7 +44,7 @@ def check_mail_and_voting_go_on(user):
 
 
 def check_store_is_fine(user):
-    assert check_folder(user.folder, lambda: Client(user.folder / "cluster")) == Checkup()
+    assert check_folder(user.folder, lambda: Client(user.folder / "cluster")) == FolderReport()
 
 
 def check_erasure_covers_the_old_files(user, commit):

@@ -1,9 +1,8 @@
 """`quorate doctor`: diagnose a cluster or a node, and an officer's folder."""
 
 import os
-from collections.abc import Callable
 from contextlib import nullcontext
-from dataclasses import asdict, replace
+from dataclasses import asdict, dataclass, replace
 from pathlib import Path
 from typing import Annotated
 
@@ -14,6 +13,7 @@ from quorate_cli.options.common import (
     CLUSTER_VARIABLE,
     DEFAULT_FOLDER,
     JsonOption,
+    Settings,
     file_argument,
     file_option,
     folder_of,
@@ -21,8 +21,8 @@ from quorate_cli.options.common import (
 )
 from quorate_cli.options.on_server import as_owner_of, is_servers_desk, uses_server
 from quorate_cli.output import console
-from quorate_client import Client, LocalError, QuorateError
-from quorate_office.checks.on_demand import Checkup, check_folder, is_officers_folder
+from quorate_client import LocalError, QuorateError
+from quorate_office.checks.on_demand import FolderReport, check_folder, is_officers_folder
 from quorate_operations import packaged
 from quorate_operations.doctor import (
     DoctorReport,
@@ -30,12 +30,12 @@ from quorate_operations.doctor import (
     Level,
     check_server,
     run_checks,
-    with_checkup,
+    with_folder_report,
 )
 from quorate_operations.doctor.model import SKIPPED
 from quorate_operations.doctor.office_checks import describe_lacking
 
-_INDENT = " " * 9
+_LEVEL_WIDTH = 9  # of the column that says "problem" or "warning"
 _TIMEOUT_S = 5.0
 
 
@@ -81,86 +81,130 @@ def doctor(  # noqa: PLR0913 - one for each option
     Example: quorate doctor cluster
     """
     outer = outer_settings(ctx)
-    given = directory or outer.cluster
-    folder = folder_of(given or Path(os.environ.get(CLUSTER_VARIABLE) or DEFAULT_FOLDER))
-    if officers is not None and not is_officers_folder(officers):
-        raise LocalError(f"{officers}: has neither a store nor letters.csv")
-    nearby = (Path(), folder.resolve().parent)
-    officers = officers or next(filter(is_officers_folder, nearby), None)
-    is_other = directory is not None or (officers is not None and not is_servers_desk(officers))
-    if on_server := not is_other and uses_server(outer):
-        folder = packaged.path(packaged.OPERATOR)
-        officers = next(filter(is_officers_folder, [packaged.path(packaged.DESK)]), None)
-    if officers is None and repair:
+    subjects = _choose_subjects(directory, officers, outer)
+    if repair and subjects.officers is None:
         raise LocalError("there is no officer's folder to repair here; name it with --folder")
-    is_alone = officers is not None and folder == DEFAULT_FOLDER and not folder.exists()
-    if on_server:
-        report = check_server()
-    else:
-        report = DoctorReport((), ()) if is_alone else run_checks(folder)
-    if officers is not None:
-        is_servers = is_servers_desk(officers)  # its owner may be unable to read another profile
-        cluster = packaged.path(packaged.REGISTRAR) if is_servers else folder
-        settings = outer if outer.endpoints else replace(outer, cluster=cluster)
-        connect = replace(settings, timeout=outer.timeout or _TIMEOUT_S).client
-        with as_owner_of(officers, outer) if is_servers else nullcontext():
-            found = _check(officers, connect, repair=repair, yes=yes)
-        report = with_checkup(report, officers, found)
+    report = _check_cluster(subjects)
+    if subjects.officers is not None:
+        folder_report = _check_officers_folder(
+            subjects.officers, subjects.cluster, outer, repair=repair, yes=yes
+        )
+        report = with_folder_report(report, subjects.officers, folder_report)
     if as_json:
-        console.print_json(_document(folder, report))
+        console.print_json(_as_json(subjects.cluster, report))
     else:
         _show_report(report, verbose=verbose)
     if not report.ok:
         raise typer.Exit(QuorateError.exit_code)
 
 
-def _check(folder: Path, connect: Callable[[], Client], *, repair: bool, yes: bool) -> Checkup:
-    found = check_folder(folder, connect, repair=repair)
-    if not (repair and found.without_code and (yes or prompts.in_terminal())):
-        return found
+@dataclass(frozen=True, slots=True)
+class _Subjects:
+    """The folders that the doctor checks. `is_server`: they are those of a packaged server."""
+
+    cluster: Path
+    officers: Path | None
+    is_server: bool
+
+
+def _choose_subjects(directory: Path | None, officers: Path | None, outer: Settings) -> _Subjects:
+    """Fill in the folders that the command line does not name. Raises LocalError."""
+    default = Path(os.environ.get(CLUSTER_VARIABLE) or DEFAULT_FOLDER)
+    cluster = folder_of(directory or outer.cluster or default)
+    if officers is None:
+        officers = _first_officers_folder(Path(), cluster.resolve().parent)
+    elif not is_officers_folder(officers):
+        raise LocalError(f"{officers}: has neither a store nor letters.csv")
+
+    has_other_office = officers is not None and not is_servers_desk(officers)
+    if directory is None and not has_other_office and uses_server(outer):
+        desk = _first_officers_folder(packaged.path(packaged.DESK))
+        return _Subjects(packaged.path(packaged.OPERATOR), desk, is_server=True)
+    return _Subjects(cluster, officers, is_server=False)
+
+
+def _first_officers_folder(*candidates: Path) -> Path | None:
+    return next((folder for folder in candidates if is_officers_folder(folder)), None)
+
+
+def _check_cluster(subjects: _Subjects) -> DoctorReport:
+    if subjects.is_server:
+        return check_server()
+    has_no_cluster = subjects.cluster == DEFAULT_FOLDER and not subjects.cluster.exists()
+    if has_no_cluster and subjects.officers is not None:  # that folder is enough to check
+        return DoctorReport(findings=(), fine=())
+    return run_checks(subjects.cluster)
+
+
+def _check_officers_folder(
+    folder: Path, cluster: Path, outer: Settings, *, repair: bool, yes: bool
+) -> FolderReport:
+    is_on_server = is_servers_desk(folder)
+    if is_on_server:  # the check runs as the desk's owner, who may read no other profile
+        cluster = packaged.path(packaged.REGISTRAR)
+    settings = outer if outer.endpoints else replace(outer, cluster=cluster)
+    connect = replace(settings, timeout=outer.timeout or _TIMEOUT_S).client
+    with as_owner_of(folder, outer) if is_on_server else nullcontext():
+        report = check_folder(folder, connect, repair=repair)
+        if repair and report.without_code and _confirm_new_codes(report, yes=yes):
+            after_new_codes = check_folder(folder, connect, new_codes_for=report.consent)
+            return replace(after_new_codes, repaired=report.repaired)
+        return report
+
+
+def _confirm_new_codes(report: FolderReport, *, yes: bool) -> bool:
+    if yes:
+        return True
+    if not prompts.in_terminal():
+        return False
+    for text in (*report.losses, describe_lacking(report)):
+        console.print_note(text)
     try:
-        for text in () if yes else (*found.losses, describe_lacking(found)):
-            console.print_note(text)
-        prompts.confirm("Give them new codes? Those that they have stop working.", yes=yes)
-    except typer.Abort:
-        return found
-    after = check_folder(folder, connect, new_codes_for=found.consent)
-    return replace(after, repaired=found.repaired)
+        return prompts.agrees("Give them new codes? Those that they have stop working.")
+    except typer.Abort:  # the report of the repair is still shown
+        return False
 
 
 def _show_report(report: DoctorReport, *, verbose: bool) -> None:
     for finding in report.findings:
         if verbose or finding.level != Level.FACT:
-            _show(finding)
+            _show_finding(finding)
     if report.fine:
         console.print_line(f"fine: {', '.join(report.fine)}")
-    for each in report.unchecked:
-        console.print_line(f"{each.code.replace('-', ' ')}: {each.where}: {each.what}")
-    console.print_line(_summary(report))
+    for omission in report.unchecked:
+        console.print_line(f"{omission.code.replace('-', ' ')}: {omission.where}: {omission.what}")
+    console.print_line(_summarize(report))
 
 
-def _show(finding: Finding) -> None:
-    console.print_line(f"{finding.level.name.lower():<9}{finding.where}: {finding.what}")
+def _show_finding(finding: Finding) -> None:
+    level = finding.level.name.lower().ljust(_LEVEL_WIDTH)
+    console.print_line(f"{level}{finding.where}: {finding.what}")
     if finding.todo:
-        console.print_line(f"{_INDENT}{finding.todo}")
+        console.print_line(" " * _LEVEL_WIDTH + finding.todo)
 
 
-def _summary(report: DoctorReport) -> str:
-    counts = [
-        f"{count} {level.name.lower()}{'' if count == 1 else 's'}"
-        for level in (Level.PROBLEM, Level.WARNING)
-        if (count := sum(finding.level == level for finding in report.findings))
-    ]
-    is_partial = any(each.code == SKIPPED for each in report.unchecked)
-    return " and ".join(counts) or f"nothing is wrong{' in what was checked' if is_partial else ''}"
+def _summarize(report: DoctorReport) -> str:
+    """Return the last line, such as "1 problem and 2 warnings"."""
+    levels = [finding.level for finding in report.findings]
+    counts: list[str] = []
+    for level in (Level.PROBLEM, Level.WARNING):
+        if count := levels.count(level):
+            plural = "" if count == 1 else "s"
+            counts.append(f"{count} {level.name.lower()}{plural}")
+    if counts:
+        return " and ".join(counts)
+    if any(omission.code == SKIPPED for omission in report.unchecked):
+        return "nothing is wrong in what was checked"
+    return "nothing is wrong"
 
 
-def _document(folder: Path, report: DoctorReport) -> dict[str, object]:
+def _as_json(folder: Path, report: DoctorReport) -> dict[str, object]:
     findings = [
         {**asdict(finding), "level": finding.level.name.lower()} for finding in report.findings
     ]
     unchecked = [
-        {"subject": each.where, "code": each.code, "reason": each.what} for each in report.unchecked
+        {"subject": omission.where, "code": omission.code, "reason": omission.what}
+        for omission in report.unchecked
     ]
     return {
         "folder": str(folder),

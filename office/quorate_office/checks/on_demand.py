@@ -1,4 +1,8 @@
-"""Compares an officer's folder with the roll, and repairs it.
+"""Checks an officer's folder on request, and repairs it.
+
+The folder has a store, with a copy of the cluster's roll and one or more *code lists*, which hold
+the members' login codes. The check finds a damaged store, a copy that differs from the roll,
+changes that were interrupted, and members whose valid code is in no list.
 
 Rule 1. Without `repair` nothing changes: the comparison works on a copy of the store.
 Rule 2. A repair changes nothing that members hold. New codes do, so they need consent.
@@ -6,7 +10,7 @@ Rule 3. A code list that has nobody of this roll is another cluster's, and is le
 Rule 4. The store is checked and repaired even while the cluster does not answer.
 """
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Mapping
 from contextlib import suppress
 from dataclasses import dataclass, field
 from hashlib import sha256
@@ -39,10 +43,13 @@ from quorate_office.store.database import STORE_FILE, Store
 from quorate_office.store.replication import errors
 from quorate_proto.v1.roll_pb2 import Voter
 
+_FIND_COMMON_MEMBER = """SELECT 1 FROM {} AS listed JOIN members USING (login, list, number)
+    WHERE list = ? AND voter IS NOT NULL LIMIT 1"""
+
 
 @dataclass(slots=True)
-class Checkup:
-    """What is wrong in a folder. Each text is a `Message`.
+class FolderReport:
+    """The findings about an officer's folder. Each text is a `Message`.
 
     Attributes:
         repairable: what `repair` puts right.
@@ -66,8 +73,8 @@ class Checkup:
 
     @property
     def consent(self) -> str:
-        """What `check_folder` takes as `new_codes_for`. It stands for exactly `without_code`."""
-        codes = sorted((each.number, each.key_pairs) for each in self.without_code)
+        """A hash of exactly `without_code`, which `check_folder` takes as `new_codes_for`."""
+        codes = sorted((member.number, member.key_pairs) for member in self.without_code)
         return sha256(repr(codes).encode()).hexdigest()
 
 
@@ -78,40 +85,45 @@ def is_officers_folder(folder: Path) -> bool:
 
 def check_folder(
     folder: Path, connect: Callable[[], Client], *, repair: bool = False, new_codes_for: str = ""
-) -> Checkup:
-    """Return what is wrong in a folder, after any repair.
+) -> FolderReport:
+    """Return the findings about a folder, after any repair.
 
     Only a change raises QuorateError, and RollRefused if the cluster refuses new codes.
 
     Args:
-        folder: the officer's.
+        folder: the officer's folder.
         connect: makes a client with the registrar's profile.
         repair: put right what is `repairable`.
-        new_codes_for: the `consent` of the checkup that the officer saw. Its members without a code
+        new_codes_for: the `consent` of the report that the officer saw. Its members without a code
             get new ones, unless they are no longer the same.
     """
-    before, lists = _examine(folder, connect)
-    found = before
-    if repair and not lists and salvage.is_damaged(folder):
+    report, list_paths = _examine(folder, connect)
+    repairable_before = report.repairable
+    if repair and not list_paths and salvage.is_damaged(folder):
         _replace_store(folder)
-        found, lists = _examine(folder, connect)
-    if repair and lists and before.repairable:
+        report, list_paths = _examine(folder, connect)
+    if repair and list_paths and repairable_before:
         with connect() as client:
-            for path in lists:
-                with intents.changing(client, letters := open_codes(path)):
-                    Directory(client, letters).rebuild()
-                    drop_unannounced(client, letters)
-                    delete_spent_secrets(client, letters)
-                replace_misdirected(client, letters)
-        found, lists = _examine(folder, connect)
-    new_codes = len(found.without_code) if new_codes_for == found.consent else 0
+            for path in list_paths:
+                _repair_list(client, open_codes(path))
+        report, list_paths = _examine(folder, connect)
+
+    new_codes = len(report.without_code) if new_codes_for == report.consent else 0
     if new_codes:
         with connect() as client:
-            _give_codes(client, open_codes(lists[0]), found.without_code)
-        found, _ = _examine(folder, connect)
-    found.repaired = [each for each in before.repairable if each not in found.repairable]
-    found.new_codes = new_codes
-    return found
+            _give_codes(client, open_codes(list_paths[0]), report.without_code)
+        report, _ = _examine(folder, connect)
+    report.repaired = [text for text in repairable_before if text not in report.repairable]
+    report.new_codes = new_codes
+    return report
+
+
+def _repair_list(client: Client, codes: CodeList) -> None:
+    with intents.changing(client, codes):  # entering it finishes interrupted changes
+        Directory(client, codes).rebuild()
+        drop_unannounced(client, codes)
+        delete_spent_secrets(client, codes)
+    replace_misdirected(client, codes)
 
 
 def _replace_store(folder: Path) -> None:
@@ -122,36 +134,46 @@ def _replace_store(folder: Path) -> None:
         salvage.salvage(folder)
 
 
-def _give_codes(client: Client, letters: CodeList, members: list[Member]) -> None:
-    seen = [Voter(name=it.login_id, number=it.number, key_pairs=it.key_pairs) for it in members]
-    with intents.changing(client, letters):  # another officer may have been quicker
-        result = replace_lasting(client, letters, seen).lasting
+def _give_codes(client: Client, codes: CodeList, members: list[Member]) -> None:
+    # The voters are sent as they were examined, since another officer may have been quicker.
+    voters = [
+        Voter(name=member.login_id, number=member.number, key_pairs=member.key_pairs)
+        for member in members
+    ]
+    with intents.changing(client, codes):
+        result = replace_lasting(client, codes, voters).lasting
     if result.outcome != PutRollBatchOutcome.DONE:
         raise RollRefused(result)
 
 
-def _examine(folder: Path, connect: Callable[[], Client]) -> tuple[Checkup, list[Path]]:
+def _examine(folder: Path, connect: Callable[[], Client]) -> tuple[FolderReport, list[Path]]:
     """Return the findings, and the code lists that were compared. The first takes new codes."""
-    found = Checkup()
+    report = FolderReport()
     try:
         if salvage.is_damaged(folder):
             path = folder / STORE_FILE
             text = f"{path} is damaged"
-            found.repairable.append(Message(text, code="check-damaged", file=path))
-            return found, []
-        found.losses += _losses(folder)
-        _check_sharing(found, folder)
-        with Store(folder, copy=True) as copy:
-            names = [name for (name,) in copy.query("SELECT list FROM code_lists")]
-            names = sorted({*names, CODES_FILE}, key=lambda name: (name != CODES_FILE, name))
-            lists = [CodeList(folder / name, live=True, store=copy) for name in names]
-            return found, _compare(found, [it for it in lists if it.exists] or lists[:1], connect)
+            report.repairable.append(Message(text, code="check-damaged", file=path))
+            return report, []
+        report.losses += _describe_losses(folder)
+        _check_sharing(report, folder)
+        with Store(folder, copy=True) as store_copy:  # rule 1
+            return report, _compare(report, _code_lists(folder, store_copy), connect)
     except LocalError as error:
-        found.problems.append(message_of(error))
-        return found, []
+        report.problems.append(message_of(error))
+        return report, []
 
 
-def _check_sharing(found: Checkup, folder: Path) -> None:
+def _code_lists(folder: Path, store: Store) -> list[CodeList]:
+    """Return the folder's code lists, the default one first. If none exists, return that alone."""
+    stored_names = {name for (name,) in store.query("SELECT list FROM code_lists")}
+    names = [CODES_FILE, *sorted(stored_names - {CODES_FILE})]
+    code_lists = [CodeList(folder / name, live=True, store=store) for name in names]
+    existing = [codes for codes in code_lists if codes.exists]
+    return existing or code_lists[:1]
+
+
+def _check_sharing(report: FolderReport, folder: Path) -> None:
     """Report a shared folder that refuses changes. Opening its store has asked the cluster."""
     problems = {
         sharing.State.DIVERGED: errors.diverged(folder),
@@ -159,86 +181,119 @@ def _check_sharing(found: Checkup, folder: Path) -> None:
         sharing.State.REFUSED: errors.refused("the one in use does not work"),
     }
     if problem := problems.get(sharing.status(folder).state):
-        found.problems.append(message_of(problem))
+        report.problems.append(message_of(problem))
 
 
-def _compare(found: Checkup, lists: list[CodeList], connect: Callable[[], Client]) -> list[Path]:
+def _compare(
+    report: FolderReport, code_lists: list[CodeList], connect: Callable[[], Client]
+) -> list[Path]:
+    """Compare the code lists with the roll. Return the paths of those that are this cluster's."""
+    our_lists: list[CodeList] = []
+    lacking_by_list: list[dict[str, Member]] = []
     try:
         with connect() as client:
-            compared = {each.path: _compare_list(found, client, each) for each in lists}
-            if own_list := next((it for it in lists if compared[it.path] is not None), None):
-                _check_electorates(found, client, own_list)
+            for codes in code_lists:
+                lacking = _compare_list(report, client, codes)
+                if lacking is not None:
+                    our_lists.append(codes)
+                    lacking_by_list.append(lacking)
+            if our_lists:
+                _check_electorates(report, client, our_lists[0])
     except QuorateError as error:
-        found.unchecked = message_of(error)
+        report.unchecked = message_of(error)
         return []
-    own = {path: lacking for path, lacking in compared.items() if lacking is not None}
-    first, *others = [*own.values()] or [{}]
-    found.without_code = [first[login] for login in first if all(login in it for it in others)]
-    return list(own)
+    if our_lists:
+        for login, member in lacking_by_list[0].items():
+            if all(login in lacking for lacking in lacking_by_list):
+                report.without_code.append(member)
+    return [codes.path for codes in our_lists]
 
 
-def _compare_list(found: Checkup, client: Client, letters: CodeList) -> dict[str, Member] | None:
-    """Add a list's findings, and return those whose code it lacks. None: see rule 3."""
-    store = letters.store
-    path = letters.path
-    name = letters.rows.name
+def _compare_list(
+    report: FolderReport, client: Client, codes: CodeList
+) -> dict[str, Member] | None:
+    """Add a list's findings, and return the members whose valid code it lacks, by login.
+
+    Returns None for the list of another cluster (rule 3).
+    """
+    store = codes.store
+    path = codes.path
+    name = codes.rows.name
+    # Asked first, because making the directory creates the copy of the roll.
     has_copy = store.query("SELECT 1 FROM roll_heads WHERE list = ?", (name,))
-    directory = Directory(client, letters)
+    directory = Directory(client, codes)
     if _is_foreign(directory):
         text = f"nobody in {path} is a member here; the file may belong to another organisation"
-        found.notes.append(Message(text, code="check-other-list", file=path))
+        report.notes.append(Message(text, code="check-other-list", file=path))
         return None
     if has_copy and _is_stale(directory):
         text = f"the desk's member list for {path} differs from the one on the servers"
-        found.repairable.append(Message(text, code="check-stale", file=path))
+        report.repairable.append(Message(text, code="check-stale", file=path))
+
+    # An intent is a change that was noted before it was sent. While the roll has not changed since,
+    # the request may still arrive. Afterwards its outcome is certain, and it can be finished.
     sql = "SELECT login FROM intents WHERE list = ? AND seq IS NOT ?"
     unfinished = store.query(sql, (name, directory.head.seq))
     if count := len(unfinished):
         text = f"changes of members in {path} that were left unfinished: {count}"
-        found.repairable.append(Message(text, code="check-unfinished", file=path, count=count))
-    if count := intents.count_open(letters) - len(unfinished):
+        report.repairable.append(Message(text, code="check-unfinished", file=path, count=count))
+    if count := intents.count_open(codes) - len(unfinished):
         text = (
             f"changes to members that the servers never confirmed: {count}; they are dropped with "
             "the next change to the member list"
         )
-        found.notes.append(Message(text, code="check-in-doubt", count=count))
-    lacking = {each.login_id: each for each in directory.search(without_code=True).members}
-    for (login,) in unfinished:  # finishing it may bring the code
+        report.notes.append(Message(text, code="check-in-doubt", count=count))
+
+    without_code = directory.search(without_code=True).members
+    lacking = {member.login_id: member for member in without_code}
+    for (login,) in unfinished:  # finishing the change may bring the code
         lacking.pop(login, None)
     return lacking
 
 
-def _check_electorates(found: Checkup, client: Client, letters: CodeList) -> None:
-    stored = stored_ids(letters)
-    listed = client.list_electorates()
-    setups = {_setup_id(file) for file in letters.path.parent.glob("*.toml")} if listed else set()
-    for each in listed:
-        if not each.name and stored.get(each.id):
-            name = stored[each.id]
+def _check_electorates(report: FolderReport, client: Client, codes: CodeList) -> None:
+    """Compare the electorates, each the voters of one election, with the folder's data for them."""
+    stored_names = stored_ids(codes)
+    _check_unannounced(report, client, codes.path.parent, stored_names)
+    for electorate in open_electorates(client, codes):
+        if electorate.kind == ELECTION_CODES:
+            try:
+                require_secret(codes, electorate.id, electorate.name)
+            except LocalError as error:
+                report.problems.append(message_of(error))
+    if count := len(find_misdirected(client, codes)):
+        text = f"replacements of codes that were interrupted, or undone by a restore: {count}"
+        message = Message(text, code="check-unfinished", file=codes.path, count=count)
+        report.repairable.append(message)
+    if stored_names and stored_names.keys() & spent_electorates(client):
+        text = "this desk still has the codes of elections whose ballots are deleted"
+        report.repairable.append(Message(text, code="check-spent-codes"))
+
+
+def _check_unannounced(
+    report: FolderReport, client: Client, folder: Path, stored_names: Mapping[bytes, str]
+) -> None:
+    """Report the cluster's electorates that have no election yet, and hence no name."""
+    electorates = client.list_electorates()
+    if not electorates:
+        return
+    in_preparation = {_setup_id(file) for file in folder.glob("*.toml")}
+    for electorate in electorates:
+        if electorate.name:
+            continue
+        if name := stored_names.get(electorate.id):
             text = (
                 f"the announcement of {name} was interrupted, and has left a list of voters on "
                 "the servers"
             )
-            found.repairable.append(Message(text, code="check-unannounced", name=name))
-        elif not each.name and each.id not in setups:
+            report.repairable.append(Message(text, code="check-unannounced", name=name))
+        elif electorate.id not in in_preparation:
+            hex_id = electorate.id.hex()
             text = (
                 "a list of voters waits for an announcement that this folder does not have; if "
-                f"that was given up: quorate election thaw --id {each.id.hex()}"
+                f"that was given up: quorate election thaw --id {hex_id}"
             )
-            found.notes.append(Message(text, code="check-other-electorate", id=each.id.hex()))
-    for electorate in open_electorates(client, letters):
-        if electorate.kind == ELECTION_CODES:
-            try:
-                require_secret(letters, electorate.id, electorate.name)
-            except LocalError as error:
-                found.problems.append(message_of(error))
-    if count := len(find_misdirected(client, letters)):
-        text = f"replacements of codes that were interrupted, or undone by a restore: {count}"
-        message = Message(text, code="check-unfinished", file=letters.path, count=count)
-        found.repairable.append(message)
-    if stored and stored.keys() & spent_electorates(client):
-        text = "this desk still has the codes of elections whose ballots are deleted"
-        found.repairable.append(Message(text, code="check-spent-codes"))
+            report.notes.append(Message(text, code="check-other-electorate", id=hex_id))
 
 
 def _setup_id(file: Path) -> bytes | None:
@@ -248,39 +303,43 @@ def _setup_id(file: Path) -> bytes | None:
 
 
 def _is_foreign(directory: Directory) -> bool:
-    sql = """SELECT 1 FROM {} AS listed JOIN members USING (login, list, number)
-        WHERE list = ? AND voter IS NOT NULL LIMIT 1"""
-    tables = ("codes", "intents")
-    is_shared = any(directory.store.query(sql.format(it), (directory.list,)) for it in tables)
-    return not is_shared and directory.codes.rows.has_rows() and directory.counts().total > 0
+    """Return whether a code list and the roll both have people, but none in common (rule 3)."""
+    for table in ("codes", "intents"):
+        if directory.store.query(_FIND_COMMON_MEMBER.format(table), (directory.list,)):
+            return False
+    return directory.codes.rows.has_rows() and directory.counts().total > 0
 
 
 def _is_stale(directory: Directory) -> bool:
-    """Rebuild a copy that has just caught up, and return whether that changed it."""
+    """Rebuild a copy of the roll that has just caught up, and return whether that changed it."""
 
-    def summary() -> tuple[object, ...]:
+    def fingerprint() -> tuple[object, ...]:
         with directory.store.reading() as database:
             rows = database.execute("SELECT * FROM members WHERE list = ?", (directory.list,))
             return sum(map(hash, rows)), directory.counts()
 
-    before = summary()
+    before = fingerprint()
     directory.rebuild()
-    return summary() != before and directory.client.get_roll_head() == directory.head
+    if fingerprint() == before:
+        return False
+    # A difference proves nothing if the roll itself has changed meanwhile.
+    return directory.client.get_roll_head() == directory.head
 
 
-def _losses(folder: Path) -> Iterator[str]:
-    for has_earlier, (kept, lost) in enumerate(salvage.losses(folder).items()):
-        yield from dict.fromkeys(
-            _describe(each) for each in lost if has_earlier or each.subject != "losses"
-        )
+def _describe_losses(folder: Path) -> Iterator[str]:
+    """Yield what each earlier repair of the store has lost, and where its damaged file is."""
+    for index, (damaged_file, losses) in enumerate(salvage.losses(folder).items()):
+        # The first repair cannot have lost the report of an earlier one.
+        real_losses = [loss for loss in losses if index > 0 or loss.subject != "losses"]
+        yield from dict.fromkeys(_describe_loss(loss) for loss in real_losses)
         text = (
-            f"the damaged file is kept as {kept}; any sending of e-mails is paused; the file has "
-            "codes and names, so delete it once you have dealt with any losses"
+            f"the damaged file is kept as {damaged_file}; any sending of e-mails is paused; the "
+            "file has codes and names, so delete it once you have dealt with any losses"
         )
-        yield Message(text, code="check-kept", file=kept)
+        yield Message(text, code="check-kept", file=damaged_file)
 
 
-def _describe(loss: salvage.Loss) -> str:
+def _describe_loss(loss: salvage.Loss) -> str:
     if loss.election:
         text = (
             f"{loss.election}: e-mails ({loss.kind}) that had gone out, and now count as not sent: "
@@ -364,3 +423,4 @@ _LOST = {
     ),
     "losses": Message("the report of an earlier repair may be missing", code="lost-report"),
 }
+"""The consequence of losing a table or a document of the store, by its name."""

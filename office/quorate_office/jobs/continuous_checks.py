@@ -1,4 +1,6 @@
-"""The jobs that look for trouble, mail its beginning and its end, and call the heartbeat.
+"""The background jobs that check the installation, mail alerts, and call the heartbeat.
+
+`quorate_office.checks.continuous` explains the terms, and makes the decisions.
 
 Rule 1. Every desk runs them. They need no lease, no mail queue and no write, since the loss of
         those is what they report.
@@ -24,10 +26,11 @@ from quorate_client import LocalError, Profile, QuorateError
 from quorate_client.pool import POOL
 from quorate_common.messages import Message, message_of
 from quorate_office import sharing
-from quorate_office.checks.before_opening.checks import site_problem
-from quorate_office.checks.continuous import probes
+from quorate_office.checks import certificates, voting_site
+from quorate_office.checks.certificates import Validity
+from quorate_office.checks.continuous import heartbeat
 from quorate_office.checks.continuous.commands import Commands
-from quorate_office.checks.continuous.debounce import LOOK_S, Sightings
+from quorate_office.checks.continuous.debounce import ROUND_S, Sightings
 from quorate_office.checks.continuous.disk_space import space_of
 from quorate_office.checks.continuous.history import History, Stage
 from quorate_office.checks.continuous.rule import (
@@ -35,11 +38,10 @@ from quorate_office.checks.continuous.rule import (
     Key,
     Kind,
     Trouble,
-    Validity,
     find_troubles,
     is_visible,
 )
-from quorate_office.checks.continuous.settings import load_alerts
+from quorate_office.checks.continuous.settings import AlertSettings, alerts_change, load_alerts
 from quorate_office.checks.continuous.wording import compose_alert, compose_test
 from quorate_office.jobs.runner import Runner
 from quorate_office.mail import Mail, Mailer, describe_reason
@@ -51,26 +53,27 @@ LEASE = "alerts"
 REPEAT = timedelta(weeks=1)
 STATUS_TIMEOUT_S = 3.0
 HEARTBEAT_S = 60.0
+LOGIN_TIMEOUT_S = 10.0
 PROBE_S = 300.0
-"""Between two logins at the mail server, and two looks at the voting site's certificate."""
+"""The time between two test logins at the mail server, and two reads of the site's certificate."""
 RETRY_S = 25.0
-"""After a failed mail. A refused login or address waits PROBE_S, so that no account gets locked."""
+"""The pause after a failed mail. A refused login or address waits PROBE_S, to avoid a lockout."""
 _MAIL = Key(Kind.MAIL)
 _STOP_VOTING = {Key(Kind.NO_VOTING), Key(Kind.SITE_DOWN)}
-_TAKEN = {Outcome.SENT, Outcome.UNKNOWN}
+_ACCEPTED = {Outcome.SENT, Outcome.UNKNOWN}
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Installation:
-    """What a desk watches.
+    """The installation that a desk monitors.
 
     Attributes:
-        folder: the officer's.
+        folder: the officer's folder.
         cluster: the folder with the registrar's profile.
-        mailer: makes a mailer with the settings of that moment, which reports to `mail`.
+        mailer: makes a mailer with the current settings, which reports to `mail`.
         mail: the health of the mail account.
         expects_backups: as in `Facts`.
-        commands: returns those that the mails name.
+        commands: returns the commands that alerts recommend.
     """
 
     folder: Path
@@ -81,8 +84,17 @@ class Installation:
     commands: Callable[[], Commands] = dict
 
 
+@dataclass(frozen=True, slots=True)
+class AlertStatus:
+    """The settings for alerts, who gets them, and why the last alert or heartbeat has failed."""
+
+    settings: AlertSettings
+    recipients: tuple[str, ...]
+    problems: list[str]
+
+
 class Watch:
-    """One desk's watch. Any thread may use it, but no event loop.
+    """The continuous checks of one desk. Any thread may use it. It blocks, so no event loop may.
 
     Attributes:
         refusal: why the mail server took the last alert for none of its recipients.
@@ -90,58 +102,60 @@ class Watch:
     """
 
     def __init__(self, installation: Installation) -> None:
-        self._of, self._folder = installation, installation.folder
-        self._history, self._sightings, self._lock = History(self._folder), Sightings(), Lock()
+        self._installation = installation
+        self._folder = installation.folder
+        self._mail_health = installation.mail
+        self._history = History(self._folder)
+        self._sightings = Sightings()
+        self._sightings_lock = Lock()
         self._machine = socket.gethostname()
-        self._site: Validity | None = None
+        self._site_validity: Validity | None = None
         self._site_problem = ""
         self._has_site_failed = False
         self._probed_at = time.monotonic()
-        self._refused_at = 0.0
-        self.refusal = self.heartbeat_problem = ""
+        self._last_sent_at = 0.0
+        self.refusal = ""
+        self.heartbeat_problem = ""
 
     def schedule(self, runner: Runner) -> None:
-        """Start the jobs. A mail server that hangs holds up neither the looks nor the heartbeat."""
-        runner.every("troubles", LOOK_S, self.look)
-        runner.every("alerts", LOOK_S, self.alert)
-        runner.every("heartbeat", HEARTBEAT_S, self.beat)
+        """Start the jobs. They are separate, so that a hanging mail server holds up only one."""
+        runner.every("troubles", ROUND_S, self.check)
+        runner.every("alerts", ROUND_S, self.alert)
+        runner.every("heartbeat", HEARTBEAT_S, self.send_heartbeat)
 
     def troubles(self, nodes: Sequence[NodeStatus] | None) -> list[Trouble]:
-        """Return what is wrong at this moment, given the nodes' status if one has answered."""
-        return find_troubles(self._facts(nodes), self._sightings.seen)
+        """Return the troubles of this moment, given the nodes' status if one has answered."""
+        return find_troubles(self._gather_facts(nodes), self._sightings.seen)
 
-    def look(self) -> None:
-        """Ask the voting site and the nodes, and note what is wrong."""
+    def check(self) -> None:
+        """Run one round: ask the voting site and the nodes, and note the troubles."""
         self._ask_site()
-        facts = self._facts(self._ask_nodes())
+        facts = self._gather_facts(self._ask_nodes())
         begun = self._history.ongoing
-        found = find_troubles(facts, {*self._sightings.seen, *begun})
-        with self._lock:
+        troubles = find_troubles(facts, {*self._sightings.seen, *begun})
+        with self._sightings_lock:
             self._sightings = self._sightings.after(
-                facts.now, found, begun, lambda key: is_visible(key, facts)
+                facts.now, troubles, begun, lambda key: is_visible(key, facts)
             )
 
     def alert(self) -> None:
-        """Mail what is new. Raises LocalError if the settings cannot be read."""
-        mailer = self._of.mailer()
+        """Mail the troubles that have begun or ended. Raises LocalError for unreadable settings."""
+        mailer = self._installation.mailer()
         can_send = _can_send(mailer) and not self._is_restored
         self._probe(mailer, can_send=can_send)
         if not can_send:
             return
         try:
-            self._fetch()
-            new, ended = self._sightings.changes(self._history.ongoing)
-            if new or (
-                (ended or self._unmailed or self._to_repeat(self._sightings)) and self._may_send
-            ):
-                with self._turn() as is_mine:
-                    if is_mine:
+            self._fetch_history()
+            if self._has_news():
+                with self._take_turn() as is_our_turn:
+                    if is_our_turn:
                         self._report(mailer)
         finally:
-            self._keep()
+            self._save_history()
 
-    def beat(self) -> None:
-        """Call the heartbeat's URL, if there is one (rule 4). Raises LocalError."""
+    def send_heartbeat(self) -> None:
+        """Call the heartbeat's URL, if there is one and all is well (rule 4). Raises LocalError."""
         ongoing = self._history.ongoing
         lasting = self._sightings.lasting
         mailed = {key for key, entry in ongoing.items() if entry.stage == Stage.MAILED}
@@ -149,9 +163,24 @@ class Watch:
         if is_well and not self._is_restored:
             self._call_heartbeat()
 
+    def configure(self, recipients: str, heartbeat_url: str | None) -> None:
+        """Save typed settings as `alerts_change` does, and forget the old ones' failures."""
+        save = alerts_change(recipients, heartbeat_url)
+        save(self._folder)
+        self.refusal = ""
+        self.heartbeat_problem = ""
+
+    def alert_status(self) -> AlertStatus:
+        """Return the state of the alerts. Damaged settings count as empty: saving replaces them."""
+        problems = [problem for problem in (self.refusal, self.heartbeat_problem) if problem]
+        try:
+            return AlertStatus(load_alerts(self._folder), self.recipients(), problems)
+        except LocalError:
+            return AlertStatus(AlertSettings(), (), problems)
+
     def test(self) -> None:
         """Send a test to every recipient, and call the heartbeat. Raises LocalError."""
-        mailer = self._of.mailer()
+        mailer = self._installation.mailer()
         has_heartbeat = bool(load_alerts(self._folder).heartbeat)
         if mailer.organisation.mail.is_set_up or not has_heartbeat:
             _, problem = self._send(mailer, compose_test(mailer.organisation))
@@ -160,43 +189,57 @@ class Watch:
         self._call_heartbeat()
 
     def recipients(self) -> tuple[str, ...]:
-        """Return who gets alerts; nobody if this desk cannot send mail. Raises LocalError."""
-        mailer = self._of.mailer()
+        """Return the addresses that get alerts; none if mail cannot be sent. Raises LocalError."""
+        mailer = self._installation.mailer()
         addresses = load_alerts(self._folder).recipients(mailer.organisation)
         return addresses if _can_send(mailer) else ()
 
+    def reaches_anybody(self) -> bool:
+        """Return whether somebody would learn of a trouble, by mail or through the heartbeat."""
+        try:
+            if self.recipients() and not self.refusal:
+                return True
+            return bool(load_alerts(self._folder).heartbeat)
+        except LocalError:
+            return False
+
     def _ask_site(self) -> None:
-        """The first failure does not count: the site may start after its desk."""
         with suppress(LocalError):  # `alert` reports damaged settings
-            problem = site_problem(self._of.mailer().organisation.site)
+            problem = voting_site.outage_problem(self._installation.mailer().organisation.site)
+            # The first failure does not count: the site may start after its desk.
             self._site_problem = problem if self._has_site_failed else ""
             self._has_site_failed = bool(problem)
 
     def _ask_nodes(self) -> Sequence[NodeStatus] | None:
         try:
-            profile = Profile.load(self._of.cluster)  # again, for renewed certificates
+            # Loaded in every round, so that a renewed certificate is used.
+            profile = Profile.load(self._installation.cluster)
             with POOL.client(profile, timeout_s=STATUS_TIMEOUT_S) as client:
                 return client.survey_nodes(client.cluster_status()).nodes
         except QuorateError:
             return None
 
-    def _facts(self, nodes: Sequence[NodeStatus] | None) -> Facts:
-        failure = self._of.mail.failure
+    def _gather_facts(self, nodes: Sequence[NodeStatus] | None) -> Facts:
+        failure = self._mail_health.failure
         facts = Facts(
             now=datetime.now(UTC),
             nodes=nodes,
             machine=self._machine,
             disk=space_of(self._folder),
-            expects_backups=self._of.expects_backups,
-            site=self._site,
+            expects_backups=self._installation.expects_backups,
+            site=self._site_validity,
             site_problem=self._site_problem,
             mail_problem=describe_reason(failure.reason) if failure else "",
         )
         try:
-            profile = Profile.load(self._of.cluster)
+            profile = Profile.load(self._installation.cluster)
         except LocalError:
             return facts
-        return replace(facts, ca_end=probes.ca_end(profile), desk_end=probes.registrar_end(profile))
+        return replace(
+            facts,
+            ca_end=certificates.ca_expiry(profile),
+            desk_end=certificates.registrar_expiry(profile),
+        )
 
     @property
     def _is_restored(self) -> bool:
@@ -209,113 +252,144 @@ class Watch:
 
     @property
     def _unmailed(self) -> list[Key]:
-        return [key for key, each in self._history.ongoing.items() if each.stage == Stage.BEGUN]
+        """The troubles that have begun, but about which no mail has left yet."""
+        return [key for key, entry in self._history.ongoing.items() if entry.stage == Stage.BEGUN]
+
+    def _has_news(self) -> bool:
+        """Return whether there is something to note in the history, or to mail."""
+        new, ended = self._sightings.changes(self._history.ongoing)
+        if new:  # noted even while no mail may be sent (rule 3)
+            return True
+        is_mail_due = bool(ended or self._unmailed or self._to_repeat(self._sightings))
+        return is_mail_due and self._may_send
 
     def _to_repeat(self, sightings: Sightings) -> list[Key]:
-        """Apply rule 6."""
-        mailed = {key: it.mailed for key, it in self._history.ongoing.items() if it.mailed}
-        due = {key for key, at in mailed.items() if at + REPEAT <= datetime.now(UTC)}
+        """Return the mailed troubles that are to be mailed again now (rule 6)."""
+        now = datetime.now(UTC)
+        mailed: list[Key] = []
+        due: set[Key] = set()
+        for key, entry in self._history.ongoing.items():
+            if entry.mailed:
+                mailed.append(key)
+                if entry.mailed + REPEAT <= now:
+                    due.add(key)
         if due.isdisjoint(sightings.lasting):
             return []
-        return [key for key in mailed if key in sightings.seen and key not in sightings.gone]
+        return [key for key in mailed if key in sightings.present]
 
     @property
     def _may_send(self) -> bool:
         """Whether the pause after the last failure is over."""
         now = time.monotonic()
-        if (failure := self._of.mail.failure) is None:
-            return not self.refusal or now >= self._refused_at + PROBE_S
-        is_login = getattr(failure.reason, "code", "") == "mail-login-refused"
-        return now >= failure.at + (PROBE_S if is_login else RETRY_S)
+        failure = self._mail_health.failure
+        if failure is None:
+            return not self.refusal or now >= self._last_sent_at + PROBE_S
+        is_login_refused = getattr(failure.reason, "code", "") == "mail-login-refused"
+        pause_s = PROBE_S if is_login_refused else RETRY_S
+        return now >= failure.at + pause_s
 
     def _probe(self, mailer: Mailer, *, can_send: bool) -> None:
-        """Look at what no other work may touch for weeks."""
-        failure = self._of.mail.failure
-        if is_due := time.monotonic() >= self._probed_at + PROBE_S:
+        """Test the site's certificate and the mail login, which nothing else may use for weeks."""
+        failure = self._mail_health.failure
+        is_due = time.monotonic() >= self._probed_at + PROBE_S
+        if is_due:
             self._probed_at = time.monotonic()
-            self._site = probes.site_validity(mailer.organisation.site) or self._site
-        is_in_doubt = failure and failure.is_of_probe and _MAIL not in self._unmailed
+            validity = certificates.site_validity(mailer.organisation.site)
+            self._site_validity = validity or self._site_validity
         if not can_send:
-            self._of.mail.failure = None
-        elif (is_in_doubt and self._may_send) if failure else (is_due or mailer.sign_in_problem()):
-            self._of.mail.note_probe(_login_problem(mailer))
+            self._mail_health.failure = None
+            return
+        if failure:
+            # A failed test login is repeated until its trouble begins. Then the alert is the retry.
+            is_in_doubt = failure.is_of_probe and _MAIL not in self._unmailed
+            should_log_in = is_in_doubt and self._may_send
+        else:
+            should_log_in = is_due or bool(mailer.sign_in_problem())
+        if should_log_in:
+            self._mail_health.note_probe(_login_problem(mailer))
 
-    def _fetch(self) -> None:
-        """Read what other desks have mailed. What they have seen ending must be seen again."""
+    def _fetch_history(self) -> None:
+        """Read what other desks have mailed. A trouble that they saw end must be seen anew."""
         if not sharing.is_shared(self._folder):
             return
-        before = self._history.ongoing
+        ongoing_before = self._history.ongoing
         with suppress(LocalError):
             self._history.fetch(self._sightings.seen)
-        self._forget([key for key in before if key not in self._history.ongoing])
+        self._forget([key for key in ongoing_before if key not in self._history.ongoing])
 
     def _forget(self, ended: Sequence[Key]) -> None:
+        """Drop the observations of troubles that are over, so that they do not begin again."""
         if _MAIL in ended:
-            self._of.mail.failure = None
+            self._mail_health.failure = None
         if Key(Kind.SITE_CERTIFICATE) in ended:
-            self._site = None
-        with self._lock:
+            self._site_validity = None
+        with self._sightings_lock:
             self._sightings = self._sightings.without(ended)
 
-    def _keep(self) -> None:
+    def _save_history(self) -> None:
         self._history.save()
         if self._is_in_touch:
             with suppress(LocalError):  # the next turn tries again
                 self._history.share()
 
     @contextmanager
-    def _turn(self) -> Generator[bool]:
-        """Apply rule 2. Yields false while another desk is mailing."""
+    def _take_turn(self) -> Generator[bool]:
+        """Hold the lease, if the cluster works (rule 2). Yields false while another desk has it."""
         with ExitStack() as stack:
-            is_mine = True
+            is_our_turn = True
             if self._is_in_touch:
                 with suppress(LocalError):
-                    is_mine = stack.enter_context(sharing.lease(self._folder, LEASE)) is not None
-                self._fetch()
-            yield is_mine
-            self._keep()
+                    lease = stack.enter_context(sharing.lease(self._folder, LEASE))
+                    is_our_turn = lease is not None
+                self._fetch_history()
+            yield is_our_turn
+            self._save_history()  # before the lease ends, so that the next desk sees this mail
 
     def _report(self, mailer: Mailer) -> None:
+        """Note the troubles that begin, and send one mail about everything that is due."""
         sightings = self._sightings
         new, ended = sightings.changes(self._history.ongoing)
         for trouble, since, _ in new:
+            # Failing mail must have lasted by itself. It is not taken along with other troubles.
             if trouble.key != _MAIL or _MAIL in sightings.lasting:
                 self._history.begin(trouble.key, since, trouble.reason)
         ongoing = self._history.ongoing
         unmailed = self._unmailed
-        ended += [key for key in unmailed if key == _MAIL]  # it has, if this mail leaves
+        if _MAIL in unmailed:  # if this mail leaves, that trouble has ended
+            ended.append(_MAIL)
         begun = [key for key in unmailed if key in sightings.seen and key not in ended]
         begun += self._to_repeat(sightings)
         if not (begun or ended) or not self._may_send:
             return
         mail = compose_alert(
             mailer.organisation,
-            [sightings.seen[key].trouble for key in begun],
-            {key: ongoing[key] for key in ended},
-            [key for key in ongoing if key not in {*begun, *ended}],
-            self._of.commands(),
+            begun=[sightings.seen[key].trouble for key in begun],
+            ended={key: ongoing[key] for key in ended},
+            others=[key for key in ongoing if key not in begun and key not in ended],
+            commands=self._installation.commands(),
         )
-        is_taken, _ = self._send(mailer, mail)
-        if is_taken:
+        is_accepted, _ = self._send(mailer, mail)
+        if is_accepted:
             self._history.note_mail(begun, ended, datetime.now(UTC))
             self._forget(ended)
 
     def _send(self, mailer: Mailer, mail: Mail) -> tuple[bool, str]:
-        """Return whether any recipient's mail was taken, and why another's was not."""
+        """Return whether the mail was accepted for anybody, and the first failure's reason."""
         recipients = load_alerts(self._folder).recipients(mailer.organisation)
         attempts = mailer.send_unrecorded(mail, recipients)
-        is_taken = any(each.outcome in _TAKEN for each in attempts)
-        reasons = (describe_reason(it.reply) for it in attempts if it.outcome not in _TAKEN)
-        problem = next(reasons, "")
-        self.refusal = "" if is_taken or self._of.mail.failure else problem
-        self._refused_at = time.monotonic()
-        return is_taken, problem
+        failures = [attempt for attempt in attempts if attempt.outcome not in _ACCEPTED]
+        is_accepted = len(failures) < len(attempts)
+        problem = describe_reason(failures[0].reply) if failures else ""
+        # A failure of the account itself is a trouble of its own, and no refusal of a recipient.
+        self.refusal = "" if is_accepted or self._mail_health.failure else problem
+        self._last_sent_at = time.monotonic()
+        return is_accepted, problem
 
     def _call_heartbeat(self) -> None:
         self.heartbeat_problem = ""
         if url := load_alerts(self._folder).heartbeat:
             try:
-                probes.call_heartbeat(url)
+                heartbeat.call_heartbeat(url)
             except LocalError as error:
                 self.heartbeat_problem = message_of(error)
                 raise
@@ -326,10 +400,11 @@ def _can_send(mailer: Mailer) -> bool:
 
 
 def _login_problem(mailer: Mailer) -> str:
+    """Log in at the mail server without sending. Return why that fails, or ""."""
     if problem := mailer.sign_in_problem():
         return problem
     try:
-        mailer.check_login(probes.TIMEOUT_S)
+        mailer.check_login(LOGIN_TIMEOUT_S)
     except LocalError as error:
         return message_of(error)
     except OSError as error:

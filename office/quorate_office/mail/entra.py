@@ -8,32 +8,37 @@ import json
 import re
 import time
 from collections.abc import Generator, Mapping
-from contextlib import closing, contextmanager
+from contextlib import contextmanager
 from http import HTTPStatus
-from http.client import HTTPException, HTTPSConnection
 from threading import Event
 from typing import Any, NamedTuple
 from urllib.parse import urlencode, urlsplit
 
 from quorate_client.errors import LocalError
 from quorate_common.messages import Message
+from quorate_office import http_client
 from quorate_office.mail.login import TokenUnavailableError, tls_context
 from quorate_office.mail.replies import clean_reply
 from quorate_office.organisation.mail_account import parse_email
 from quorate_office.organisation.microsoft_account import Application, Cloud, Tokens
 
 TIMEOUT_S = 15
+"""How long Microsoft's server may be silent."""
+DEADLINE_S = 60
 MAX_ANSWER_BYTES = 256 << 10
 MAX_FAILED_POLLS = 5
-"""So many in a row end a sign-in."""
+"""A sign-in ends after this many failed polls in a row."""
 _USABLE_LIFETIME = 0.8
-"""The rest of an access token's life is for the connection that it opens."""
+"""The share of its life in which an access token is used. The rest is for its last connection."""
 _PERMISSIONS = ("SMTP.Send", "IMAP.AccessAsUser.All")
 _NATIONAL_RESOURCES = {
     "login.microsoftonline.us": "outlook.office365.us",
     "login.partner.microsoftonline.cn": "partner.outlook.cn",
     "login.chinacloudapi.cn": "partner.outlook.cn",
 }
+"""The mail service of each national cloud, by the host of its authority."""
+_ANSWER_STATUSES = {HTTPStatus.OK, HTTPStatus.BAD_REQUEST, HTTPStatus.UNAUTHORIZED}
+"""The statuses of OAuth's own answers, including its refusals."""
 _PENDING = {"authorization_pending", "slow_down"}
 _REFUSALS = {
     Message(
@@ -73,7 +78,7 @@ _REFUSALS = {
         "the code has expired; get a new one, and enter it at once", code="microsoft-code-expired"
     ): "70019 70020 expired_token code_expired bad_verification_code",
 }
-"""With the AADSTS numbers and the OAuth errors that mean each. A number is more precise."""
+"""Our explanations, each with the AADSTS numbers and the OAuth errors that lead to it."""
 
 Answer = Mapping[str, Any]
 
@@ -82,16 +87,26 @@ class RefusedError(LocalError):
     """Microsoft has refused a request. `error` is its code, such as AADSTS700082."""
 
     def __init__(self, answer: Answer) -> None:
-        said = f"{answer.get('error_codes')} {answer.get('error_description')}"
-        number = found[1] if (found := re.search(r"(?:^\[|AADSTS)(\d{1,9})", said)) else ""
-        word = found[0] if (found := re.fullmatch(r"[a-z_]{1,40}", answer["error"])) else "?"
-        self.error = f"AADSTS{number}" if number else word
-        known = (it for key in (number, word) for it in _REFUSALS if key in _REFUSALS[it].split())
+        details = f"{answer.get('error_codes')} {answer.get('error_description')}"
+        number_match = re.search(r"(?:^\[|AADSTS)(\d{1,9})", details)
+        number = number_match[1] if number_match else ""
+        is_plain_word = re.fullmatch(r"[a-z_]{1,40}", answer["error"])  # rule 2
+        oauth_error = answer["error"] if is_plain_word else "?"
+        self.error = f"AADSTS{number}" if number else oauth_error
         problem = (
             "Microsoft has refused the sign-in; try again, or give your administrator this error "
             f"code: {self.error}"
         )
-        super().__init__(next(known, Message(problem, code="microsoft-refused", error=self.error)))
+        unexplained = Message(problem, code="microsoft-refused", error=self.error)
+        # The number is more precise than the OAuth error.
+        super().__init__(_explain(number) or _explain(oauth_error) or unexplained)
+
+
+def _explain(error_code: str) -> Message | None:
+    for explanation, error_codes in _REFUSALS.items():
+        if error_code in error_codes.split():
+            return explanation
+    return None
 
 
 class DeviceCode(NamedTuple):
@@ -123,13 +138,14 @@ class Entra:
     def request_code(self) -> DeviceCode:
         """Begin a sign-in."""
         with self._https.errors():
-            flow = self._flow = dict(_granted(self._msal.initiate_device_flow(self._scopes)))
+            flow = dict(_require_granted(self._msal.initiate_device_flow(self._scopes)))
+            self._flow = flow
             if urlsplit(flow["verification_uri"]).scheme != "https":
                 raise unreachable(self._https.host, "the address for the code is not HTTPS")
             return DeviceCode(str(flow["user_code"]), flow["verification_uri"], flow["expires_at"])
 
     def wait_for_user(self, stop: Event) -> tuple[str, Tokens] | None:
-        """Return who has entered the code, and their tokens. Returns None once `stop` is set."""
+        """Return the user's address and tokens once they enter the code; None if `stop` is set."""
         failures = 0
         while not stop.wait(max(self._flow["interval"], 1)):
             try:
@@ -137,7 +153,8 @@ class Entra:
                     return signed_in
                 failures = 0
             except TokenUnavailableError:
-                if (failures := failures + 1) >= MAX_FAILED_POLLS:
+                failures += 1
+                if failures >= MAX_FAILED_POLLS:
                     raise
         return None
 
@@ -145,24 +162,26 @@ class Entra:
         """Return new tokens. Microsoft goes on accepting the old ones."""
         with self._https.errors():
             answer = self._msal.acquire_token_by_refresh_token(tokens.refresh, self._scopes)
-            return _tokens({"refresh_token": tokens.refresh, **_granted(answer)})
+            # The old refresh token stays in use unless the answer has a new one.
+            return _parse_tokens({"refresh_token": tokens.refresh, **_require_granted(answer)})
 
     def _poll(self) -> tuple[str, Tokens] | None:
         with self._https.errors():
-            answer = self._msal.acquire_token_by_device_flow(self._flow, exit_condition=_at_once)
+            answer = self._msal.acquire_token_by_device_flow(self._flow, exit_condition=_poll_once)
             if answer.get("error") in _PENDING:
                 if time.time() < self._flow["expires_at"]:
                     return None
                 answer = {"error": "expired_token"}
-            if "refresh_token" not in _granted(answer):  # offline_access was not granted
+            if "refresh_token" not in _require_granted(answer):  # offline_access was not granted
                 raise RefusedError({"error": "consent_required"})
-            return parse_email(answer["id_token_claims"]["preferred_username"]), _tokens(answer)
+            address = parse_email(answer["id_token_claims"]["preferred_username"])
+            return address, _parse_tokens(answer)
 
 
 def unreachable(host: str, cause: str | OSError) -> TokenUnavailableError:
     """Return the error for one of Microsoft's servers that gives no usable answer."""
-    said = getattr(cause, "verify_message", "") or getattr(cause, "strerror", "") or str(cause)
-    reason = clean_reply(said)
+    details = getattr(cause, "verify_message", "") or getattr(cause, "strerror", "") or str(cause)
+    reason = clean_reply(details)
     problem = (
         f"Microsoft cannot be reached at {host} ({reason}); check the internet connection, and "
         "try again"
@@ -172,17 +191,18 @@ def unreachable(host: str, cause: str | OSError) -> TokenUnavailableError:
     )
 
 
-def _at_once(_: Answer) -> bool:
+def _poll_once(_: Answer) -> bool:
+    """Make msal return after one request. Its own polling loop would not notice `stop`."""
     return True
 
 
-def _granted(answer: Answer) -> Answer:
+def _require_granted(answer: Answer) -> Answer:
     if "error" in answer:
         raise RefusedError(answer)
     return answer
 
 
-def _tokens(answer: Answer) -> Tokens:
+def _parse_tokens(answer: Answer) -> Tokens:
     now = time.time()
     usable_s = _USABLE_LIFETIME * float(answer["expires_in"])
     return Tokens(str(answer["refresh_token"]), str(answer["access_token"]), now, now + usable_s)
@@ -198,13 +218,15 @@ class _Https:
 
     def __init__(self, cloud: Cloud) -> None:
         authority = urlsplit(cloud.authority)
-        self.host, self._port = authority.hostname or "", authority.port or 443
+        self.host = authority.hostname or ""
+        self._port = authority.port or 443
+        self._origin = f"https://{authority.netloc}"
         self._context = tls_context(cloud.ca)
 
     def get(self, url: str, **_: object) -> _Response:
         with self.errors():  # msal would drop the reason of a failure
-            response = self._request("GET", url, None, {})
-            _granted(json.loads(response.text))
+            response = self._request(url, None, {})
+            _require_granted(json.loads(response.text))
         return response
 
     def post(
@@ -212,21 +234,21 @@ class _Https:
     ) -> _Response:
         form = urlencode({name: value for name, value in data.items() if value is not None})
         content_type = {"Content-Type": "application/x-www-form-urlencoded"}
-        return self._request("POST", url, form, {**headers, **content_type})
+        return self._request(url, form.encode(), {**headers, **content_type})
 
-    def _request(
-        self, method: str, url: str, body: str | None, headers: Mapping[str, str]
-    ) -> _Response:
+    def _request(self, url: str, body: bytes | None, headers: Mapping[str, str]) -> _Response:
         parts = urlsplit(url)
-        own = (self.host, self._port)
-        if (parts.hostname, parts.port or 443) != own:
+        if parts.hostname != self.host or (parts.port or 443) != self._port:  # rule 1
             raise unreachable(self.host, f"it refers to another server, {parts.netloc}")
-        with closing(HTTPSConnection(*own, timeout=TIMEOUT_S, context=self._context)) as https:
-            https.request(method, f"{parts.path}?{parts.query}".rstrip("?"), body, headers)
-            with https.getresponse() as response:
-                status = response.status
-                text = response.read(MAX_ANSWER_BYTES).decode()
-        if status not in {HTTPStatus.OK, HTTPStatus.BAD_REQUEST, HTTPStatus.UNAUTHORIZED}:
+        with http_client.connect(
+            self._origin, deadline_s=DEADLINE_S, timeout_s=TIMEOUT_S, tls=lambda: self._context
+        ) as connection:
+            response = connection.request(
+                http_client.target_of(url), max_bytes=MAX_ANSWER_BYTES, headers=headers, body=body
+            )
+        status = response.status
+        text = response.body.decode()
+        if status not in _ANSWER_STATUSES:
             raise unreachable(self.host, f"HTTP status {status}")
         answer = json.loads(text)  # msal would log a text that is not JSON
         if answer.get("error") == "temporarily_unavailable":
@@ -240,5 +262,5 @@ class _Https:
             yield
         except OSError as error:
             raise unreachable(self.host, error) from None
-        except (HTTPException, ValueError, KeyError, TypeError, AttributeError):
+        except (http_client.ProtocolError, ValueError, KeyError, TypeError, AttributeError):
             raise unreachable(self.host, "unexpected answer") from None

@@ -1,21 +1,21 @@
-"""Requests to a provider: with verified TLS, within a time and a size, and without redirects."""
+"""JSON requests to a sign-in provider, whose failures become a SignInError."""
 
 import json
 import ssl
 import time
 from collections.abc import Mapping
-from contextlib import closing, suppress
+from contextlib import suppress
 from email.utils import parsedate_to_datetime
-from functools import lru_cache
+from functools import lru_cache, partial
 from http import HTTPStatus
-from http.client import HTTPConnection, HTTPException, HTTPResponse, HTTPSConnection
 from socket import gaierror
 from typing import Any, NamedTuple
 from urllib.parse import urlencode, urlsplit
 
+from quorate_office import http_client
 from quorate_office.sign_in import errors
 
-TIMEOUT_S = 8.0
+DEADLINE_S = 8.0
 MAX_ANSWER_BYTES = 512 << 10
 _HEADERS = {"Accept": "application/json", "User-Agent": "Quorate"}
 
@@ -30,7 +30,7 @@ class Answer(NamedTuple):
 
     @property
     def fields(self) -> dict[str, Any]:
-        """The content if it is an object, and otherwise none."""
+        """The content if it is a JSON object, and otherwise an empty one."""
         return self.content if isinstance(self.content, dict) else {}
 
     @property
@@ -46,72 +46,69 @@ class Answer(NamedTuple):
         """
         with suppress(ValueError, OverflowError):
             ahead_s = parsedate_to_datetime(self.date).timestamp() - time.time()
-            return max(ahead_s, min(0.0, ahead_s + int(self.age or 0)))
+            # `Age` may explain why a date lies in the past, but never puts it into the future.
+            ahead_with_age_s = min(0.0, ahead_s + int(self.age or 0))
+            return max(ahead_s, ahead_with_age_s)
         return 0.0
 
 
 def request(
     url: str, ca: str, *, form: Mapping[str, str] | None = None, authorization: str = ""
 ) -> Answer:
-    """GET a URL that `is_safe_url`, or POST a form. Raises SignInError if the server fails."""
-    parts = urlsplit(url)
-    deadline = time.monotonic() + TIMEOUT_S
-    host = parts.hostname or ""
+    """GET a URL that `is_safe_url`, or POST a form. Raises SignInError if the server fails.
+
+    `ca` has the provider's own CAs in PEM. If it is empty, the system's are trusted.
+    """
+    host = urlsplit(url).hostname or ""
     headers = dict(_HEADERS)
+    body = None
     if form is not None:
         headers["Content-Type"] = "application/x-www-form-urlencoded"
+        body = urlencode(form).encode()
     if authorization:
         headers["Authorization"] = authorization
-    path = (parts.path or "/") + (parts.query and f"?{parts.query}")
-    if parts.scheme == "https":
-        tls = _tls_context(ca)
-        connection: HTTPConnection = HTTPSConnection(parts.netloc, timeout=TIMEOUT_S, context=tls)
-    else:
-        connection = HTTPConnection(parts.netloc, timeout=TIMEOUT_S)
+    target = http_client.target_of(url)
     try:
-        with closing(connection):
-            method, body = ("GET", None) if form is None else ("POST", urlencode(form).encode())
-            connection.request(method, path, body, headers)
-            with connection.getresponse() as response:
-                content = _read(response, deadline)
+        with http_client.connect(url, deadline_s=DEADLINE_S, tls=partial(_tls_context, ca)) as http:
+            response = http.request(target, max_bytes=MAX_ANSWER_BYTES, headers=headers, body=body)
     except ssl.SSLCertVerificationError as error:
         raise errors.untrusted(host=host, reason=error.verify_message) from None
-    except (OSError, HTTPException) as error:  # its text may quote the answer
-        raise errors.down(host=host, reason=_reason(error)) from None
+    except (OSError, http_client.ProtocolError) as error:
+        raise errors.down(host=host, reason=_describe_failure(error)) from None
+
     status = response.status
     if status >= HTTPStatus.INTERNAL_SERVER_ERROR or status == HTTPStatus.TOO_MANY_REQUESTS:
         raise errors.down(host=host, reason=f"HTTP {status}")
-    if len(content) > MAX_ANSWER_BYTES:
+    if response.is_too_long:
         raise errors.down(host=host, reason=f"> {MAX_ANSWER_BYTES >> 10} KiB")
     try:
-        parsed = json.loads(content)
+        content = json.loads(response.body)
     except (ValueError, RecursionError):
-        parsed = None
-    return Answer(status, parsed, response.getheader("Date", ""), response.getheader("Age", ""))
+        content = None
+    date = response.headers.get("Date", "")
+    age = response.headers.get("Age", "")
+    return Answer(status, content, date, age)
 
 
-def _read(response: HTTPResponse, deadline: float) -> bytes:
-    content = b""
-    while len(content) <= MAX_ANSWER_BYTES and (part := response.read1(64 << 10)):
-        content += part
-        if time.monotonic() > deadline:
-            raise TimeoutError
-    return content
-
-
-def _reason(error: Exception) -> str:
+def _describe_failure(error: Exception) -> str:
+    """Return a short reason. The error's own text is not used, since it may quote the answer."""
     if isinstance(error, gaierror):
         return "unknown host"
     if isinstance(error, TimeoutError):
         return "timed out"
     if isinstance(error, ssl.SSLError):
         return "no TLS"
-    return (isinstance(error, OSError) and error.strerror) or "no HTTP"
+    if isinstance(error, OSError) and error.strerror:
+        return error.strerror
+    return "no HTTP"
 
 
 @lru_cache(maxsize=2)
 def _tls_context(ca: str) -> ssl.SSLContext:
-    """The portal runs on Linux, where `truststore` would load the CAs for each connection."""
+    """Return a context that trusts `ca`, or else OpenSSL's own CAs.
+
+    The portal runs on Linux, where `truststore` would load the CAs for each connection.
+    """
     context = ssl.create_default_context(cadata=ca or None)
     context.verify_flags &= ~ssl.VERIFY_X509_STRICT  # as browsers, and Python before 3.13
     return context

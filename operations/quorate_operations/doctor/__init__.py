@@ -6,15 +6,17 @@ check that omits something must yield `skipped` or `not_applicable`: no finding 
 
 import time
 from collections.abc import Callable, Iterator, Mapping
+from concurrent.futures import Future
 from dataclasses import dataclass, replace
 from functools import partial
 from pathlib import Path
 
-from quorate_office.checks.on_demand import Checkup
+from quorate_office.checks.on_demand import FolderReport
 from quorate_operations.doctor import server_checks
 from quorate_operations.doctor.backup_checks import check_backups
-from quorate_operations.doctor.cluster_checks import check_cluster, check_sealed, check_web_servers
-from quorate_operations.doctor.config_checks import check_certificates, check_settings
+from quorate_operations.doctor.certificate_checks import check_certificates
+from quorate_operations.doctor.cluster_checks import check_cluster
+from quorate_operations.doctor.config_checks import check_settings
 from quorate_operations.doctor.host_checks import (
     check_clock,
     check_descriptors,
@@ -36,6 +38,8 @@ from quorate_operations.doctor.model import (
     warning,
 )
 from quorate_operations.doctor.office_checks import office_findings
+from quorate_operations.doctor.sealed_checks import check_sealed
+from quorate_operations.doctor.web_checks import check_web_servers
 
 __all__ = ["CHECKS", "DoctorReport", "Finding", "Level", "check_server", "run_checks"]
 
@@ -86,14 +90,17 @@ def _rank(finding: Finding) -> tuple[Level, int]:
     return finding.level, priority
 
 
-def with_checkup(report: DoctorReport, folder: Path, found: Checkup) -> DoctorReport:
-    """Add the checkup of an officer's folder to a report."""
-    findings = list(office_findings(folder, found))
-    unchecked = [skipped("store against the roll", found.unchecked)] if found.unchecked else []
+def with_folder_report(report: DoctorReport, folder: Path, addition: FolderReport) -> DoctorReport:
+    """Return a report that also has the findings about an officer's folder."""
+    findings = list(office_findings(folder, addition))
+    unchecked: list[Finding] = []
+    if addition.unchecked:
+        unchecked.append(skipped("store against the roll", addition.unchecked))
+    is_fine = not findings and not unchecked
     return DoctorReport(
-        tuple(sorted([*report.findings, *findings], key=_rank)),
-        report.fine if findings or unchecked else (*report.fine, "store"),
-        (*report.unchecked, *unchecked),
+        findings=tuple(sorted([*report.findings, *findings], key=_rank)),
+        fine=(*report.fine, "store") if is_fine else report.fine,
+        unchecked=(*report.unchecked, *unchecked),
     )
 
 
@@ -102,44 +109,53 @@ def run_checks(folder: Path) -> DoctorReport:
 
     Raises LocalError if the folder is neither.
     """
-    end = time.monotonic() + TIMEOUT_S
-    return _run(load_target(folder), CHECKS, end)
+    deadline = time.monotonic() + TIMEOUT_S
+    return _run(load_target(folder), CHECKS, deadline)
 
 
 def check_server() -> DoctorReport:
     """Like `run_checks`, for the packaged server that this machine is."""
-    end = time.monotonic() + TIMEOUT_S
-    checks = {**CHECKS, "pages": server_checks.check_sites}
+    deadline = time.monotonic() + TIMEOUT_S
+    checks = dict(CHECKS)
+    checks["pages"] = server_checks.check_sites
     checks["certificates"] = server_checks.check_all_certificates
     del checks["settings"]  # it compares several nodes' folders
-    report = _run(server_checks.load_server(), checks, end)
-    found = (replace(it, todo=server_checks.ADVICE.get(it.code, it.todo)) for it in report.findings)
-    return replace(report, findings=tuple(found))
+    report = _run(server_checks.load_server(), checks, deadline)
+    findings = tuple(server_checks.with_server_advice(finding) for finding in report.findings)
+    return replace(report, findings=findings)
 
 
-def _run(target: Target, checks: Checks, end: float) -> DoctorReport:
-    # Run the checks concurrently under one deadline: a disk or DNS may never answer.
-    futures = {
-        name: run_in_thread(partial(list[Finding], check(target))) for name, check in checks.items()
-    }
+def _run(target: Target, checks: Checks, deadline: float) -> DoctorReport:
+    """Run the checks concurrently under one deadline, since a disk or DNS may never answer."""
+    futures: dict[str, Future[list[Finding]]] = {}
+    for name, check in checks.items():
+        # A check is a generator, so all its work happens in the thread that lists it.
+        futures[name] = run_in_thread(partial(list[Finding], check(target)))
+
     findings: dict[tuple[str, str], Finding] = {}
     fine: list[str] = []
     unchecked: list[Finding] = []
     for name, future in futures.items():
-        try:
-            found = future.result(max(0.0, end - time.monotonic()))
-        except TimeoutError:
-            what = f"the check of the {name} did not finish within {TIMEOUT_S:.0f} s"
-            found = [warning("unfinished", name, what, "check whether a disk or the network hangs")]
-        except OSError as error:
-            what = f"{error.filename or 'something'} can't be read: {error.strerror}"
-            found = [problem("unreadable", name, what, "run the doctor as its owner, or as root")]
-        left_out = [each for each in found if each.code in (SKIPPED, NOT_APPLICABLE)]
-        unchecked += left_out
-        for each in found:
-            if each not in left_out:
-                findings.setdefault((each.code, each.where), each)
-        is_complete = all(each.where != name for each in left_out)
-        if is_complete and all(each.level == Level.FACT for each in found):
+        results = _wait_for(name, future, deadline)
+        is_skipped = False
+        for finding in results:
+            if finding.code in (SKIPPED, NOT_APPLICABLE):
+                unchecked.append(finding)
+                is_skipped = is_skipped or finding.where == name
+            else:  # two checks may find the same, such as a revoked certificate
+                findings.setdefault((finding.code, finding.where), finding)
+        if not is_skipped and all(finding.level == Level.FACT for finding in results):
             fine.append(name)
     return DoctorReport(tuple(sorted(findings.values(), key=_rank)), tuple(fine), tuple(unchecked))
+
+
+def _wait_for(name: str, future: Future[list[Finding]], deadline: float) -> list[Finding]:
+    """Return a check's findings, or one that says why it could not finish."""
+    try:
+        return future.result(max(0.0, deadline - time.monotonic()))
+    except TimeoutError:
+        what = f"the check of the {name} did not finish within {TIMEOUT_S:.0f} s"
+        return [warning("unfinished", name, what, "check whether a disk or the network hangs")]
+    except OSError as error:
+        what = f"{error.filename or 'something'} can't be read: {error.strerror}"
+        return [problem("unreadable", name, what, "run the doctor as its owner, or as root")]

@@ -1,4 +1,4 @@
-"""The check of scheduled backups, by what the nodes were told of them."""
+"""Checks the scheduled backups, by the reports that their scheduler has left with the nodes."""
 
 from collections.abc import Iterator
 
@@ -6,14 +6,22 @@ from quorate_client import Client, QuorateError
 from quorate_client.validation import format_duration
 from quorate_office.checks.continuous.backup_status import BackupStatus, OffSiteStatus
 from quorate_operations.cluster_folder import BACKUP_RECIPIENT
-from quorate_operations.doctor.cluster_checks import CALL_TIMEOUT_S
-from quorate_operations.doctor.model import Finding, Target, fact, note, skipped, warning
+from quorate_operations.doctor.model import (
+    CALL_TIMEOUT_S,
+    Finding,
+    Target,
+    fact,
+    note,
+    skipped,
+    warning,
+)
 
 
 def check_backups(target: Target) -> Iterator[Finding]:
     """Check that the last scheduled backup is recent, and that it has every receipt key."""
     try:
         with Client(target.profile, timeout_s=CALL_TIMEOUT_S) as client:
+            # Nodes show their receipt key, like the backups, only to officers.
             nodes = [node for node in client.cluster_status().nodes if node.receipt_key]
     except QuorateError:
         yield skipped("backups", "the cluster does not answer")
@@ -27,7 +35,7 @@ def check_backups(target: Target) -> Iterator[Finding]:
         todo = "it is tried again by itself"
         yield warning("backup-failed", "backups", what, todo)
     if status.off_site is not None:
-        yield _off_site(status.off_site)
+        yield _judge_off_site(status.off_site)
     if status.last is None:
         what = "no scheduled backup was made yet"
         todo = "quorate backups run backups"
@@ -40,13 +48,14 @@ def check_backups(target: Target) -> Iterator[Finding]:
         yield warning("backup-old", "backups", what, todo)
     else:
         yield fact("backup-recent", "backups", what)
-    if lacking := [node.name for node in nodes if not node.receipt_key_exported]:
+    lacking = [node.name for node in nodes if not node.receipt_key_exported]
+    if lacking:
         what = f"no backup has the receipt key of {', '.join(lacking)}"
         todo = f"copy the cluster's {BACKUP_RECIPIENT} beside each node.toml; a backup follows"
         yield warning("backup-lacks-key", "backups", what, todo)
 
 
-def _off_site(status: OffSiteStatus) -> Finding:
+def _judge_off_site(status: OffSiteStatus) -> Finding:
     if status.problem:
         what = f"backups are not copied off-site: {status.problem}"
         todo = "test the target with `quorate backups check-target`"

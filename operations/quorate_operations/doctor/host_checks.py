@@ -40,54 +40,75 @@ from quorate_operations.supervisor.before_start import user_name
 if sys.platform != "win32":  # there, `quorate --help` still imports this module
     import resource
 
-_PRIVATE = ("*.key", "**/*.key", f"**/{SECRET}", "archives/*.tar.gz")
-_INITIAL = "beginning-*"
-_STATE = ("journal-*", "snapshot*", _INITIAL)
-_OPEN = 0o077
-_WRITABLE = 0o022
+_SECRET_FILES = ("*.key", "**/*.key", f"**/{SECRET}", "archives/*.tar.gz")
+_INITIAL_STATE = "beginning-*"
+_STATE_FILES = ("journal-*", "snapshot*", _INITIAL_STATE)
+_ACCESS_BY_OTHERS = 0o077
+_WRITING_BY_OTHERS = 0o022
 _READ_BY_ALL = (".pem", ".pub", ".toml", ".service")
+"""The suffixes of public files, which a node can read whoever owns them."""
 
 
 def check_files(target: Target) -> Iterator[Finding]:
     """Check permissions and owners, and look for copies of data that no node purges."""
     yield from skipped_elsewhere("files on other machines", target.elsewhere)
-    folder = target.folder
-    private = sorted({path for pattern in _PRIVATE for path in folder.glob(pattern)})
-    if exposed := [path for path in private if _mode(path) & _OPEN]:
+    yield from _exposed_secrets(target)
+    yield from _writable_folders(target)
+    node_folders = [node.path for node in target.nodes]
+    for folder in (target.folder / NODES, *node_folders):
+        if folder.exists() and not os.access(folder, os.R_OK | os.X_OK):
+            what = "this user can't read it, so its contents were not checked"
+            yield problem("unreadable", folder, what, "run the doctor as its owner, or as root")
+    for node in target.here:
+        yield from _foreign_files(node)
+    yield from _unpurged_copies(target)
+
+
+def _exposed_secrets(target: Target) -> Iterator[Finding]:
+    secrets: set[Path] = set()
+    for pattern in _SECRET_FILES:
+        secrets.update(target.folder.glob(pattern))
+    exposed = [path for path in sorted(secrets) if _mode(path) & _ACCESS_BY_OTHERS]
+    if exposed:
         yield problem(
             "secrets-exposed",
             exposed[0],
             f"others on this machine can read it{_and_more(exposed)}: it is secret",
             shlex.join(["chmod", "600", *map(str, exposed)]),
         )
-    folders = [folder, *(node.path for node in target.nodes), *(n.data for n in target.here)]
-    if writable := [each for each in dict.fromkeys(folders) if _mode(each) & _WRITABLE]:
+
+
+def _writable_folders(target: Target) -> Iterator[Finding]:
+    folders = [target.folder]
+    folders += [node.path for node in target.nodes]
+    folders += [node.data for node in target.here]
+    writable = [folder for folder in dict.fromkeys(folders) if _mode(folder) & _WRITING_BY_OTHERS]
+    if writable:
         yield problem(
             "folder-writable",
             writable[0],
             f"others on this machine can change what is in it{_and_more(writable)}",
             shlex.join(["chmod", "go-w", *map(str, writable)]),
         )
-    for each in (folder / NODES, *(node.path for node in target.nodes)):
-        if each.exists() and not os.access(each, os.R_OK | os.X_OK):
-            what = "this user can't read it, so its contents were not checked"
-            yield problem("unreadable", each, what, "run the doctor as its owner, or as root")
-    for node in target.here:
-        yield from _foreign_files(node)
-    yield from _unpurged_copies(target)
 
 
 def _unpurged_copies(target: Target) -> Iterator[Finding]:
     """Find the logs and states of former nodes, and initial states of nodes that run elsewhere."""
-    aside = (f"{FORMER}/*/{DATA}", f"{NODES}{BACKUP_SUFFIX}*/*/{DATA}")
-    folders = [folder for pattern in aside for folder in sorted(target.folder.glob(pattern))]
-    files = [file for folder in folders for name in _STATE for file in sorted(folder.glob(name))]
-    files += [file for node in target.nodes if not node.here for file in node.data.glob(_INITIAL)]
-    if holding := list(dict.fromkeys(file.parent for file in files)):
+    former_data = sorted(target.folder.glob(f"{FORMER}/*/{DATA}"))
+    former_data += sorted(target.folder.glob(f"{NODES}{BACKUP_SUFFIX}*/*/{DATA}"))
+    files: list[Path] = []
+    for folder in former_data:
+        for pattern in _STATE_FILES:
+            files += sorted(folder.glob(pattern))
+    for node in target.nodes:
+        if not node.here:
+            files += node.data.glob(_INITIAL_STATE)
+    folders = list(dict.fromkeys(file.parent for file in files))
+    if folders:
         yield warning(
             "old-data-kept",
-            holding[0],
-            f"no node purges this copy{_and_more(holding)}: it may link voters to choices, and hold"
+            folders[0],
+            f"no node purges this copy{_and_more(folders)}: it may link voters to choices, and hold"
             " erased names. Remove it once every node of the cluster is ready",
             shlex.join(["rm", *map(str, files)]),
         )
@@ -103,13 +124,13 @@ def _foreign_files(node: NodeFolder) -> Iterator[Finding]:
         and path.suffix not in _READ_BY_ALL
         and _owner(path) not in (owner, None)
     ]
-    if foreign and owner != 0:
-        whose = user_name(foreign[0].lstat().st_uid)
+    if foreign and owner != 0:  # a node that runs as root can use anybody's files
+        other_user = user_name(foreign[0].lstat().st_uid)
         user = user_name(owner)
         yield problem(
             "files-of-another-user",
             node.name,
-            f"{foreign[0]} belongs to {whose}{_and_more(foreign)}; its node runs as {user}",
+            f"{foreign[0]} belongs to {other_user}{_and_more(foreign)}; its node runs as {user}",
             shlex.join(["sudo", "chown", "-R", user, str(node.path.absolute())]),
         )
 
@@ -135,26 +156,28 @@ def _owner(path: Path) -> int | None:
 # The same thresholds as the alerts in deploy/prometheus.
 SLOW_SYNC_S = 0.1
 SLOW_DISK_ADVICE = "check what else uses the disk (iostat -x 1); use an SSD, not a network share"
+FULL_DISK_ADVICE = "free some space, or move the data to a larger disk"
 MAX_DESCRIPTOR_USE = 0.8
 _MIN_DESCRIPTOR_LIMIT = 4096  # a node gives a quarter of them to voters, and allows 1000
 _UNLIMITED = 2**62
 _RAISE_LIMIT = (
     "raise the limit: LimitNOFILE= of its service, or `ulimit -Hn` where `quorate up` starts"
 )
-_SYNCS = 100
-_SYNCING_S = 2.0
-_RECORD = bytes(4096)
+_MAX_SYNCS = 100
+_MAX_MEASURING_S = 2.0
+_TEST_BLOCK = bytes(4096)
 
 
 def check_disks(target: Target) -> Iterator[Finding]:
     """Check the free space and sync latency of each disk that holds node data."""
     yield from skipped_elsewhere("disks", target.elsewhere)
-    seen: set[int] = set()
+    checked_devices: set[int] = set()
     for node in target.here:
+        # A node that has never run has no data folder yet.
         folder = next(path for path in (node.data, *node.data.parents) if path.is_dir())
         device = folder.stat().st_dev
-        if device not in seen:
-            seen.add(device)
+        if device not in checked_devices:
+            checked_devices.add(device)
             yield from _free_space(node, folder)
             yield from _sync_latency(node, folder)
 
@@ -167,59 +190,69 @@ def _free_space(node: NodeFolder, folder: Path) -> Iterator[Finding]:
             f"only {free // 1_000_000:,} MB are free on the disk of {folder}; the node stops when"
             " it is full"
         )
-        found = problem if free < FULL_DISK_BYTES else warning
-        yield found(
-            "disk-full", node.name, what, "free some space, or move the data to a larger disk"
-        )
+        report = problem if free < FULL_DISK_BYTES else warning
+        yield report("disk-full", node.name, what, FULL_DISK_ADVICE)
     else:
         yield fact("disk-room", folder, f"{free / 1e9:,.0f} GB are free")
 
 
 def _sync_latency(node: NodeFolder, folder: Path) -> Iterator[Finding]:
-    """Measure sync latency by writing like a node to an anonymous temporary file."""
-    took: list[float] = []
-    end = time.monotonic() + _SYNCING_S
-    with suppress(OSError), tempfile.TemporaryFile(dir=folder, buffering=0) as file:
-        while len(took) < _SYNCS and (begin := time.monotonic()) < end:
-            file.write(_RECORD)
-            os.fdatasync(file.fileno())
-            took.append(time.monotonic() - begin)
-    if not took:
+    durations_s = _measure_syncs(folder)
+    if not durations_s:
         yield skipped("disks", f"the speed was not measured: nothing can be written in {folder}")
         return
-    slow = sorted(took)[ceil(0.99 * len(took)) - 1]
-    yield fact("disk-speed", folder, f"99 of 100 syncs take {slow * 1000:.1f} ms or less")
-    if slow > SLOW_SYNC_S:
+    p99_s = sorted(durations_s)[ceil(0.99 * len(durations_s)) - 1]
+    yield fact("disk-speed", folder, f"99 of 100 syncs take {p99_s * 1000:.1f} ms or less")
+    if p99_s > SLOW_SYNC_S:
         yield warning(
             "disk-slow",
             node.name,
-            f"one sync in a hundred takes {slow:.2f} s on the disk of {folder}; ballots wait for"
+            f"one sync in a hundred takes {p99_s:.2f} s on the disk of {folder}; ballots wait for"
             " it",
             SLOW_DISK_ADVICE,
         )
+
+
+def _measure_syncs(folder: Path) -> list[float]:
+    """Append and sync as a node does, in an anonymous temporary file. Return the durations."""
+    durations_s: list[float] = []
+    deadline = time.monotonic() + _MAX_MEASURING_S
+    with suppress(OSError), tempfile.TemporaryFile(dir=folder, buffering=0) as file:
+        for _ in range(_MAX_SYNCS):
+            began = time.monotonic()
+            if began >= deadline:
+                break
+            file.write(_TEST_BLOCK)
+            os.fdatasync(file.fileno())
+            durations_s.append(time.monotonic() - began)
+    return durations_s
 
 
 def check_descriptors(target: Target) -> Iterator[Finding]:
     """Check the file descriptor limits of running nodes, and of those this shell would start."""
     yield from skipped_elsewhere("limits", target.elsewhere)
     for node in target.here:
-        if node.pid is None:
-            if target.distributed:
-                yield skipped("limits", f"{node.name} is not running")
-        elif (descriptors := _descriptors(node.pid)) is None:
-            yield skipped("limits", f"this user may not inspect the process of {node.name}")
-        else:
-            limit, used = descriptors
-            if used > MAX_DESCRIPTOR_USE * limit:
-                what = f"{used} of its {limit} descriptors are in use: callers will be refused"
-                yield problem("descriptors", node.name, what, _RAISE_LIMIT)
-            else:
-                yield from _low_limit(node.name, limit)
+        if node.pid is not None:
+            yield from _check_process_descriptors(node.name, node.pid)
+        elif target.distributed:
+            yield skipped("limits", f"{node.name} is not running")
     if not target.distributed and any(node.pid is None for node in target.here):
-        _, limit = resource.getrlimit(resource.RLIMIT_NOFILE)
-        yield from _low_limit(
-            "this shell", _UNLIMITED if limit == resource.RLIM_INFINITY else limit
-        )
+        _, hard_limit = resource.getrlimit(resource.RLIMIT_NOFILE)
+        limit = _UNLIMITED if hard_limit == resource.RLIM_INFINITY else hard_limit
+        yield from _low_limit("this shell", limit)
+
+
+def _check_process_descriptors(name: str, pid: int) -> Iterator[Finding]:
+    descriptors = _descriptors(pid)
+    if descriptors is None:
+        yield skipped("limits", f"this user may not inspect the process of {name}")
+        return
+    limit, used = descriptors
+    if used > MAX_DESCRIPTOR_USE * limit:
+        what = f"{used} of its {limit} descriptors are in use: callers will be refused"
+        yield problem("descriptors", name, what, _RAISE_LIMIT)
+    else:
+        yield from _low_limit(name, limit)
 
 
 def _low_limit(where: str, limit: int) -> Iterator[Finding]:
@@ -237,7 +270,9 @@ def _descriptors(pid: int) -> tuple[int, int] | None:
     with suppress(OSError, ValueError, StopIteration):
         limits = (process / "limits").read_text().splitlines()
         line = next(line for line in limits if line.startswith("Max open files"))
-        return int(line.split()[3]), len(list((process / "fd").iterdir()))
+        soft_limit = int(line.removeprefix("Max open files").split()[0])
+        open_descriptors = list((process / "fd").iterdir())
+        return soft_limit, len(open_descriptors)
     return None
 
 
@@ -248,7 +283,9 @@ def check_clock(target: Target) -> Iterator[Finding]:
         return
     if not target.distributed:
         yield not_applicable("clock", "all nodes share this machine's clock")
-    elif (synchronised := is_synchronised()) is None:
+        return
+    synchronised = is_synchronised()
+    if synchronised is None:
         yield skipped("clock", "the kernel does not say whether it is synchronised")
     elif not synchronised:
         yield warning(
@@ -299,19 +336,19 @@ def _ports(node: NodeFolder) -> Iterator[Finding]:
 
 
 def _bind_errno(host: str, port: int) -> int:
-    """Return the errno of binding an address, or 0 on success."""
+    """Return the errno of binding an address: 0 on success, and ENOENT for an unknown host."""
     try:
-        found = socket.getaddrinfo(host, port, type=socket.SOCK_STREAM)
+        candidates = socket.getaddrinfo(host, port, type=socket.SOCK_STREAM)
     except socket.gaierror:
         return errno.ENOENT
-    for family, kind, protocol, _, where in found:
+    for family, kind, protocol, _, socket_address in candidates:
         with socket.socket(family, kind, protocol) as probe:
             # Like a server, ignore connections in TIME_WAIT.
             probe.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
             if family == socket.AF_INET6:  # [::] needs the port on IPv4 as well
                 probe.setsockopt(socket.IPPROTO_IPV6, socket.IPV6_V6ONLY, host != "::")
             try:
-                probe.bind(where)
+                probe.bind(socket_address)
             except OSError as error:
                 return error.errno or errno.EADDRNOTAVAIL
     return 0
@@ -326,23 +363,26 @@ def check_folders(target: Target) -> Iterator[Finding]:
     nodes = {str(node.path): node for node in target.nodes}
     if not nodes:
         return
-    line = examine_command([node.path for node in target.nodes])
+    arguments = examine_command([node.path for node in target.nodes])
     stderr = ""
     try:
-        result = subprocess.run(line, capture_output=True, check=False, timeout=EXAMINE_TIMEOUT_S)  # noqa: S603  no shell
-        stdout, stderr = result.stdout, result.stderr.decode(errors="replace")
-    except subprocess.TimeoutExpired as late:
-        stdout = late.stdout or b""
-    answers: list[Mapping[str, Any]] = [json.loads(each) for each in stdout.splitlines()]
+        result = subprocess.run(  # noqa: S603 - no shell
+            arguments, capture_output=True, check=False, timeout=EXAMINE_TIMEOUT_S
+        )
+        stdout = result.stdout
+        stderr = result.stderr.decode(errors="replace")
+    except subprocess.TimeoutExpired as timeout:
+        stdout = timeout.stdout or b""  # the answers that were finished in time still count
+    answers: list[Mapping[str, Any]] = [json.loads(line) for line in stdout.splitlines()]
     for answer in answers:
-        yield from _findings(target, nodes[answer["folder"]], answer)
+        yield from _judge_answer(target, nodes[answer["folder"]], answer)
     if stderr:
         what = f"quorate-node fails: {stderr.strip().splitlines()[-1]}"
         yield problem("program", "this machine", what, "reinstall Quorate")
         return
-    read = {answer["folder"] for answer in answers if answer["subject"] == "data"}
+    examined = {answer["folder"] for answer in answers if answer["subject"] == "data"}
     for node in target.here:
-        if str(node.path) not in read:
+        if str(node.path) not in examined:
             todo = command("node", "check", node.path)
             yield warning("data-unread", node.name, "its data could not be read in time", todo)
 
@@ -351,7 +391,8 @@ def _is_empty(folder: Path) -> bool:
     return all(path.name == LOST_AND_FOUND for path in folder.glob("*"))
 
 
-def _findings(target: Target, node: NodeFolder, answer: Mapping[str, Any]) -> Iterator[Finding]:
+def _judge_answer(target: Target, node: NodeFolder, answer: Mapping[str, Any]) -> Iterator[Finding]:
+    """Turn one line of `quorate-node examine` into findings. It is about settings, or data."""
     if answer["subject"] == "settings":
         yield from (problem("settings", node.name, error) for error in answer["problems"])
     elif node.here and answer["problems"] and _is_empty(node.data):

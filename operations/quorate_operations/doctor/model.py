@@ -31,6 +31,8 @@ from quorate_operations.processes.process_table import pid_of
 
 SKIPPED = "not-checked"
 NOT_APPLICABLE = "not-applicable"
+CALL_TIMEOUT_S = 2.5
+DNS_TIMEOUT_S = 2.0
 
 
 class Level(IntEnum):
@@ -107,16 +109,16 @@ T = TypeVar("T")
 
 def run_in_thread(function: Callable[[], T]) -> Future[T]:
     """Run `function` in a daemon thread, which cannot keep the process from exiting."""
-    answer: Future[T] = Future()
+    future: Future[T] = Future()
 
     def run() -> None:
         try:
-            answer.set_result(function())
+            future.set_result(function())
         except BaseException as error:  # noqa: BLE001 - passed on through the future
-            answer.set_exception(error)
+            future.set_exception(error)
 
     threading.Thread(target=run, name="doctor", daemon=True).start()
-    return answer
+    return future
 
 
 def call_with_timeout(seconds: float, function: Callable[[], T], default: T) -> T:
@@ -127,12 +129,12 @@ def call_with_timeout(seconds: float, function: Callable[[], T], default: T) -> 
         return default
 
 
-DNS_TIMEOUT_S = 2.0
-
-
 @dataclass(frozen=True, slots=True)
 class NodeFolder:
-    """A node's folder and its settings, which are empty if they are unreadable."""
+    """A node's folder and its settings, which are empty if they are unreadable.
+
+    `here` is as in rule 2. `pid` is None unless the node is running on this machine.
+    """
 
     name: str
     path: Path
@@ -154,13 +156,13 @@ class NodeFolder:
     def members(self) -> Mapping[str, Mapping[str, str]]:
         """The `[[members]]` of its settings by name. Empty if they are malformed."""
         with suppress(KeyError, TypeError):
-            return {each["name"]: each for each in self.settings["members"]}
+            return {member["name"]: member for member in self.settings["members"]}
         return {}
 
     def section(self, name: str) -> Mapping[str, object]:
         """Return a table of its settings, or an empty one if it is missing or malformed."""
-        found: object = self.settings.get(name)
-        return cast("dict[str, object]", found) if isinstance(found, dict) else {}
+        table: object = self.settings.get(name)
+        return cast("dict[str, object]", table) if isinstance(table, dict) else {}
 
     def tls_file(self, name: str, default: str) -> Path:
         """Return a file that the settings name in `[tls]`."""
@@ -199,7 +201,7 @@ def load_target(folder: Path) -> Target:
     try:
         if not folder.is_dir():
             raise LocalError(f"{folder}: no such folder; give a cluster's or a node's folder")
-        next(folder.iterdir(), None)
+        next(folder.iterdir(), None)  # fails if the folder may not be listed
     except OSError as error:
         why = f"{folder} can't be read: {error.strerror}"
         raise LocalError(f"{why}; run the doctor as its owner, or as root") from error
@@ -207,28 +209,37 @@ def load_target(folder: Path) -> Target:
         return _load_node_folder(folder)
     profile = Profile.load(folder)
     all_nodes = {node.name: node.client for node in profile.nodes}
+    # If DNS hangs, no node is taken to be on this machine.
     elsewhere = call_with_timeout(DNS_TIMEOUT_S, lambda: remote_hosts(folder, profile), all_nodes)
-    homes = [folder / NODES / name for name in all_nodes if (folder / NODES).is_dir()]
-    nodes = tuple(
-        _node(home, home.name, _settings(home), here=home.name not in elsewhere)
-        for home in homes
-        if home.is_dir() or home.name not in elsewhere
+    nodes: list[NodeFolder] = []
+    if (folder / NODES).is_dir():
+        for name in all_nodes:
+            home = folder / NODES / name
+            is_here = name not in elsewhere
+            if is_here or home.is_dir():
+                nodes.append(_describe_node(home, name, _read_settings(home), here=is_here))
+    return Target(
+        folder=folder,
+        is_cluster_folder=True,
+        profile=profile,
+        nodes=tuple(nodes),
+        distributed=bool(elsewhere),
     )
-    return Target(folder, True, profile, nodes, distributed=bool(elsewhere))
 
 
 def _load_node_folder(folder: Path) -> Target:
-    settings = _settings(folder)
+    settings = _read_settings(folder)
     if not settings:
         raise LocalError(f"{folder / SETTINGS}: not a node's settings in TOML, or it can't be read")
-    node = _node(folder, str(settings.get("name", folder.absolute().name)), settings, here=True)
+    own_name = str(settings.get("name", folder.absolute().name))
+    node = _describe_node(folder, own_name, settings, here=True)
     try:
         lab = settings.get("lab") is True
         ca_file = node.tls_file("ca", "ca.pem")
         profile = Profile(
             nodes=tuple(
-                Node(name, each["client"], each.get("officer"))
-                for name, each in node.members.items()
+                Node(name, addresses["client"], addresses.get("officer"))
+                for name, addresses in node.members.items()
             ),
             lab=lab,
             ca=None if lab else read_file(ca_file),
@@ -237,15 +248,22 @@ def _load_node_folder(folder: Path) -> Target:
         )
     except (KeyError, TypeError):
         raise LocalError(f"{node.config}: cluster_id or [[members]] is missing") from None
-    hosts = {parse_address(each.client)[0] for each in profile.nodes}
-    return Target(folder, False, profile, (node,), distributed=len(hosts) > 1)
+    hosts = {parse_address(peer.client)[0] for peer in profile.nodes}
+    return Target(
+        folder=folder,
+        is_cluster_folder=False,
+        profile=profile,
+        nodes=(node,),
+        distributed=len(hosts) > 1,
+    )
 
 
-def _node(home: Path, name: str, settings: Mapping[str, Any], *, here: bool) -> NodeFolder:
-    return NodeFolder(name, home, settings, here, pid_of(home) if here else None)
+def _describe_node(home: Path, name: str, settings: Mapping[str, Any], *, here: bool) -> NodeFolder:
+    pid = pid_of(home) if here else None
+    return NodeFolder(name, home, settings, here, pid)
 
 
-def _settings(home: Path) -> Mapping[str, Any]:
+def _read_settings(home: Path) -> Mapping[str, Any]:
     with suppress(LocalError):
         return read_node_settings(home)
     return {}

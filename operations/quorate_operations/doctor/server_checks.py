@@ -1,24 +1,32 @@
-"""What differs on a packaged server: each service has a folder, and `quorate server` repairs."""
+"""The checks and advice that differ on a server which was installed from Quorate's package.
+
+There each service has a folder of its own, and `quorate server` repairs most problems.
+"""
 
 from collections.abc import Iterator
 from dataclasses import replace
 
 from quorate_client import LocalError, Profile
-from quorate_office.checks.before_opening.checks import site_problem
+from quorate_office.checks.voting_site import outage_problem
 from quorate_operations import packaged
 from quorate_operations.cluster_folder import SETTINGS, read_web_settings
-from quorate_operations.doctor.config_checks import check_certificates
+from quorate_operations.doctor.certificate_checks import check_certificates
 from quorate_operations.doctor.model import SKIPPED, Finding, Target, load_target, skipped, warning
 
 _CONFIGURE = "sudo quorate server configure"
 _BACKUP_LOG = "sudo journalctl -n 50 -u quorate-backup"
-ADVICE = {
+_ADVICE = {
     **dict.fromkeys(("certificate-ends", "certificate-expired"), "sudo quorate server renew"),
     **dict.fromkeys(("node-stopped", "backup-none", "backup-old"), _CONFIGURE),
     **dict.fromkeys(("backup-failed", "off-site-old", "receipt-key-not-exported"), _BACKUP_LOG),
     "off-site-failed": f"if its address or password has changed: {_CONFIGURE} --off-site ask",
 }
-"""By a finding's code."""
+"""The advice that replaces a finding's own, by its code."""
+
+
+def with_server_advice(finding: Finding) -> Finding:
+    """Return a finding whose advice has the commands of a packaged server."""
+    return replace(finding, todo=_ADVICE.get(finding.code, finding.todo))
 
 
 def load_server() -> Target:
@@ -30,20 +38,24 @@ def load_server() -> Target:
             (nodes / node.name / SETTINGS).stat()
         except PermissionError:
             raise LocalError(f"{nodes} can't be read; run the doctor with sudo") from None
-        except OSError:
+        except OSError:  # this node is on another server
             continue
-        return replace(
-            load_target(nodes / node.name), profile=profile, distributed=len(profile.nodes) > 1
-        )
+        target = load_target(nodes / node.name)
+        return replace(target, profile=profile, distributed=len(profile.nodes) > 1)
     raise LocalError(f"{nodes} has no node of this cluster; `sudo quorate status` lists them")
 
 
 def check_all_certificates(target: Target) -> Iterator[Finding]:
     """Check the certificates of the node, the backups and the desk."""
     yield from check_certificates(target)
-    for name in [packaged.OPERATOR] + [packaged.REGISTRAR] * packaged.has_desk():
+    officer_folders = [packaged.OPERATOR]
+    if packaged.has_desk():
+        officer_folders.append(packaged.REGISTRAR)
+    for name in officer_folders:
         service = replace(target, folder=packaged.path(name), is_cluster_folder=True)
-        yield from (each for each in check_certificates(service) if each.code != SKIPPED)
+        for finding in check_certificates(service):
+            if finding.code != SKIPPED:
+                yield finding
 
 
 def check_sites(_: Target) -> Iterator[Finding]:
@@ -53,6 +65,8 @@ def check_sites(_: Target) -> Iterator[Finding]:
     except LocalError as error:
         yield skipped("pages", str(error))
         return
-    for url in (*settings.get("site_urls", ())[:1], settings.get("desk_url")):
-        if url and (reason := site_problem(url)):
+    first_site = settings.get("site_urls", ())[:1]
+    for url in (*first_site, settings.get("desk_url")):
+        reason = outage_problem(url) if url else ""
+        if reason:
             yield warning("pages-down", url, reason, _CONFIGURE)

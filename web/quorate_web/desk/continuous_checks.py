@@ -1,4 +1,4 @@
-"""The desk's watch for trouble, and what the first page shows of it."""
+"""Connects the desk to its continuous checks, and gives the first page their findings."""
 
 import asyncio
 from collections.abc import Sequence
@@ -6,10 +6,9 @@ from contextlib import suppress
 from typing import NamedTuple
 from zoneinfo import ZoneInfo
 
-from quorate_client import LocalError, QuorateError
+from quorate_client import QuorateError
 from quorate_office.checks.continuous.commands import Commands, commands_for
 from quorate_office.checks.continuous.rule import Trouble
-from quorate_office.checks.continuous.settings import load_alerts
 from quorate_office.checks.continuous.wording import Notice, notices
 from quorate_office.jobs.continuous_checks import Installation, Watch
 from quorate_office.mail.health import MailHealth
@@ -22,16 +21,16 @@ STATUS_TIMEOUT_S = 4.0  # enough to ask the others after a node that is cut off
 SURVEY_TIMEOUT_S = 0.5  # a server that is switched off delays the page by this much
 
 
-class _Watching:
-    """The desk's in-memory state of troubles."""
+class _MonitorState:
+    """Holds the desk's monitor, which is made at its first use."""
 
-    watch: Watch | None = None
+    monitor: Watch | None = None
 
 
 def watch_of(desk: DeskSite) -> Watch:
-    """Return the desk's one watch."""
-    state = desk.state.of(_Watching)
-    if state.watch is None:
+    """Return the desk's one monitor."""
+    state = desk.state.of(_MonitorState)
+    if state.monitor is None:
         installation = Installation(
             folder=desk.folder,
             cluster=desk.settings.cluster,
@@ -40,8 +39,8 @@ def watch_of(desk: DeskSite) -> Watch:
             expects_backups=desk.hosted,
             commands=lambda: _commands(desk),
         )
-        state.watch = Watch(installation)
-    return state.watch
+        state.monitor = Watch(installation)
+    return state.monitor
 
 
 def _commands(desk: DeskSite) -> Commands:
@@ -49,12 +48,13 @@ def _commands(desk: DeskSite) -> Commands:
 
 
 async def current_troubles(ctx: DeskContext) -> list[Trouble]:
-    """Return what is wrong now. Unlike a mail, this does not wait to see whether it lasts."""
+    """Return the troubles of this moment. Unlike an alert, this does not wait for them to last."""
     nodes = None
     with suppress(QuorateError, TimeoutError):
         async with asyncio.timeout(STATUS_TIMEOUT_S):
             status = await ctx.client.cluster_status()
-        nodes = (await ctx.client.survey_nodes(status, timeout_s=SURVEY_TIMEOUT_S)).nodes
+        survey = await ctx.client.survey_nodes(status, timeout_s=SURVEY_TIMEOUT_S)
+        nodes = survey.nodes
     return await asyncio.to_thread(watch_of(ctx.desk).troubles, nodes)
 
 
@@ -66,14 +66,7 @@ class TroubleReport(NamedTuple):
 
 
 async def report_of(ctx: DeskContext, troubles: Sequence[Trouble]) -> TroubleReport:
-    """Return some troubles in the officer's language."""
-    watch = watch_of(ctx.desk)
-
-    def is_anybody_told() -> bool:
-        with suppress(LocalError):
-            is_mailed = watch.recipients() and not watch.refusal
-            return bool(is_mailed or load_alerts(ctx.desk.folder).heartbeat)
-        return False
-
-    found = notices(troubles, ctx.language, ZoneInfo(ctx.zone), _commands(ctx.desk))
-    return TroubleReport(found, await asyncio.to_thread(is_anybody_told))
+    """Return the notices for some troubles in the officer's language, and whether alerts work."""
+    worded = notices(troubles, ctx.language, ZoneInfo(ctx.zone), _commands(ctx.desk))
+    is_anybody_told = await asyncio.to_thread(watch_of(ctx.desk).reaches_anybody)
+    return TroubleReport(worded, is_anybody_told)

@@ -36,28 +36,33 @@ POLL_S = 1.0
 RECORD_POLL_S = 2.0
 COPY_EVERY_S = 10.0
 COPY_TIMEOUT_S = 3.0
+_STORE_FILE = "office.sqlite"
+"""Only a desk's own folder has this file. A public copy of its settings does not."""
 
 
 def with_organisation(settings: Settings, folder: Path) -> Settings:
     """Return `settings` with what the organisation in `folder` has set. Raises LocalError."""
     organisation = Organisation.load(folder)
-    if (folder / "office.sqlite").exists() and not organisation.mail.is_set_up:  # no public copy
+    is_desks_own = (folder / _STORE_FILE).exists()
+    if is_desks_own and not organisation.mail.is_set_up:  # a public copy omits the mail account
         settings = settings.model_copy(update={"portal_mails": False})
     logo = folder / organisation.logo
     return _overridden(settings, organisation, logo if logo.is_file() else None)
 
 
 def _overridden(settings: Settings, organisation: Organisation, logo: Path | None) -> Settings:
-    given = {
+    """Return `settings` with the values that the organisation has set. Empty ones are not set."""
+    overrides = {
         "organisation": organisation.name,
         "contact": organisation.contact,
         "colour": organisation.colour,
         "time_zone": organisation.time_zone,
         "logo": logo,
         "sign_in": organisation.sign_in,
-        "language": organisation.name and organisation.language,
+        # The language has a default, so it counts only once the officers have filled in the form.
+        "language": organisation.language if organisation.name else "",
     }
-    return settings.model_copy(update={name: value for name, value in given.items() if value})
+    return settings.model_copy(update={name: value for name, value in overrides.items() if value})
 
 
 async def follow_branding(app: Starlette) -> None:
@@ -70,11 +75,12 @@ async def follow_branding(app: Starlette) -> None:
         )
         async for record in _public_records(app.state.site.client):
             try:
-                _show(app, *_with_record(configured, record))
+                settings, logo = _with_record(configured, record)
+                _apply(app, settings, logo)
             except (DecodeError, LocalError, OSError) as error:
                 log.warning("the organisation's settings in the cluster are not used: %s", error)
             else:
-                for task in fallbacks:
+                for task in fallbacks:  # from now on, the record is the only source
                     task.cancel()
 
 
@@ -103,7 +109,7 @@ def _with_record(settings: Settings, record: bytes) -> tuple[Settings, bytes]:
     return _overridden(settings, organisation, None), b""
 
 
-def _show(app: Starlette, settings: Settings, logo: bytes = b"") -> None:
+def _apply(app: Starlette, settings: Settings, logo: bytes = b"") -> None:
     renderer = Renderer(settings, logo=logo)
     app.state.site = replace(app.state.site, settings=settings, renderer=renderer, logo=logo)
 
@@ -112,16 +118,19 @@ async def follow_organisation(app: Starlette) -> None:
     """Keep the site of `app` in step with its `desk_folder`, from now until cancelled."""
     configured: Settings = app.state.site.settings
     folder = configured.desk_folder
-    applied = None
-    while folder is not None:
-        if (version := _version_of(folder / FILE_NAME)) != applied:
-            applied = version
+    if folder is None:
+        return
+    applied_version = None
+    while True:
+        version = _version_of(folder / FILE_NAME)
+        if version != applied_version:
+            applied_version = version
             try:
                 settings = with_organisation(configured, folder)
             except LocalError as error:
                 log.warning("the organisation's settings are not used: %s", error)
             else:
-                _show(app, settings)
+                _apply(app, settings)
         await asyncio.sleep(POLL_S)
 
 
@@ -138,10 +147,11 @@ async def copy_organisation(settings: Settings) -> None:
 
 def copy_from_desk(url: str, folder: Path) -> None:
     """Fetch a desk's public settings and logo. What is invalid leaves `folder` as it was."""
-    if (folder / "office.sqlite").exists():
+    if (folder / _STORE_FILE).exists():
         raise LocalError(f"{folder} is a desk's own folder: remove desk_url, or name another one")
     context = system_context() if url.startswith("https:") else None
 
+    # Unlike `quorate_office.http_client`, `urlopen` follows redirects and uses the system's proxy.
     def fetch(name: str) -> bytes:
         address = f"{url.rstrip('/')}/looks/{name}"
         with urlopen(address, timeout=COPY_TIMEOUT_S, context=context) as response:  # noqa: S310 - Settings checks it
@@ -155,12 +165,14 @@ def copy_from_desk(url: str, folder: Path) -> None:
 
 
 def _parse_organisation(content: bytes) -> Organisation:
+    """Parse the content of an `organisation.toml`. `Organisation` loads only from a folder."""
     with tempfile.TemporaryDirectory(prefix="quorate-") as folder:
         Path(folder, FILE_NAME).write_bytes(content)
         return Organisation.load(Path(folder))
 
 
 def _version_of(file: Path) -> tuple[int, int] | None:
+    """Return a value that changes when a file is edited or replaced; None if it is missing."""
     try:
         status = file.stat()
     except OSError:

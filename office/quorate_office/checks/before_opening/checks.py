@@ -1,34 +1,26 @@
-"""The tests before opening. Each blocks, and raises QuorateError if no node answers."""
+"""The tests before opening: one function for each topic.
 
-import os
-import socket
-import ssl
+Each blocks while it waits for a server. Those that ask the cluster raise QuorateError if no node
+answers.
+"""
+
 from collections.abc import Callable
-from contextlib import closing
-from http import HTTPStatus
-from http.client import HTTPConnection, HTTPException, HTTPResponse
 from ipaddress import ip_address
 from urllib.parse import urlsplit
 
 from quorate_client import Client, LocalError
 from quorate_common.address import is_local_url
 from quorate_common.messages import Message, message_of
-from quorate_office.checks.before_opening.findings import CLUSTER_HEADER, Finding, Verdict, failed
+from quorate_office.checks import voting_site
+from quorate_office.checks.before_opening.findings import Finding, Verdict, failed
+from quorate_office.checks.connections import describe_failure, is_exempt
 from quorate_office.checks.continuous.backup_status import BackupStatus
-from quorate_office.checks.continuous.probes import unverified_connection
 from quorate_office.mail.mailer import Mailer
-from quorate_office.mail.replies import clean_reply
-from quorate_office.page_check import connection_to, deadline
 from quorate_office.sign_in import Provider, check_provider, redirect_address
 
-UNCHECKED_DOMAINS = "QUORATE_UNCHECKED_DOMAINS"
-"""The environment variable with the domains that no test contacts, separated by commas."""
 TIMEOUT_S = 8.0
-"""Of one step. Mail servers take some seconds on purpose to refuse a password."""
-_WATCH_TIMEOUT_S = 4.0
-_ABSENT = {HTTPStatus.NOT_FOUND, HTTPStatus.MISDIRECTED_REQUEST}
+"""How long a server may be silent. Mail servers take seconds on purpose to refuse a password."""
 _LAN_DOMAINS = (".local", ".lan", ".home.arpa", ".fritz.box")
-_EXPIRED, _OTHER_NAME = {10}, {62, 64}  # OpenSSL's X509_V_ERR_*
 
 
 def check_site(
@@ -38,7 +30,9 @@ def check_site(
 
     `is_lan` says that it is served to the local network only, whatever its name.
     """
-    url, parts = url.rstrip("/"), urlsplit(url)
+    parts = urlsplit(url)
+    host = parts.hostname or ""
+    url = url.rstrip("/")
     if not url:
         text = "the voting site has no address yet; invitations need one"
         return failed(Message(text, code="check-site-missing"))
@@ -52,19 +46,16 @@ def check_site(
     if is_secret and parts.scheme != "https":
         problem = f"{url} is not encrypted; secret votes need an address that begins with https://"
         return failed(Message(problem, code="check-site-plain", address=url))
-    if skipped := _skip(parts.hostname or ""):
-        return skipped
-    try:
-        answer = _ask_ready(url, connection_to(url, TIMEOUT_S))
-    except (OSError, UnicodeError) as error:
-        return failed(_describe_failure(parts.netloc, error))
-    except HTTPException:  # its text would quote whatever program listens there
-        answer = None
-    with connect() as client:
-        cluster = client.get_roll_head().cluster
-    if wrong := _describe_wrong_site(url, answer, cluster):
-        return failed(wrong)
-    if is_lan or _is_lan_host(parts.hostname or ""):
+    if is_exempt(host):
+        return _skipped(host)
+
+    def get_cluster_id() -> bytes:
+        with connect() as client:
+            return client.get_roll_head().cluster
+
+    if wrong_site := voting_site.identity_problem(url, get_cluster_id, TIMEOUT_S):
+        return failed(wrong_site)
+    if is_lan or _is_lan_host(host):
         text = (
             f"your voting site answers at {url}; only devices in the same network can open it, so "
             "members cannot vote from home"
@@ -74,58 +65,11 @@ def check_site(
     return Finding(Verdict.PASSED, Message(text, code="check-site-ok", address=url))
 
 
-def site_problem(url: str) -> str:
-    """Return why the voting site does not answer, or "". It needs no node, and never raises.
-
-    A bad certificate has its own trouble. A proxy that redirects or refuses the desk is none.
-    """
-    url, parts = url.rstrip("/"), urlsplit(url)
-    if not url or _skip(parts.hostname or ""):
-        return ""
-    try:
-        connection = unverified_connection(url, _WATCH_TIMEOUT_S)
-        with deadline(connection, 3 * _WATCH_TIMEOUT_S):  # a name may also lead to dead servers
-            answer = _ask_ready(url, connection)
-    except (OSError, UnicodeError) as error:
-        return _describe_failure(parts.netloc, error)
-    except HTTPException:
-        answer = None
-    if answer and answer.status < HTTPStatus.INTERNAL_SERVER_ERROR and answer.status not in _ABSENT:
-        return ""
-    return _describe_wrong_site(url, answer, b"") or ""
-
-
-def _ask_ready(url: str, connection: HTTPConnection) -> HTTPResponse:
-    """Return the status and the headers of `/ready`. A redirect is not followed."""
-    with closing(connection):
-        connection.request("GET", f"{urlsplit(url).path}/ready", headers={"User-Agent": "Quorate"})
-        with connection.getresponse() as answer:
-            return answer
-
-
-def _describe_wrong_site(url: str, answer: HTTPResponse | None, cluster: bytes) -> Message | None:
-    if answer and answer.status >= HTTPStatus.INTERNAL_SERVER_ERROR:
-        problem = (
-            f"the server at {url} answers, but its voting site is not working (error "
-            f"{answer.status})"
-        )
-        return Message(problem, code="check-site-down", address=url, status=answer.status)
-    if answer and answer.status == HTTPStatus.MISDIRECTED_REQUEST:
-        problem = f"the server at {url} answers, but was not set up for this address"
-        return Message(problem, code="check-site-misdirected", address=url)
-    if not answer or answer.status != HTTPStatus.OK or CLUSTER_HEADER not in answer.headers:
-        problem = f"{url} shows another website, or a voting site that has not been upgraded yet"
-        return Message(problem, code="check-site-foreign", address=url)
-    if answer.headers[CLUSTER_HEADER] != cluster.hex():
-        problem = (
-            f"{url} is the voting site of another installation; your members cannot vote there"
-        )
-        return Message(problem, code="check-site-other-cluster", address=url)
-    return None
-
-
 def _is_lan_host(host: str) -> bool:
-    """Judge by the name alone: on its own server, a public name often has a private address."""
+    """Return whether a host can be reached only from a local network.
+
+    A name is not resolved: on its own server, a public name often has a private address.
+    """
     try:
         return not ip_address(host).is_global
     except ValueError:
@@ -141,14 +85,15 @@ def check_mail(mailer: Mailer) -> Finding:
             "without one"
         )
         return failed(Message(text, code="check-mail-missing"))
-    if skipped := _skip(account.host):
-        return skipped
+    if is_exempt(account.host):
+        return _skipped(account.host)
     try:
         mailer.check_login(TIMEOUT_S)
     except (OSError, UnicodeError) as error:
-        return failed(_describe_failure(account.host, error))
+        return failed(describe_failure(account.host, error))
     except LocalError as error:
-        if isinstance(reply := message_of(error), Message):
+        reply = message_of(error)
+        if isinstance(reply, Message):  # it has a translation, unlike a server's own words
             return failed(reply)
         problem = f"{account.host} takes no mail at the moment: {reply}"
         return failed(Message(problem, code="check-mail-closed", host=account.host, reply=reply))
@@ -158,8 +103,9 @@ def check_mail(mailer: Mailer) -> Finding:
 
 def check_sign_in(provider: Provider, portal: str) -> Finding:
     """Test that the members' provider answers, and takes the client secret."""
-    if skipped := _skip(urlsplit(provider.issuer).hostname or "github.com"):
-        return skipped
+    host = urlsplit(provider.issuer).hostname or "github.com"
+    if is_exempt(host):
+        return _skipped(host)
     check_provider(provider, redirect_address(portal))
     text = f"{provider.name} answers; nobody was signed in"
     return Finding(Verdict.PASSED, Message(text, code="check-sign-in-ok", name=provider.name))
@@ -169,68 +115,28 @@ def check_backup(connect: Callable[[], Client]) -> Finding:
     """Test that a recent backup was verified on another machine."""
     with connect() as client:
         status = BackupStatus.of(client.cluster_status().nodes)
-    copy = status.off_site
-    if copy is None and status.last is None:
+    off_site = status.off_site
+    if off_site is None and status.last is None:
         text = "there is no backup yet; if the disk fails, your members and all votes are lost"
         return failed(Message(text, code="check-backup-none"))
-    if copy is None:
+    if off_site is None:
         text = "backups are not copied to another machine; if the disk fails, they are lost with it"
         return failed(Message(text, code="check-backup-no-target"))
-    if copy.is_current:
+    if off_site.is_current:
         message = Message("a recent backup is stored on another machine", code="check-backup-ok")
-        return Finding(Verdict.PASSED, message, copy.last)
-    if copy.problem:
-        problem = f"copying backups to the other machine fails: {copy.problem}"
-        message = Message(problem, code="check-backup-failing", reason=copy.problem)
-    elif copy.last is None:
+        return Finding(Verdict.PASSED, message, off_site.last)
+    if off_site.problem:
+        problem = f"copying backups to the other machine fails: {off_site.problem}"
+        message = Message(problem, code="check-backup-failing", reason=off_site.problem)
+    elif off_site.last is None:
         text = "a place for backups is set up, but no backup has arrived there yet"
         message = Message(text, code="check-backup-not-arrived")
     else:
         text = "backups have stopped arriving on the other machine"
         message = Message(text, code="check-backup-stale")
-    return Finding(Verdict.FAILED, message, copy.last)
+    return Finding(Verdict.FAILED, message, off_site.last)
 
 
-def _skip(host: str) -> Finding | None:
-    """Return the finding for a host that the operator has exempted."""
-    domains = os.environ.get(UNCHECKED_DOMAINS, "").lower().replace(",", " ").split()
-    if not any(f".{host}".endswith(f".{domain}") for domain in domains):
-        return None
+def _skipped(host: str) -> Finding:
     text = f"your operator has switched off the test of {host}"
     return Finding(Verdict.SKIPPED, Message(text, code="check-skipped", host=host))
-
-
-def _describe_failure(host: str, error: BaseException) -> Message:
-    """Name the cause of a connection's failure. smtplib wraps a timeout in an error of its own."""
-    if isinstance(error, socket.gaierror):
-        text = f"the name {host} was not found; check its spelling and your internet connection"
-        return Message(text, code="check-no-name", host=host)
-    if isinstance(error, ConnectionRefusedError):
-        text = f"{host} refused the connection; nothing is running at that port"
-        return Message(text, code="check-refused", host=host)
-    if isinstance(error, TimeoutError) or isinstance(error.__context__, TimeoutError):
-        text = f"the connection to {host} timed out; the server may be off, or behind a firewall"
-        return Message(text, code="check-timeout", host=host)
-    if isinstance(error, ssl.SSLError):
-        return _describe_tls_failure(host, error)
-    reason = clean_reply(getattr(error, "strerror", "") or str(error))
-    text = f"the connection to {host} failed: {reason}"
-    return Message(text, code="check-broken", host=host, reason=reason)
-
-
-def _describe_tls_failure(host: str, error: ssl.SSLError) -> Message:
-    if not isinstance(error, ssl.SSLCertVerificationError):
-        text = (
-            f"no encrypted connection to {host} is possible; it may have no certificate yet, or "
-            "the port is wrong"
-        )
-        return Message(text, code="check-no-tls", host=host)
-    whose = f"the certificate of {host}"
-    number = getattr(error, "verify_code", 0)
-    if number in _EXPIRED:
-        return Message(f"{whose} has expired", code="check-expired", host=host)
-    if number in _OTHER_NAME:
-        text = f"{whose} is for another name"
-        return Message(text, code="check-other-name", host=host)
-    text = f"{whose} is not from a trusted issuer"
-    return Message(text, code="check-untrusted", host=host)

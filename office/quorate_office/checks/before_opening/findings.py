@@ -1,15 +1,14 @@
-"""What the check before opening tests, and what it finds."""
+"""The topics of the check before opening, and the result for each."""
 
 from datetime import datetime
 from enum import StrEnum, auto
 from typing import NamedTuple
 
-CLUSTER_HEADER = "Quorate-Cluster"
-"""In a voting site's answer to `/ready`: the id by which the roll names its cluster, in hex."""
+from quorate_office.checks.voting_site import CLUSTER_HEADER as CLUSTER_HEADER  # noqa: PLC0414
 
 
 class Topic(StrEnum):
-    """What is tested."""
+    """The parts of an installation that are tested."""
 
     SITE = auto()
     MAIL = auto()
@@ -27,7 +26,7 @@ class Verdict(StrEnum):
 
 
 class Finding(NamedTuple):
-    """A verdict and its reason. `copied` is the time of the last backup on another machine."""
+    """The result of one test, and its reason. `copied` is the time of the last off-site backup."""
 
     verdict: Verdict
     message: str

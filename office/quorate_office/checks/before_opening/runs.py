@@ -17,13 +17,14 @@ from quorate_office.checks.before_opening.findings import Finding, Topic, failed
 
 DEADLINE_S = 10.0
 MAX_RUNS = 16
-"""That are remembered. The least recently used is forgotten first."""
+"""The number of runs that are remembered. The least recently used is forgotten first."""
 MAX_AGE_S: Mapping[Topic, float] = {
     Topic.SITE: 30,
     Topic.MAIL: 300,
     Topic.SIGN_IN: 60,
     Topic.BACKUP: 10,
 }
+"""How long a finding is reused (rule 2)."""
 
 
 class Probe(NamedTuple):
@@ -57,7 +58,8 @@ class Run:
 
     def finding(self, wait_s: float = 0) -> Finding | None:
         """Return the finding, or None while the test runs. `wait_s` counts from its beginning."""
-        self._ended.wait(self.began_s + min(wait_s, DEADLINE_S) - time.monotonic())
+        wait_until_s = self.began_s + min(wait_s, DEADLINE_S)
+        self._ended.wait(wait_until_s - time.monotonic())
         if self._finding is None and time.monotonic() >= self.began_s + DEADLINE_S:
             return failed(Message("the test timed out", code="check-deadline"))
         return self._finding
@@ -66,13 +68,16 @@ class Run:
         """Return whether the test has ended, and should run once more."""
         if not self._ended.is_set():
             return False
+        if again:
+            return True
         code = getattr(self._finding.message, "code", "") if self._finding else ""
-        is_old = time.monotonic() > self._ended_s + max_age_s
-        return again or (is_old and code != "mail-login-refused")
+        if code == "mail-login-refused":  # rule 3
+            return False
+        return time.monotonic() > self._ended_s + max_age_s
 
 
-class Preflight:
-    """Runs the tests side by side, and remembers their findings. Any thread may use it."""
+class RunCache:
+    """The recent runs of one desk, by topic and settings. Any thread may use it."""
 
     def __init__(self) -> None:
         self._runs = dict[tuple[Topic, Hashable], Run]()
@@ -80,12 +85,15 @@ class Preflight:
 
     def start(self, topic: Topic, probe: Probe, *, again: bool = False) -> Run:
         """Return a test's recent run, or begin one. With `again`, only a running one is kept."""
+        key = (topic, probe.settings)
         with self._lock:
-            run = self._runs.pop((topic, probe.settings), None)
+            # Removing and adding a run keeps the dict in the order of last use.
+            run = self._runs.pop(key, None)
             if run is None or run.is_due(MAX_AGE_S[topic], again=again):
                 run = Run()
                 Thread(target=run.execute, args=(probe.test,), name=topic, daemon=True).start()
-            self._runs[topic, probe.settings] = run
+            self._runs[key] = run
             if len(self._runs) > MAX_RUNS:
-                del self._runs[next(iter(self._runs))]
+                least_recent = next(iter(self._runs))
+                del self._runs[least_recent]
             return run

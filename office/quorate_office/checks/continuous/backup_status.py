@@ -1,4 +1,8 @@
-"""The age of the last scheduled backup, as the nodes report it to officers."""
+"""The age of the last scheduled backup, and of its off-site copy.
+
+A backup scheduler reports each attempt to the nodes. They pass its last report on to officers, as
+part of their status. Ages are measured by the reporting node's clock, not by this machine's.
+"""
 
 from collections.abc import Iterable
 from dataclasses import dataclass, replace
@@ -34,7 +38,7 @@ class OffSiteStatus:
 
     @classmethod
     def of(cls, node: NodeStatus) -> Self | None:
-        """Return what a node was told, or None if no off-site target is set up."""
+        """Return the report that a node has, or None if no off-site target is set up."""
         if not node.last_backup.HasField("off_site"):
             return None
         copy = node.last_backup.off_site
@@ -70,29 +74,32 @@ class BackupStatus:
 
     @classmethod
     def of(cls, nodes: Iterable[NodeStatus]) -> Self:
-        """Return the most recent of the nodes' reports, each by that node's own clock."""
-        told = [node for node in nodes if node.HasField("last_backup")]
-        if not told:
+        """Return the newest backup that any node knows, with the details of the newest report."""
+        informed = [node for node in nodes if node.HasField("last_backup")]
+        if not informed:
             return cls()
-        backups = (
-            cls(
-                node.last_backup.time.ToDatetime(UTC),
-                node.last_backup.interval.ToTimedelta(),
-                node.clock.ToDatetime(UTC) - node.last_backup.time.ToDatetime(UTC),
-            )
-            for node in told
-            if node.last_backup.HasField("time")
-        )
-        latest = min(told, key=lambda it: it.clock.seconds - it.last_backup.report_time.seconds)
-        report = latest.last_backup
+        backups = [cls._known_to(node) for node in informed if node.last_backup.HasField("time")]
+        newest_backup = min(backups, key=lambda backup: backup.age, default=cls())
+        best_informed = min(informed, key=_report_age_s)
+        report = best_informed.last_backup
         return replace(
-            min(backups, key=lambda backup: backup.age, default=cls()),
-            off_site=OffSiteStatus.of(latest),
+            newest_backup,
+            off_site=OffSiteStatus.of(best_informed),
             problem=report.problem,
             disk=report.disk if report.HasField("disk") else None,
         )
+
+    @classmethod
+    def _known_to(cls, node: NodeStatus) -> Self:
+        last = node.last_backup.time.ToDatetime(UTC)
+        age = node.clock.ToDatetime(UTC) - last
+        return cls(last, node.last_backup.interval.ToTimedelta(), age)
 
     @property
     def is_overdue(self) -> bool:
         """Whether backups were scheduled, and have stopped."""
         return self.age > max_age(self.interval)
+
+
+def _report_age_s(node: NodeStatus) -> int:
+    return node.clock.seconds - node.last_backup.report_time.seconds

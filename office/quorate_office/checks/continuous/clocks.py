@@ -1,4 +1,9 @@
-"""What the nodes' status says about a wrong clock. The desk, `status` and the doctor share it."""
+"""Finds wrong clocks in the nodes' status, for the desk, `quorate status` and `quorate doctor`.
+
+The *cluster clock* is the replicated time by which elections open and end. It follows the nodes'
+clocks, but goes back only when an officer sets it back. A node whose clock leaps ahead therefore
+waits for a while before it trusts the new time.
+"""
 
 from collections.abc import Iterable, Sequence
 from datetime import UTC, datetime, timedelta
@@ -12,6 +17,7 @@ from quorate_proto.v1.cluster_pb2 import NodeStatus
 from quorate_proto.v1.election_pb2 import Election
 
 CURE = "quorate clock set-back"
+"""The command that corrects a cluster clock that is ahead."""
 
 
 class ClockAhead(NamedTuple):
@@ -22,14 +28,17 @@ class ClockAhead(NamedTuple):
 
     @classmethod
     def of(cls, nodes: Sequence[NodeStatus]) -> Self | None:
-        """Return it if a ready node says so. Another may lack the entry that set the clock back."""
+        """Return the lead that a ready node reports, or None if the cluster clock is not ahead.
+
+        A node that is not ready may still lack the log entry that has set the clock back.
+        """
         for node in nodes:
             if node.ready and node.HasField("cluster_clock_ahead"):
                 return cls(node.cluster_clock_ahead.ToTimedelta(), node.clock.ToDatetime(UTC))
         return None
 
     def __str__(self) -> str:
-        """Say what is wrong, for the command line."""
+        """Describe the problem for the command line."""
         return (
             f"the cluster's clock is {describe_span(self.by)} ahead of the nodes' clocks, "
             "so no election that ends sooner can open"
@@ -37,7 +46,7 @@ class ClockAhead(NamedTuple):
 
 
 class ClockWait(NamedTuple):
-    """A node does not believe a leap of its clock yet."""
+    """A node waits before it trusts a leap of its clock. `at_start`: it found that on starting."""
 
     node: str
     leap: timedelta
@@ -45,15 +54,15 @@ class ClockWait(NamedTuple):
     at_start: bool
 
     def __str__(self) -> str:
-        """Say what has happened, of the node as "it"."""
+        """Describe the wait for the command line. The text calls the node "it"."""
         leap = describe_span(self.leap)
         if self.at_start:
-            what = f"its clock is not synchronised, is {leap} past the last trusted time"
-            what += ", and would close an election"
+            event = f"its clock is not synchronised, is {leap} past the last trusted time"
+            event += ", and would close an election"
         else:
-            what = f"its clock has leapt {leap} ahead"
+            event = f"its clock has leapt {leap} ahead"
         seconds = int(self.time_left.total_seconds()) + 1
-        return f"{what}; it waits up to {seconds} s before it believes that"
+        return f"{event}; it waits up to {seconds} s before it believes that"
 
 
 def clock_waits(nodes: Iterable[NodeStatus]) -> list[ClockWait]:

@@ -1,4 +1,4 @@
-"""The commands that help with each trouble, by installation."""
+"""The shell commands that an alert recommends for each trouble, by kind of installation."""
 
 import shlex
 from collections.abc import Mapping, Sequence
@@ -13,13 +13,18 @@ def _(text: str) -> str:
 
 
 Commands = Mapping[Kind, Sequence[tuple[str, str]]]
-"""Each command follows its purpose. NODE in it stands for the trouble's node."""
+"""For each kind of trouble, pairs of a purpose and a command."""
 NODE = "{node}"
+"""In a command, this stands for the name of the trouble's node."""
+
+# The purposes.
 _FIND = _("Find the cause:")
 _START = _("Start what has stopped:")
 _RENEW = _("Renew it:")
 _RESTART = _("Stop Quorate with Ctrl-C, and run:")
 _LOST = _("If that server is lost for good:")
+
+# The kinds of trouble that share commands.
 _NODES = (Kind.NO_VOTING, Kind.NODE_DOWN, Kind.NODE_NOT_READY)
 _CLOCKS = (Kind.CLOCK_LEAP, Kind.CLOCK_AHEAD)
 _BACKUPS = (Kind.BACKUPS, Kind.NO_BACKUP)
@@ -33,10 +38,10 @@ _OFF_SITE = (Kind.OFF_SITE,)
 def commands_for(installation: str, program: str = "quorate", cluster: Path = Path()) -> Commands:
     """Return the commands for "server", "compose", "start" or any other installation.
 
-    Only "start" uses `program`, which is quoted already, and `cluster`.
+    Only "start", which is `quorate start`, uses `cluster` and the already quoted `program`.
     """
     folder = shlex.quote(str(cluster))
-    rows: dict[str, list[tuple[Sequence[Kind], str, str]]] = {
+    advice: dict[str, list[tuple[Sequence[Kind], str, str]]] = {
         "server": [
             (_NODES + _CLOCKS, _FIND, "sudo quorate doctor"),
             (_SITE, _FIND, "sudo journalctl -n 50 -u caddy -u quorate-web"),
@@ -65,5 +70,8 @@ def commands_for(installation: str, program: str = "quorate", cluster: Path = Pa
             (_CERTIFICATES, _RENEW, "quorate certificate renew"),
         ],
     }
-    own = rows.get(installation, rows["other"])
-    return {kind: [(why, line) for kinds, why, line in own if kind in kinds] for kind in Kind}
+    commands: dict[Kind, list[tuple[str, str]]] = {kind: [] for kind in Kind}
+    for kinds, purpose, command in advice.get(installation, advice["other"]):
+        for kind in kinds:
+            commands[kind].append((purpose, command))
+    return commands

@@ -8,6 +8,7 @@ from quorate_proto.v1.cluster_pb2 import DiskSpace
 LOW_DISK_BYTES = 1_000_000_000
 """The alert in deploy/prometheus has the same threshold."""
 FULL_DISK_BYTES = 100_000_000
+"""Below this, a disk is an urgent problem, and no longer a warning."""
 
 
 def space_of(folder: Path) -> DiskSpace | None:
@@ -25,6 +26,11 @@ def is_low(space: DiskSpace, margin: float = 1.0) -> bool:
     `margin` multiplies the threshold.
     """
     return space.free_bytes < margin * min(LOW_DISK_BYTES, space.total_bytes / 2)
+
+
+def is_full(space: DiskSpace) -> bool:
+    """Return whether a disk has so little space left that writes may fail at any moment."""
+    return space.free_bytes < FULL_DISK_BYTES
 
 
 def describe_space(space: DiskSpace) -> str:

@@ -1,6 +1,7 @@
 """Remembers which troubles have begun, and which of those were mailed.
 
 Rule 1. Each trouble has a step that only rises, so two copies merge by taking the higher one.
+        The step counts through the stages: over, begun, mailed, over again, and so on.
 Rule 2. A desk's own copy is a file of fixed size, which is overwritten in place. That needs neither
         the cluster nor free space. A damaged file costs a second mail at worst.
 Rule 3. Shared desks also merge with a document of the store, whenever that works.
@@ -39,7 +40,7 @@ class Stage(IntEnum):
 
 
 class Entry(NamedTuple):
-    """The last time that a trouble occurred. `reason` is kept until it is mailed."""
+    """The latest occurrence of a trouble. `reason` is kept until it is mailed (rule 5)."""
 
     step: int
     since: AwareDatetime
@@ -64,19 +65,20 @@ _CODEC = TypeAdapter(list[tuple[Key, Entry]])
 
 
 class History:
-    """The history of one folder. One thread changes it, and any may read it."""
+    """The alerts of one officer's folder. One thread changes it, and any may read it."""
 
     def __init__(self, folder: Path) -> None:
         self._folder = folder
         self._saved: Mapping[Key, Entry] | None = None
-        self._entries: Mapping[Key, Entry] = {}  # replaced as a whole
+        # Replaced as a whole and never changed in place, so that readers need no lock.
+        self._entries: Mapping[Key, Entry] = {}
         with suppress(LocalError):
             self._entries = _decode(read_file(folder / OWN_FILE))
 
     @property
     def ongoing(self) -> dict[Key, Entry]:
         """The troubles whose end was not mailed yet."""
-        return {key: each for key, each in self._entries.items() if each.stage != Stage.OVER}
+        return {key: entry for key, entry in self._entries.items() if entry.stage != Stage.OVER}
 
     def begin(self, key: Key, since: datetime, reason: str) -> None:
         """Note that a trouble which was over has begun."""
@@ -84,56 +86,73 @@ class History:
         self._entries = {**self._entries, key: Entry(step + 1, since, reason)}
 
     def note_mail(self, begun: Collection[Key], ended: Collection[Key], now: datetime) -> None:
-        """Note a mail about ongoing troubles."""
+        """Note that a mail has reported these ongoing troubles as begun, or as ended."""
         entries = dict(self._entries)
         for key in {*begun, *ended}:
-            step = entries[key].step - entries[key].stage
-            step += Stage.MAILED if key in begun else len(Stage)
-            entries[key] = Entry(step, entries[key].since, now.isoformat() if key in begun else "")
+            entry = entries[key]
+            cycle_start = entry.step - entry.stage
+            if key in begun:
+                entries[key] = Entry(cycle_start + Stage.MAILED, entry.since, now.isoformat())
+            else:
+                entries[key] = Entry(cycle_start + len(Stage), entry.since)
         self._entries = entries
 
     def save(self) -> None:
-        """Apply rule 2. After a failure, the next call tries again."""
-        if self._entries != self._saved:
-            with suppress(OSError):
-                (path := self._folder / OWN_FILE).touch(PRIVATE)
-                with path.open("r+b") as file:
-                    size = max(_OWN_FILE_BYTES, path.stat().st_size)
-                    file.write(_encode(self._entries).ljust(size))
-                self._saved = self._entries
+        """Overwrite the desk's own copy (rule 2). After a failure, the next call tries again."""
+        if self._entries == self._saved:
+            return
+        path = self._folder / OWN_FILE
+        with suppress(OSError):
+            path.touch(PRIVATE)
+            with path.open("r+b") as file:
+                size = max(_OWN_FILE_BYTES, path.stat().st_size)
+                file.write(_encode(self._entries).ljust(size))
+            self._saved = self._entries
 
     def fetch(self, seen: Collection[Key]) -> None:
-        """Take over what other desks have noted. `seen` is for rule 4. Raises LocalError."""
-        own = {*seen, *self.ongoing}
+        """Take over the other desks' entries. Raises LocalError.
+
+        `seen` names the troubles that this desk has seen lately (rule 4).
+        """
+        known_here = {*seen, *self.ongoing}
         with Store(self._folder, create=False) as store:
-            theirs = _shared(store)
-        taken = {
-            key: each
-            for key, each in theirs.items()
-            if key.kind not in OF_ONE_DESK or key in own or each.stage == Stage.OVER
-        }
-        self._entries = _merge(self._entries, taken)
+            shared = _read_shared(store)
+        relevant: dict[Key, Entry] = {}
+        for key, entry in shared.items():
+            is_of_other_desk = key.kind in OF_ONE_DESK and key not in known_here
+            if not is_of_other_desk or entry.stage == Stage.OVER:
+                relevant[key] = entry
+        self._entries = _merge(self._entries, relevant)
 
     def share(self) -> None:
-        """Give the other desks what they lack. Raises LocalError."""
+        """Add this desk's newer entries to the shared document (rule 3). Raises LocalError."""
         with Store(self._folder) as store:
-            if _merge(theirs := _shared(store), self._entries) != theirs:
-                with store.transaction():
-                    merged = _encode(_merge(_shared(store), self._entries))
-                    Documents(store, MAIL_PASSWORD).put(ALERTS_SENT, merged)
+            shared = _read_shared(store)
+            if _merge(shared, self._entries) == shared:
+                return
+            with store.transaction():
+                # Read again: another desk may have written since.
+                merged = _merge(_read_shared(store), self._entries)
+                Documents(store, MAIL_PASSWORD).put(ALERTS_SENT, _encode(merged))
 
 
-def _shared(store: Store) -> dict[Key, Entry]:
+def _read_shared(store: Store) -> dict[Key, Entry]:
     return _decode(Documents(store, MAIL_PASSWORD).get(ALERTS_SENT) or b"")
 
 
 def _merge(first: Mapping[Key, Entry], second: Mapping[Key, Entry]) -> dict[Key, Entry]:
-    newer = {k: it for k, it in second.items() if k not in first or _rank(it) > _rank(first[k])}
+    """Return the newer entry of each trouble (rules 1 and 5)."""
+    newer = {
+        key: entry
+        for key, entry in second.items()
+        if key not in first or _rank(entry) > _rank(first[key])
+    }
     return {**first, **newer}
 
 
 def _rank(entry: Entry) -> tuple[int, float]:
-    return entry.step, entry.mailed.timestamp() if entry.mailed else 0
+    mailed_s = entry.mailed.timestamp() if entry.mailed else 0
+    return entry.step, mailed_s
 
 
 def _encode(entries: Mapping[Key, Entry]) -> bytes:

@@ -1,4 +1,6 @@
-"""Finds the troubles in what a desk has seen. It is pure. The first page and the mail both use it.
+"""Finds the troubles in the facts that a desk has gathered, for its first page and its alerts.
+
+A trouble is one thing that is wrong with the installation. This module is pure.
 
 Rule 1. The thresholds are those of `quorate doctor` and deploy/prometheus.
 Rule 2. A trouble that cannot be seen has not ended: a dead node's disk may still be full.
@@ -11,9 +13,10 @@ from datetime import UTC, datetime, timedelta
 from enum import StrEnum, auto
 from typing import NamedTuple
 
+from quorate_office.checks.certificates import Validity
 from quorate_office.checks.continuous.backup_status import BackupStatus
 from quorate_office.checks.continuous.clocks import ClockAhead, clock_waits
-from quorate_office.checks.continuous.disk_space import FULL_DISK_BYTES, is_low
+from quorate_office.checks.continuous.disk_space import is_full, is_low
 from quorate_proto.v1.cluster_pb2 import DiskSpace, NodeStatus
 
 CERTIFICATE_WARNING = timedelta(days=30)
@@ -22,6 +25,7 @@ CERTIFICATE_ALARM = timedelta(days=3)
 SITE_LIFETIME_LEFT = 1 / 6
 """A site's certificate is short-lived, and its proxy renews it with a third of its life left."""
 DISK_MARGIN = 1.2
+"""A disk's trouble ends once its free space is this multiple of the threshold (rule 3)."""
 
 
 class Kind(StrEnum):
@@ -47,7 +51,7 @@ class Kind(StrEnum):
 
 
 OF_ONE_DESK = frozenset({Kind.DESK_DISK, Kind.DESK_CERTIFICATE, Kind.MAIL, Kind.SITE_DOWN})
-"""Other desks may not see these."""
+"""The kinds that depend on a desk's own machine or network. Other desks may not see them."""
 _OF_ONE_NODE = frozenset({Kind.NODE_DISK, Kind.NODE_NOT_READY, Kind.NODE_CERTIFICATE})
 _OF_BACKUPS = frozenset({Kind.BACKUP_DISK, Kind.BACKUPS, Kind.NO_BACKUP, Kind.OFF_SITE})
 
@@ -58,18 +62,22 @@ class Key(NamedTuple):
     kind: Kind
     subject: str = ""
 
+    def rank(self) -> tuple[int, str]:
+        """Return the sort key that puts the most urgent kind first."""
+        return list(Kind).index(self.kind), self.subject
+
 
 @dataclass(frozen=True, slots=True)
 class Trouble:
     """One thing that is wrong.
 
     Attributes:
-        key: what it is.
+        key: its kind and subject.
         is_urgent: voting or its data are in danger now.
-        time: that of the last backup, or when a certificate expires.
-        free_bytes: on a disk.
+        time: the time of the last backup, or when a certificate expires.
+        free_bytes: the space that is left on a disk.
         reason: another program's explanation, without secrets.
-        has_full_disk: a node that does not answer had one when it last did.
+        has_full_disk: a node that is down had a full disk when it last answered.
     """
 
     key: Key
@@ -80,22 +88,15 @@ class Trouble:
     has_full_disk: bool = False
 
 
-class Validity(NamedTuple):
-    """A certificate's lifetime."""
-
-    start: datetime
-    end: datetime
-
-
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Facts:
-    """What a desk has seen. None means that it is not known.
+    """The observations of one round of checks. None means that something is not known.
 
     Attributes:
         now: the desk's time.
-        nodes: the members, if a node has answered.
+        nodes: the status of every node of the cluster, if any has answered.
         machine: the name of the desk's machine.
-        disk: that of the desk's folder.
+        disk: the space on the disk of the desk's folder.
         expects_backups: the installation schedules backups, unless its operator has opted out.
         ca_end: when the cluster's newest CA expires.
         desk_end: when the registrar's certificate expires.
@@ -118,24 +119,26 @@ class Facts:
     @property
     def has_majority(self) -> bool:
         """Whether enough nodes are ready to take ballots."""
-        voters = [node for node in self.nodes or () if not node.learner]
-        return 2 * sum(node.ready for node in voters) > len(voters)
+        voting = [node for node in self.nodes or () if not node.learner]
+        ready = [node for node in voting if node.ready]
+        return 2 * len(ready) > len(voting)
 
 
 def find_troubles(facts: Facts, ongoing: Collection[Key] = ()) -> list[Trouble]:
-    """Return the troubles, the most urgent first. `ongoing` is for rule 3."""
-    found = [
-        *_of_nodes(facts),
-        *_of_clocks(facts),
-        *_of_disks(facts, ongoing),
-        *_of_backups(facts),
-        *_of_certificates(facts),
+    """Return the troubles, the most urgent first. `ongoing` names those seen before (rule 3)."""
+    troubles = [
+        *_node_troubles(facts),
+        *_clock_troubles(facts),
+        *_disk_troubles(facts, ongoing),
+        *_backup_troubles(facts),
+        *_certificate_troubles(facts),
     ]
-    if facts.site_problem and facts.has_majority:  # without one, the site only reports that
-        found.append(Trouble(Key(Kind.SITE_DOWN), reason=facts.site_problem))
+    # Without a majority, the site's error only repeats that voting has stopped.
+    if facts.site_problem and facts.has_majority:
+        troubles.append(Trouble(Key(Kind.SITE_DOWN), reason=facts.site_problem))
     if facts.mail_problem:
-        found.append(Trouble(Key(Kind.MAIL), reason=facts.mail_problem))
-    return sorted(found, key=lambda each: (list(Kind).index(each.key.kind), each.key.subject))
+        troubles.append(Trouble(Key(Kind.MAIL), reason=facts.mail_problem))
+    return sorted(troubles, key=lambda trouble: trouble.key.rank())
 
 
 def is_visible(key: Key, facts: Facts) -> bool:
@@ -146,24 +149,28 @@ def is_visible(key: Key, facts: Facts) -> bool:
         return facts.has_majority
     if key.kind in _OF_ONE_NODE and facts.nodes is not None:
         return all(node.reachable for node in facts.nodes if node.name == key.subject)
-    return facts.nodes is not None or key.kind in {*OF_ONE_DESK, Kind.CA_CERTIFICATE}
+    needs_no_node = key.kind in {*OF_ONE_DESK, Kind.CA_CERTIFICATE}
+    return needs_no_node or facts.nodes is not None
 
 
-def _of_nodes(facts: Facts) -> Iterator[Trouble]:
-    is_locked_out = facts.desk_end is not None and facts.desk_end <= facts.now
-    if not facts.has_majority and not (facts.nodes is None and is_locked_out):
+def _node_troubles(facts: Facts) -> Iterator[Trouble]:
+    # A desk whose certificate has expired gets no answer, although voting may go on.
+    has_expired = facts.desk_end is not None and facts.desk_end <= facts.now
+    is_locked_out = has_expired and facts.nodes is None
+    if not facts.has_majority and not is_locked_out:
         yield Trouble(Key(Kind.NO_VOTING))
     for node in facts.nodes or ():
         if not node.reachable:
+            # `is_low` is false for a node that has never reported its disk.
+            has_full_disk = is_full(node.disk) and is_low(node.disk)
             key = Key(Kind.NODE_DOWN, node.name)
-            is_full = node.disk.free_bytes < FULL_DISK_BYTES
-            yield Trouble(key, not facts.has_majority, has_full_disk=is_full and is_low(node.disk))
+            yield Trouble(key, is_urgent=not facts.has_majority, has_full_disk=has_full_disk)
         elif facts.has_majority and not node.ready and not node.learner:
             key = Key(Kind.NODE_NOT_READY, node.name)
             yield Trouble(key, is_urgent=False, reason=node.not_ready_reason)
 
 
-def _of_clocks(facts: Facts) -> Iterator[Trouble]:
+def _clock_troubles(facts: Facts) -> Iterator[Trouble]:
     nodes = facts.nodes or ()
     if clock_waits(nodes):
         yield Trouble(Key(Kind.CLOCK_LEAP))
@@ -171,43 +178,48 @@ def _of_clocks(facts: Facts) -> Iterator[Trouble]:
         yield Trouble(Key(Kind.CLOCK_AHEAD))
 
 
-def _of_disks(facts: Facts, ongoing: Collection[Key]) -> Iterator[Trouble]:
+def _disk_troubles(facts: Facts, ongoing: Collection[Key]) -> Iterator[Trouble]:
     nodes = facts.nodes or ()
     disks = {
         Key(Kind.DESK_DISK, facts.machine): facts.disk,
         Key(Kind.BACKUP_DISK): BackupStatus.of(nodes).disk,
-        **{Key(Kind.NODE_DISK, node.name): node.disk for node in nodes if node.HasField("disk")},
     }
+    for node in nodes:
+        if node.HasField("disk"):
+            disks[Key(Kind.NODE_DISK, node.name)] = node.disk
     for key, disk in disks.items():
-        if disk is not None and is_low(disk, DISK_MARGIN if key in ongoing else 1):
-            yield Trouble(key, disk.free_bytes < FULL_DISK_BYTES, free_bytes=disk.free_bytes)
+        margin = DISK_MARGIN if key in ongoing else 1
+        if disk is not None and is_low(disk, margin):
+            yield Trouble(key, is_urgent=is_full(disk), free_bytes=disk.free_bytes)
 
 
-def _of_backups(facts: Facts) -> Iterator[Trouble]:
-    if not facts.has_majority:  # then none can be made, which is no news
+def _backup_troubles(facts: Facts) -> Iterator[Trouble]:
+    if not facts.has_majority:  # then no backup can be made, which needs no second alert
         return
     status = BackupStatus.of(facts.nodes or ())
     if status.problem or status.is_overdue:
         yield Trouble(Key(Kind.BACKUPS), time=status.last, reason=status.problem)
     elif status.last is None and facts.expects_backups:
         yield Trouble(Key(Kind.NO_BACKUP), is_urgent=False)
-    if (copy := status.off_site) is not None and (copy.problem or copy.is_overdue):
+    copy = status.off_site
+    if copy is not None and (copy.problem or copy.is_overdue):
         yield Trouble(Key(Kind.OFF_SITE), is_urgent=False, time=copy.last, reason=copy.problem)
 
 
-def _of_certificates(facts: Facts) -> Iterator[Trouble]:
-    ends = {
-        Key(Kind.NODE_CERTIFICATE, node.name): node.certificates.end.ToDatetime(UTC)
-        for node in facts.nodes or ()
-        if node.certificates.HasField("end")
-    }
+def _certificate_troubles(facts: Facts) -> Iterator[Trouble]:
+    expiries: dict[Key, datetime] = {}
+    for node in facts.nodes or ():
+        if node.certificates.HasField("end"):
+            expiries[Key(Kind.NODE_CERTIFICATE, node.name)] = node.certificates.end.ToDatetime(UTC)
     if facts.ca_end is not None:
-        ends[Key(Kind.CA_CERTIFICATE)] = facts.ca_end
+        expiries[Key(Kind.CA_CERTIFICATE)] = facts.ca_end
     if facts.desk_end is not None:  # desks with the same certificate have the same trouble
-        ends[Key(Kind.DESK_CERTIFICATE, f"{facts.desk_end:%Y-%m-%d}")] = facts.desk_end
-    site = facts.site
-    if site is not None and site.end - facts.now < (site.end - site.start) * SITE_LIFETIME_LEFT:
-        ends[Key(Kind.SITE_CERTIFICATE)] = site.end
-    for key, end in ends.items():
-        if end - facts.now < CERTIFICATE_WARNING:
-            yield Trouble(key, end - facts.now < CERTIFICATE_ALARM, time=end)
+        expiries[Key(Kind.DESK_CERTIFICATE, f"{facts.desk_end:%Y-%m-%d}")] = facts.desk_end
+    if facts.site is not None:
+        lifetime = facts.site.end - facts.site.start
+        if facts.site.end - facts.now < lifetime * SITE_LIFETIME_LEFT:
+            expiries[Key(Kind.SITE_CERTIFICATE)] = facts.site.end
+    for key, expiry in expiries.items():
+        time_left = expiry - facts.now
+        if time_left < CERTIFICATE_WARNING:
+            yield Trouble(key, is_urgent=time_left < CERTIFICATE_ALARM, time=expiry)

@@ -1,4 +1,4 @@
-"""Who is told of trouble. Everything raises LocalError.
+"""The settings for alerts: their recipients, and the heartbeat's URL. Everything raises LocalError.
 
 These settings are a document of their own: the heartbeat's URL is a secret, and earlier releases
 refuse an `organisation.toml` with a setting that they do not know.
@@ -29,6 +29,7 @@ from quorate_office.store.released import Documents
 from quorate_office.store.schema.documents import ALERTS, MAIL_PASSWORD
 
 MAX_RECIPIENTS = 5
+# A character of an address before its @. The lookbehind keeps the search linear in a long word.
 _LOCAL_CHARACTER = r"""[^\s<>()\[\]",;:]"""
 _ADDRESS_IN_TEXT = re.compile(rf"(?<!{_LOCAL_CHARACTER}){_LOCAL_CHARACTER}+@[\w.-]*\w")
 
@@ -49,7 +50,8 @@ class AlertSettings:
         """Return the addresses. The default is the contact's, or else the sender's."""
         if self.to:
             return self.to
-        for address in (*_ADDRESS_IN_TEXT.findall(organisation.contact), organisation.mail.sender):
+        contact_addresses = _ADDRESS_IN_TEXT.findall(organisation.contact)
+        for address in (*contact_addresses, organisation.mail.sender):
             with suppress(LocalError):
                 return (parse_email(address),)
         return ()
@@ -70,18 +72,19 @@ def load_alerts(folder: Path) -> AlertSettings:
 
 
 def alerts_change(to: str | None, heartbeat: str | None) -> Callable[[Path], None]:
-    """Check typed settings, and return what saves them in a folder. None keeps a setting.
+    """Validate typed settings, and return a function that saves them in a folder.
 
-    Raises SettingError, which never quotes the heartbeat's URL.
+    None keeps a setting, and "" clears it. Raises SettingError, which never quotes the
+    heartbeat's URL.
     """
     addresses = None if to is None else _parse_recipients(to)
-    url = heartbeat and _parse_heartbeat(heartbeat)
+    url = _parse_heartbeat(heartbeat) if heartbeat else heartbeat
 
     def save(folder: Path) -> None:
         with Store(folder) as store, store.transaction():
             documents = Documents(store, MAIL_PASSWORD)
             former = AlertSettings()
-            with suppress(ValidationError):
+            with suppress(ValidationError):  # saving is how damaged settings are replaced
                 former = _CODEC.validate_json(documents.get(ALERTS) or b"{}")
             new = AlertSettings(
                 former.to if addresses is None else addresses,
@@ -104,10 +107,12 @@ def _parse_recipients(typed: str) -> tuple[str, ...]:
 
 
 def _parse_heartbeat(typed: str) -> str:
+    url = typed.strip()
     with suppress(ValueError):
-        parts = urlsplit(url := typed.strip())
+        parts = urlsplit(url)
         address = format_address(parts.hostname or "", parts.port or 443)
-        is_plain = re.fullmatch(r"[!-~]+", url) and "@" not in parts.netloc
+        is_printable_ascii = re.fullmatch(r"[!-~]+", url) is not None
+        is_plain = is_printable_ascii and "@" not in parts.netloc
         is_web = parts.scheme in {"http", "https"} and not address_problem(address)
         if is_plain and is_web and len(url) <= MAX_TEXT_CHARS:
             return url

@@ -1,4 +1,8 @@
-"""The words for troubles, which the first page and the mail share."""
+"""Puts troubles into words, for the desk's first page and for alert mails.
+
+Related troubles, such as two full disks, share one *notice*. It has a title, a line for each
+trouble, what that means for voting, and what to do.
+"""
 
 from collections.abc import Iterator, Mapping, Sequence
 from datetime import datetime, tzinfo
@@ -155,7 +159,7 @@ _KINDS: Mapping[Kind, tuple[_Words, str]] = {
     Kind.DESK_CERTIFICATE: (_CERTIFICATE, _("The desk's certificate ends %(when)s.")),
     Kind.SITE_CERTIFICATE: (_SITE_CERTIFICATE, _("It ends %(when)s.")),
 }
-"""Each kind's notice, and its own line in that. Kinds that share a notice are neighbours."""
+"""Each kind's notice, and its own line in it. Kinds of one notice are neighbours in `Kind`."""
 _NAMED = {
     Kind.DESK_DISK,
     Kind.NODE_DISK,
@@ -163,6 +167,7 @@ _NAMED = {
     Kind.NODE_NOT_READY,
     Kind.NODE_CERTIFICATE,
 }
+"""The kinds whose subject is the name of a machine."""
 
 
 class Notice(NamedTuple):
@@ -185,29 +190,34 @@ def notices(
     commands: Commands | None = None,
 ) -> list[Notice]:
     """Return the notices for some troubles, the most urgent first."""
+    all_notices: list[Notice] = []
+    by_urgency = sorted(troubles, key=lambda trouble: trouble.key.rank())
+    for _words, related in groupby(by_urgency, lambda trouble: _words_for(trouble.key)):
+        all_notices.append(_notice(list(related), language, zone, commands or {}))
+    return all_notices
+
+
+def _notice(
+    related: Sequence[Trouble], language: str, zone: tzinfo | None, commands: Commands
+) -> Notice:
     gettext = translations(language).gettext
-    found = list[Notice]()
-    ordered = sorted(troubles, key=lambda each: _order(each.key))
-    for words, related in groupby(ordered, lambda each: _KINDS[each.key.kind][0]):
-        group = list(related)
-        helpful = dict.fromkeys(
-            (gettext(purpose), command.replace(NODE, each.key.subject))
-            for each in group
-            for purpose, command in (commands or {}).get(each.key.kind, ())
-        )
-        found.append(
-            Notice(
-                kind=group[0].key.kind,
-                is_urgent=any(each.is_urgent for each in group),
-                title=gettext(words.title),
-                facts=[fact for each in group if (fact := _fact(each, language, zone))],
-                reasons=list(dict.fromkeys(each.reason for each in group if each.reason)),
-                meaning=gettext(words.meaning),
-                cure=gettext(words.cure),
-                commands=list(helpful),
-            )
-        )
-    return found
+    words = _words_for(related[0].key)
+    facts = [_describe(trouble, language, zone) for trouble in related]
+    reasons = [trouble.reason for trouble in related if trouble.reason]
+    advice: list[tuple[str, str]] = []
+    for trouble in related:
+        for purpose, command in commands.get(trouble.key.kind, ()):
+            advice.append((gettext(purpose), command.replace(NODE, trouble.key.subject)))
+    return Notice(
+        kind=related[0].key.kind,
+        is_urgent=any(trouble.is_urgent for trouble in related),
+        title=gettext(words.title),
+        facts=[fact for fact in facts if fact],
+        reasons=list(dict.fromkeys(reasons)),
+        meaning=gettext(words.meaning),
+        cure=gettext(words.cure),
+        commands=list(dict.fromkeys(advice)),
+    )
 
 
 def compose_alert(
@@ -217,55 +227,65 @@ def compose_alert(
     others: Sequence[Key],
     commands: Commands | None = None,
 ) -> Mail:
-    """Return the mail about troubles that are new, repeated or over. `others` go on."""
+    """Return the mail about troubles that are new, repeated or over. `others` are unsolved."""
     organisation = organisation.for_officers
     gettext = translations(organisation.language).gettext
-    sections = [
-        *(
-            [it.title, *it.facts, *_reasons(organisation, it.reasons), it.meaning, it.cure]
-            + [" ".join(each) for each in it.commands]
-            for it in notices(begun, organisation.language, organisation.zone, commands)
-        ),
-        *_endings(organisation, ended),
-    ]
-    titles = [title for title, *_lines in sections]
+    # A section is a list of lines, of which the first is its title.
+    begun_notices = notices(begun, organisation.language, organisation.zone, commands)
+    sections = [_notice_section(organisation, notice) for notice in begun_notices]
+    sections += _ending_sections(organisation, ended)
+
+    subject = "; ".join(lines[0] for lines in sections)
     paragraphs = ["\n".join(map(one_line, lines)) for lines in sections]
-    if unsolved := dict.fromkeys(gettext(_KINDS[key.kind][0].title) for key in others):
+    unsolved = dict.fromkeys(gettext(_words_for(key).title) for key in others)
+    if unsolved:
         paragraphs.append("\n".join([gettext(_("Not solved yet:")), *unsolved]))
     title = gettext(_("Something needs your attention") if begun else _("A problem is over"))
-    return _mail(organisation, "; ".join(titles), title, paragraphs)
+    return _compose_mail(organisation, subject, title, paragraphs)
 
 
 def compose_test(organisation: Organisation) -> Mail:
-    """Return the mail that shows who gets alerts."""
+    """Return the mail with which an officer tests who gets alerts."""
     organisation = organisation.for_officers
     gettext = translations(organisation.language).gettext
     title = gettext(_("Test of the alerts"))
     text = _(
         "This is only a test. You get an e-mail when a problem begins, weekly, and at its end."
     )
-    return _mail(organisation, title, title, [gettext(text)])
+    return _compose_mail(organisation, title, title, [gettext(text)])
 
 
-def _endings(organisation: Organisation, ended: Mapping[Key, Entry]) -> Iterator[list[str]]:
+def _notice_section(organisation: Organisation, notice: Notice) -> list[str]:
+    reasons = _reason_lines(organisation, notice.reasons)
+    commands = [f"{purpose} {command}" for purpose, command in notice.commands]
+    return [notice.title, *notice.facts, *reasons, notice.meaning, notice.cure, *commands]
+
+
+def _ending_sections(organisation: Organisation, ended: Mapping[Key, Entry]) -> Iterator[list[str]]:
+    """Yield a section for each group of related troubles that are over."""
     gettext = translations(organisation.language).gettext
-    for words, related in groupby(sorted(ended, key=_order), lambda key: _KINDS[key.kind][0]):
-        group = {key: ended[key] for key in related}
-        since = min(each.since for each in group.values())
-        when = _time(since, organisation.language, organisation.zone)
+    for words, related in groupby(sorted(ended, key=Key.rank), _words_for):
+        keys = list(related)
+        entries = [ended[key] for key in keys]
+        since = min(entry.since for entry in entries)
+        when = _format_time(since, organisation.language, organisation.zone)
         lines = [gettext(words.ended), gettext(_("The problem began %(when)s.")) % {"when": when}]
-        if names := dict.fromkeys(key.subject for key in group if key.kind in _NAMED):
+        names = dict.fromkeys(key.subject for key in keys if key.kind in _NAMED)
+        if names:
             lines.append(gettext(_("It concerned: %(names)s")) % {"names": ", ".join(names)})
-        if any(each.stage == Stage.BEGUN for each in group.values()):
+        if any(entry.stage == Stage.BEGUN for entry in entries):
             missed = _("No e-mail could be sent to tell you at the time: “%(title)s”.")
             lines.append(gettext(missed) % {"title": gettext(words.title)})
-            lines += _reasons(organisation, [it.reason for it in group.values() if not it.mailed])
+            unmailed_reasons = [entry.reason for entry in entries if not entry.mailed]
+            lines += _reason_lines(organisation, unmailed_reasons)
         if words is _MAIL:
             lines.append(gettext(_("Open “Mail” at the desk to see whether any e-mails are left.")))
         yield lines
 
 
-def _mail(organisation: Organisation, subject: str, title: str, paragraphs: list[str]) -> Mail:
+def _compose_mail(
+    organisation: Organisation, subject: str, title: str, paragraphs: list[str]
+) -> Mail:
     origin = _(
         "This e-mail comes from the election desk of %(name)s. Its first page shows the present "
         "state. Under “Settings”, “Alerts” you choose who gets these e-mails."
@@ -276,25 +296,29 @@ def _mail(organisation: Organisation, subject: str, title: str, paragraphs: list
     return compose_note(organisation, f"{name}: {subject}", title, [*paragraphs, footer])
 
 
-def _fact(trouble: Trouble, language: str, zone: tzinfo | None) -> str:
-    text = _FULL_DISK if trouble.has_full_disk else _KINDS[trouble.key.kind][1]
+def _describe(trouble: Trouble, language: str, zone: tzinfo | None) -> str:
+    """Return a trouble's own line in its notice, or "" if the title says everything."""
+    _words, text = _KINDS[trouble.key.kind]
+    if trouble.has_full_disk:
+        text = _FULL_DISK
     if not text or (trouble.time is None and "%(when)s" in text):
         return ""
     return translations(language).gettext(text) % {
         "name": trouble.key.subject,
         "free": format_decimal(trouble.free_bytes // 1_000_000, locale=language),
-        "when": trouble.time and _time(trouble.time, language, zone),
+        "when": _format_time(trouble.time, language, zone) if trouble.time else "",
     }
 
 
-def _reasons(organisation: Organisation, reasons: Sequence[str]) -> list[str]:
+def _reason_lines(organisation: Organisation, reasons: Sequence[str]) -> list[str]:
     text = translations(organisation.language).gettext(_("Reason: %(reason)s"))
     return [text % {"reason": reason} for reason in dict.fromkeys(reasons) if reason]
 
 
-def _time(at: datetime, language: str, zone: tzinfo | None) -> str:
-    return format_time(at.astimezone(zone), language)
+def _format_time(timestamp: datetime, language: str, zone: tzinfo | None) -> str:
+    return format_time(timestamp.astimezone(zone), language)
 
 
-def _order(key: Key) -> tuple[int, str]:
-    return list(Kind).index(key.kind), key.subject
+def _words_for(key: Key) -> _Words:
+    words, _line = _KINDS[key.kind]
+    return words

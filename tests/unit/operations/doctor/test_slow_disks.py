@@ -7,7 +7,7 @@ import pytest
 from quorate_client.transport.diagnosis import TIMED_OUT
 from quorate_operations import doctor
 from quorate_operations.doctor import Level, cluster_checks
-from quorate_operations.doctor.cluster_checks import Listener, Responses
+from quorate_operations.doctor.node_probes import Listener, Responses
 from quorate_operations.provision import plan_cluster, provision
 from quorate_proto.v1.cluster_pb2 import GetClusterStatusResponse, NodeStatus
 

@@ -1,8 +1,12 @@
-"""Desk views of the check before opening. `quorate_office.checks.before_opening` has the tests."""
+"""The desk's card "Check before you open", which several pages show.
+
+Its address, template macro and script call it "preflight". The tests themselves are in
+`quorate_office.checks.before_opening`.
+"""
 
 import asyncio
 from collections.abc import Mapping, Sequence
-from contextlib import suppress
+from dataclasses import dataclass
 from functools import partial
 from typing import NamedTuple
 from urllib.parse import parse_qsl
@@ -17,7 +21,7 @@ from quorate_office.checks.before_opening.checks import (
     check_site,
 )
 from quorate_office.checks.before_opening.findings import Finding, Topic
-from quorate_office.checks.before_opening.runs import DEADLINE_S, Preflight, Probe
+from quorate_office.checks.before_opening.runs import DEADLINE_S, Probe, RunCache
 from quorate_office.elections import practice
 from quorate_office.lan import lan_url
 from quorate_office.organisation.settings import load_password
@@ -27,13 +31,15 @@ from quorate_web.desk.request import DeskContext, offline_page
 from quorate_web.desk.state import DeskSite
 from quorate_web.server.i18n import Text
 from quorate_web.server.i18n.errors import error_text
+from quorate_web.server.page import Page
 from quorate_web.server.request import redirect
 
 PATH = "/preflight"
 GRACE_S = 0.3
 """How long a page waits for tests that have just begun. A script or a button fetches the rest."""
-_PAGES = frozenset({"/draft", "/secret", "/sealed", "/election", "/meeting", PATH})
-"""That show the check. Its form returns to no other."""
+_RETURN_PATHS = frozenset({"/draft", "/secret", "/sealed", "/election", "/meeting", PATH})
+"""The pages that show the card. Its form returns to no other, so it is no open redirect."""
+_RETURN_PARAMETERS = frozenset({"name", "file", "secret"})
 
 
 class Row(NamedTuple):
@@ -52,13 +58,21 @@ class Card(NamedTuple):
     is_secret: bool
 
 
+@dataclass(frozen=True, kw_only=True)
+class CheckPage(Page):
+    """The card on a page of its own."""
+
+    template = "desk/hosting/preflight.html"
+    preflight: Card | None
+
+
 async def preflight_for(
     ctx: DeskContext, groups: Sequence[str], page: str, *, is_secret: bool = False
 ) -> Card | None:
-    """Begin the check for something that these groups will vote in. A practice has none."""
+    """Begin the check for a vote of these groups, and return its card. A practice has none."""
     if practice.is_practice(groups):
         return None
-    rows = await asyncio.to_thread(_rows, ctx.desk, GRACE_S, is_secret=is_secret)
+    rows = await asyncio.to_thread(_run_tests, ctx.desk, GRACE_S, is_secret=is_secret)
     return Card(rows, page, is_secret)
 
 
@@ -67,41 +81,61 @@ async def show(ctx: DeskContext) -> Response:
     """Show the check by itself."""
     is_secret = bool(ctx.query("secret"))
     card = await preflight_for(ctx, (), f"{PATH}?{ctx.request.url.query}", is_secret=is_secret)
-    return ctx.render_desk("hosting/preflight.html", preflight=card)
+    return ctx.render_page(CheckPage(preflight=card))
 
 
 @offline_page
 async def submit(ctx: DeskContext) -> Response:
-    """Wait for the findings, with `again` for new ones. A script polls instead of waiting."""
-    is_secret, again = (ctx.form.is_set(name) for name in ("secret", "again"))
-    wait_s = 0 if ctx.is_refresh else DEADLINE_S
-    await asyncio.to_thread(_rows, ctx.desk, wait_s, is_secret=is_secret, again=again)
-    path, _, query = ctx.form.value("page").partition("?")
-    asked = {key: value for key, value in parse_qsl(query) if key in {"name", "file", "secret"}}
-    response = redirect(path if path in _PAGES else PATH, **asked)
+    """Wait for the findings, and return to the card. With `again`, run the tests anew."""
+    is_secret = ctx.form.is_set("secret")
+    again = ctx.form.is_set("again")
+    wait_s = 0 if ctx.is_refresh else DEADLINE_S  # a script polls instead of waiting
+    await asyncio.to_thread(_run_tests, ctx.desk, wait_s, is_secret=is_secret, again=again)
+    return _return_to(ctx.form.value("page"))
+
+
+def _return_to(page: str) -> Response:
+    path, _, query = page.partition("?")
+    parameters = {name: value for name, value in parse_qsl(query) if name in _RETURN_PARAMETERS}
+    response = redirect(path if path in _RETURN_PATHS else PATH, **parameters)
     response.headers["Location"] += "#preflight"
     return response
 
 
-def _rows(desk: DeskSite, wait_s: float, *, is_secret: bool, again: bool = False) -> list[Row]:
-    preflight = desk.state.of(Preflight)
-    probes = _probes(desk, is_secret=is_secret)
-    runs = {topic: preflight.start(topic, probe, again=again) for topic, probe in probes.items()}
-    findings = {topic: run.finding(wait_s) for topic, run in runs.items()}
-    return [Row(topic, it, it and error_text(it.message)) for topic, it in findings.items()]
+def _run_tests(desk: DeskSite, wait_s: float, *, is_secret: bool, again: bool = False) -> list[Row]:
+    cache = desk.state.of(RunCache)
+    probes = _choose_probes(desk, is_secret=is_secret)
+    # All are started before the first is awaited, so that they run side by side.
+    runs = {topic: cache.start(topic, probe, again=again) for topic, probe in probes.items()}
+    rows: list[Row] = []
+    for topic, run in runs.items():
+        finding = run.finding(wait_s)
+        text = None if finding is None else error_text(finding.message)
+        rows.append(Row(topic, finding, text))
+    return rows
 
 
-def _probes(desk: DeskSite, *, is_secret: bool) -> Mapping[Topic, Probe]:
+def _choose_probes(desk: DeskSite, *, is_secret: bool) -> Mapping[Topic, Probe]:
+    """Return the tests that apply to this desk, in the order of the card."""
     url = site_for(desk, desk.organisation, ())
     is_lan = url == lan_url(desk.folder)
-    site = partial(check_site, url, desk.connect, is_secret=is_secret, is_lan=is_lan)
-    login = 0
-    with suppress(LocalError):  # the test of the mail reports it
-        login = hash((load_password(desk.folder), mailer_for(desk).sign_in_problem()))
-    mail = desk.organisation.mail
-    probes = {Topic.SITE: Probe((url, is_secret, is_lan), site)}
-    if provider := desk.sign_in_with and load_provider(desk.folder):
+    test_site = partial(check_site, url, desk.connect, is_secret=is_secret, is_lan=is_lan)
+    probes = {Topic.SITE: Probe((url, is_secret, is_lan), test_site)}
+
+    provider = load_provider(desk.folder) if desk.sign_in_with else None
+    if provider:
         probes[Topic.SIGN_IN] = Probe(provider, partial(check_sign_in, provider, desk.portal_url))
-    if mail.is_set_up or not provider:
-        probes[Topic.MAIL] = Probe((mail, login), lambda: check_mail(mailer_for(desk)))
-    return probes | {Topic.BACKUP: Probe((), partial(check_backup, desk.connect))}
+    account = desk.organisation.mail
+    if account.is_set_up or not provider:  # members who sign in need no mail
+        mail_settings = (account, _mail_login_hash(desk))
+        probes[Topic.MAIL] = Probe(mail_settings, lambda: check_mail(mailer_for(desk)))
+    probes[Topic.BACKUP] = Probe((), partial(check_backup, desk.connect))
+    return probes
+
+
+def _mail_login_hash(desk: DeskSite) -> int:
+    """Return a value that changes with the mail login, so that a new password is tested at once."""
+    try:
+        return hash((load_password(desk.folder), mailer_for(desk).sign_in_problem()))
+    except LocalError:  # the test of the mail reports it
+        return 0

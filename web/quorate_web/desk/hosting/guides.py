@@ -3,6 +3,7 @@
 import os
 import shlex
 import sys
+from dataclasses import dataclass
 from pathlib import Path
 
 from starlette.responses import Response
@@ -12,31 +13,57 @@ from quorate_operations import packaged
 from quorate_web.desk.mail.mail_state import site_for
 from quorate_web.desk.request import DeskContext, offline_page
 from quorate_web.desk.state import DeskSite
+from quorate_web.server.page import Page
+
+
+@dataclass(frozen=True, kw_only=True)
+class GuidePage(Page):
+    """Instructions, with commands to copy. `program` and `folder` are quoted for a shell."""
+
+    installation: str
+    """See `installation_of`."""
+    program: str
+    folder: str
+
+
+@dataclass(frozen=True, kw_only=True)
+class GoingPublicPage(GuidePage):
+    """How to make the voting site reachable."""
+
+    template = "desk/hosting/going_public.html"
+    public_site: str
+    """The site's address, or "" if it works on this computer only."""
+
+
+@dataclass(frozen=True, kw_only=True)
+class OffSiteBackupsPage(GuidePage):
+    """How to keep backups on another machine."""
+
+    template = "desk/hosting/off_site_backups.html"
 
 
 @offline_page
 async def going_public(ctx: DeskContext) -> Response:
     """Explain how members can reach the voting site from their own devices."""
     address = site_for(ctx.desk, ctx.desk.organisation, ()).rstrip("/")
-    public = "" if is_local_url(address) else address
-    return _guide(ctx, "hosting/going_public.html", public_site=public)
+    page = GoingPublicPage(
+        installation=installation_of(ctx.desk),
+        program=quoted_program(),
+        folder=shlex.quote(str(ctx.desk.folder)),
+        public_site="" if is_local_url(address) else address,
+    )
+    return ctx.render_page(page)
 
 
 @offline_page
 async def off_site_backups(ctx: DeskContext) -> Response:
     """Explain how backups get to another machine."""
-    return _guide(ctx, "hosting/off_site_backups.html")
-
-
-def _guide(ctx: DeskContext, template: str, **variables: object) -> Response:
-    return ctx.render_desk(
-        template,
-        200,
+    page = OffSiteBackupsPage(
         installation=installation_of(ctx.desk),
         program=quoted_program(),
         folder=shlex.quote(str(ctx.desk.folder)),
-        **variables,
     )
+    return ctx.render_page(page)
 
 
 def quoted_program() -> str:
@@ -46,7 +73,14 @@ def quoted_program() -> str:
 
 
 def installation_of(desk: DeskSite) -> str:
-    """Return "start", "server", "compose", "playbooks", or "other" for an officer's own desk."""
+    """Return how this desk was installed, which decides the commands that pages recommend.
+
+    - "server": from Quorate's package, on a server.
+    - "compose": with Docker Compose.
+    - "playbooks": any other hosted desk, as Ansible installs it.
+    - "start": `quorate start` on an officer's computer, which also serves the voting site.
+    - "other": an officer's own desk, whose cluster runs elsewhere.
+    """
     if desk.hosted and packaged.is_server():
         return "server"
     if desk.hosted:

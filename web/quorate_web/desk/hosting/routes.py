@@ -1,4 +1,4 @@
-"""The routes for the check before opening, and for its cures."""
+"""The routes of the check before opening, and of the guides that its failures link to."""
 
 from starlette.routing import Route
 

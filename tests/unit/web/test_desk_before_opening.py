@@ -21,7 +21,9 @@ from quorate_counting.definition import Definition
 from quorate_counting.questions import Question
 from quorate_office.checks.before_opening import checks, runs
 from quorate_office.checks.before_opening.checks import check_backup, check_mail, check_site
-from quorate_office.checks.before_opening.findings import CLUSTER_HEADER, Verdict
+from quorate_office.checks.before_opening.findings import Verdict
+from quorate_office.checks.connections import UNCHECKED_DOMAINS
+from quorate_office.checks.voting_site import CLUSTER_HEADER
 from quorate_office.elections import practice
 from quorate_office.mail import Mailer
 from quorate_office.organisation.mail_account import MailAccount
@@ -63,7 +65,7 @@ def network(monkeypatch, keys):
 
     monkeypatch.setattr(socket, "getaddrinfo", only_ours)
     monkeypatch.setenv("SSL_CERT_FILE", str(keys[0]))
-    monkeypatch.delenv(checks.UNCHECKED_DOMAINS)
+    monkeypatch.delenv(UNCHECKED_DOMAINS)
 
 
 @pytest.fixture
@@ -280,7 +282,7 @@ def test_a_failed_connection_names_its_cause(keys, connect, mail_server, tmp_pat
         assert causes(HOST, *ports) == {"check-untrusted"}
         monkeypatch.setattr(checks, "TIMEOUT_S", 0.05)
         assert causes(HOST, silent, silent) == {"check-timeout"}
-        monkeypatch.setenv(checks.UNCHECKED_DOMAINS, "example.org, club.test")
+        monkeypatch.setenv(UNCHECKED_DOMAINS, "example.org, club.test")
         assert causes(HOST, silent, silent) == {"check-skipped"}
 
 

@@ -15,9 +15,10 @@ import pytest
 from quorate_cli.main import main
 from quorate_client import LocalError
 from quorate_client.survey import merge_views
-from quorate_office.checks.continuous import probes
+from quorate_office.checks.certificates import Validity, site_validity
+from quorate_office.checks.continuous import heartbeat
 from quorate_office.checks.continuous.commands import commands_for
-from quorate_office.checks.continuous.debounce import LOOKS, Sightings
+from quorate_office.checks.continuous.debounce import ROUNDS, Sightings
 from quorate_office.checks.continuous.disk_space import LOW_DISK_BYTES
 from quorate_office.checks.continuous.history import OWN_FILE, Entry, History
 from quorate_office.checks.continuous.rule import (
@@ -27,7 +28,6 @@ from quorate_office.checks.continuous.rule import (
     Key,
     Kind,
     Trouble,
-    Validity,
     find_troubles,
     is_visible,
 )
@@ -146,11 +146,11 @@ def test_a_rolling_restart_sends_nothing():
     restart = [
         each for name in ("n1", "n2", "n3") for each in [Facts(now=NOW), *[without(name)] * 5]
     ]
-    assert mails(*(restart + [WELL] * LOOKS) * 3) == []
+    assert mails(*(restart + [WELL] * ROUNDS) * 3) == []
 
 
 def test_a_node_that_keeps_crashing_begins_and_ends_once():
-    assert mails(*[DEAD, WELL, WELL] * 30, *[WELL] * LOOKS) == [({DOWN}, set()), (set(), {DOWN})]
+    assert mails(*[DEAD, WELL, WELL] * 30, *[WELL] * ROUNDS) == [({DOWN}, set()), (set(), {DOWN})]
 
 
 def test_a_disk_at_its_threshold_does_not_flap():
@@ -287,7 +287,7 @@ def web_server(
 
 def test_the_heartbeat_reads_no_body():
     with web_server(b"HTTP/1.0 200 OK\r\n\r\n") as (port, paths):
-        probes.call_heartbeat(f"http://127.0.0.1:{port}/secret?a=b")
+        heartbeat.call_heartbeat(f"http://127.0.0.1:{port}/secret?a=b")
     assert paths == ["/secret?a=b"]
 
 
@@ -301,7 +301,7 @@ def test_the_heartbeat_reads_no_body():
 )
 def test_a_heartbeat_fails_without_showing_its_path(answer, timeout_s, reason):
     with web_server(answer) as (port, paths), pytest.raises(LocalError, match=reason) as failure:
-        probes.call_heartbeat(f"http://127.0.0.1:{port}/secret", timeout_s)
+        heartbeat.call_heartbeat(f"http://127.0.0.1:{port}/secret", timeout_s)
     assert "/other" not in paths
     assert "secret" not in str(failure.value)
 
@@ -311,11 +311,11 @@ def test_the_sites_certificate_is_read_even_if_it_is_not_trusted(tmp_path):
     tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     tls.load_cert_chain(tmp_path / "web.pem", tmp_path / "web.key")
     with web_server(b"", tls) as (port, paths):
-        start, end = probes.site_validity(f"https://127.0.0.1:{port}")
+        start, end = site_validity(f"https://127.0.0.1:{port}")
     assert start < datetime.now(UTC) < end
     assert paths == []
-    assert probes.site_validity(f"https://127.0.0.1:{port}") is None
-    assert find_troubles(replace(WELL, site=probes.site_validity("http://127.0.0.1"))) == []
+    assert site_validity(f"https://127.0.0.1:{port}") is None
+    assert find_troubles(replace(WELL, site=site_validity("http://127.0.0.1"))) == []
 
 
 def test_node_that_is_cut_off_is_reported_as_running_and_voting_goes_on():

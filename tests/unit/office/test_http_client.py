@@ -1,0 +1,150 @@
+"""The HTTP client's limits, against scripted servers on the loopback interface."""
+
+import socket
+import ssl
+from collections.abc import Callable, Generator
+from contextlib import contextmanager, suppress
+from threading import Thread
+
+import pytest
+from cryptography import x509
+
+from quorate_office import http_client
+from quorate_office.tls import unverified_context
+from support.pages.https import write_certificate
+
+AMPLE_S = 60
+SHORT_S = 0.05
+NEVER_S = 86400
+"""As a socket's timeout, it leaves only the deadline to end a request."""
+
+
+@contextmanager
+def server(handle: Callable[[socket.socket], object]) -> Generator[str]:
+    """Serve one connection, and yield the server's address."""
+
+    def serve() -> None:
+        with suppress(OSError), listener.accept()[0] as peer:
+            handle(peer)
+
+    with socket.create_server(("127.0.0.1", 0)) as listener:
+        Thread(target=serve, daemon=True).start()
+        yield f"127.0.0.1:{listener.getsockname()[1]}"
+
+
+def replying(*responses: bytes) -> Callable[[socket.socket], None]:
+    """Answer each request with the next response, and then stay silent until the client leaves."""
+
+    def handle(peer: socket.socket) -> None:
+        for response in responses:
+            peer.recv(4096)
+            peer.sendall(response)
+        while peer.recv(4096):
+            pass
+
+    return handle
+
+
+def ok(body: bytes) -> bytes:
+    return b"HTTP/1.1 200 OK\r\nContent-Length: %d\r\n\r\n%s" % (len(body), body)
+
+
+def get(address: str, *, max_bytes: int = 100, deadline_s: float = AMPLE_S) -> http_client.Response:
+    with http_client.connect(
+        f"http://{address}", deadline_s=deadline_s, timeout_s=NEVER_S, tls=unverified_context
+    ) as connection:
+        return connection.request("/", max_bytes=max_bytes)
+
+
+@pytest.mark.parametrize(
+    ("max_bytes", "body", "is_too_long"),
+    [(6, b"hello", False), (5, b"hello", False), (4, b"hell", True)],
+)
+def test_body_is_cut_off_at_the_size_limit(max_bytes, body, is_too_long):
+    with server(replying(ok(b"hello"))) as address:
+        response = get(address, max_bytes=max_bytes)
+    assert (response.status, response.body, response.is_too_long) == (200, body, is_too_long)
+
+
+def test_limit_of_zero_does_not_wait_for_the_body():
+    with server(replying(b"HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\n")) as address:
+        assert get(address, max_bytes=0).body == b""
+
+
+def test_redirect_is_returned_and_not_followed():
+    redirect = b"HTTP/1.1 302 Found\r\nLocation: /elsewhere\r\nContent-Length: 0\r\n\r\n"
+    with server(replying(redirect)) as address:
+        response = get(address)
+    assert (response.status, response.headers["Location"]) == (302, "/elsewhere")
+
+
+@pytest.mark.parametrize(
+    "beginning",
+    [
+        b"HTTP/1.1 200 OK\r\nX-Unfinished: ",
+        b"HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\nhe",
+        b"HTTP/1.1 200 OK\r\nConnection: close\r\n\r\nhe",
+    ],
+    ids=["headers", "body", "body that ends with the connection"],
+)
+def test_unfinished_response_ends_at_the_deadline(beginning):
+    with server(replying(beginning)) as address, pytest.raises(TimeoutError, match="longer than"):
+        get(address, deadline_s=SHORT_S)
+
+
+def test_request_after_the_deadline_is_not_sent():
+    with server(replying(ok(b"1"), ok(b"2"))) as address:
+        connection = http_client.Connection(f"http://{address}", AMPLE_S, unverified_context)
+        connection.request("/", max_bytes=1)
+        connection.abort()
+        with pytest.raises(TimeoutError):
+            connection.request("/", max_bytes=1)
+        connection.close()
+
+
+def test_requests_share_one_connection():
+    with (
+        server(replying(ok(b"1"), ok(b"2"))) as address,
+        http_client.connect(
+            f"http://{address}", deadline_s=AMPLE_S, tls=unverified_context
+        ) as site,
+    ):
+        assert [site.request("/", max_bytes=1).body for _ in range(2)] == [b"1", b"2"]
+        assert site.origin == f"http://{address}"
+
+
+def test_server_of_another_protocol_raises_protocol_error():
+    with (
+        server(replying(b"220 mail ready\r\n")) as address,
+        pytest.raises(http_client.ProtocolError),
+    ):
+        get(address)
+
+
+def test_callers_tls_context_decides_whether_a_certificate_is_trusted(tmp_path):
+    write_certificate(tmp_path, ["vote.example.org"])
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    context.load_cert_chain(tmp_path / "web.pem", tmp_path / "web.key")
+
+    def shake_hands(peer: socket.socket) -> None:
+        with context.wrap_socket(peer, server_side=True) as encrypted:
+            encrypted.recv(1)
+
+    def read_certificate(tls: http_client.TlsFactory) -> bytes:
+        with (
+            server(shake_hands) as address,
+            http_client.connect(f"https://{address}", deadline_s=AMPLE_S, tls=tls) as connection,
+        ):
+            return connection.peer_certificate()
+
+    certificate = x509.load_der_x509_certificate(read_certificate(unverified_context))
+    assert certificate.subject.rfc4514_string() == "CN=vote.example.org"
+    with pytest.raises(ssl.SSLCertVerificationError):
+        read_certificate(lambda: ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT))
+
+
+@pytest.mark.parametrize(
+    ("url", "target"), [("https://a.example", "/"), ("https://a.example/b?c=d#e", "/b?c=d")]
+)
+def test_target_has_the_path_and_the_query(url, target):
+    assert http_client.target_of(url) == target
