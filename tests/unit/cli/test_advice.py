@@ -97,7 +97,7 @@ def test_messages_help_pages_and_the_manual_advise_only_commands_that_exist():
 
 
 @pytest.mark.parametrize("line", ["election draft a.toml --request-id 1", "election drafted"])
-def test_wrong_advice_is_noticed(line):
+def test_advice_with_an_unknown_command_or_option_is_detected(line):
     assert problem(line.split())
 
 

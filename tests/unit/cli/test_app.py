@@ -150,7 +150,7 @@ def test_a_parser_is_built_once(terminal, monkeypatch):
     assert [terminal.run(*words) for words in lines] == before
 
 
-def test_a_call_leaves_no_options_to_the_next(terminal):
+def test_options_of_one_call_do_not_leak_into_the_next(terminal):
     first = terminal.run("key", "show", "alice.pem")
     assert terminal.run("--json", "key", "show", "alice.pem") != first
     assert terminal.run("key", "show", "alice.pem", "--json") != first
@@ -163,7 +163,7 @@ def test_no_default_can_be_changed_by_a_call(commands):
 
 
 @pytest.mark.parametrize("path", [(), ("vote",), ("election", "result")])
-def test_there_are_three_ways_to_ask_for_help(terminal, path):
+def test_help_command_and_both_help_flags_print_the_same(terminal, path):
     assert terminal.run(*path, "--help") == terminal.run(*path, "-h") == terminal.run("help", *path)
 
 

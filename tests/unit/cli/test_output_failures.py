@@ -64,7 +64,7 @@ CREATE = ("election", "create", GREEK, "--group", GREEK, "--choice", "a", "--cho
         (("--version",), "left at once"),
     ],
 )
-def test_every_command_ends_as_if_somebody_had_read_it(
+def test_command_keeps_its_exit_status_when_its_output_is_unread(
     terminal: Terminal, words: tuple[str, ...], output: str
 ) -> None:
     terminal.ask(*CREATE, "--for", "2h", *AS_ALICE)
@@ -83,7 +83,7 @@ def test_a_failed_write_of_a_listing_is_an_error(terminal: Terminal) -> None:
         assert re.fullmatch(rb"error: .*No space left on device\n", ran.stderr)
 
 
-def test_a_reader_that_leaves_does_not_change_what_the_status_says(terminal: Terminal) -> None:
+def test_closed_pipe_does_not_change_the_exit_status(terminal: Terminal) -> None:
     terminal.cluster.state.ready = {"n1"}
     assert shell(f"{typed(terminal, 'status')} | head -1").returncode == 4
 
@@ -100,7 +100,7 @@ def test_an_unknown_ballots_id_is_reported_whatever_becomes_of_standard_error(
     assert f"--request-id {ballot_id.hex()}" in ran.stdout.decode()
 
 
-def test_no_file_gets_the_number_of_an_output_that_was_closed() -> None:
+def test_no_file_gets_the_descriptor_of_a_closed_output() -> None:
     """Else what a library complains of on descriptor 2 would be written into a ballot's file."""
     program = (
         "from quorate_cli import streams; streams.prepare_streams(); "

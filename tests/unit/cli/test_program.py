@@ -57,7 +57,7 @@ def test_a_ballot_that_is_counted_says_so(terminal: Terminal) -> None:
     assert (request.election_name, request.choice) == ("lunch", NASTY)
 
 
-def test_a_repeated_ballot_says_that_the_answer_is_the_first_requests(terminal: Terminal) -> None:
+def test_repeated_ballot_says_that_the_first_choice_counts(terminal: Terminal) -> None:
     vote = ("vote", "lunch", "soup", *AS_ALICE, "--json")
     first = json.loads(terminal.ask(*vote)[0])
     again = json.loads(terminal.ask(*vote, "--request-id", first["request_id"])[0])
@@ -186,7 +186,7 @@ def test_an_end_that_has_passed_is_refused_and_nothing_is_sent(terminal: Termina
     assert not terminal.cluster.asked(CreateElectionRequest)
 
 
-def test_people_read_times_to_the_second_and_programs_all_of_them(terminal: Terminal) -> None:
+def test_times_are_to_the_second_in_text_and_exact_in_json(terminal: Terminal) -> None:
     end = "2030-01-31T20:00:00.123456Z"
     created, _ = terminal.ask(*CREATE, "--end", end, *AS_ALICE)
     extended, _ = terminal.ask("election", "extend", NASTY, "--end", end, *AS_ALICE)
@@ -220,7 +220,7 @@ def test_ctrl_c_while_waiting_shows_how_to_wait_for_the_created_election(
     assert "soup" in terminal.run(*command)[0]
 
 
-def test_a_result_that_is_not_there_yet_is_a_rejection(terminal: Terminal) -> None:
+def test_result_of_an_open_election_is_rejected(terminal: Terminal) -> None:
     terminal.cluster.state.looks_until_closed = 1
     _, err = terminal.ask("election", "result", "lunch", exit_code=3)
     assert "still open" in err
@@ -249,12 +249,12 @@ def test_an_election_can_be_extended(terminal: Terminal) -> None:
     )
 
 
-def test_an_election_that_is_not_there_exits_with_3(terminal: Terminal) -> None:
+def test_unknown_election_exits_with_3(terminal: Terminal) -> None:
     _, err = terminal.ask("election", "show", "nothing", exit_code=3)
     assert err == "error: no such election\n"
 
 
-def test_the_roll_is_kept_with_public_or_private_key_files(terminal: Terminal) -> None:
+def test_voters_are_registered_from_public_or_private_key_files(terminal: Terminal) -> None:
     register = ("voter", "register", "alice", "--group", "g")
     _, err = terminal.ask(*register, "--key", "alice.pem")
     assert err.startswith("note: alice.pem is a private key")
@@ -327,7 +327,7 @@ def test_status_tells_a_node_that_is_cut_off_from_a_dead_one(terminal: Terminal)
     assert re.search(r"^n1 +no answer$", terminal.ask("status")[0], re.MULTILINE)
 
 
-def test_a_learner_is_shown_and_makes_no_majority(terminal: Terminal) -> None:
+def test_status_shows_a_learner_but_does_not_count_it_for_the_majority(terminal: Terminal) -> None:
     nodes = [NodeStatus(name="n1", reachable=True, ready=True)]
     nodes += [NodeStatus(name=name, learner=True) for name in ("n2", "n3")]
     report_everywhere(terminal.cluster, nodes)
@@ -362,7 +362,7 @@ def test_the_status_warns_of_certificates_that_end_soon(
 @pytest.mark.parametrize(
     ("nanoseconds", "shown"), [(-400_000, " 0 ms"), (400_000, " 0 ms"), (-2_000_000, "-2 ms")]
 )
-def test_an_offset_of_nothing_has_no_sign(
+def test_clock_offset_of_zero_is_shown_without_a_sign(
     terminal: Terminal, monkeypatch: pytest.MonkeyPatch, nanoseconds: int, shown: str
 ) -> None:
     node = NodeStatus(reachable=True, ready=True, clock_offset=Duration(nanos=nanoseconds))
@@ -389,7 +389,7 @@ def test_an_offset_of_nothing_has_no_sign(
         (NodeStatus(name="n3", reachable=True, reads_format=4, format=3), "n1 runs 0.2.0, which"),
     ],
 )
-def test_the_status_says_who_keeps_a_newer_format_waiting(
+def test_status_names_the_nodes_that_block_a_newer_format(
     terminal: Terminal, third: NodeStatus, said: str
 ) -> None:
     updated = NodeStatus(reachable=True, ready=True, version="0.2.0", reads_format=3, format=2)
@@ -570,9 +570,7 @@ def test_the_help_names_every_command(terminal: Terminal) -> None:
 
 
 @pytest.mark.parametrize("command", [(), ("status",), ("election", "create"), ("up",)])
-def test_the_help_promises_no_value_to_an_option_that_takes_none(
-    terminal: Terminal, command: tuple[str, ...]
-) -> None:
+def test_help_shows_no_value_for_a_flag(terminal: Terminal, command: tuple[str, ...]) -> None:
     out, _ = terminal.run(*command, "--help")
     assert "--help" in out
     assert "<bool>" not in out

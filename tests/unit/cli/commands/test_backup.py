@@ -80,13 +80,15 @@ def test_an_election_that_ended_since_the_backup_gets_a_warning_or_more_time(
 
 
 @pytest.mark.usefixtures("backup")
-def test_machines_get_the_state_in_their_archives(terminal: Terminal, tmp_path: Path) -> None:
+def test_restore_for_several_machines_puts_the_state_in_each_archive(
+    terminal: Terminal, tmp_path: Path
+) -> None:
     terminal.run("restore", "b", "new", "--node", "n1=host1", "--node", "n2=host2")
     with tarfile.open(tmp_path / "new/archives/n2.tar.gz") as archive:
         assert any(name.startswith("n2/data/beginning-9-2-") for name in archive.getnames())
 
 
-def test_nothing_is_made_of_a_backup_that_is_damaged(
+def test_damaged_backup_creates_no_cluster(
     terminal: Terminal, backup: Path, tmp_path: Path
 ) -> None:
     backup.write_bytes(backup.read_bytes()[:-1])
@@ -110,7 +112,7 @@ def test_a_state_that_no_node_could_read_is_refused_before_anything_is_made(
     assert not (tmp_path / "new").exists()
 
 
-def test_a_folder_that_is_used_is_left_alone(terminal: Terminal, backup: Path) -> None:
+def test_restore_leaves_a_used_folder_unchanged(terminal: Terminal, backup: Path) -> None:
     _, err = terminal.run("restore", "b", ".", exit_code=6)
     assert "is not empty: nothing was changed" in err
     assert backup.exists()

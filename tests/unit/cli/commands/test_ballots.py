@@ -30,7 +30,7 @@ def cast(terminal: Terminal, exit_code: int = 0) -> str:
     return out + err
 
 
-def test_each_is_counted_and_the_log_has_no_choice(terminal: Terminal) -> None:
+def test_every_ballot_of_a_bundle_is_counted_and_the_log_has_no_choice(terminal: Terminal) -> None:
     put(*map(plain, range(5)), plain(5, key="alice.pem"))
     assert "6  counted" in cast(terminal)
     assert len(terminal.cluster.state.ballots) == 6
@@ -97,7 +97,7 @@ def test_a_bundle_that_was_changed_in_between_is_refused(terminal: Terminal) -> 
     assert "the bundle was changed" in cast(terminal, exit_code=6)
 
 
-def test_a_torn_line_in_the_log_is_a_ballot_that_is_asked_for_again(terminal: Terminal) -> None:
+def test_ballot_with_a_torn_log_line_is_requested_again(terminal: Terminal) -> None:
     put(plain(1), plain(2))
     cast(terminal)
     LOG.write_bytes(LOG.read_bytes()[:-20])
@@ -125,7 +125,7 @@ def test_while_nothing_was_cast_the_bundle_may_be_changed(terminal: Terminal) ->
     assert "1  counted" in cast(terminal)
 
 
-def test_a_log_that_was_torn_as_it_began_is_recreated_durably(terminal: Terminal) -> None:
+def test_log_with_a_torn_header_is_recreated_durably(terminal: Terminal) -> None:
     put(plain(1), plain(2))
     LOG.write_bytes(b'{"bundle": "torn')
     cast(terminal)

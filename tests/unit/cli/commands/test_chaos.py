@@ -42,7 +42,7 @@ def test_invalid_options_are_refused(
     assert complaint in capsys.readouterr().err
 
 
-def test_endpoints_are_no_processes(folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_chaos_refuses_endpoints(folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
     assert main(["--endpoints", "a:1", "--plaintext", "chaos", "show"]) == 2
     assert "chaos takes --cluster or --compose" in capsys.readouterr().err
     assert folder.exists()
@@ -69,7 +69,7 @@ def test_options_may_stand_anywhere_and_the_last_counts(
     assert folder.exists()
 
 
-def test_the_cluster_is_the_environments_or_else_the_one_here(
+def test_chaos_takes_its_cluster_from_the_environment_or_the_current_folder(
     folder: Path, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     assert main(["chaos", "show"]) == 6
@@ -91,7 +91,7 @@ def test_nothing_is_done_to_a_cluster_that_does_not_run(
     assert f"`quorate up {folder}`" in error["message"]
 
 
-def test_healing_says_that_nothing_was_broken(
+def test_heal_without_a_fault_says_that_nothing_was_broken(
     folder: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     assert main(["chaos", "--cluster", str(folder), "heal"]) == 0

@@ -76,7 +76,7 @@ def test_progress_is_shown_on_the_terminal_and_results_go_where_they_are_sent() 
     assert "/2" not in typist.screen
 
 
-def test_it_ends_when_the_reader_has_gone(
+def test_count_stops_when_its_output_pipe_is_closed(
     terminal: Terminal, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     class Gone(io.StringIO):
@@ -87,7 +87,7 @@ def test_it_ends_when_the_reader_has_gone(
     assert terminal.run("count", str(WARD), "never opened", *STV) == ("", "")
 
 
-def test_the_name_of_a_file_may_be_no_text(terminal: Terminal) -> None:
+def test_file_whose_name_is_not_utf_8_is_counted(terminal: Terminal) -> None:
     Path("\udcff.blt").write_bytes(WARD.read_bytes())
     for name in ("\udcff.blt", "\udcfe"):
         out = terminal.run("count", name, *STV, "--json", exit_code=6 * (name == "\udcfe"))[0]
@@ -107,7 +107,7 @@ def test_a_tie_is_reported_with_what_broke_it(terminal: Terminal) -> None:
     )
 
 
-def test_of_many_files_it_is_reported_which_were_decided_by_chance(terminal: Terminal) -> None:
+def test_count_of_several_files_marks_those_decided_by_lot(terminal: Terminal) -> None:
     Path("tie.blt").write_text("2 1\n1 1 0\n1 2 0\n0\nAnn\nBen\n")
     Path("out.blt").write_text("3 1\n3 1 0\n1 2 0\n1 3 0\n0\nAnn\nBen\nCyn\n")
     asked = ("count", "tie.blt", "out.blt", str(WARD), "--method", "irv", "--seats", "1", "--ties")
@@ -136,7 +136,7 @@ def columns(line: str) -> int:
     return len(line) + sum(not letter.isascii() for letter in line)
 
 
-def test_ballots_are_written_once_and_count_the_same(terminal: Terminal) -> None:
+def test_written_blt_file_counts_the_same_and_is_not_overwritten(terminal: Terminal) -> None:
     write = ("count", str(WARD), *STV, "--write-blt", "plain.blt")
     terminal.run(*write)
     assert terminal.run("count", "plain.blt", *STV) == (STAGES, "")

@@ -17,7 +17,7 @@ def added(monkeypatch):
     return names
 
 
-def test_a_terminal_is_asked_whether_it_means_a_node(terminal, added, monkeypatch):
+def test_member_add_in_a_terminal_asks_whether_a_node_is_meant(terminal, added, monkeypatch):
     monkeypatch.setattr(prompts, "in_terminal", lambda: True)
     monkeypatch.setattr(sys, "stdin", io.StringIO("\ny\n"))
     _, asked = terminal.run("member", "add", "bob", exit_code=130)
@@ -27,6 +27,6 @@ def test_a_terminal_is_asked_whether_it_means_a_node(terminal, added, monkeypatc
     assert added == ["n4", "n5"]
 
 
-def test_a_script_is_not_asked(terminal, added):
+def test_member_add_without_a_terminal_does_not_ask(terminal, added):
     terminal.run("member", "add", "n4")
     assert added == ["n4"]

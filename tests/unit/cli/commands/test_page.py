@@ -13,7 +13,7 @@ from support.processes.terminal import Terminal
 HASH = hash_of(write_manifest(FILES)).hex()
 
 
-def test_the_hash_of_a_folder_is_that_of_its_list(terminal: Terminal) -> None:
+def test_hash_of_a_page_folder_is_that_of_its_manifest(terminal: Terminal) -> None:
     for name, content in FILES.items():
         path = Path("booth", name)
         path.parent.mkdir(parents=True, exist_ok=True)

@@ -62,7 +62,7 @@ def test_a_backup_has_only_the_last_attempt_and_no_plaintext():
     assert list(read_archive(file, load_identity(Path(KEY))).backup.state()) == [b"the state"]
 
 
-def test_a_file_that_reads_back_differently_is_no_backup():
+def test_backup_that_reads_back_differently_is_rejected():
     with pytest.raises(LocalError, match="read back differs"):
         store(checksum="0" * 64)
     assert not list_backups(BACKUPS)

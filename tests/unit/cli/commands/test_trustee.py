@@ -72,7 +72,7 @@ def test_a_key_is_made_once_its_words_are_on_paper(papers: Path) -> None:
     assert public.trustee.name == "tina"
 
 
-def test_accepts_checks_and_opens_after_the_wait(
+def test_trustee_accepts_checks_and_opens_only_after_the_wait(
     papers: Path, terminal: Terminal, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     tess = Trustee(terminal, monkeypatch, 1)
@@ -92,7 +92,7 @@ def test_accepts_checks_and_opens_after_the_wait(
     assert tess.run(*opens) == (out, "")
 
 
-def test_two_open_for_the_third_whose_key_is_lost(
+def test_two_trustees_open_the_layer_of_a_lost_key(
     papers: Path, terminal: Terminal, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     tess, tina = (Trustee(terminal, monkeypatch, number) for number in (1, 3))

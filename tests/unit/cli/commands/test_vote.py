@@ -105,7 +105,7 @@ def test_a_ballot_without_an_answer_is_cast_again_under_the_id_in_its_file(
     assert len(ids(terminal)) == 1
 
 
-def test_a_ballot_is_taken_up_from_its_file_alone(terminal: Terminal) -> None:
+def test_ballot_is_resumed_from_its_file_alone(terminal: Terminal) -> None:
     lose_replies(terminal, lost=True)
     terminal.ask(*VOTE, exit_code=5)
     lose_replies(terminal, lost=False)
@@ -114,7 +114,7 @@ def test_a_ballot_is_taken_up_from_its_file_alone(terminal: Terminal) -> None:
     assert len(ids(terminal)) == 1
 
 
-def test_a_counted_ballot_is_asked_for_and_not_sent_again(terminal: Terminal) -> None:
+def test_counted_ballot_is_checked_and_not_sent_again(terminal: Terminal) -> None:
     terminal.ask(*VOTE)
     sent = len(terminal.cluster.asked(CastBallotRequest))
     out, _ = terminal.ask(*VOTE)
@@ -220,7 +220,7 @@ def test_a_receipt_that_cannot_be_kept_is_reported_and_the_file_still_finds_the_
     assert len(ids(terminal)) == 1
 
 
-def test_a_file_is_one_programs_at_a_time(terminal: Terminal) -> None:
+def test_ballot_file_is_locked_against_a_second_command(terminal: Terminal) -> None:
     """Else one that gives up takes away the receipt of the other."""
     with lock_ballot(Path("b.json"), SavedBallot("lunch", "alice", b"", "soup")):
         _, err = terminal.ask(*VOTE, exit_code=6)
@@ -228,7 +228,7 @@ def test_a_file_is_one_programs_at_a_time(terminal: Terminal) -> None:
     assert ids(terminal) == set()
 
 
-def test_the_choice_is_nowhere_once_the_ballot_is_counted(terminal: Terminal) -> None:
+def test_no_file_keeps_the_choice_once_the_ballot_is_counted(terminal: Terminal) -> None:
     """Nor behind a link, which would be replaced while what it names stayed."""
     Path("elsewhere").mkdir()
     Path("b.json").symlink_to("elsewhere/real.json")

@@ -48,7 +48,7 @@ def ballot_of(name: str, file: str) -> BallotFile:
     return ballot
 
 
-def test_a_sealed_ballot_is_cast_by_most_signatures_and_no_choice_is_sent_or_printed(
+def test_sealed_ballot_is_signed_by_the_nodes_and_no_choice_is_sent_or_printed(
     booth: Terminal,
 ) -> None:
     out, err = booth.ask(*VOTE)
@@ -78,7 +78,7 @@ def test_a_ballot_that_is_pending_resumes_from_its_file_alone(booth: Terminal) -
     assert len({request.ballot for request in booth.cluster.asked(CastSealedBallotRequest)}) == 1
 
 
-def test_another_vote_does_not_take_the_place_of_one_that_may_be_cast(booth: Terminal) -> None:
+def test_pending_sealed_ballot_is_not_replaced_by_another_vote(booth: Terminal) -> None:
     booth.ask(*VOTE, "--ballot", "b")
     _, err = booth.ask("vote", NAME, "Blue", *VOTE[3:], "--ballot", "b", exit_code=6)
     assert "sealed with another vote" in err
@@ -134,7 +134,7 @@ def test_in_a_terminal_the_voter_compares_the_fingerprint_first(booth: Terminal)
         assert max(map(len, lines)) <= 80  # but for commands
 
 
-def test_verify_fetches_the_same_whatever_it_looks_for_and_shows_the_vote(
+def test_verify_sends_the_same_request_for_any_ballot_and_shows_the_vote(
     booth: Terminal,
 ) -> None:
     ballot_of("ada", "ada.ballot")
@@ -164,7 +164,7 @@ def test_verify_says_that_a_file_without_a_receipt_was_never_accepted(booth: Ter
 
 
 @pytest.mark.long
-def test_verify_reads_a_record_that_is_there_and_says_if_it_is_none(booth: Terminal) -> None:
+def test_verify_reads_a_saved_record_and_refuses_another_file(booth: Terminal) -> None:
     ballot_of("ada", "ada.ballot")
     out, _ = booth.ask("record", "fetch", NAME, "-o", "it.qrecord")
     assert "the same at 3 of 3 nodes" in out
@@ -183,7 +183,7 @@ def test_a_non_voter_sees_whether_their_number_was_used(booth: Terminal) -> None
 
 
 @pytest.mark.long
-def test_a_ballot_that_is_nowhere_is_complained_about_with_its_receipt(booth: Terminal) -> None:
+def test_complaint_about_a_missing_ballot_contains_its_receipt(booth: Terminal) -> None:
     _, err = booth.ask("complain", "b", "-o", "e.json", exit_code=6)
     assert "no such ballot file" in err
     ballot_of("ada", "ada.ballot")
@@ -222,7 +222,7 @@ def test_evidence_that_a_voter_wrote_proves_a_fault_in_an_audit(booth: Terminal)
 
 
 @pytest.mark.long
-def test_an_auditor_witnesses_only_what_is_to_be_witnessed(booth: Terminal) -> None:
+def test_witness_signs_only_at_a_stage_that_needs_it(booth: Terminal) -> None:
     seed = bytes.fromhex(trust.vectors()["auditor_seed"])
     aude = Ed25519PrivateKey.from_private_bytes(seed)
     write_key_files(Path("aude.pem"), (aude, fresh()))

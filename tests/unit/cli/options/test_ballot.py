@@ -127,7 +127,7 @@ def test_the_ballots_file_holds_the_whole_vote_until_it_is_counted(
     assert {str(vote) for vote in votes_cast(club)} == {str(CAST)}
 
 
-def test_the_guide_shows_answers_that_are_taken() -> None:
+def test_answers_file_from_the_guide_is_accepted() -> None:
     guide = (Path(__file__).parents[4] / "docs/guides/terminal/voting.md").read_text()
     [shown] = re.findall(r"^```json\n(.*?)^```$", guide, re.MULTILINE | re.DOTALL)
     names = ("Ann", "Ben", "Cyn")

@@ -9,7 +9,7 @@ from support.processes.terminal import AS_ALICE, Terminal
 CREATE = ("election", "create", "e", "--group", "g", "--choice", "a", "--for", "1h", *AS_ALICE)
 
 
-def test_the_limits_are_the_clusters_own() -> None:
+def test_command_line_limits_equal_those_of_the_cluster() -> None:
     assert common.MAX_NAME_BYTES == limits.MAX_NAME_BYTES
     assert {common.MAX_TEXTS} == {limits.MAX_CHOICES, limits.MAX_GROUPS}
 
@@ -48,7 +48,9 @@ def test_the_limits_are_the_clusters_own() -> None:
         ),
     ],
 )
-def test_a_mistake_is_named(terminal: Terminal, words: tuple[str, ...], complaint: str) -> None:
+def test_usage_error_names_what_is_wrong(
+    terminal: Terminal, words: tuple[str, ...], complaint: str
+) -> None:
     out, err = terminal.run(*words, exit_code=2)
     assert out == ""
     assert err.startswith("error: ")
@@ -69,13 +71,13 @@ def test_a_mistake_is_named(terminal: Terminal, words: tuple[str, ...], complain
         ("node", "run", "--config", ""),
     ],
 )
-def test_a_shells_variable_that_is_not_set_is_no_other_file_and_no_other_cluster(
+def test_empty_option_value_selects_no_default_file_or_cluster(
     terminal: Terminal, words: tuple[str, ...]
 ) -> None:
     _, err = terminal.run(*words, exit_code=2)
     assert "must not be empty" in err
 
 
-def test_the_blanks_of_a_name_are_left_as_they_are(terminal: Terminal) -> None:
+def test_spaces_in_a_name_are_preserved(terminal: Terminal) -> None:
     _, err = terminal.run("status", "--cluster", "two  blanks", exit_code=6)
     assert err.startswith("error: two  blanks/cluster.toml: ")

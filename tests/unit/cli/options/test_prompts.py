@@ -178,7 +178,7 @@ def test_the_choice_is_read_from_a_file_or_from_standard_input(lunch: Terminal) 
         ("pizza", ["pizza"]),
     ],
 )
-def test_a_choice_that_is_not_found_is_cast_as_the_ballot_writes_it(
+def test_differently_spelt_choice_is_cast_in_the_ballots_spelling(
     lunch: Terminal, said: str, sent: list[str]
 ) -> None:
     lunch.cluster.state.cast_outcome = CastBallotOutcome.CAST_BALLOT_OUTCOME_CHOICE_NOT_FOUND
@@ -188,7 +188,7 @@ def test_a_choice_that_is_not_found_is_cast_as_the_ballot_writes_it(
 
 
 @pytest.mark.parametrize(("method", "number"), [("irv", 1), ("plurality", 2)])
-def test_one_choice_where_more_is_asked_is_not_reported_missing_from_the_ballot(
+def test_single_choice_for_a_longer_ballot_is_not_reported_as_unknown(
     lunch: Terminal, method: str, number: int
 ) -> None:
     questions = tuple(Question(f"q{each}", "What?", MENU, method) for each in range(number))
@@ -200,7 +200,7 @@ def test_one_choice_where_more_is_asked_is_not_reported_missing_from_the_ballot(
 
 
 @pytest.mark.parametrize(("kept", "exit_code"), [((), 4), (("--request-id", "ab" * 16), 5)])
-def test_a_choice_that_is_not_found_may_have_been_cast_otherwise_the_time_before(
+def test_failed_spelling_lookup_is_unknown_only_for_a_repeated_ballot(
     lunch: Terminal, monkeypatch: pytest.MonkeyPatch, kept: tuple[str, ...], exit_code: int
 ) -> None:
     def gone(*_: object) -> None:
@@ -214,7 +214,7 @@ def test_a_choice_that_is_not_found_may_have_been_cast_otherwise_the_time_before
 @pytest.mark.parametrize(
     ("option", "content"), [("--choice-from", "pizza"), ("--answers", '{"1": "pizza"}')]
 )
-def test_the_mark_that_windows_puts_before_a_file_is_no_part_of_it(
+def test_byte_order_mark_of_an_input_file_is_ignored(
     lunch: Terminal, option: str, content: str
 ) -> None:
     Path("said").write_text(content, encoding="utf-8-sig")
@@ -222,7 +222,7 @@ def test_the_mark_that_windows_puts_before_a_file_is_no_part_of_it(
     assert choices_cast(lunch) == ["pizza"]
 
 
-def test_of_two_answers_to_one_question_none_is_cast(lunch: Terminal) -> None:
+def test_file_that_answers_a_question_twice_is_refused(lunch: Terminal) -> None:
     Path("answers").write_text('{"1": "pizza", "1": "2"}')
     _, err = lunch.ask(*VOTE, "--answers", "answers", exit_code=6)
     assert err == "error: answers: a question is answered twice, or a choice scored twice\n"
@@ -262,7 +262,7 @@ def test_a_file_that_a_crash_left_empty_starts_a_new_ballot(
     assert choices_cast(lunch) == ["pizza"]
 
 
-def test_an_id_that_nobody_knows_yet_comes_with_the_command_that_casts_it(
+def test_check_of_an_unknown_id_prints_the_command_that_casts_it(
     lunch: Terminal, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     check = ("vote", "lunch", "--check", "--as", "alice", "--request-id", "ab" * 16)
@@ -274,7 +274,7 @@ def test_an_id_that_nobody_knows_yet_comes_with_the_command_that_casts_it(
 
 
 @pytest.mark.long
-def test_a_key_that_sends_no_utf_8_is_no_choice_and_no_end(lunch: Terminal) -> None:
+def test_invalid_utf_8_at_the_prompt_is_asked_again(lunch: Terminal) -> None:
     with Typist(f"PYTHONIOENCODING=utf-8:strict {typed(lunch, *VOTE)}") as typist:
         typist.until("your choice")
         typist.type("caf\udce9")

@@ -19,7 +19,7 @@ from support.state.actions import FEE
         ((False, False), "Every ballot counts once."),
     ],
 )
-def test_a_weight_is_said_to_count_only_where_it_does(weighted, sentence):
+def test_introduction_says_that_weight_counts_only_for_weighted_questions(weighted, sentence):
     questions = tuple(replace(FEE, weighted=each) for each in weighted)
     definition = replace(Definition.read(trust.member("definition.json")), questions=questions)
     assert sentence in next(introduction(definition, 4, Path("board.ballot")))

@@ -13,7 +13,7 @@ from support.processes.terminal import AS_ALICE, Terminal
 COLUMNS = 80
 
 
-def test_a_long_cell_pushes_its_own_row_only() -> None:
+def test_very_wide_cell_shifts_only_its_own_row() -> None:
     long = "x" * 300
     assert format_table(("name", "n"), [("a", "1"), (long, "2"), ("票", "13")], numbers=("n",)) == [
         "NAME   N",

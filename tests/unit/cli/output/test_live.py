@@ -50,14 +50,14 @@ def test_an_officer_sees_role_term_index_lag_and_turnout():
     ]
 
 
-def test_others_are_told_what_they_do_not_see():
+def test_view_tells_non_officers_which_fields_are_hidden():
     lines = screen(watching(is_officer=False))
     assert lines[5].split() == ["n2", "leader", "yes", "-", "-", "-"]
     assert "only officers see terms, indices and lag" in lines
     assert "turnout of board: for officers only" in lines
 
 
-def test_without_a_majority_it_says_so_and_that_the_turnout_is_old():
+def test_view_without_a_majority_says_so_and_marks_the_turnout_as_old():
     lines = screen(watching(down=2))
     assert lines[1] == "no majority: 1 of 3 nodes answering, so voting has stopped"
     assert "turnout of board: 30 of 120 (25 %), as last seen" in lines
@@ -77,7 +77,7 @@ def test_seven_nodes_and_long_names_fit_with_the_newest_event_and_the_keys():
     assert sum("30 of 120" in line.plain for line in lines) == 3
 
 
-def test_a_tiny_terminal_gets_the_top():
+def test_tiny_terminal_shows_the_top_of_the_view():
     assert [len(line) for line in screen(watching(), 20, 2)] == [19, 20]
 
 
@@ -93,14 +93,14 @@ def test_an_event_is_one_line_of_text_or_json():
     assert document["turnout"] == {"board": {"eligible": 120, "voted": 30}}
 
 
-def test_a_function_key_names_no_node(monkeypatch):
+def test_digits_of_a_function_key_are_not_read_as_keys(monkeypatch):
     typed = iter("\x1b[13~K")
     monkeypatch.setattr(live, "_read_byte", lambda: next(typed, ""))
     assert [live._read_key() for _ in range(3)] == ["\x1b", "k", ""]  # noqa: SLF001
 
 
 @pytest.mark.parametrize("line", ["status --watch --wait", "demo --live --sealed"])
-def test_options_that_do_not_fit_are_refused(line, capsys):
+def test_live_views_refuse_conflicting_options(line, capsys):
     assert main(line.split()) == 2
     assert "cannot be used with" in capsys.readouterr().err
 

@@ -20,7 +20,7 @@ NAMES = [
 ]
 
 
-def test_words_survive_the_shell() -> None:
+def test_quoted_words_reach_a_command_unchanged() -> None:
     ran = shell(f"printf '%s|' {command_line(*NAMES)}")
     assert ran.stdout == os.fsencode("".join(f"{name}|" for name in NAMES))
 

@@ -40,7 +40,7 @@ def test_an_invalid_duration_is_refused(text: str) -> None:
         end_time(None, text, NOW)
 
 
-def test_an_end_has_a_zone() -> None:
+def test_end_time_needs_a_time_zone() -> None:
     assert end_time("2029-01-01T02:00:00+02:00", None, NOW) == NOW
     assert end_time("2029-01-01 00:00Z", None, NOW) == NOW
 
@@ -58,7 +58,7 @@ def test_an_end_has_a_zone() -> None:
         ("9999-12-31", "9999-12-31T23:59:00+00:00"),
     ],
 )
-def test_the_advice_to_a_wrong_end_is_taken(text: str, meant: str) -> None:
+def test_end_time_suggested_by_an_error_is_accepted(text: str, meant: str) -> None:
     with pytest.raises(typer.BadParameter) as refused:
         end_time(text, None, NOW)
     advice = re.search(r"(?:example|such as|write) (\d\S+)", str(refused.value))
