@@ -2,6 +2,10 @@
 
 `voters/LANGUAGE.po` has all that members read: pages, the booth, results, mail, letters and papers.
 `LANGUAGE.po` has the rest, for officers and trustees, in fewer languages.
+
+Pages write a placeholder as `%(name)s`. Letters and scripts find their texts by a key, and write it
+as `{name}`. An entry that both share is stored in the pages' form.
+
 `python -m quorate_web.i18n.update` brings the catalogues up to date with the source.
 """
 
@@ -29,12 +33,17 @@ SOURCE_LANGUAGE = "en"
 VOTERS_FOLDER = CATALOGUE_FOLDER / "voters"
 LANGUAGES = (SOURCE_LANGUAGE, *sorted(file.stem for file in VOTERS_FOLDER.glob("*.po")))
 DESK_LANGUAGES = (SOURCE_LANGUAGE, *sorted(file.stem for file in CATALOGUE_FOLDER.glob("*.po")))
+_PLURAL_OR_PLACEHOLDER = re.compile(PLURAL.pattern + r"|\{(?P<name>\w+)\}")
+"""A plural is matched as a whole, so that its forms are not mistaken for placeholders."""
 
 
 def _read_source(language: str) -> bytes:
-    folders = [VOTERS_FOLDER, *[CATALOGUE_FOLDER] * (language in DESK_LANGUAGES)]
-    files = ((folder / f"{language}.po").read_bytes() for folder in folders)
-    return b"\n".join(each.removeprefix(BOM_UTF8) for each in files)
+    """Return a language's `.po` files as one."""
+    folders = [VOTERS_FOLDER]
+    if language in DESK_LANGUAGES:
+        folders.append(CATALOGUE_FOLDER)
+    contents = [(folder / f"{language}.po").read_bytes() for folder in folders]
+    return b"\n".join(content.removeprefix(BOM_UTF8) for content in contents)
 
 
 def read_catalogue(language: str) -> Catalog:
@@ -43,6 +52,8 @@ def read_catalogue(language: str) -> Catalog:
 
 
 class _Translations(Translations):
+    """A compiled catalogue, in which the texts with plural forms are `PluralText`s."""
+
     def __init__(self, compiled: bytes, locale: Locale) -> None:
         super().__init__(BytesIO(compiled))
         for key, text in self._catalog.items():
@@ -55,24 +66,31 @@ def translations(language: str) -> NullTranslations:
     """Return a language's translations. A text without one stays English."""
     if language == SOURCE_LANGUAGE:
         return NullTranslations()
-    name = f"catalogue-{language}"
+    cache_name = f"catalogue-{language}"
     source = _read_source(language)
-    if (compiled := load_cached(name, source)) is None:
-        write_mo(file := BytesIO(), read_catalogue(language))
-        save_cached(name, source, compiled := file.getvalue())
+    compiled = load_cached(cache_name, source)
+    if compiled is None:
+        buffer = BytesIO()
+        write_mo(buffer, read_catalogue(language))
+        compiled = buffer.getvalue()
+        save_cached(cache_name, source, compiled)
     return _Translations(compiled, Locale.parse(language))
 
 
 def translate_markup(catalogue: NullTranslations, text: str, /, **values: object) -> Markup:
     """Translate a template's text, and fill in its values, escaped. This is Jinja's `gettext`."""
-    return Markup(inflect(catalogue.gettext(text), values)) % values  # noqa: S704 - our own text
+    translation = inflect(catalogue.gettext(text), values)
+    return Markup(translation) % values  # noqa: S704 - our own text
 
 
 def page_form(text: str) -> str:
     """Return a text of a letter or script with the pages' placeholders: `%(name)s` for `{name}`."""
-    return re.sub(
-        PLURAL.pattern + r"|\{(\w+)\}", lambda it: f"%({it[3]})s" if it[3] else it[0], text
-    )
+
+    def convert(match: re.Match[str]) -> str:
+        name = match["name"]
+        return f"%({name})s" if name else match[0]
+
+    return _PLURAL_OR_PLACEHOLDER.sub(convert, text)
 
 
 def keyed_form(text: str) -> str:
@@ -82,11 +100,14 @@ def keyed_form(text: str) -> str:
 
 @cache
 def translate_keyed(language: str, context: str, text: str) -> str:
-    """Translate a letter's text by its own entry, or else by the one that it shares."""
+    """Translate a letter's text by the entry for its `context`, or else by a shared entry."""
     catalogue = translations(language)
-    if (own := catalogue.pgettext(context, text)) != text or " " not in text:
-        return own
-    if isinstance(shared := catalogue.gettext(page_form(text)), PluralText):
+    translation = catalogue.pgettext(context, text)
+    is_single_word = " " not in text  # It may have two meanings, so it never shares an entry.
+    if translation != text or is_single_word:
+        return translation
+    shared = catalogue.gettext(page_form(text))
+    if isinstance(shared, PluralText):
         return PluralText(keyed_form(shared.source), shared.locale)
     return keyed_form(shared)
 
@@ -104,6 +125,10 @@ def format_time(at: datetime, language: str, *, brief: bool = False) -> str:
     pattern = translations(language).gettext("EEEE, d MMMM yyyy")
     if brief:
         pattern = pattern.replace("EEEE", "").strip(", ")
-    written = f"{format_date(at.date(), pattern, locale=language)}, {at:%H:%M}"
-    zone = at.tzname() or "UTC"  # some have only an offset, such as +03
-    return written if brief else f"{written} {zone if zone[0].isalpha() else 'UTC' + zone}"
+    date_and_time = f"{format_date(at.date(), pattern, locale=language)}, {at:%H:%M}"
+    if brief:
+        return date_and_time
+    zone = at.tzname() or "UTC"
+    if not zone[0].isalpha():  # Some zones have only an offset, such as +03.
+        zone = f"UTC{zone}"
+    return f"{date_and_time} {zone}"

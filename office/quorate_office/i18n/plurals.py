@@ -16,8 +16,11 @@ from babel import Locale
 from babel.numbers import get_decimal_symbol
 
 PLURAL = re.compile(r"\{(\w+), plural,((?: \w+ \{[^{}]*\})+)\}")
+"""Its groups are the number's placeholder, and all the forms."""
 _FORM = re.compile(r"\b(\w+) \{([^{}]*)\}")
+"""Its groups are a plural category, and the text for it."""
 _ISOLATION = re.compile(r"</?bdi[^<>]*>|[\u2068\u2069]")
+"""The marks around a value that keep its direction of writing apart from the sentence's."""
 
 
 class PluralText(str):
@@ -32,14 +35,14 @@ class PluralText(str):
 
     def __new__(cls, source: str, locale: Locale) -> Self:
         """Read a translation in a language."""
-        text = super().__new__(cls, _choose(source, locale, {}))
+        text = super().__new__(cls, _choose_forms(source, locale, {}))
         text.source = source
         text.locale = locale
         return text
 
     def format(self, *args: object, **kwargs: object) -> str:
         """Choose the forms, and fill in the values."""
-        positions = {str(at): value for at, value in enumerate(args)}
+        positions = {str(position): value for position, value in enumerate(args)}
         return inflect(self, positions | kwargs).format(*args, **kwargs)
 
     def __mod__(self, values: Mapping[str, object]) -> str:
@@ -49,20 +52,28 @@ class PluralText(str):
 
 def inflect(text: str, values: Mapping[str, object]) -> str:
     """Return a translation in the forms that these values need, with its placeholders unfilled."""
-    return _choose(text.source, text.locale, values) if isinstance(text, PluralText) else text
+    if isinstance(text, PluralText):
+        return _choose_forms(text.source, text.locale, values)
+    return text
 
 
-def _choose(source: str, locale: Locale, values: Mapping[str, object]) -> str:
-    def chosen(found: re.Match[str]) -> str:
-        forms: dict[str, str] = dict(_FORM.findall(found[2]))
-        return forms.get(_category(values.get(found[1]), locale), forms.get("other", ""))
+def _choose_forms(source: str, locale: Locale, values: Mapping[str, object]) -> str:
+    """Replace each plural in a translation by the form that its number needs."""
 
-    return PLURAL.sub(chosen, source)
+    def choose(plural: re.Match[str]) -> str:
+        placeholder, written_forms = plural.groups()
+        forms: dict[str, str] = dict(_FORM.findall(written_forms))
+        category = _category(values.get(placeholder), locale)
+        return forms.get(category, forms.get("other", ""))
+
+    return PLURAL.sub(choose, source)
 
 
 def _category(value: object, locale: Locale) -> str:
     """Return the plural category of a number, which may be formatted already."""
-    whole, _, decimals = _ISOLATION.sub("", str(value)).partition(get_decimal_symbol(locale))
-    whole = re.sub(r"[\s.,]", "", whole)
-    is_number = (whole + decimals).isdecimal()
-    return locale.plural_form(Decimal(f"{whole}.{decimals}")) if is_number else "other"
+    number = _ISOLATION.sub("", str(value))
+    whole, _, decimals = number.partition(get_decimal_symbol(locale))
+    whole = re.sub(r"[\s.,]", "", whole)  # separators of thousands
+    if not (whole + decimals).isdecimal():
+        return "other"
+    return locale.plural_form(Decimal(f"{whole}.{decimals}"))

@@ -1,5 +1,8 @@
 """Extracts the pages' text of each coded message from the call that makes it.
 
+A *coded message* is an error or a warning with a stable `code` and named parameters. The terminal
+shows its text as it is written. The pages need whole sentences with placeholders, to translate.
+
     Message(f"{path}: a list has at most {MOST:,} lines; split it", code="long", most=MOST)
 
 gives "A list has at most %(most)s lines. Split it."
@@ -24,12 +27,13 @@ _PACKAGES = ("client", "counting", "node", "office", "proto", "record", "web")
 _CALLS = {"Message", "local_error", "DefinitionError", "QuestionError", "Pitfall"}
 _WRAPPERS = {"ascii", "excerpt", "quoted", "str"}
 _UNKNOWN = "\0"
-_PLACE = re.compile(rf"^[a-z_.{_UNKNOWN}]+: ")
-_VERB = re.compile(
-    r"^(?:(%\(\w+\)s): )?(?=(already|appears|begins|cannot|contains|has|is|looks|must) )"
+"""Stands in a template for a value that is not a parameter."""
+_LEADING_PLACE = re.compile(rf"^[a-z_.{_UNKNOWN}]+: ")  # rule 3
+_LEADING_VERB = re.compile(  # rule 4
+    r"^(?:(?P<subject>%\(\w+\)s): )?(?=(already|appears|begins|cannot|contains|has|is|looks|must) )"
 )
-_HINT = re.compile(r"; [^;]*(`|--[a-z])[^;]*")
-_OPEN_END = re.compile(r"([.?]|: %\(\w+\)s|://\S+)$")
+_TERMINAL_HINT = re.compile(r"; [^;]*(`|--[a-z])[^;]*")  # rule 5
+_NEEDS_NO_FULL_STOP = re.compile(r"([.?]|: %\(\w+\)s|://\S+)$")  # rule 6
 
 
 class CodedMessage(NamedTuple):
@@ -45,44 +49,67 @@ def source_messages() -> list[CodedMessage]:
     """Return the coded messages of all packages."""
     folders = [Path(str(resources.files(f"quorate_{name}"))) for name in _PACKAGES]
     files = sorted(file for folder in folders for file in folder.rglob("*.py"))
-    return [each for file in files for each in find_messages(file.read_text("utf-8"))]
+    messages = list[CodedMessage]()
+    for file in files:
+        messages += find_messages(file.read_text("utf-8"))
+    return messages
 
 
 def find_messages(source: str) -> Iterator[CodedMessage]:
     """Yield the coded messages of a module."""
-    nodes = ast.walk(ast.parse(source)) if 'code="' in source else ()
-    steps = [each for each in nodes if isinstance(each, ast.Assign | ast.AugAssign | ast.Call)]
-    assigned: dict[str, ast.expr] = {}
-    for step in sorted(steps, key=lambda each: each.lineno):
+    if 'code="' not in source:  # Most modules have none, so spare parsing them.
+        return
+    nodes = ast.walk(ast.parse(source))
+    steps = [node for node in nodes if isinstance(node, ast.Assign | ast.AugAssign | ast.Call)]
+    assigned: dict[str, ast.expr] = {}  # the string that each variable was last given (rule 1)
+    for step in sorted(steps, key=lambda step: step.lineno):
         match step:
             case ast.Assign([ast.Name(name)], ast.Constant(str()) | ast.JoinedStr()):
                 assigned[name] = step.value
             case ast.Assign([ast.Name(name)]) | ast.AugAssign(ast.Name(name)):
                 assigned.pop(name, None)
             case ast.Call(ast.Name(name), [*_, text], keywords) if name in _CALLS:
-                values = {each.arg: each.value for each in keywords if each.arg}
-                if isinstance(code := values.pop("code", None), ast.Constant):
-                    params = {_unwrapped(value): param for param, value in values.items()}
-                    sentences = _as_sentences(_template(text, params, assigned))
-                    yield CodedMessage(str(code.value), frozenset(values), sentences)
+                if message := _read_call(text, keywords, assigned):
+                    yield message
+
+
+def _read_call(
+    text: ast.expr, keywords: list[ast.keyword], assigned: Mapping[str, ast.expr]
+) -> CodedMessage | None:
+    """Return the message of a call, or None if it has no constant `code`."""
+    arguments = {keyword.arg: keyword.value for keyword in keywords if keyword.arg}
+    code = arguments.pop("code", None)
+    if not isinstance(code, ast.Constant):
+        return None
+    params = {_source_of(value): param for param, value in arguments.items()}
+    sentences = _as_sentences(_template(text, params, assigned))
+    return CodedMessage(str(code.value), frozenset(arguments), sentences)
 
 
 def _template(text: ast.expr, params: Mapping[str, str], assigned: Mapping[str, ast.expr]) -> str:
+    """Return a text with a placeholder for each value.
+
+    `params` has each parameter's name, by the source code of its value.
+    """
     match text:
-        case ast.Constant(str(words)):
-            return words.replace("%", "%%") if params else words
+        case ast.Constant(str(literal)):
+            return literal.replace("%", "%%") if params else literal
         case ast.JoinedStr(parts):
             return "".join(_template(part, params, assigned) for part in parts)
-        case ast.FormattedValue(value, conversion) if param := params.get(_unwrapped(value)):
-            return f"“%({param})s”" if conversion == ord("r") else f"%({param})s"
+        case ast.FormattedValue(value, conversion) if _source_of(value) in params:
+            placeholder = f"%({params[_source_of(value)]})s"
+            return f"“{placeholder}”" if conversion == ord("r") else placeholder
         case ast.Name(name) | ast.FormattedValue(ast.Name(name)) if name in assigned:
+            # Take the variable out, since `text = f"{text} …"` would recurse for ever.
             others = dict(assigned)
-            return _template(others.pop(name), params, others)
+            variable_text = others.pop(name)
+            return _template(variable_text, params, others)
         case _:
             return _UNKNOWN
 
 
-def _unwrapped(value: ast.expr) -> str:
+def _source_of(value: ast.expr) -> str:
+    """Return a value's source code, without a call of one of _WRAPPERS around it."""
     match value:
         case ast.Call(ast.Name(name), [inner]) if name in _WRAPPERS:
             return ast.unparse(inner)
@@ -91,8 +118,12 @@ def _unwrapped(value: ast.expr) -> str:
 
 
 def _as_sentences(template: str) -> str | None:
-    if _UNKNOWN in (text := _HINT.sub("", _PLACE.sub("", template))):
+    """Apply rules 3 to 6. Return None if a value remains that is not a parameter."""
+    text = _LEADING_PLACE.sub("", template)
+    text = _TERMINAL_HINT.sub("", text)
+    if _UNKNOWN in text:
         return None
-    text = _VERB.sub(lambda found: f"{found[1] or 'this'} ", text)
-    text = ". ".join(part[:1].upper() + part[1:] for part in text.split("; "))
-    return text if _OPEN_END.search(text) else f"{text}."
+    text = _LEADING_VERB.sub(lambda match: f"{match['subject'] or 'this'} ", text)
+    sentences = [part[:1].upper() + part[1:] for part in text.split("; ")]
+    text = ". ".join(sentences)
+    return text if _NEEDS_NO_FULL_STOP.search(text) else f"{text}."

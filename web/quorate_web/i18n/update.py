@@ -4,6 +4,9 @@
     python -m quorate_web.i18n.update sv     # also start the voters' catalogue for Swedish
 
 New texts get an empty translation, and texts that the source no longer has are dropped.
+
+Python and templates mark their texts in place. Letters, the booth and the trustee's page have
+*keyed* texts instead: a table of English texts, each under a key.
 """
 
 import argparse
@@ -58,10 +61,12 @@ _FOR_VOTERS = re.compile(
 """The places whose texts members read."""
 KEYWORDS = {"_": None, "gettext": None, "ngettext": (1, 2), "lazy": None, "translate": None}
 _BOOTH_ERROR = re.compile(r'^  "([a-z-]+)":\s*"(.*)",$', re.MULTILINE)
-_SHARED = re.compile(r'\b_\(\s*"([^"]+)"')
+"""A line of errors.js, with a code and its text."""
+_MARKED_IN_SCRIPT = re.compile(r'\b_\(\s*"([^"]+)"')
 _BOOTH_LANGUAGES = re.compile(
     r"(?<=^export const LANGUAGES = Object\.freeze\().*(?=\);$)", re.MULTILINE
 )
+"""The list of languages in ui/i18n.js, which this module rewrites."""
 _ABOUT = {
     VOTERS_FOLDER: "Texts for voters, translated by a model. See docs/internals/translations.md.",
     CATALOGUE_FOLDER: "Texts for officers and trustees, translated by a model.",
@@ -81,31 +86,41 @@ msgstr ""
 
 
 def source_texts() -> Catalog:
-    """Return every English text.
-
-    Those of letters and scripts have their key as the context, unless they share an entry with an
-    equal text. A single word never shares one, since it may have two meanings.
-    """
-    found = Catalog()
+    """Return every English text, with the places that use it."""
+    source = Catalog()
     for file in (*WEB.rglob("*.py"), *OTHER_SOURCES, *WEB.glob("**/templates/**/*.html")):
+        place = file.as_posix().rpartition("/quorate_")[2]  # such as `web/site/app.py`
         for forms in _extract(file):
-            place = file.as_posix().rpartition("/quorate_")[2]
-            found.add(forms[0] if len(forms) == 1 else (forms[0], forms[1]), None, [(place, 0)])
+            message_id = forms[0] if len(forms) == 1 else (forms[0], forms[1])
+            source.add(message_id, locations=[(place, 0)])
     for text in shared_booth_texts():
-        found.add(text, None, [("booth", 0)])
+        source.add(text, locations=[("booth", 0)])
     for text in message_texts().values():
-        found.add(text)
+        source.add(text)
+    _add_keyed_texts(source)
+    return source
+
+
+def _add_keyed_texts(source: Catalog) -> None:
+    """Add the texts of letters and scripts.
+
+    Each has its key as the context, unless it shares an entry with an equal text. A single word
+    never shares one, since it may have two meanings.
+    """
     keyed = {"letter": LETTER_TEXTS, "booth": booth_texts(), "trustee": trustee_texts()}
-    uses = Counter(text for texts in keyed.values() for text in texts.values())
+    uses = Counter[str]()
+    for texts in keyed.values():
+        uses.update(texts.values())
     for part, texts in keyed.items():
         for key, text in texts.items():
-            shared = found.get(page_form(text))
-            places = [(f"{part}:{key.partition('.')[0]}", 0)]
-            if " " in text and (not shared.pluralizable if shared else uses[text] > 1):
-                found.add(page_form(text), None, places)
+            section, _, _ = key.partition(".")
+            locations = [(f"{part}:{section}", 0)]
+            existing = source.get(page_form(text))
+            has_equal = not existing.pluralizable if existing else uses[text] > 1
+            if has_equal and " " in text:
+                source.add(page_form(text), locations=locations)
             else:
-                found.add(text, None, places, context=f"{part}:{key}")
-    return found
+                source.add(text, locations=locations, context=f"{part}:{key}")
 
 
 def is_for_voters(message: Message) -> bool:
@@ -115,7 +130,11 @@ def is_for_voters(message: Message) -> bool:
 
 def message_texts() -> dict[str, str]:
     """Return the text of each coded message that the desk does not word itself."""
-    return {it.code: it.text for it in source_messages() if it.text and it.code not in DESK_TEXTS}
+    return {
+        message.code: message.text
+        for message in source_messages()
+        if message.text and message.code not in DESK_TEXTS
+    }
 
 
 def booth_texts() -> dict[str, str]:
@@ -127,44 +146,61 @@ def booth_texts() -> dict[str, str]:
 
 def trustee_texts() -> dict[str, str]:
     """Return the English texts of the trustee's page by key."""
-    body = (TRUSTEE / "locales/en.js").read_text("utf-8").partition(" = ")[2]
-    texts: dict[str, str] = json.loads(body.rstrip(",};\n") + "}")
+    # The file assigns one object, which is JSON but for a comma after its last field.
+    _, _, literal = (TRUSTEE / "locales/en.js").read_text("utf-8").partition(" = ")
+    texts: dict[str, str] = json.loads(literal.rstrip(",};\n") + "}")
     return texts
 
 
 def shared_booth_texts() -> list[str]:
     """Return the texts that the booth marks with `_`, whose translations the pages share."""
-    scripts = [each for folder in ("form", "ui", "views") for each in BOOTH.glob(f"{folder}/*.js")]
-    return sorted({text for each in scripts for text in _SHARED.findall(each.read_text("utf-8"))})
+    texts = set[str]()
+    for folder in ("form", "ui", "views"):
+        for script in BOOTH.glob(f"{folder}/*.js"):
+            texts.update(_MARKED_IN_SCRIPT.findall(script.read_text("utf-8")))
+    return sorted(texts)
 
 
 def updated_catalogue(language: str, source: Catalog) -> Catalog:
     """Return a catalogue of exactly the texts that a language needs, with its translations."""
     known = read_catalogue(language) if language in LANGUAGES else Catalog(locale=language)
-    updated = Catalog(locale=language)
     by_text = {
-        page_form(it.id): str(it.string) for it in known if isinstance(it.id, str) and it.string
+        page_form(message.id): str(message.string)
+        for message in known
+        if isinstance(message.id, str) and message.string
     }
     formats = _cldr_formats(language)
+    updated = Catalog(locale=language)
     for message in source:
-        if message.id and (language in DESK_LANGUAGES or is_for_voters(message)):
-            old = known.get(message.id, message.context)
-            translation = old.string if old and old.id == message.id else None
-            if not translation and isinstance(message.id, str) and " " in message.id:
-                form = page_form if "%(" in message.id else keyed_form  # its sharing began or ended
-                translation = form(by_text.get(page_form(message.id), ""))
-            translation = translation or formats.get(str(message.id))
-            updated.add(message.id, translation, message.locations, context=message.context)
+        is_needed = language in DESK_LANGUAGES or is_for_voters(message)
+        if not message.id or not is_needed:  # The entry without an id is the header.
+            continue
+        old = known.get(message.id, message.context)
+        translation = old.string if old and old.id == message.id else None
+        translation = (
+            translation or _translation_of_equal(message, by_text) or formats.get(str(message.id))
+        )
+        updated.add(message.id, translation, message.locations, context=message.context)
     return updated
+
+
+def _translation_of_equal(message: Message, by_text: Mapping[str, str]) -> str:
+    """Return the translation that the same text has under another context, or "".
+
+    So a text keeps its translation when it begins or ceases to share an entry.
+    """
+    if not isinstance(message.id, str) or " " not in message.id:
+        return ""
+    translation = by_text.get(page_form(message.id), "")
+    return page_form(translation) if "%(" in message.id else keyed_form(translation)
 
 
 def _cldr_formats(language: str) -> dict[str, str]:
     """Return the entries that say how a language writes dates and numbers."""
+    date_pattern = Locale(language).date_formats["full"].pattern
     return {
         "en_GB": language,
-        "EEEE, d MMMM yyyy": re.sub(
-            r"\by\b", "yyyy", Locale(language).date_formats["full"].pattern
-        ),
+        "EEEE, d MMMM yyyy": re.sub(r"\by\b", "yyyy", date_pattern),
         "{whole}.{decimals}": f"{{whole}}{get_decimal_symbol(language)}{{decimals}}",
         "{thousands}{units}": f"{{thousands}}{get_group_symbol(language)}{{units}}",
         "{}%": format_percent(0, locale=language).replace("0", "{}"),
@@ -177,19 +213,20 @@ def booth_files(catalogues: Mapping[str, Catalog]) -> dict[Path, str]:
     for language, catalogue in catalogues.items():
         texts = _translated(catalogue, "booth", booth_texts())
         for english in shared_booth_texts():
-            if (message := catalogue.get(english)) and message.string:
-                texts[f"={english}"] = message.string
+            message = catalogue.get(english)
+            if message and message.string:
+                texts[f"={english}"] = message.string  # The booth's `_` looks a text up so.
         content = json.dumps(texts, ensure_ascii=False, indent=1)
         files[BOOTH / f"locales/{language}.json"] = f"{content}\n"
     script = BOOTH / "ui/i18n.js"
-    listed = _language_names(catalogues)
-    files[script] = _BOOTH_LANGUAGES.sub(lambda _: listed, script.read_text("utf-8"))
+    language_names = _language_names(catalogues)
+    files[script] = _BOOTH_LANGUAGES.sub(lambda _: language_names, script.read_text("utf-8"))
     return files
 
 
 def trustee_files(catalogues: Mapping[str, Catalog]) -> dict[Path, str]:
     """Return the generated module of the trustee's page, which has the desk's languages."""
-    catalogues = {tag: each for tag, each in catalogues.items() if tag in DESK_LANGUAGES}
+    catalogues = {tag: catalogue for tag, catalogue in catalogues.items() if tag in DESK_LANGUAGES}
     english = trustee_texts()
     texts = {tag: _translated(catalogues[tag], "trustee", english) for tag in sorted(catalogues)}
     content = (
@@ -202,14 +239,11 @@ def trustee_files(catalogues: Mapping[str, Catalog]) -> dict[Path, str]:
 
 def _translated(catalogue: Catalog, part: str, texts: Mapping[str, str]) -> dict[str, object]:
     """Return each key's translation, or its English text if it has none."""
-    messages = {
-        key: catalogue.get(english, f"{part}:{key}") or catalogue.get(page_form(english))
-        for key, english in texts.items()
-    }
-    return {
-        key: keyed_form(str(each.string)) if each and each.string else texts[key]
-        for key, each in messages.items()
-    }
+    translated: dict[str, object] = {}
+    for key, english in texts.items():
+        message = catalogue.get(english, f"{part}:{key}") or catalogue.get(page_form(english))
+        translated[key] = keyed_form(str(message.string)) if message and message.string else english
+    return translated
 
 
 def _language_names(catalogues: Mapping[str, Catalog]) -> str:
@@ -227,19 +261,24 @@ def _extract(file: Path) -> Iterator[list[str]]:
             options = {"trim_blocks": "true", "lstrip_blocks": "true"}
             marked = [text for _, _, text, _ in babel_extract(source, list(KEYWORDS), (), options)]
     for text in marked:
-        if forms := [text] if isinstance(text, str) else [form for form in text or () if form]:
+        if isinstance(text, str):
+            yield [text]
+            continue
+        forms = [form for form in text or () if form]  # An argument that is no string is None.
+        if forms:
             yield forms
 
 
 def _save(language: str, catalogue: Catalog) -> None:
+    """Write a language's catalogue as two files: the voters' texts, and the others."""
     parts = defaultdict[Path, Catalog](lambda: Catalog(locale=language))
     for message in catalogue:
         if message.id:
-            parts[VOTERS_FOLDER if is_for_voters(message) else CATALOGUE_FOLDER][message.id] = (
-                message
-            )
+            folder = VOTERS_FOLDER if is_for_voters(message) else CATALOGUE_FOLDER
+            parts[folder][message.id] = message
     for folder, part in parts.items():
-        write_po(body := BytesIO(), part, 0, no_location=True, omit_header=True, sort_output=True)
+        body = BytesIO()
+        write_po(body, part, width=0, no_location=True, omit_header=True, sort_output=True)
         header = _HEADER.format(
             about=_ABOUT[folder], language=language, plural_forms=catalogue.plural_forms
         )
