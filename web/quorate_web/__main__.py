@@ -59,7 +59,7 @@ def main(arguments: list[str] | None = None) -> int:
         _start_logging(settings)
         prepare_process()
         reuse_freed_memory()  # uvloop reserves 256 KiB for each TLS connection, and uses little
-        if settings.log_format == "json":
+        if settings.log_format == "json":  # From here on, every line on stderr must be JSON.
             report = log.critical
         run(settings)
     except LocalError as error:
@@ -101,8 +101,11 @@ def _parser() -> argparse.ArgumentParser:
 def _start_logging(settings: Settings) -> None:
     handler = logging.StreamHandler(sys.stderr)
     handler.setFormatter(make_formatter(settings.log_format, {"entrance": settings.listen}))
-    # No format has these, and each request is logged: see "Optimization" in Python's Logging HOWTO.
-    logging.logThreads = logging.logProcesses = logging.logMultiprocessing = False
+    # Our formats show no thread, process or source line, and each request is logged. So skip
+    # looking them up: see "Optimization" in Python's Logging HOWTO.
+    logging.logThreads = False
+    logging.logProcesses = False
+    logging.logMultiprocessing = False
     logging._srcfile = None  # noqa: SLF001
     logging.basicConfig(level=logging.INFO, handlers=[handler])
     for noisy in ("asyncio", "grpc", "uvicorn"):  # they log every malformed request

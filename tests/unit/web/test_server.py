@@ -23,7 +23,7 @@ from cryptography.hazmat.primitives.asymmetric import ec, rsa
 from quorate_client.errors import LocalError
 from quorate_operations.pki.ca import CertificateAuthority, Identity
 from quorate_web.__main__ import main
-from quorate_web.server import admission, cluster, connections, tls_reload
+from quorate_web.server import admission, cluster_watch, connections, tls_reload
 from quorate_web.server.live_meetings import LiveMeetings
 from quorate_web.server.middleware import security
 from quorate_web.server.settings import load_settings
@@ -533,7 +533,7 @@ async def test_the_pages_ask_the_nodes_though_nobody_visits(
         called.set()
         writer.close()
 
-    monkeypatch.setattr(cluster, "PROBE_S", 0.01)
+    monkeypatch.setattr(cluster_watch, "PROBE_S", 0.01)
     async with await asyncio.start_server(call, "127.0.0.1", port := free_ports(1)):
         monkeypatch.setitem(globals(), "NO_CLUSTER", NO_CLUSTER.replace(':1"', f':{port}"'))
         async with entrance(tmp_path), asyncio.timeout(TIMEOUT_S):

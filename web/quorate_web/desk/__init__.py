@@ -7,6 +7,6 @@ Rule 1. It listens on loopback only, and uses the officer's existing certificate
 Rule 2. Access needs the secret from the officer's terminal (`auth.py`).
 Rule 3. Codes are written into the officer's folder. No page shows one.
 Rule 4. Each form has an id from the moment it is shown, so submitting it is idempotent.
-Rule 5. The response to a form has its own address (`DeskContext.render_desk`), so reloading it or
+Rule 5. The response to a form has its own address (`DeskContext.render_page`), so reloading it or
         changing its language submits nothing.
 """

@@ -22,7 +22,8 @@ from quorate_web.desk import jobs
 from quorate_web.desk.app import make_desk
 from quorate_web.desk.auth import DeskSecret
 from quorate_web.desk.state import DeskSite, local_zone
-from quorate_web.server.cluster import TIMEOUT_S, ClusterClient, reload_profile
+from quorate_web.server.cluster import TIMEOUT_S, ClusterClient
+from quorate_web.server.cluster_watch import reload_profile
 from quorate_web.server.rendering import Renderer
 from quorate_web.server.settings import Settings
 
@@ -32,15 +33,7 @@ LOOPBACK = "127.0.0.1"
 def main(arguments: list[str] | None = None) -> int:
     """Serve the desk until Ctrl-C; return the exit status."""
     reuse_freed_memory()
-    parser = argparse.ArgumentParser(prog="quorate desk")
-    parser.add_argument("--cluster", required=True, type=Path)
-    parser.add_argument("--port", type=int, default=0)
-    parser.add_argument("--no-browser", action="store_true")
-    parser.add_argument("--json", action="store_true")
-    parser.add_argument("--site", default="", help="the voting site that runs beside the desk")
-    parser.add_argument("--folder", type=Path, default=Path.cwd(), help="for the officer's files")
-    parser.add_argument("--link-file", type=Path, help="write the link there instead of showing it")
-    args = parser.parse_args(arguments)
+    args = _parser().parse_args(arguments)
     logging.basicConfig(level=logging.WARNING, format="%(levelname)s %(message)s")
     try:
         profile = load_officer_profile(args.cluster)
@@ -49,7 +42,8 @@ def main(arguments: list[str] | None = None) -> int:
         print(f"error: {error}", file=sys.stderr)  # noqa: T201 - it is for people
         return error.exit_code
     key = DeskSecret()
-    link = f"http://{LOOPBACK}:{listener.getsockname()[1]}/#{key.secret}"
+    port = listener.getsockname()[1]
+    link = f"http://{LOOPBACK}:{port}/#{key.secret}"
     if args.link_file is None:
         _print_link(link, as_json=args.json)
     else:  # the output goes to a log, which holds no secret
@@ -81,9 +75,21 @@ def main(arguments: list[str] | None = None) -> int:
     return 0
 
 
+def _parser() -> argparse.ArgumentParser:
+    parser = argparse.ArgumentParser(prog="quorate desk")
+    parser.add_argument("--cluster", required=True, type=Path)
+    parser.add_argument("--port", type=int, default=0)
+    parser.add_argument("--no-browser", action="store_true")
+    parser.add_argument("--json", action="store_true")
+    parser.add_argument("--site", default="", help="the voting site that runs beside the desk")
+    parser.add_argument("--folder", type=Path, default=Path.cwd(), help="for the officer's files")
+    parser.add_argument("--link-file", type=Path, help="write the link there instead of showing it")
+    return parser
+
+
 @asynccontextmanager
 async def _following_profile(desk: DeskSite) -> AsyncGenerator[None]:
-    """Take up a renewed certificate and other changes of the desk's profile."""
+    """Reload the desk's profile whenever it changes, as when its certificate is renewed."""
     reloading = asyncio.create_task(
         reload_profile(desk.client, desk.settings.cluster, load_officer_profile)
     )

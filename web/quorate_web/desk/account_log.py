@@ -1,4 +1,4 @@
-"""Names the officer in a hosted desk's account log. The local desk has none."""
+"""Lets any view add an entry to a hosted desk's account log, under the officer's name."""
 
 import asyncio
 
@@ -9,11 +9,15 @@ from quorate_web.desk.request import DeskContext
 
 
 async def record(ctx: DeskContext, kind: EventKind, subject: str) -> None:
-    """Add an entry. Raises LocalError, so that nothing follows without one."""
+    """Add an entry, unless the desk is local: that has no accounts.
+
+    Raises LocalError, so that the caller does nothing that the log would lack.
+    """
+    if not ctx.officer:
+        return
 
     def add() -> None:
         with AccountStore(ctx.desk.folder).changing() as accounts:
             accounts.record(kind, ctx.officer, subject)
 
-    if ctx.officer:
-        await asyncio.to_thread(sharing.retrying, add)
+    await asyncio.to_thread(sharing.retrying, add)

@@ -28,8 +28,7 @@ from quorate_web.server.middleware.security import (
     SecurityHeadersMiddleware,
 )
 from quorate_web.server.static_files import StaticFilesApp
-from quorate_web.site.views import ballot, site
-from quorate_web.site.views.elections import result_file
+from quorate_web.site.views import receipt, results, site
 
 MAX_BODY_BYTES = 64 << 20
 """A list of 500,000 voters has 20 MiB, and a trustee's opening can be larger."""
@@ -47,15 +46,16 @@ ROUTES = [
     *sign_in.ROUTES,
     Route("/help/{file:path}", help_page),
     Route(RESPONSE_PATH, answer),
-    Route("/result.{form:str}", result_file),
-    Route("/about", site.about_page),  # where a preview's links lead
-    Route("/check", ballot.check_form),
-    Route("/check", ballot.check, methods=_POST),
+    Route("/result.{form:str}", results.result_file),
+    Route("/about", site.about_page),  # A ballot's preview links to this and to /check.
+    Route("/check", receipt.check_form),
+    Route("/check", receipt.check, methods=_POST),
     Route("/looks/colours.css", site.colours),
     Route("/looks/logo", site.logo),
     Mount("/looks", StaticFilesApp()),
-    Mount("/booth", StaticFilesApp()),  # the style is there
+    Mount("/booth", StaticFilesApp()),  # A preview needs the voters' style sheet, which is there.
 ]
+"""The routes that the local and the hosted desk share."""
 
 
 def make_desk(
@@ -68,7 +68,7 @@ def make_desk(
             Route(LOGIN_PATH, auth.log_in, methods=_POST),
             *ROUTES,
         ],
-        middleware=[
+        middleware=[  # The first one is the outermost.
             Middleware(AccessLogMiddleware),
             Middleware(SecurityHeadersMiddleware, (), secure=False),
             Middleware(CsrfMiddleware, (), loopback_only=True),

@@ -57,19 +57,20 @@ LABELS: Mapping[str, Text] = {
     "link": lazy("Link"),
     "upload": lazy("Photo"),
 }
-"""Each field's label, by its name without the prefixes `qN.` and `cM_`."""
-_PREFIXES = re.compile(r"(?:q([0-9]{1,3})\.)?(?:c[0-9]{1,3}_)?(.*)", re.DOTALL)
+"""Each field's label, by its name without the prefixes `qN.` (question) and `cM_` (choice)."""
+_FIELD_NAME = re.compile(r"(?:q([0-9]{1,3})\.)?(?:c[0-9]{1,3}_)?(.*)", re.DOTALL)
+"""Matches any name. Its groups are the question's index, and the name without prefixes."""
 _MAX_DIGITS = 16
 
 
 def label_of(field: str) -> Text | None:
     """Return a field's label, with its question's number. None if the field has no label."""
-    [(question, name), *_] = _PREFIXES.findall(field)
+    question_index, name = _FIELD_NAME.findall(field)[0]
     label = LABELS.get(name)
-    if label is None or not question:
+    if label is None or not question_index:
         return label
-    number = lazy("Question %(number)s", number=int(question) + 1)
-    return Text("%(question)s, %(label)s", {"question": number, "label": label})
+    question = lazy("Question %(number)s", number=int(question_index) + 1)
+    return Text("%(question)s, %(label)s", {"question": question, "label": label})
 
 
 class FieldError(NamedTuple):
@@ -135,18 +136,19 @@ def read_number(field: str, text: str) -> int:
 def read_timestamp(field: str, text: str, zone: str) -> str:
     """Return a time in ISO 8601. Raises FormError, also for a time that daylight saving skips."""
     try:
-        there = datetime.fromisoformat(text).replace(tzinfo=ZoneInfo(zone))
-        shown = there.astimezone(UTC).astimezone(there.tzinfo)
+        typed = datetime.fromisoformat(text).replace(tzinfo=ZoneInfo(zone))
+        round_trip = typed.astimezone(UTC).astimezone(typed.tzinfo)
     except (KeyError, ValueError, OSError, OverflowError):
         invalid = lazy("Enter a date, a time, and a time zone such as Europe/Berlin.")
         raise FormError(FieldError(field, invalid)) from None
-    if shown.replace(tzinfo=None) != there.replace(tzinfo=None):
+    # A time that does not exist comes back from UTC as another one.
+    if round_trip.replace(tzinfo=None) != typed.replace(tzinfo=None):
         raise FormError(
             FieldError(field, lazy("This time does not exist, because the clocks change then."))
         )
-    if not from_microseconds(0) <= there <= from_microseconds(MAX_TIME_US):
+    if not from_microseconds(0) <= typed <= from_microseconds(MAX_TIME_US):
         raise FormError(FieldError(field, lazy("That time is too far away.")))
-    return there.isoformat()
+    return typed.isoformat()
 
 
 def written(moment: datetime, zone: str) -> str:

@@ -19,19 +19,26 @@ _HOUR_S = 3600
 @contextmanager
 def running(desk: DeskSite) -> Generator[None]:
     """Run the periodic jobs while the context lasts, and then stop every job."""
-    site = "" if desk.hosted else desk.served_site  # a hosted desk's is shared with its accounts
+    # Other desks learn a hosted desk's voting site from the accounts, so it is not announced here.
+    site = "" if desk.hosted else desk.served_site
     with sharing.following(desk.folder, desk.settings.cluster, site), closing(desk.state.jobs):
-        desk.state.jobs.compete(desk.folder, lambda: not mailer_for(desk).lacks_login())
-        sender_of(desk).schedule()
-        code_list.schedule(desk.state.jobs, desk.codes_file, desk.connect)
-        relay_state.schedule(desk)
-        keys.schedule(desk.state.jobs, desk.folder, desk.connect)
-        turnout.schedule(desk)
-        secret_count.schedule(desk)
-        paper.schedule(desk.state.jobs, desk.folder, desk.connect, lambda: mailer_for(desk))
-        follow_up = partial(proxies.follow_up, desk.folder, desk.connect, lambda: mailer_for(desk))
-        desk.state.jobs.every("proxies", proxies.POLL_S, follow_up, exclusive=True)
-        forget = partial(forget_old_attempts, desk.folder)
-        desk.state.jobs.every("old sign-ins", _HOUR_S, forget, exclusive=True)
-        watch_of(desk).schedule(desk.state.jobs)
+        _schedule(desk)
         yield
+
+
+def _schedule(desk: DeskSite) -> None:
+    runner = desk.state.jobs
+    get_mailer = partial(mailer_for, desk)
+    runner.compete(desk.folder, lambda: not get_mailer().lacks_login())
+    sender_of(desk).schedule()
+    code_list.schedule(runner, desk.codes_file, desk.connect)
+    relay_state.schedule(desk)
+    keys.schedule(runner, desk.folder, desk.connect)
+    turnout.schedule(desk)
+    secret_count.schedule(desk)
+    paper.schedule(runner, desk.folder, desk.connect, get_mailer)
+    follow_up_proxies = partial(proxies.follow_up, desk.folder, desk.connect, get_mailer)
+    runner.every("proxies", proxies.POLL_S, follow_up_proxies, exclusive=True)
+    forget_sign_ins = partial(forget_old_attempts, desk.folder)
+    runner.every("old sign-ins", _HOUR_S, forget_sign_ins, exclusive=True)
+    watch_of(desk).schedule(runner)

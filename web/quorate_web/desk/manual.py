@@ -5,11 +5,16 @@ from collections import Counter
 from functools import cache, lru_cache
 from html import escape
 from pathlib import Path
+from typing import TYPE_CHECKING
 from urllib.parse import urljoin, urlsplit
 
 from quorate_operations.deploy.bootstrap import shipped
 
+if TYPE_CHECKING:
+    from markdown_it.token import Token
+
 CONTENTS = "/help/index.md"
+_SUFFIXES = {".md", ".png", ".svg", ".json"}
 _SCREENS = {
     "guides/absent-members": "/meeting/request /meeting/requests /meeting/instructions",
     "guides/after-a-restore": "/restored",
@@ -40,21 +45,25 @@ _SCREENS = {
     "quickstart": "/practice",
     "reference/cli/election": "/settings/creators",
 }
+"""For each page of the manual, the paths of the screens that it explains, separated by spaces."""
 GUIDES = {path: f"/help/{page}.md" for page, paths in _SCREENS.items() for path in paths.split()}
+"""The address of each screen's guide, by the screen's path."""
 
 
 def guide_for(path: str) -> str:
     """Return the address of a screen's guide, or else of its parent's, or else the contents."""
-    own, parent = ("/".join(path.split("/")[:depth]) for depth in (3, 2))
-    return GUIDES.get(own) or GUIDES.get(parent, CONTENTS)
+    segments = path.removeprefix("/").split("/")
+    screen = "/" + "/".join(segments[:2])
+    parent = "/" + segments[0]
+    return GUIDES.get(screen) or GUIDES.get(parent, CONTENTS)
 
 
 @cache
 def manual_files() -> dict[str, Path]:
     """Return the files by address. Anybody may read them, without signing in."""
     root = shipped() / "docs"
-    found = (each for each in root.rglob("*") if each.suffix in {".md", ".png", ".svg", ".json"})
-    return {f"/help/{each.relative_to(root).as_posix()}": each for each in found}
+    files = [file for file in root.rglob("*") if file.suffix in _SUFFIXES]
+    return {f"/help/{file.relative_to(root).as_posix()}": file for file in files}
 
 
 @lru_cache(256)
@@ -63,28 +72,44 @@ def render_markdown(address: str, text: str) -> str:
     from markdown_it import MarkdownIt  # noqa: PLC0415 - it is slow to load
 
     parser = MarkdownIt().enable("table")
-    seen = Counter[str]()
     blocks = parser.parse(text)
-    tokens = [each for block in blocks for each in (block, *(block.children or ()))]
-    for at, token in enumerate(tokens):
-        if token.type == "heading_open":  # GitHub's anchors
-            slug = re.sub(r"[^\w -]", "", tokens[at + 1].content.lower()).replace(" ", "-")
-            token.attrs["id"] = f"{slug}-{seen[slug]}" if seen[slug] else slug
-            seen[slug] += 1
+    tokens: list[Token] = []
+    for block in blocks:
+        tokens += [block, *(block.children or ())]
+    anchor_uses = Counter[str]()
+    for index, token in enumerate(tokens):
+        if token.type == "heading_open":
+            token.attrs["id"] = _make_anchor(tokens[index + 1].content, anchor_uses)
         elif token.type in {"html_block", "html_inline"}:
-            token.content = escape(re.sub(r"(?s)<!--.*?-->", "", token.content))
+            without_comments = re.sub(r"(?s)<!--.*?-->", "", token.content)
+            token.content = escape(without_comments)
         elif token.type == "link_open":
-            target = urlsplit(urljoin(address, str(token.attrs["href"])))
-            if not target.scheme and target.path.endswith(".py"):
-                # The desk serves no source, so it names the file after the link's text.
-                closing = next(later for later in tokens[at:] if later.type == "link_close")
-                token.hidden = True
-                closing.type = "text"
-                closing.content = f" ({target.path.removeprefix('/')})"
-            elif not target.scheme and target.path not in manual_files():
-                del token.attrs["href"]
+            closing = next(later for later in tokens[index:] if later.type == "link_close")
+            _disable_unserved_link(address, token, closing)
         elif token.type == "table_open":
             token.attrs["tabindex"] = 0  # to scroll it by keyboard
         elif token.attrs.pop("style", "") == "text-align:right":  # the CSP forbids `style`
             token.attrs["class"] = "figure"
     return str(parser.renderer.render(blocks, parser.options, {}))
+
+
+def _make_anchor(heading: str, uses: Counter[str]) -> str:
+    """Return a heading's id as GitHub makes it: a repeated one ends in `-1`, `-2` and so on."""
+    slug = re.sub(r"[^\w -]", "", heading.lower()).replace(" ", "-")
+    earlier_uses = uses[slug]
+    uses[slug] += 1
+    return f"{slug}-{earlier_uses}" if earlier_uses else slug
+
+
+def _disable_unserved_link(address: str, opening: "Token", closing: "Token") -> None:
+    """Turn a link into text if it leads to a file of the repository that the desk lacks."""
+    target = urlsplit(urljoin(address, str(opening.attrs["href"])))
+    if target.scheme:
+        return
+    if target.path.endswith(".py"):
+        # The desk serves no source, so it names the file after the link's text.
+        opening.hidden = True
+        closing.type = "text"
+        closing.content = f" ({target.path.removeprefix('/')})"
+    elif target.path not in manual_files():
+        del opening.attrs["href"]

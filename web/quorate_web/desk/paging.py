@@ -1,5 +1,6 @@
 """Pages of long tables, and of the cluster's lists."""
 
+import math
 from collections.abc import Callable, Sequence
 from typing import Generic, NamedTuple, TypeVar
 
@@ -11,6 +12,8 @@ T = TypeVar("T")
 PAGE_SIZE = 1000
 """Rows in one call to the cluster."""
 ROWS_SHOWN = 50
+"""Rows on one page of a table."""
+_MAX_PAGE_DIGITS = 9
 CURRENT = frozenset({ElectionState.OPEN, ElectionState.ANNOUNCED})
 
 
@@ -32,14 +35,17 @@ def fetch_page(
     ctx: DeskContext, fetch: Callable[[int, int], tuple[Sequence[T], int]]
 ) -> TablePage[T]:
     """Like `paginate`. `fetch` gets an offset and a limit, and returns those rows and the total."""
-    asked = ctx.query("page")[:9]
-    number = max(1, int(asked) if asked.isdecimal() else 1)
+    requested = ctx.query("page")[:_MAX_PAGE_DIGITS]
+    number = max(1, int(requested)) if requested.isdecimal() else 1
     rows, total = fetch((number - 1) * ROWS_SHOWN, ROWS_SHOWN)
-    if number > (last := max(1, -(-total // ROWS_SHOWN))):
-        number, (rows, total) = last, fetch((last - 1) * ROWS_SHOWN, ROWS_SHOWN)
+    last = max(1, math.ceil(total / ROWS_SHOWN))
+    if number > last:
+        number = last
+        rows, total = fetch((last - 1) * ROWS_SHOWN, ROWS_SHOWN)
     return TablePage(rows, number, last, total)
 
 
 async def current_elections(ctx: DeskContext) -> list[Election]:
     """Return the elections that are open or will open."""
-    return [e async for e in ctx.client.list_elections(page_size=PAGE_SIZE) if e.state in CURRENT]
+    elections = ctx.client.list_elections(page_size=PAGE_SIZE)
+    return [election async for election in elections if election.state in CURRENT]

@@ -22,17 +22,24 @@ class RefreshMiddleware:
         self._app = app
         self._folder = folder
         self._lock = Lock()
-        self._began_ns = 0
+        self._last_read_began_ns = 0
 
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
         """Pass the request on, after a read that began later than it arrived."""
-        is_page = scope["type"] == "http" and not scope["path"].startswith(_STATIC)
-        if is_page and scope["path"] not in manual_files() and sharing.is_shared(self._folder):
+        if _is_page(scope) and sharing.is_shared(self._folder):
             await run_in_threadpool(self._refresh, time.monotonic_ns())
         await self._app(scope, receive, send)
 
     def _refresh(self, arrived_ns: int) -> None:
         with self._lock, suppress(LocalError):  # the page reports a store that cannot be used
-            if self._began_ns <= arrived_ns:
-                self._began_ns = time.monotonic_ns()
+            # A read that began after this request arrived has already seen all that it must.
+            if self._last_read_began_ns <= arrived_ns:
+                self._last_read_began_ns = time.monotonic_ns()
                 sharing.refresh(self._folder)
+
+
+def _is_page(scope: Scope) -> bool:
+    """Return whether a request may show the store's data. Static files and the manual do not."""
+    if scope["type"] != "http":
+        return False
+    return not scope["path"].startswith(_STATIC) and scope["path"] not in manual_files()

@@ -163,8 +163,8 @@ def describe_error(error: QuorateError) -> Text:
 
 def action_error(act: ActionResult) -> tuple[Text, ...]:
     """Return why an action was refused: a title, followed by paragraphs."""
-    words = ACTION_ERRORS.get(act.outcome, error_text(act.outcome.name))
-    texts = [_REFUSED, words]
+    reason = ACTION_ERRORS.get(act.outcome, error_text(act.outcome.name))
+    texts = [_REFUSED, reason]
     if act.annulled_because:
         texts.append(Text(act.annulled_because))
     if act.refused_because:
@@ -173,7 +173,7 @@ def action_error(act: ActionResult) -> tuple[Text, ...]:
 
 
 def roll_error(result: RollChanged) -> tuple[Text, ...]:
-    """Return why the roll was not changed, or not as a whole."""
+    """Return why a change of the roll was refused, in whole or in part: a title and paragraphs."""
     texts = [_REFUSED, ROLL_ERRORS.get(result.outcome, error_text(result.outcome.name))]
     if result.refused is not None:
         texts.append(lazy("This concerns the voter %(name)s", name=result.refused.name))

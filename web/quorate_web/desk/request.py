@@ -1,9 +1,14 @@
-"""The desk's request context, and the wrapper that makes a view an endpoint."""
+"""The desk's request context, and the wrappers that make a view an endpoint.
+
+`@desk_page` is for a view that needs the cluster, and `@offline_page` for one that also works while
+the cluster has no majority. Both turn the errors of `office` and of the client into pages.
+"""
 
 import logging
 import secrets
-from collections.abc import Awaitable, Callable, Mapping
+from collections.abc import Awaitable, Callable, Mapping, Sequence
 from contextlib import suppress
+from dataclasses import dataclass
 from functools import wraps
 from hashlib import sha256
 from typing import TypeVar, cast
@@ -15,6 +20,7 @@ from starlette.responses import Response
 from quorate_client import (
     ActionOutcome,
     ActionResult,
+    Client,
     InvalidRequest,
     LocalError,
     NotDone,
@@ -37,7 +43,7 @@ from quorate_web.desk.fields import DeskForm
 from quorate_web.desk.manual import guide_for
 from quorate_web.desk.refusals import NO_MAJORITY, RETRYABLE, UNKNOWN, action_error, describe_error
 from quorate_web.desk.state import DeskSite, OfficerState, StoredResponse, keep_recent
-from quorate_web.server.form import FormFields, form_value
+from quorate_web.server.form import Form, FormFields
 from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.messages import http_error_text
 from quorate_web.server.page import Page
@@ -60,6 +66,7 @@ MAX_UPLOADS = 2000
 log = logging.getLogger(__name__)
 
 RESPONSE_PATH = "/answer"
+"""The address of the stored response to a form."""
 LOGIN_PATH = "/open"
 """Responses here are never stored, since the client is not authenticated."""
 
@@ -88,6 +95,26 @@ _NOT_SAVED = lazy("That cannot be done now")
 _DONE = {ActionOutcome.DONE, ActionOutcome.ANNULLED}
 
 
+@dataclass(frozen=True, kw_only=True)
+class DeskMessagePage(Page):
+    """A message, with a next step."""
+
+    template = "desk/message.html"
+
+    title: Text
+    texts: Sequence[Text]
+    again: FormFields
+    """The fields that "Try again" posts to `action`. If empty, there is no such button."""
+    action: str
+
+
+@dataclass(frozen=True, kw_only=True)
+class NeedsServersPage(Page):
+    """The page that stands in for another until the cluster has a majority again."""
+
+    template = "desk/unreachable.html"
+
+
 class DeskContext(RequestContext):
     """The context of one desk request. `files` has the uploads by field name."""
 
@@ -114,8 +141,9 @@ class DeskContext(RequestContext):
     @property
     def own(self) -> OfficerState:
         """The state that only this officer's requests share."""
-        is_limited = not self.may(_MEMBER_LIST)  # not what they saw in their former role
-        return self.desk.state.officers[self.officer + "\0" * is_limited]
+        # An officer who has lost a role must not see the pages that were stored under it.
+        is_limited = not self.may(_MEMBER_LIST)
+        return self.desk.state.officers[self.officer, is_limited]
 
     def may(self, path: str, method: str = "GET") -> bool:
         """Return whether the officer's role allows a route. The local desk has no roles."""
@@ -125,8 +153,12 @@ class DeskContext(RequestContext):
     async def members(self, work: Callable[[Directory], T]) -> T:
         """Like `DeskSite.members`, with addresses only for those who may see the member list."""
         desk = self.desk
-        shown = self.may(_MEMBER_LIST)
-        return await desk.run(lambda it: work(Directory(it, desk.codes(), shows_addresses=shown)))
+        shows_addresses = self.may(_MEMBER_LIST)
+
+        def work_with_directory(client: Client) -> T:
+            return work(Directory(client, desk.codes(), shows_addresses=shows_addresses))
+
+        return await desk.run(work_with_directory)
 
     @property
     def zone(self) -> str:
@@ -151,17 +183,24 @@ class DeskContext(RequestContext):
     @property
     def member_language(self) -> Language:
         """The organisation's language, or the officer's until it has settings."""
-        known = self.desk.organisation
-        return known.language if known.name or known.language != SOURCE_LANGUAGE else self.language
+        organisation = self.desk.organisation
+        has_settings = bool(organisation.name) or organisation.language != SOURCE_LANGUAGE
+        return organisation.language if has_settings else self.language
 
     @property
     def document_language(self) -> Language:
-        """That of minutes, certificates and the projector: members', if the desk lacks it."""
+        """The language of minutes, certificates and the projector.
+
+        It is `title_language`, unless the request's address asks for another.
+        """
         return self.language if self.chosen else self.title_language
 
     @property
     def title_language(self) -> Language:
-        """That of titles and reasons that are stored for members to read."""
+        """The language of the titles and reasons that are stored for members to read.
+
+        It is the officer's, unless the members' language is one that the desk's pages lack.
+        """
         return self.desk.organisation.document_language(self.language)
 
     def for_members(self, text: str) -> str:
@@ -175,8 +214,8 @@ class DeskContext(RequestContext):
     @property
     def action_id(self) -> bytes:
         """The idempotency key of this form's action. The same form gives the same key."""
-        written = repr([(name, self.filled[name]) for name in sorted(self.filled)])
-        return sha256(f"{self.request.url.path}\0{written}".encode()).digest()[:ID_BYTES]
+        fields = repr(sorted(self.filled.items()))
+        return sha256(f"{self.request.url.path}\0{fields}".encode()).digest()[:ID_BYTES]
 
     def render_page(
         self, page: Page, status: int = 200, *, session: Session | None = None
@@ -185,6 +224,10 @@ class DeskContext(RequestContext):
         del session  # No voter logs in at the desk.
         return self.render_desk(page.template.removeprefix("desk/"), status, **page.variables())
 
+    def render_without_desk_state(self, page: Page, status: int = 200) -> Response:
+        """Respond with a page that gets none of the desk's variables, and is never stored."""
+        return super().render_page(page, status)
+
     def render_desk(self, template: str, status: int = 200, **variables: object) -> Response:
         """Respond with a desk template, whose forms get a new id.
 
@@ -192,39 +235,63 @@ class DeskContext(RequestContext):
         submits nothing. With `is_secret`, no copy of it is kept.
         """
         template = f"desk/{template}"
-        form = secrets.token_hex(ID_BYTES)
-        served = self.desk.served_site
-        lan = lan_url(self.desk.folder)
-        needs_zone = bool(self.officer) and not self.desk.organisation.time_zone
-        needs_zone &= self.may("/settings/zone", "POST")
-        variables |= {
-            "assumed_zone": self.zone if needs_zone and self.request.method == "GET" else "",
-            "practising": practice.is_running(self.desk.folder),
-            "hosted": self.desk.hosted,
+        variables = self._navigation_variables() | variables | self._desk_variables()
+        form_id = secrets.token_hex(ID_BYTES)
+        if self._stores_responses() and not variables.get("is_secret"):
+            return self._store_response(template, status, variables | {"id": form_id})
+        return self.render(template, status, session=None, id=form_id, **variables)
+
+    def _navigation_variables(self) -> dict[str, object]:
+        """Return the current entry of the navigation, and the guide. A page may replace both."""
+        path = self.request.url.path
+        first_segment = path.split("/")[1]
+        return {"section": _SECTIONS.get(first_segment, "elections"), "guide": guide_for(path)}
+
+    def _desk_variables(self) -> dict[str, object]:
+        """Return the state of the desk and of the officer, which every template can read."""
+        desk = self.desk
+        lan = lan_url(desk.folder)
+        is_site_local = is_local_url(desk.served_site) and not lan
+        return {
+            "assumed_zone": self.zone if self._asks_browser_for_zone() else "",
+            "practising": practice.is_running(desk.folder),
+            "hosted": desk.hosted,
             "may": self.may,
             "officer": self.officer,
-            "sharing": sharing.status(self.desk.folder),
+            "sharing": sharing.status(desk.folder),
             "shows_all": self.shows_all,
-            "sign_in_with": self.desk.sign_in_with,
-            "served_site": served,
+            "sign_in_with": desk.sign_in_with,
+            "served_site": desk.served_site,
             "lan_url": lan,
-            "local_site": served if is_local_url(served) and not lan else "",
-            "invited_site": lan or self.desk.organisation.site,
+            "local_site": desk.served_site if is_site_local else "",
+            "invited_site": lan or desk.organisation.site,
         }
-        section = _SECTIONS.get(self.request.url.path.split("/")[1], "elections")
-        variables = {"section": section, "guide": guide_for(self.request.url.path)} | variables
-        is_stranger = self.request.url.path == LOGIN_PATH or not self.may(RESPONSE_PATH)
-        if self.request.method != "POST" or is_stranger or variables.get("is_secret"):
-            return self.render(template, status, session=None, id=form, **variables)
-        kept = secrets.token_urlsafe()
-        variables |= {"asked_for": {"id": kept}, "is_form": False, "path": RESPONSE_PATH}
-        variables |= {"id": form, "session": None}
-        renderer = self.site.renderer
-        pages = dict[Language, str]()
-        for language in DESK_LANGUAGES:
-            pages[language] = renderer.render(template, language, variables)
-        keep_recent(self.own.responses, kept, StoredResponse(pages, status))
-        return redirect(RESPONSE_PATH, id=kept, language=self.chosen)
+
+    def _asks_browser_for_zone(self) -> bool:
+        """Return whether the page's script should report the time zone, which the desk lacks."""
+        lacks_zone = bool(self.officer) and not self.desk.organisation.time_zone
+        return lacks_zone and self.request.method == "GET" and self.may("/settings/zone", "POST")
+
+    def _stores_responses(self) -> bool:
+        """Return whether this is the form of an officer. Other clients must not fill the memory."""
+        is_authenticated = self.request.url.path != LOGIN_PATH and self.may(RESPONSE_PATH)
+        return self.request.method == "POST" and is_authenticated
+
+    def _store_response(self, template: str, status: int, variables: dict[str, object]) -> Response:
+        """Render a page in every language, keep it for `answer`, and redirect there."""
+        response_id = secrets.token_urlsafe()
+        variables = variables | {
+            "asked_for": {"id": response_id},
+            "is_form": False,
+            "path": RESPONSE_PATH,
+            "session": None,
+        }
+        pages = {
+            language: self.site.renderer.render(template, language, variables)
+            for language in DESK_LANGUAGES
+        }
+        keep_recent(self.own.responses, response_id, StoredResponse(pages, status))
+        return redirect(RESPONSE_PATH, id=response_id, language=self.chosen)
 
     def show_message(
         self,
@@ -239,13 +306,13 @@ class DeskContext(RequestContext):
         if again and self._has_files_or_secrets(again):  # a page must not carry those
             again = None
             texts = (*texts, GO_BACK)
-        return self.render_desk(
-            "message.html", status, title=title, texts=texts, again=again or {}, action=action
-        )
+        page = DeskMessagePage(title=title, texts=texts, again=again or {}, action=action)
+        return self.render_page(page, status)
 
-    def _has_files_or_secrets(self, filled: FormFields) -> bool:
-        has_secret = any(form_value(filled, name) for name in _SECRET_FIELDS)
-        return has_secret or any(each.name for each in self.files.values())
+    def _has_files_or_secrets(self, fields: FormFields) -> bool:
+        form = Form(fields)
+        has_secret = any(form.is_set(name) for name in _SECRET_FIELDS)
+        return has_secret or any(upload.name for upload in self.files.values())
 
     def after_action(self, act: ActionResult, done: Callable[[], Response]) -> Response:
         """Return `done()` if the action succeeded, or else show why it did not."""
@@ -255,10 +322,10 @@ class DeskContext(RequestContext):
         return self.show_message(*action_error(act), status=409, again=again)
 
 
-DeskPage = Callable[[DeskContext], Awaitable[Response]]
+DeskView = Callable[[DeskContext], Awaitable[Response]]
 
 
-def desk_page(function: DeskPage) -> Endpoint:
+def desk_page(function: DeskView) -> Endpoint:
     """Make an endpoint of a view that needs the cluster. Without a majority it refuses at once."""
 
     @wraps(function)
@@ -271,27 +338,25 @@ def desk_page(function: DeskPage) -> Endpoint:
 def _without_majority(ctx: DeskContext) -> Response:
     if ctx.request.method == "POST":
         return ctx.show_message(_NOT_SAVED, NO_MAJORITY, status=503, again=ctx.filled)
-    if instead := _OFFLINE_PATHS.get(ctx.request.url.path):
-        return redirect(instead, language=ctx.chosen)
-    return ctx.render_desk("unreachable.html", 503)
+    if offline_path := _OFFLINE_PATHS.get(ctx.request.url.path):
+        return redirect(offline_path, language=ctx.chosen)
+    return ctx.render_page(NeedsServersPage(), 503)
 
 
-def offline_page(function: DeskPage) -> Endpoint:
+def offline_page(function: DeskView) -> Endpoint:
     """Make an endpoint of a view that also runs without a majority. Errors become pages."""
 
     @wraps(function)
     async def endpoint(request: Request) -> Response:
         with suppress(LocalError):  # the home page and the settings report a damaged file
             request.app.state.site = request.app.state.site.with_current_organisation()
-        ctx = DeskContext(request, *await read_form(request, max_files=MAX_UPLOADS))
-        state = ctx.desk.state
-        erasures = sharing.count_erasures(ctx.desk.folder)
-        if erasures != state.erasures_elsewhere:
-            state.erasures_elsewhere = erasures
-            state.forget_people()
+        filled, files = await read_form(request, max_files=MAX_UPLOADS)
+        ctx = DeskContext(request, filled, files)
+        _forget_erased_members(ctx.desk)
         try:
-            with acting_for(ctx.officer):
-                return _remember_options(ctx, await function(ctx))
+            with acting_for(ctx.officer):  # The audit log names the officer beside each action.
+                response = await function(ctx)
+            return _remember_options(ctx, response)
         except NotFound:
             return ctx.show_message(lazy("This no longer exists"), status=404)
         except (LocalError, InvalidRequest, Untrusted) as error:
@@ -311,14 +376,24 @@ def offline_page(function: DeskPage) -> Endpoint:
     return endpoint
 
 
+def _forget_erased_members(desk: DeskSite) -> None:
+    """Drop the stored pages and previews once another desk has erased a member."""
+    erasures = sharing.count_erasures(desk.folder)
+    if erasures != desk.state.erasures_elsewhere:
+        desk.state.erasures_elsewhere = erasures
+        desk.state.forget_people()
+
+
 def _remember_options(ctx: DeskContext, response: Response) -> Response:
+    """Renew the cookie of "Show all options", or delete it when that is switched off."""
     if (ctx.shows_all or ctx.query(_OPTIONS)) and not ctx.is_refresh:
-        kept_s = _OPTIONS_KEPT_S * ctx.shows_all
-        response.set_cookie(_OPTIONS, "all", max_age=kept_s, samesite="strict", httponly=True)
+        max_age = _OPTIONS_KEPT_S if ctx.shows_all else 0
+        response.set_cookie(_OPTIONS, "all", max_age=max_age, samesite="strict", httponly=True)
     return response
 
 
 def _refusal(ctx: DeskContext, error: QuorateError) -> Response:
+    """Show an error. If it may pass, the page offers to send the form again."""
     code = getattr(message_of(error), "code", "")
     reason = describe_error(error)
     if code == "store-damaged" and ctx.request.method == "GET":
@@ -333,8 +408,8 @@ def _refusal(ctx: DeskContext, error: QuorateError) -> Response:
 @offline_page
 async def answer(ctx: DeskContext) -> Response:
     """Show the stored response to a form."""
-    kept = ctx.own.responses.get(ctx.query("id"))
-    if kept is None:
+    stored = ctx.own.responses.get(ctx.query("id"))
+    if stored is None:
         return ctx.show_message(
             lazy("The answer to your form is no longer here"),
             lazy(
@@ -344,7 +419,7 @@ async def answer(ctx: DeskContext) -> Response:
             GO_BACK,
             status=404,
         )
-    return ctx.html_response(kept.pages[ctx.language], kept.status)
+    return ctx.html_response(stored.pages[ctx.language], stored.status)
 
 
 async def http_error(request: Request, error: Exception) -> Response:

@@ -1,4 +1,8 @@
-"""The state that the desk's requests share."""
+"""The state that the desk's requests share.
+
+`DeskSite` has the settings and clients, and is replaced when the organisation changes. `DeskState`
+is in memory for as long as the process runs, and has an `OfficerState` for each officer.
+"""
 
 import asyncio
 from collections import defaultdict
@@ -38,7 +42,7 @@ class StoredResponse(NamedTuple):
 
 @dataclass(slots=True)
 class _TaskStates:
-    """Holds one object of each class, so that each task declares its own state."""
+    """Holds one object of each class, so that a feature can declare its state in its own module."""
 
     _by_class: dict[type, object] = field(default_factory=dict[type, object], init=False)
 
@@ -51,24 +55,31 @@ class _TaskStates:
 
 @dataclass(slots=True)
 class OfficerState(_TaskStates):
-    """One officer's unfinished work. `letter_forms` has the forms of letters to download."""
+    """One officer's unfinished work."""
 
     responses: dict[str, StoredResponse] = field(default_factory=dict[str, StoredResponse])
+    """The responses to their last forms, by the `id` in the address of each."""
     letter_forms: dict[str, FormFields] = field(default_factory=dict[str, FormFields])
+    """The forms of letters that they have yet to download."""
 
 
 @dataclass(slots=True)
 class DeskState(_TaskStates):
-    """The desk's in-memory state. The local desk's one officer has the empty name."""
+    """The desk's in-memory state."""
 
-    officers: defaultdict[str, OfficerState] = field(
+    officers: defaultdict[tuple[str, bool], OfficerState] = field(
         default_factory=lambda: defaultdict(OfficerState)
     )
+    """By the officer's name, and whether their role is limited: see `DeskContext.own`."""
     jobs: Runner = field(default_factory=Runner)
     erasures_elsewhere: int = 0
+    """The number of other desks' erasures of members at the last request."""
 
     def forget_people(self) -> None:
-        """Drop what may have an erased name. A previewed import would even add it again."""
+        """Drop all unfinished work, since it may name an erased member.
+
+        A previewed import would even add that member again.
+        """
         self.officers.clear()
 
 
@@ -76,7 +87,8 @@ def keep_recent(recent: dict[str, T], key: str, value: T) -> None:
     """Store a value for a later request, and evict the oldest beyond MAX_RESPONSES."""
     recent[key] = value
     if len(recent) > MAX_RESPONSES:
-        del recent[next(iter(recent))]
+        oldest = next(iter(recent))
+        del recent[oldest]
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -105,27 +117,31 @@ class DeskSite(Site):
         """
         organisation = Organisation.load(self.folder)
         hidden = self._server_folders()
-        if (organisation, hidden) == (self.organisation, self.renderer.hidden):
+        if organisation == self.organisation and hidden == self.renderer.hidden:
             return self
-        shown = {
+        branding = {
             "organisation": organisation.name or Settings.model_fields["organisation"].default,
             "contact": organisation.contact,
             "logo": self.folder / organisation.logo if organisation.logo else None,
             "time_zone": organisation.time_zone or self.fallback_zone,
         }
-        settings = self.settings.model_copy(update=shown)
+        settings = self.settings.model_copy(update=branding)
         renderer = Renderer(settings, hidden)
         return replace(self, organisation=organisation, settings=settings, renderer=renderer)
 
     def _server_folders(self) -> tuple[Path, ...]:
         """Return the folders whose paths mean nothing to a hosted desk's officers."""
-        folders = (self.settings.cluster, self.folder) if self.hosted else ()
-        return tuple(path for each in folders for path in (each.absolute(), each) if path.name)
+        if not self.hosted:
+            return ()
+        paths = list[Path]()
+        for folder in (self.settings.cluster, self.folder):
+            paths += [folder.absolute(), folder]  # A message may write it in either way.
+        return tuple(path for path in paths if path.name)  # `.` and `/` have no name.
 
     @property
     def sign_in_with(self) -> str:
         """The name of the members' provider, if they can sign in at this desk's portal."""
-        return self.portal_url and self.organisation.sign_in
+        return self.organisation.sign_in if self.portal_url else ""
 
     @property
     def fallback_zone(self) -> str:
@@ -141,30 +157,31 @@ class DeskSite(Site):
         return self.folder / CODES_FILE
 
     def codes(self) -> CodeList:
-        """Open the code list. Call it in a thread: it may have a changed file to take up."""
+        """Open the code list. Call it in a thread, since it may have to read a changed file."""
         return open_codes(self.codes_file, background=True)
 
     async def members(self, work: Callable[[Directory], T]) -> T:
-        """Like `run`, with the members as they are now."""
+        """Like `run`, but `work` gets the directory of the members as they are now."""
         return await self.run(lambda client: work(Directory(client, self.codes())))
 
     async def run(self, work: Callable[[Client], T]) -> T:
         """Run `work` with a client in a thread, and return its result."""
 
-        def done() -> T:
+        def run_with_client() -> T:
             with self.connect() as client:
                 return work(client)
 
-        return await asyncio.to_thread(done)
+        return await asyncio.to_thread(run_with_client)
 
 
 def local_zone() -> str:
     """Return the name of this machine's time zone; UTC if it has none."""
-    _, found, name = str(Path("/etc/localtime").resolve()).partition(_ZONES)
-    if not LINUX:  # Babel knows where Windows and macOS keep it
-        found = name = str(LOCALTZ)
+    if LINUX:  # /etc/localtime links to a file such as /usr/share/zoneinfo/Europe/Berlin.
+        _, _, name = str(Path("/etc/localtime").resolve()).partition(_ZONES)
+    else:  # Babel knows where Windows and macOS keep it.
+        name = str(LOCALTZ)
     try:
         ZoneInfo(name)
     except (KeyError, ValueError, OSError):
         return "UTC"
-    return name if found else "UTC"
+    return name or "UTC"

@@ -1,6 +1,6 @@
 """Admission control: a busy web server works on a few requests at a time, and queues the others.
 
-Without it, every request of a crowd advances a little, and all of them time out together. With it,
+Without it, every request of a burst advances a little, and all of them time out together. With it,
 the event loop's turns and the calls to the nodes stay short, however long the queue is.
 
 Rule 1. Ballots, other requests and TLS handshakes have separate concurrency slots. While ballots
@@ -29,7 +29,7 @@ if TYPE_CHECKING:  # it needs Linux, and the desk imports this module on every s
 
 
 class Work(Enum):
-    """What waits for a slot."""
+    """The kinds of work. Each has its own slots and its own queue."""
 
     BALLOT = auto()
     PAGE = auto()
@@ -49,9 +49,12 @@ Turn = asyncio.Future[bool]
 
 @dataclass(slots=True)
 class _Lane:
+    """The queue and the occupied slots of one kind of work."""
+
     waiting: OrderedDict[Turn, float] = field(default_factory=OrderedDict)
-    """With the time of arrival, oldest first."""
+    """Each waiting request with its time of arrival, oldest first."""
     running: dict[Turn, asyncio.TimerHandle] = field(default_factory=dict)
+    """Each admitted request with the timer that takes its slot back after LEASE_S."""
 
 
 class AdmissionQueue:
@@ -71,21 +74,26 @@ class AdmissionQueue:
         """Give up a slot, or a place in the queue. Does nothing the second time."""
         for lane in self._lanes.values():
             lane.waiting.pop(turn, None)
-            if (lease := lane.running.pop(turn, None)) is not None:
+            lease = lane.running.pop(turn, None)
+            if lease is not None:
                 lease.cancel()
         if not turn.done():
             turn.set_result(False)
         self._dispatch()
 
     def _dispatch(self) -> None:
-        self._fill(ballots := self._lanes[Work.BALLOT], SLOTS[Work.BALLOT])
+        """Hand out the free slots, to ballots first (rule 1)."""
+        ballots = self._lanes[Work.BALLOT]
+        self._fill(ballots, SLOTS[Work.BALLOT])
         slots = SLOTS_BEHIND_BALLOTS if ballots.waiting else SLOTS
         for work in (Work.PAGE, Work.HANDSHAKE):
             self._fill(self._lanes[work], slots[work])
 
     def _fill(self, lane: _Lane, slots: int) -> None:
+        """Admit waiting requests until the slots are taken, in the order of rule 4."""
         while lane.waiting and len(lane.running) < slots:
-            is_late = time.monotonic() - next(iter(lane.waiting.values())) > LATE_S
+            oldest_arrival = next(iter(lane.waiting.values()))
+            is_late = time.monotonic() - oldest_arrival > LATE_S
             turn, _ = lane.waiting.popitem(last=is_late)
             if not turn.done():  # else its task was cancelled
                 lane.running[turn] = turn.get_loop().call_later(LEASE_S, self.leave, turn)
@@ -112,7 +120,7 @@ class AdmissionMiddleware:
         request = _Request(self._queue, scope, receive, send, work)
         try:
             with suppress(ClientDisconnect):
-                if scope["method"] != "POST":
+                if scope["method"] != "POST":  # A POST waits in `receive`, after its body (rule 2).
                     await request.wait()
                 await self._app(scope, request.receive, request.send)
         finally:
@@ -133,7 +141,8 @@ class _Request:
     async def wait(self) -> None:
         """Wait for a slot. Raises ClientDisconnect."""
         self.turn = self.queue.enter(self.work)
-        if (connection := connection_of(self.scope)) is None:
+        connection = connection_of(self.scope)
+        if connection is None:
             await self.turn
             return
         connection.lost.add_done_callback(self.leave)
@@ -143,16 +152,20 @@ class _Request:
             raise ClientDisconnect
 
     def leave(self, _: object = None) -> None:
+        """Free the slot, or leave the queue. It is also the callback of a lost connection."""
         if self.turn is not None:
             self.queue.leave(self.turn)
 
     async def receive(self) -> Message:
+        """Pass the body on, but hold its last part back until a slot is free."""
         message = await self.raw_receive()
-        if self.turn is None and message["type"] == "http.request" and not message.get("more_body"):
+        ends_body = message["type"] == "http.request" and not message.get("more_body")
+        if self.turn is None and ends_body:
             await self.wait()
         return message
 
     async def send(self, message: Message) -> None:
+        """Pass the response on, and free the slot when it starts."""
         if message["type"] == "http.response.start":
             self.leave()
         await self.raw_send(message)

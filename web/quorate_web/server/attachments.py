@@ -33,9 +33,9 @@ class AttachmentCache:
 
     async def get(self, client: AsyncClient, digest: str) -> bytes:
         """Return a file by its hash. Raises what `get_attachment` raises."""
-        keys = [(digest, token) for token in (b"", *held_tokens())]
+        usable_keys = [(digest, token) for token in (b"", *held_tokens())]
         async with self._fetching.setdefault(digest, asyncio.Lock()):
-            key = next((each for each in keys if each in self._files), None)
+            key = next((key for key in usable_keys if key in self._files), None)
             if key is None:
                 async with self._slots:
                     token, content = await _fetch(client, digest)
@@ -45,32 +45,42 @@ class AttachmentCache:
             self._files.move_to_end(key)
             content = self._files[key]
         while self._size > MAX_CACHED_BYTES:
-            self._size -= len(self._files.popitem(last=False)[1])
+            _, evicted = self._files.popitem(last=False)
+            self._size -= len(evicted)
         return content
 
     async def statements(
         self, client: AsyncClient, questions: Iterable[Question]
     ) -> dict[str, str]:
-        """Return the long statements by hash. A missing one must keep nobody from voting."""
-        found: dict[str, str] = {}
+        """Return the long statements by hash.
+
+        One that cannot be fetched is left out, since it must keep nobody from voting.
+        """
+        statements: dict[str, str] = {}
 
         async def fetch(digest: str) -> None:
             try:
                 async with asyncio.timeout(STATEMENTS_TIMEOUT_S):
-                    found[digest] = statement_text(await self.get(client, digest))
+                    content = await self.get(client, digest)
+                    statements[digest] = statement_text(content)
             except (QuorateError, TimeoutError):
                 self._log.warning("a ballot is shown without a statement that cannot be fetched")
 
-        digests = {each.statement_file for question in questions for each in question.details}
-        await asyncio.gather(*map(fetch, digests - {""}))
-        return found
+        digests = set[str]()
+        for question in questions:
+            digests.update(details.statement_file for details in question.details)
+        digests.discard("")
+        await asyncio.gather(*map(fetch, digests))
+        return statements
 
 
 async def _fetch(client: AsyncClient, digest: str) -> tuple[bytes, bytes]:
-    """Return the token that a file needs, and the file."""
-    if not (held := held_tokens()):
+    """Return the read token that a file needs, and the file."""
+    tokens = held_tokens()
+    if not tokens:
         return b"", await client.get_attachment(digest)
-    for token in (b"", *held):
+    # No token comes first, so that a public file is cached for everybody.
+    for token in (b"", *tokens):
         with suppress(NotFound), reading_with(token):
             return token, await client.get_attachment(digest)
     raise NotFound("there is no such attachment")

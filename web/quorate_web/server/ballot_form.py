@@ -6,9 +6,8 @@ The fields of question N (from 0) begin with `qN`: `q0` has the numbers of the c
 
 import re
 from collections import defaultdict
-from collections.abc import Collection, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from contextlib import suppress
-from itertools import filterfalse
 from typing import NamedTuple, cast
 
 from quorate_counting import Question
@@ -16,11 +15,17 @@ from quorate_counting.answers import Answer, check
 from quorate_counting.definition import Definition
 from quorate_counting.paper import display_order, named_choices, offered
 from quorate_counting.questions import ABSTAIN, YES_NO_GRADES
-from quorate_web.server.form import FormFields, form_value
+from quorate_web.server.form import Form, FormFields
 from quorate_web.server.i18n import Text, lazy
 
 Withdrawn = Mapping[str, Collection[int]]
-"""By question id, the candidates who have withdrawn."""
+"""By question id, the indices of the candidates who have withdrawn."""
+_NO_SCORE = -1
+"""The score of a choice that the voter has skipped."""
+_BALLOT_FIELDS = {"election", "id", "owner", "seen"}
+"""The fields of a ballot form besides its answers."""
+_ANSWER_FIELD = re.compile(r"q[0-9]{1,2}(\.[0-9]{1,3})?")
+_NUMBER = re.compile(r"[0-9]{1,3}")
 
 
 class BallotQuestion(NamedTuple):
@@ -28,7 +33,7 @@ class BallotQuestion(NamedTuple):
 
     question: Question
     order: tuple[int, ...]
-    """The choices that are offered."""
+    """The indices of the choices that are offered, in the order of this voter's page."""
     withdrawn: tuple[int, ...]
     weight_unit: str = ""
 
@@ -47,20 +52,29 @@ def lay_out(
     definition: Definition, seed: str, withdrawn: Withdrawn | None = None
 ) -> list[BallotQuestion]:
     """Return the questions for a ballot form. The same `seed` gives the same order."""
-    laid_out = list[BallotQuestion]()
+    ballot_questions = list[BallotQuestion]()
     for question in definition.questions:
-        gone = (withdrawn or {}).get(question.id, ())
-        order = display_order(question, seed, gone)
-        shown = offered(question, gone)
-        laid_out.append(BallotQuestion(shown, tuple(order), tuple(gone), definition.weight_unit))
-    return laid_out
+        withdrawn_choices = _withdrawn_from(question, withdrawn)
+        ballot_questions.append(
+            BallotQuestion(
+                question=offered(question, withdrawn_choices),
+                order=tuple(display_order(question, seed, withdrawn_choices)),
+                withdrawn=tuple(withdrawn_choices),
+                weight_unit=definition.weight_unit,
+            )
+        )
+    return ballot_questions
+
+
+def _withdrawn_from(question: Question, withdrawn: Withdrawn | None) -> Collection[int]:
+    return withdrawn.get(question.id, ()) if withdrawn else ()
 
 
 def instructions(question: Question, withdrawn: Collection[int] = ()) -> Iterator[Text]:
     """Yield the sentences that explain how to answer a question. A motion needs none."""
     if question.counting_method.is_motion:
         return
-    yield from _seats(question, len(question.candidates) - len(withdrawn))
+    yield from _seat_instructions(question, len(question.candidates) - len(withdrawn))
     if question.kind == "choosing":
         yield from _choosing_instructions(question)
     elif question.kind == "ranking":
@@ -72,17 +86,17 @@ def instructions(question: Question, withdrawn: Collection[int] = ()) -> Iterato
 
 
 def _is_up_to(question: Question) -> bool:
+    """Return whether the instruction is "Choose one" or "Choose up to …"."""
     return question.kind == "choosing" and question.min == 1
 
 
 def _offers_blank(question: Question) -> bool:
     """Return whether to point out a blank answer. Beside a motion's Abstain it adds nothing."""
-    return question.blank and not (
-        question.counting_method.is_motion and question.choices[ABSTAIN:]
-    )
+    has_abstain = question.counting_method.is_motion and len(question.choices) > ABSTAIN
+    return question.blank and not has_abstain
 
 
-def _seats(question: Question, candidates: int) -> Iterator[Text]:
+def _seat_instructions(question: Question, candidates: int) -> Iterator[Text]:
     seats = question.seats
     if seats == 1:
         return
@@ -144,10 +158,6 @@ def _scoring_instructions(question: Question, choices: int) -> Iterator[Text]:
         yield lazy("Of the two with the most points, your vote goes to the one you score higher.")
 
 
-_FIELD = re.compile(r"q[0-9]{1,2}(\.[0-9]{1,3})?")
-_NUMBER = re.compile(r"[0-9]{1,3}")
-
-
 class AnswerError(NamedTuple):
     """An invalid answer. `question` is its index, from 0."""
 
@@ -170,12 +180,14 @@ def read_ballot(
     """
     answers: list[Answer] = []
     errors: list[AnswerError] = []
+    form = Form(filled)
     for number, question in enumerate(questions):
         answer: Answer = ()
         try:
-            answer = _READERS[question.kind](question, f"q{number}", filled)
+            answer = _READERS[question.kind](question, f"q{number}", form)
+            # An answer that misses the announced bounds may fit those that withdrawals leave.
             if check(question, answer):
-                _check(offered(question, (withdrawn or {}).get(question.id, ())), answer)
+                _check_count(offered(question, _withdrawn_from(question, withdrawn)), answer)
         except _InvalidAnswerError as invalid:
             answer = ()
             errors.append(AnswerError(number, invalid.message))
@@ -188,68 +200,81 @@ def carried(filled: FormFields) -> dict[str, list[str]]:
     return {
         name: values
         for name, values in filled.items()
-        if name in {"election", "id", "owner", "seen"} or _FIELD.fullmatch(name)
+        if name in _BALLOT_FIELDS or _ANSWER_FIELD.fullmatch(name)
     }
 
 
 def is_outdated(filled: FormFields, changes: int) -> bool:
-    """Return whether a cast says that its voter has `seen` fewer notices and withdrawals."""
-    seen = form_value(filled, "seen")
+    """Return whether the ballot has changed since its voter reviewed it.
+
+    `changes` counts the election's notices and withdrawals, and the field `seen` those that the
+    review page showed. A form without that field is never outdated.
+    """
+    seen = Form(filled).value("seen")
     return bool(_NUMBER.fullmatch(seen)) and int(seen) < changes
 
 
-def close_ranks(questions: Sequence[Question], filled: FormFields, gone: Withdrawn) -> FormFields:
+def close_ranks(
+    questions: Sequence[Question], filled: FormFields, withdrawn: Withdrawn
+) -> FormFields:
     """Return a form in which the choices behind a withdrawn candidate have moved up."""
-    moved = dict(filled)
+    renumbered = dict(filled)
     for number, question in enumerate(questions):
-        if question.kind == "ranking" and (out := set(gone.get(question.id, ()))):
-            with suppress(_InvalidAnswerError):
-                ranks = cast("list[list[int]]", _read_ranking(question, f"q{number}", filled))
-                for place, rank in enumerate(filterfalse(out.issuperset, ranks), 1):
-                    moved |= {f"q{number}.{choice}": [str(place)] for choice in rank}
-    return moved
+        withdrawn_choices = set(withdrawn.get(question.id, ()))
+        if question.kind != "ranking" or not withdrawn_choices:
+            continue
+        with suppress(_InvalidAnswerError):  # An invalid ranking is shown as it was typed.
+            ranking = _read_ranking(question, f"q{number}", Form(filled))
+            remaining = [tied for tied in ranking if not withdrawn_choices.issuperset(tied)]
+            for rank, tied in enumerate(remaining, 1):
+                for choice in tied:
+                    renumbered[f"q{number}.{choice}"] = [str(rank)]
+    return renumbered
 
 
-def _read_choices(question: Question, field: str, filled: FormFields) -> Answer:
-    chosen = {
-        _parse_int(value, len(question.choices) - 1) for value in filled.get(field, ()) if value
-    }
+def _read_choices(question: Question, field: str, form: Form) -> Answer:
+    last_choice = len(question.choices) - 1
+    chosen = {_parse_int(value, last_choice) for value in form.values(field) if value}
     return tuple(sorted(chosen))
 
 
-def _read_ranking(question: Question, field: str, filled: FormFields) -> Answer:
-    ranks = defaultdict[int, list[int]](list)
+def _read_ranking(question: Question, field: str, form: Form) -> tuple[tuple[int, ...], ...]:
+    """Return the choices of each rank, best first."""
+    choices_by_rank = defaultdict[int, list[int]](list)
     for choice in range(len(question.choices)):
-        if value := form_value(filled, f"{field}.{choice}").strip():
-            ranks[_parse_int(value, len(question.choices))].append(choice)
+        if value := form.text(f"{field}.{choice}"):
+            rank = _parse_int(value, len(question.choices))
+            choices_by_rank[rank].append(choice)
     if not question.counting_method.equal_ranks:
-        for place, (rank, choices) in enumerate(sorted(ranks.items()), 1):
-            if len(choices) > 1:
-                names = ", ".join(question.choices[choice] for choice in choices)
-                raise _InvalidAnswerError(
-                    lazy(
-                        "Only one choice can be number %(rank)s: %(names)s.", rank=rank, names=names
-                    )
-                )
-            if rank != place:
-                raise _InvalidAnswerError(
-                    lazy(
-                        "Your ranking skips number %(rank)s. Number your choices 1, 2, 3 without "
-                        "gaps.",
-                        rank=place,
-                    )
-                )
-    return tuple(tuple(choices) for _, choices in sorted(ranks.items()))
+        _check_strict_ranking(question, choices_by_rank)
+    return tuple(tuple(choices_by_rank[rank]) for rank in sorted(choices_by_rank))
 
 
-def _read_scores(question: Question, field: str, filled: FormFields) -> Answer:
-    scores = tuple(
-        _parse_int(value, question.best)
-        if (value := form_value(filled, f"{field}.{choice}").strip())
-        else -1
-        for choice in range(len(question.choices))
-    )
-    return scores if max(scores) >= 0 else ()
+def _check_strict_ranking(question: Question, choices_by_rank: Mapping[int, list[int]]) -> None:
+    """Raise an error unless the ranks are 1, 2, 3 and so on, with one choice each."""
+    for expected_rank, rank in enumerate(sorted(choices_by_rank), 1):
+        choices = choices_by_rank[rank]
+        if len(choices) > 1:
+            names = ", ".join(question.choices[choice] for choice in choices)
+            raise _InvalidAnswerError(
+                lazy("Only one choice can be number %(rank)s: %(names)s.", rank=rank, names=names)
+            )
+        if rank != expected_rank:
+            raise _InvalidAnswerError(
+                lazy(
+                    "Your ranking skips number %(rank)s. Number your choices 1, 2, 3 without gaps.",
+                    rank=expected_rank,
+                )
+            )
+
+
+def _read_scores(question: Question, field: str, form: Form) -> Answer:
+    """Return a score for each choice, or a blank answer if none has one."""
+    scores = list[int]()
+    for choice in range(len(question.choices)):
+        value = form.text(f"{field}.{choice}")
+        scores.append(_parse_int(value, question.best) if value else _NO_SCORE)
+    return () if max(scores) == _NO_SCORE else tuple(scores)
 
 
 def _parse_int(value: str, most: int) -> int:
@@ -259,7 +284,7 @@ def _parse_int(value: str, most: int) -> int:
     return int(value)
 
 
-def _check(question: Question, answer: Answer) -> None:
+def _check_count(question: Question, answer: Answer) -> None:
     """Raise an error if the number of choices is wrong. The cluster validates the ballot again."""
     if not check(question, answer):
         return
@@ -275,14 +300,18 @@ def _check(question: Question, answer: Answer) -> None:
     raise _InvalidAnswerError(lazy("You chose %(named)s. Choose %(min)s to %(max)s.", **values))
 
 
-_READERS = {"choosing": _read_choices, "ranking": _read_ranking, "scoring": _read_scores}
+_READERS: Mapping[str, Callable[[Question, str, Form], Answer]] = {
+    "choosing": _read_choices,
+    "ranking": _read_ranking,
+    "scoring": _read_scores,
+}
 
 
 class SummaryLine(NamedTuple):
-    """A choice, or some that share a rank. `what`: its rank, score or grade, or ""."""
+    """A choice, or several that share a rank. `mark` is its rank, score or grade, or ""."""
 
     names: tuple[str, ...]
-    what: str = ""
+    mark: str = ""
 
 
 class AnswerSummary(NamedTuple):
@@ -301,37 +330,49 @@ def summarize_answer(
     """Return an answer as the review page shows it."""
     named = named_choices(question, answer)
     if answer and question.kind == "scoring" and question.counting_method.yes_or_no:
-        abstain = YES_NO_GRADES.index("Abstain")
-        scores = enumerate(cast("tuple[int, ...]", answer))
-        answer = tuple(score if at in named or at in withdrawn else abstain for at, score in scores)
+        answer = _with_abstentions(cast("tuple[int, ...]", answer), {*named, *withdrawn})
     summary = _summarize(question, answer)
-    left = max(0, summary.left - len(set(withdrawn) - named))
+    # A withdrawn candidate was not on offer, so the voter has not left them out.
+    unnamed_withdrawn = set(withdrawn) - named
     return summary._replace(
-        left=left, withdrawn=[question.choices[at] for at in withdrawn if at in named]
+        left=max(0, summary.left - len(unnamed_withdrawn)),
+        withdrawn=[question.choices[choice] for choice in withdrawn if choice in named],
     )
 
 
+def _with_abstentions(scores: tuple[int, ...], unchanged: Collection[int]) -> tuple[int, ...]:
+    """Return the scores with "Abstain" for every other choice: a skipped one counts as that."""
+    abstain = YES_NO_GRADES.index("Abstain")
+    return tuple(score if choice in unchanged else abstain for choice, score in enumerate(scores))
+
+
 def _summarize(question: Question, answer: Answer) -> AnswerSummary:
-    names = question.choices
     if not answer:
         return AnswerSummary(question, (), 0)
-    if question.kind == "choosing":
-        chosen = cast("tuple[int, ...]", answer)
-        return AnswerSummary(question, [SummaryLine((names[choice],)) for choice in chosen], 0)
     if question.kind == "ranking":
-        ranks = cast("tuple[tuple[int, ...], ...]", answer)
-        lines = [
-            SummaryLine(tuple(names[c] for c in rank), str(n)) for n, rank in enumerate(ranks, 1)
-        ]
-        return AnswerSummary(question, lines, len(names) - sum(map(len, ranks)))
-    scores = cast("tuple[int, ...]", answer)
-    best_first = sorted(range(len(names)), key=lambda choice: -scores[choice])
-    scored = [
-        SummaryLine(
-            (names[choice],),
-            question.grades[scores[choice]] if question.grades else str(scores[choice]),
-        )
-        for choice in best_first
-        if scores[choice] >= 0
-    ]
-    return AnswerSummary(question, scored, len(names) - len(scored))
+        return _summarize_ranking(question, cast("tuple[tuple[int, ...], ...]", answer))
+    numbers = cast("tuple[int, ...]", answer)
+    if question.kind == "choosing":
+        lines = [SummaryLine((question.choices[choice],)) for choice in numbers]
+        return AnswerSummary(question, lines, 0)
+    return _summarize_scores(question, numbers)
+
+
+def _summarize_ranking(question: Question, ranking: tuple[tuple[int, ...], ...]) -> AnswerSummary:
+    lines = list[SummaryLine]()
+    for rank, tied in enumerate(ranking, 1):
+        names = tuple(question.choices[choice] for choice in tied)
+        lines.append(SummaryLine(names, str(rank)))
+    ranked_count = sum(len(tied) for tied in ranking)
+    return AnswerSummary(question, lines, len(question.choices) - ranked_count)
+
+
+def _summarize_scores(question: Question, scores: tuple[int, ...]) -> AnswerSummary:
+    best_first = sorted(range(len(question.choices)), key=lambda choice: -scores[choice])
+    lines = list[SummaryLine]()
+    for choice in best_first:
+        score = scores[choice]
+        if score != _NO_SCORE:
+            mark = question.grades[score] if question.grades else str(score)
+            lines.append(SummaryLine((question.choices[choice],), mark))
+    return AnswerSummary(question, lines, len(question.choices) - len(lines))

@@ -19,25 +19,30 @@ class BatchWindow:
 
     def __init__(self) -> None:
         self._second = 0
-        self._calls = 0
-        self._calls_before = 0
-        self._end: asyncio.Event | None = None
+        self._calls_this_second = 0
+        self._calls_last_second = 0
+        self._window_end: asyncio.Event | None = None
 
     async def wait(self) -> None:
         """Count a call, and return when it should be sent."""
         now = time.time()
-        if int(now) != self._second:
-            self._calls_before = self._calls if int(now) == self._second + 1 else 0
-            self._second = int(now)
-            self._calls = 0
-        self._calls += 1
-        if max(self._calls, self._calls_before) <= BUSY_CALLS_PER_S:
+        self._count_call(int(now))
+        if max(self._calls_this_second, self._calls_last_second) <= BUSY_CALLS_PER_S:
             return
-        if self._end is None:
-            self._end = asyncio.Event()
-            asyncio.get_running_loop().call_later(WINDOW_S - now % WINDOW_S, self._close, self._end)
-        await self._end.wait()
+        if self._window_end is None:
+            self._window_end = asyncio.Event()
+            remaining_s = WINDOW_S - now % WINDOW_S
+            asyncio.get_running_loop().call_later(remaining_s, self._close, self._window_end)
+        await self._window_end.wait()
 
-    def _close(self, end: asyncio.Event) -> None:
-        self._end = None
-        end.set()
+    def _count_call(self, second: int) -> None:
+        if second != self._second:
+            is_next_second = second == self._second + 1
+            self._calls_last_second = self._calls_this_second if is_next_second else 0
+            self._second = second
+            self._calls_this_second = 0
+        self._calls_this_second += 1
+
+    def _close(self, window_end: asyncio.Event) -> None:
+        self._window_end = None
+        window_end.set()

@@ -43,7 +43,7 @@ from quorate_web.server.settings import Network
 HEADERS_S = 10.0
 BUSY_PERIODS = 3
 BUSY_SHARE = 0.1
-"""Of a core. It is low because a server gets no more than that on a crowded machine."""
+"""A server that uses more than this part of a core is busy. A loaded machine gives it no more."""
 STALLED_S = 30.0
 MEETING_IDLE_S = 2 * 3600.0
 """Longer than a debate. A whole hall's handshakes would cost several times its ballots."""
@@ -63,11 +63,12 @@ _ESTABLISHED = b"\x01"  # its first byte
 def in_networks(address: str, networks: Iterable[Network]) -> bool:
     """Return whether an address is in one of the networks."""
     try:
-        known = ip_address(address)
+        parsed = ip_address(address)
     except ValueError:
         return False
-    plain = known.ipv4_mapped or known if isinstance(known, IPv6Address) else known
-    return any(plain in network for network in networks)
+    if isinstance(parsed, IPv6Address) and parsed.ipv4_mapped:
+        parsed = parsed.ipv4_mapped  # A dual-stack socket reports IPv4 peers in this form.
+    return any(parsed in network for network in networks)
 
 
 class WebConnectionLimiter(ConnectionLimiter["HttpConnection"]):
@@ -147,7 +148,9 @@ class HttpConnection(HttpToolsProtocol):
         self._has_meeting = has_meeting
         self._limiter = limiter
         self._tcp = tcp
-        self._is_made = self._is_between_requests = False
+        self._is_made = False
+        """Whether the handshake is over, and the event loop has given us a transport."""
+        self._is_between_requests = False
         self._headers_timer: asyncio.TimerHandle | None = None
         self._stall_timer: asyncio.TimerHandle | None = None
         self._active_at = 0.0
@@ -158,7 +161,8 @@ class HttpConnection(HttpToolsProtocol):
         """Return once the client has sent something, or the connection has ended."""
         self._expect_headers()
         readable = asyncio.Event()
-        self.loop.add_reader(descriptor := self._tcp.fileno(), readable.set)
+        descriptor = self._tcp.fileno()
+        self.loop.add_reader(descriptor, readable.set)
         try:
             await readable.wait()
         finally:
@@ -166,12 +170,11 @@ class HttpConnection(HttpToolsProtocol):
 
     async def start(self, tls: ssl.SSLContext | None) -> None:
         """Hand the socket to the event loop, which makes the handshake if there is `tls`."""
-        timeouts: dict[str, Any] = (
-            {"ssl_handshake_timeout": TLS_TIMEOUT_S, "ssl_shutdown_timeout": TLS_TIMEOUT_S}
-            if tls
-            else {}
-        )
-        if tls and self._tcp_info()[:1] not in {b"", _ESTABLISHED}:  # it has given up waiting
+        timeouts: dict[str, Any] = {}
+        if tls:
+            timeouts["ssl_handshake_timeout"] = TLS_TIMEOUT_S
+            timeouts["ssl_shutdown_timeout"] = TLS_TIMEOUT_S
+        if tls and self._has_client_closed():  # It has given up waiting: spare the handshake.
             self._tcp.close()
             self._release()
             return
@@ -207,11 +210,13 @@ class HttpConnection(HttpToolsProtocol):
         self._release()
 
     def _release(self) -> None:
+        """Cancel the timers, and give the connection's slot back to the limiter."""
         for timer in (self._headers_timer, self._stall_timer, self.timeout_keep_alive_task):
             if timer is not None:
                 timer.cancel()
         self.app_state.clear()  # reference cycles would keep the TLS buffers until a collection
-        self.scope = self.cycle = None  # type: ignore[assignment]
+        self.scope = None  # type: ignore[assignment]
+        self.cycle = None  # type: ignore[assignment]
         self._unanswered.clear()
         self._limiter.release(self)
         self._mark_lost()
@@ -252,7 +257,7 @@ class HttpConnection(HttpToolsProtocol):
         self._watch_progress()
 
     def on_body(self, body: bytes) -> None:
-        """Leave a body to its own limit."""
+        """Do not count the body as header bytes: it has a limit of its own."""
         self._header_bytes -= len(body)
         super().on_body(body)
 
@@ -299,7 +304,9 @@ class HttpConnection(HttpToolsProtocol):
         )
 
     def _on_late_headers(self, periods: int, cpu_before_s: float) -> None:
-        if periods and time.thread_time() - cpu_before_s > BUSY_SHARE * HEADERS_S:
+        """Close the connection, unless this server was busy and `periods` are left (rule 1)."""
+        was_busy = time.thread_time() - cpu_before_s > BUSY_SHARE * HEADERS_S
+        if periods and was_busy:
             self._wait_for_headers(periods)
         else:
             self.abort()
@@ -310,6 +317,7 @@ class HttpConnection(HttpToolsProtocol):
             self._headers_timer = None
 
     def _watch_progress(self) -> None:
+        """Start rule 2's timer, unless it is running."""
         self._active_at = self.loop.time()
         if self._stall_timer is None:
             self._stall_timer = self.loop.call_later(STALLED_S, self._check_progress, 0)
@@ -324,9 +332,11 @@ class HttpConnection(HttpToolsProtocol):
             self._stall_timer = None
             self._limiter.mark_idle(self, is_favoured=self.serves_member)
             return
-        if waits_for_us or (unsent and acknowledged != acknowledged_before):
+        client_has_read = unsent > 0 and acknowledged != acknowledged_before
+        if waits_for_us or client_has_read:
             self._active_at = now
-        if (left_s := self._active_at + STALLED_S - now) > 0:
+        left_s = self._active_at + STALLED_S - now
+        if left_s > 0:
             self._stall_timer = self.loop.call_later(left_s, self._check_progress, acknowledged)
         else:
             self.abort()
@@ -342,7 +352,13 @@ class HttpConnection(HttpToolsProtocol):
         """Return the bytes that the client has acknowledged. Our buffers do not show a slow one."""
         return int.from_bytes(self._tcp_info()[_BYTES_ACKED], sys.byteorder)
 
+    def _has_client_closed(self) -> bool:
+        """Return whether the TCP connection is known to be no longer established."""
+        state = self._tcp_info()[:1]
+        return state not in {b"", _ESTABLISHED}
+
     def _tcp_info(self) -> bytes:
+        """Return the beginning of the kernel's `struct tcp_info`, or b"" if there is none."""
         with suppress(OSError, AttributeError):  # the socket is closed, or this is not Linux
             return self._tcp.getsockopt(socket.IPPROTO_TCP, socket.TCP_INFO, _BYTES_ACKED.stop)
         return b""

@@ -1,4 +1,4 @@
-"""A web server's cache of open elections, which the nodes' feed of changes keeps true.
+"""A web server's cache of open elections, which the nodes' feed of changes invalidates.
 
 Whether a ballot counts is decided by the log alone. Who may vote, and who has voted, is always
 asked. The cache only spares the reads that would repeat a recent answer:
@@ -9,7 +9,7 @@ Rule 2. An entry is void once the feed has reported any change since it was aske
         shows after a quarter of a second, or after FEED_TRUST_S if the feed's node has just failed.
         The ballot form is also compared with the voter's fresh list, so only a notice can be late.
 Rule 3. It holds open elections only, and not in their last NEAR_END_S. So no voter is turned away
-        on its word. If it says "open" too long, the log refuses the ballot, and the voter is told.
+        by the cache. If it says "open" too long, the log refuses the ballot, and the voter is told.
 Rule 4. A receipt is kept for the one redirect that follows the log's answer "counted", and only if
         no later ballot can have replaced it.
 Rule 5. It holds at most MAX_ELECTIONS and MAX_RECEIPTS. The oldest entry goes first.
@@ -41,12 +41,12 @@ V = TypeVar("V")
 
 
 class _Lease(NamedTuple):
-    """How long an entry holds: while the feed has this version, and until a time."""
+    """How long an entry is valid: while the feed has this version, and until a time."""
 
     version: int
     until: float
 
-    def holds(self, client: ClusterClient) -> bool:
+    def is_valid(self, client: ClusterClient) -> bool:
         return self.version == client.feed_version and time.monotonic() < self.until
 
 
@@ -57,13 +57,19 @@ class _Entry(NamedTuple):
     read_token: bytes
 
 
+class _CachedReceipt(NamedTuple):
+    receipt: Receipt
+    lease: _Lease
+
+
 class ElectionCache:
     """Open elections by name, and the receipts of ballots that were just cast in them."""
 
     def __init__(self) -> None:
         self._entries: dict[str, _Entry] = {}
-        self._receipts: dict[SavedBallot, tuple[Receipt, _Lease]] = {}
+        self._receipts: dict[SavedBallot, _CachedReceipt] = {}
         self._reading: dict[str, asyncio.Event] = {}
+        """For each election that is being read, the event that is set when the answer is here."""
 
     async def get(
         self, client: ClusterClient, name: str, listed: Election | None = None
@@ -73,31 +79,36 @@ class ElectionCache:
         `listed` is the election from a list that was just read. The answer is at least as new.
         """
         if name in self._reading and client.feed_version is not None:
-            await self._reading[name].wait()  # a crowd asks once
+            await self._reading[name].wait()  # Concurrent visitors share the first one's read.
         entry = self._entry(client, name)
-        if entry is None or (listed and _terms(listed) != _terms(entry.details.election)):
+        if entry is None:
             return await self.read(client, name)
-        age = timedelta(seconds=time.monotonic() - entry.read_at)
-        then = entry.details.cluster_time
-        return replace(entry.details, cluster_time=then and then + age)
+        if listed and _changeable_terms(listed) != _changeable_terms(entry.details.election):
+            return await self.read(client, name)
+        cluster_time = entry.details.cluster_time
+        if cluster_time is not None:
+            cluster_time += timedelta(seconds=time.monotonic() - entry.read_at)
+        return replace(entry.details, cluster_time=cluster_time)
 
     async def read(self, client: ClusterClient, name: str) -> ElectionDetails:
         """Ask the nodes for an election. Raises NotFound, and what the client raises."""
         version = client.feed_version
         began = time.monotonic()
         is_first = name not in self._reading
-        done = self._reading.setdefault(name, asyncio.Event())
-        if self._entry(client, name) is not None:  # a stranger evicts nothing
+        answered = self._reading.setdefault(name, asyncio.Event())
+        # Only a visitor who may read the entry evicts it.
+        if self._entry(client, name) is not None:
             del self._entries[name]
         try:
             details = await client.get_election_details(name)
         finally:
             if is_first:
-                done.set()
+                answered.set()
                 del self._reading[name]
-        lasts_s = min(MAX_AGE_S, _open_s(details) - NEAR_END_S)
+        lasts_s = min(MAX_AGE_S, _seconds_open(details) - NEAR_END_S)
         if is_first and version is not None and lasts_s > 0:
-            entry = _Entry(details, began, _Lease(version, began + lasts_s), read_token_for(name))
+            lease = _Lease(version, began + lasts_s)
+            entry = _Entry(details, began, lease, read_token_for(name))
             _put(self._entries, name, entry, MAX_ELECTIONS)
         return details
 
@@ -106,36 +117,46 @@ class ElectionCache:
         entry = self._entry(client, ballot.election)
         if entry is not None and not entry.details.definition.revote:
             lease = _Lease(entry.lease.version, time.monotonic() + RECEIPT_S)
-            _put(self._receipts, ballot, (receipt, lease), MAX_RECEIPTS)
+            _put(self._receipts, ballot, _CachedReceipt(receipt, lease), MAX_RECEIPTS)
 
     def take_receipt(self, client: ClusterClient, ballot: SavedBallot) -> Receipt | None:
         """Return a kept receipt, once."""
-        kept = self._receipts.pop(ballot, None)
-        return kept[0] if kept is not None and kept[1].holds(client) else None
+        cached = self._receipts.pop(ballot, None)
+        if cached is None or not cached.lease.is_valid(client):
+            return None
+        return cached.receipt
 
     def _entry(self, client: ClusterClient, name: str) -> _Entry | None:
+        """Return an election's entry, if it is valid and the current visitor may read it."""
         entry = self._entries.get(name)
-        if entry is None or not entry.lease.holds(client):
+        if entry is None or not entry.lease.is_valid(client):
             return None
-        return entry if not entry.details.election.members_only or holds(entry.read_token) else None
+        if entry.details.election.members_only and not holds(entry.read_token):
+            return None
+        return entry
 
 
-def _open_s(details: ElectionDetails) -> float:
+def _seconds_open(details: ElectionDetails) -> float:
     """Return how long an election stays open; 0 if it is not open."""
     if ElectionState(details.election.state) != ElectionState.OPEN or not details.cluster_time:
         return 0
     return (details.election.end_time.ToDatetime(UTC) - details.cluster_time).total_seconds()
 
 
-def _terms(election: Election) -> tuple[object, ...]:
-    """Return what a ballot page depends on, can change, and is in a voter's list."""
-    withdrawn = {question: list(each.choices) for question, each in election.withdrawn.items()}
+def _changeable_terms(election: Election) -> tuple[object, ...]:
+    """Return the fields that a ballot page depends on, that can change, and that a list has."""
+    withdrawn = {
+        question_id: list(withdrawal.choices)
+        for question_id, withdrawal in election.withdrawn.items()
+    }
     identity = election.definition_hash, list(election.choices)
     return identity, election.state, election.end_time, withdrawn
 
 
 def _put(entries: dict[K, V], key: K, value: V, limit: int) -> None:
+    """Store a value as the newest entry, and evict the oldest beyond `limit`."""
     entries.pop(key, None)
     entries[key] = value
     if len(entries) > limit:
-        del entries[next(iter(entries))]
+        oldest = next(iter(entries))
+        del entries[oldest]

@@ -69,21 +69,22 @@ _HTTP_ERRORS = {
 }
 
 
-def time_left_ms(now: ElectionDetails) -> int:
+def time_left_ms(details: ElectionDetails) -> int:
     """Return how long voting stays open, by the cluster's clock; 0 if it is not open."""
-    if ElectionState(now.election.state) != ElectionState.OPEN:
+    if ElectionState(details.election.state) != ElectionState.OPEN:
         return 0
-    left = now.election.end_time.ToDatetime(UTC) - (now.cluster_time or datetime.now(UTC))
-    return max(0, left // timedelta(milliseconds=1))
+    now = details.cluster_time or datetime.now(UTC)
+    time_left = details.election.end_time.ToDatetime(UTC) - now
+    return max(0, time_left // timedelta(milliseconds=1))
 
 
-def why_not_open(now: ElectionDetails) -> MessageTexts | None:
+def why_not_open(details: ElectionDetails) -> MessageTexts | None:
     """Return why nobody can vote now, or None if voting is open."""
-    election = now.election
+    election = details.election
     if election.HasField("delete_time"):
         return DELETED
     match ElectionState(election.state):
-        case ElectionState.OPEN if time_left_ms(now):
+        case ElectionState.OPEN if time_left_ms(details):
             return None
         case ElectionState.ANNOUNCED:
             return _NOT_OPEN, lazy("It opens: %(when)s", when=election.open_time.ToDatetime(UTC))
@@ -97,19 +98,22 @@ def why_not_open(now: ElectionDetails) -> MessageTexts | None:
 
 def awaits_paper(election: Election) -> MessageTexts:
     """Return the message for an election whose count waits for its paper ballots."""
-    return lazy("Online voting is over"), lazy(
+    explanation = lazy(
         "The count waits for the paper ballots, at the latest until %(when)s.",
         when=election.paper.deadline.ToDatetime(UTC),
     )
+    return lazy("Online voting is over"), explanation
 
 
 def on_paper(contact: str) -> MessageTexts:
     """Return the message for a voter who is marked for paper. `contact` may be empty."""
-    if not contact:
-        return *ON_PAPER, lazy("If that is wrong, tell the election officers at once.")
-    return *ON_PAPER, lazy(
-        "If that is wrong, tell the election officers at once: %(contact)s", contact=contact
-    )
+    if contact:
+        advice = lazy(
+            "If that is wrong, tell the election officers at once: %(contact)s", contact=contact
+        )
+    else:
+        advice = lazy("If that is wrong, tell the election officers at once.")
+    return *ON_PAPER, advice
 
 
 def refusal(result: CastBallot, contact: str = "") -> MessageTexts:
@@ -119,21 +123,22 @@ def refusal(result: CastBallot, contact: str = "") -> MessageTexts:
         return title, _NOT_CAST, *texts
     if result.outcome == CastBallotOutcome.ELECTION_ANNULLED:
         return annulled(result.annulled_because)
-    return _REFUSALS.get(
-        result.outcome,
-        (lazy("Your ballot was refused"), _NOT_CAST, lazy("Please fill it in once more.")),
-    )
+    if result.outcome in _REFUSALS:
+        return _REFUSALS[result.outcome]
+    return lazy("Your ballot was refused"), _NOT_CAST, lazy("Please fill it in once more.")
 
 
 def annulled(because: str) -> MessageTexts:
     """Return the message for an annulled election."""
     if because == restored.REASON:
-        return _ANNULLED, lazy(
+        explanation = lazy(
             "The voting system failed, and was restored from a backup that may lack ballots. So no "
             "ballot in this election counts. The election officers will tell you if it is held "
             "again."
         )
-    return _ANNULLED, lazy("An election officer gave this reason: %(reason)s", reason=because)
+    else:
+        explanation = lazy("An election officer gave this reason: %(reason)s", reason=because)
+    return _ANNULLED, explanation
 
 
 def http_error_text(status: int) -> Text:

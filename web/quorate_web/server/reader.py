@@ -1,5 +1,8 @@
 """A visitor's right to read the elections and meetings that are for members only.
 
+The nodes show such an election only with its *read token*, which is the same for all its members.
+A token's *subject* is the name of an election or a meeting, or the hash of a sealed election.
+
 Rule 1. The voting site reads as its visitor, and never as an officer. The nodes decide.
 Rule 2. A token comes with the request: from a script as a bearer token, or in the cookie `read`.
         Only after "not found" are the nodes asked for one, with the visitor's login. So a public
@@ -9,7 +12,7 @@ Rule 3. A cache remembers the token with which it read something for members onl
 """
 
 from collections.abc import Generator
-from contextlib import contextmanager, suppress
+from contextlib import contextmanager
 from contextvars import ContextVar
 from hashlib import sha256
 from hmac import compare_digest
@@ -25,14 +28,15 @@ MAX_TOKENS = 8
 
 def parse_read_token(encoded: str) -> bytes:
     """Return the token in a link, a header or a cookie, or b"" if it is malformed."""
-    with suppress(ValueError):
-        if len(token := from_base64(encoded)) == READ_TOKEN_BYTES:
-            return token
-    return b""
+    try:
+        token = from_base64(encoded)
+    except ValueError:
+        return b""
+    return token if len(token) == READ_TOKEN_BYTES else b""
 
 
 class Reader:
-    """One request's tokens, each for a name or an election's hash. `login` may get it more."""
+    """The read tokens of one request. The nodes hand out more of them for the `login` token."""
 
     def __init__(self, cookie: object, authorization: str, login: bytes) -> None:
         self.login = login
@@ -40,29 +44,33 @@ class Reader:
         """Whether the cookie lacks a token."""
         scheme, _, credential = authorization.partition(" ")
         self._bearer = parse_read_token(credential) if scheme.lower() == "bearer" else b""
-        self._tokens: dict[str, bytes] = {}
-        for pair in cookie.split()[-MAX_TOKENS:] if isinstance(cookie, str) else ():
-            key, _, encoded = pair.partition(":")
-            if token := parse_read_token(encoded):
-                self._tokens[key] = token
+        self._tokens = _parse_cookie(cookie) if isinstance(cookie, str) else {}
 
     def add(self, subject: str | bytes, token: bytes) -> None:
         """Keep the token of a name or a hash. An empty one, of something public, is ignored."""
-        if not token or self._tokens.get(key := _key(subject)) == token:
+        if not token:
             return
-        self._tokens.pop(key, None)
-        self._tokens = dict([*self._tokens.items(), (key, token)][-MAX_TOKENS:])
+        key = _key(subject)
+        if self._tokens.get(key) == token:
+            return
+        self._tokens.pop(key, None)  # It becomes the newest.
+        self._tokens[key] = token
+        if len(self._tokens) > MAX_TOKENS:
+            oldest = next(iter(self._tokens))
+            del self._tokens[oldest]
         self.is_changed = True
 
     def token(self, subject: str | bytes) -> bytes:
         """Return the token to send for a name or a hash, or b""."""
-        return self._tokens.get(_key(subject), self._bearer) if self._tokens else self._bearer
+        if not self._tokens:  # Most visitors have none, so spare the hashing.
+            return self._bearer
+        return self._tokens.get(_key(subject), self._bearer)
 
     @property
     def tokens(self) -> list[bytes]:
         """All tokens, the newest first."""
-        held = dict.fromkeys([self._bearer, *reversed(self._tokens.values())])
-        return [token for token in held if token]
+        distinct = dict.fromkeys([self._bearer, *reversed(self._tokens.values())])
+        return [token for token in distinct if token]
 
     @property
     def cookie(self) -> str:
@@ -73,6 +81,16 @@ class Reader:
         """Drop the tokens of the browser's previous user."""
         self._tokens = {}
         self.is_changed = False
+
+
+def _parse_cookie(cookie: str) -> dict[str, bytes]:
+    """Return the tokens in a cookie of `KEY:TOKEN` pairs, the newest last."""
+    tokens: dict[str, bytes] = {}
+    for pair in cookie.split()[-MAX_TOKENS:]:
+        key, _, encoded = pair.partition(":")
+        if token := parse_read_token(encoded):
+            tokens[key] = token
+    return tokens
 
 
 def _key(subject: str | bytes) -> str:
@@ -101,16 +119,20 @@ def current_reader() -> Reader | None:
 def read_token_for(subject: str | bytes) -> bytes:
     """Return the token that a query for a name or a hash carries now, or b""."""
     reader = current_reader()
-    return reader.token(subject) if reader else given_read_token() or b""
+    if reader is not None:
+        return reader.token(subject)
+    return given_read_token() or b""
 
 
 def held_tokens() -> list[bytes]:
     """Return all tokens that queries may use now."""
     reader = current_reader()
+    if reader is not None:
+        return reader.tokens
     given = given_read_token()
-    return reader.tokens if reader else [given] if given else []
+    return [given] if given else []
 
 
 def holds(token: bytes) -> bool:
-    """Return whether a cache may answer with what it has read with this token."""
-    return any(compare_digest(token, each) for each in held_tokens())
+    """Return whether the visitor has this token, so that a cache may answer them (rule 3)."""
+    return any(compare_digest(token, held) for held in held_tokens())

@@ -3,6 +3,9 @@
 `{{ macro | once(a, b) }}` renders an imported macro once for these arguments. That is safe, since
 such a macro sees only its arguments, the language and the settings, and other settings make a new
 `Renderer`. Pass it nothing of one voter: `| fill(value)` puts that in the place of a `{}`.
+
+The voting site's templates lose their indentation when they are read, so that it costs voters no
+bytes. Their line ends are sent, unless a block tag or a `-` in a tag trims them.
 """
 
 import re
@@ -43,7 +46,9 @@ MAX_CACHED_TEXTS = 128
 MAX_CACHED_PARTS = 256
 """Results of `once`, for each language."""
 _PACKAGE = Path(__file__).parents[1]
+_INDENTATION = re.compile(r"^ +", re.MULTILINE)
 _CONSTANT_CALL = ["lparen", "string", "rparen"]
+"""The types of the tokens that follow `_` in `_("text")`."""
 
 
 class Renderer:
@@ -60,7 +65,7 @@ class Renderer:
         """The security policy of a page that has `inline_styles`."""
         zone = ZoneInfo(settings.time_zone)
         self.localizers: Mapping[Language, Localizer] = {
-            of: Localizer(of, zone) for of in LANGUAGES
+            language: Localizer(language, zone) for language in LANGUAGES
         }
         self._settings = settings
         self._environments: dict[Language, jinja2.Environment] = {}
@@ -89,8 +94,8 @@ class _VersionedFiles(Extension):
 
     def preprocess(self, source: str, name: str | None, filename: str | None = None) -> str:
         del name, filename
-        names: Any = self.environment.globals
-        return add_versions(source, names["site"].colour)
+        template_globals: Any = self.environment.globals
+        return add_versions(source, template_globals["site"].colour)
 
 
 class _CompiledTemplates(jinja2.BytecodeCache):
@@ -102,12 +107,12 @@ class _CompiledTemplates(jinja2.BytecodeCache):
     def __init__(self, language: Language, catalogue: NullTranslations, colour: str) -> None:
         self._compiled: dict[str, bytes] = {}
         self._settings = language, colour
+        # Translations and the versions of static files are compiled into a template. Jinja itself
+        # compares the template's source and Python's version.
         texts = getattr(catalogue, "_catalog", type(catalogue))
-        versions = [jinja2.__version__, *(each.version for each in static_files().values())]
-        # Jinja itself compares the template's source and Python's version.
-        self._inputs = sha256(
-            Path(__file__).read_bytes() + repr((texts, versions)).encode()
-        ).digest()
+        versions = [jinja2.__version__, *(file.version for file in static_files().values())]
+        inputs = Path(__file__).read_bytes() + repr((texts, versions)).encode()
+        self._inputs = sha256(inputs).digest()
 
     def get_cache_key(self, name: str, filename: str | None = None) -> str:
         del filename
@@ -119,7 +124,8 @@ class _CompiledTemplates(jinja2.BytecodeCache):
         bucket.bytecode_from_string(self._compiled[bucket.key])
 
     def dump_bytecode(self, bucket: Bucket) -> None:
-        compiled = self._compiled[bucket.key] = bucket.bytecode_to_string()
+        compiled = bucket.bytecode_to_string()
+        self._compiled[bucket.key] = compiled
         save_cached(bucket.key, self._inputs, compiled)
 
 
@@ -130,28 +136,40 @@ class _ConstantTexts(Extension):
     """Translates each `_("text")` without values when the template is compiled."""
 
     def filter_stream(self, stream: TokenStream) -> Iterator[Token]:
-        names: Any = self.environment.globals
-        gettext = names["catalogue"].gettext
+        """Replace each `_("text")` by `("translation" | safe)`."""
+        template_globals: Any = self.environment.globals
+        gettext = template_globals["catalogue"].gettext
         tokens = list(stream)
-        at = 0
-        while at < len(tokens):
-            call = tokens[at : at + 4]
-            if call[0].test("name:_") and [each.type for each in call[1:]] == _CONSTANT_CALL:
-                _, opening, text, closing = call
-                yield from (opening, text._replace(value=gettext(text.value) % {}))
-                yield from (Token(text.lineno, "pipe", "|"), Token(text.lineno, "name", "safe"))
-                yield closing
-                at += len(call)
-            else:
-                yield call[0]
-                at += 1
+        index = 0
+        while index < len(tokens):
+            call = tokens[index : index + 1 + len(_CONSTANT_CALL)]
+            if not _is_constant_call(call):
+                yield tokens[index]
+                index += 1
+                continue
+            _, opening, text, closing = call
+            translation = gettext(text.value) % {}  # Formatting turns `%%` into `%`.
+            yield opening
+            yield text._replace(value=translation)
+            yield Token(text.lineno, "pipe", "|")
+            yield Token(text.lineno, "name", "safe")
+            yield closing
+            index += len(call)
+
+
+def _is_constant_call(tokens: Sequence[Token]) -> bool:
+    name, *rest = tokens
+    return name.test("name:_") and [token.type for token in rest] == _CONSTANT_CALL
 
 
 def _read_template(name: str) -> str | None:
     """Read `desk/mail/write.html` from `desk/mail/templates/`. A bare name is the voting site's."""
     package, _, file = name.rpartition("/")
     path = _PACKAGE / (package or "site") / "templates" / file
-    return path.read_text("utf-8") if path.is_file() else None
+    if not path.is_file():
+        return None
+    source = path.read_text("utf-8")
+    return source if package else _INDENTATION.sub("", source)
 
 
 def _environment(
@@ -169,12 +187,25 @@ def _environment(
         lstrip_blocks=True,
         extensions=["jinja2.ext.i18n", _VersionedFiles, _ConstantTexts],
     )
-    install_translations = environment.install_gettext_translations  # type: ignore[attr-defined] # the extension's
-    install_translations(localizer.catalogue, newstyle=True)
+    # The i18n extension adds this method.
+    environment.install_gettext_translations(localizer.catalogue, newstyle=True)  # type: ignore[attr-defined]
+    environment.filters.update(_filters(localizer, hidden))
+    template_globals: Any = environment.globals
+    template_globals.update(
+        catalogue=localizer.catalogue,
+        desk_languages={tag: LANGUAGE_NAMES[tag] for tag in DESK_LANGUAGES},
+        gettext=partial(translate_markup, localizer.catalogue),
+        language=localizer.language,
+        languages=LANGUAGE_NAMES,
+        site=settings,
+    )
+    return environment
+
+
+def _filters(localizer: Localizer, hidden: Sequence[Path]) -> dict[str, Any]:
+    """Return the templates' filters for one language, by their name in a template."""
     gettext = localizer.catalogue.gettext
-    filters: Any = environment.filters
-    names: Any = environment.globals
-    filters |= {
+    return {
         **FILTERS,
         "brief": localizer.format_short,
         "warning_texts": warning_texts,
@@ -197,11 +228,6 @@ def _environment(
         "utc": _utc,
         "minute_after": minute_after,
     }
-    names |= {"language": localizer.language, "languages": LANGUAGE_NAMES, "site": settings}
-    names["desk_languages"] = {tag: LANGUAGE_NAMES[tag] for tag in DESK_LANGUAGES}
-    names["catalogue"] = localizer.catalogue
-    names["gettext"] = partial(translate_markup, localizer.catalogue)
-    return environment
 
 
 def _call_macro(macro: Callable[..., Markup], *arguments: Hashable) -> Markup:
@@ -216,27 +242,29 @@ def _fill(markup: Markup, value: str) -> Markup:
 def _render_text(localizer: Localizer, message: Text, hidden: Sequence[Path] = ()) -> str:
     """Translate a text. An untranslated one is marked as English for screen readers."""
     text = localizer.render(message)
-    for folder in hidden:
+    for folder in hidden:  # Leave only the name of a file in it.
         text = re.sub(rf"(?<![\w/]){re.escape(str(folder))}/", "", text)
-    return (
-        Markup('<span lang="en" dir="auto">{}</span>').format(text)
-        if message.untranslated
-        else text
-    )
+    if message.untranslated:
+        return Markup('<span lang="en" dir="auto">{}</span>').format(text)
+    return text
 
 
-def _time_element(localizer: Localizer, at: datetime) -> Markup:
+def _time_element(localizer: Localizer, timestamp: datetime) -> Markup:
     """Mark up a time, so that times.js can show it in the voter's own zone."""
-    instant = at.astimezone(UTC).isoformat(timespec="seconds")
-    return Markup('<time datetime="{}">{}</time>').format(instant, localizer.format_timestamp(at))
+    instant = timestamp.astimezone(UTC).isoformat(timespec="seconds")
+    return Markup('<time datetime="{}">{}</time>').format(
+        instant, localizer.format_timestamp(timestamp)
+    )
 
 
 def _render_text_with_times(localizer: Localizer, message: Text) -> Markup:
     """Translate a text, with a `time` element for each time in it."""
     text = escape(_render_text(localizer, message))
-    times = (value for value in message.values.values() if isinstance(value, datetime))
-    for written, at in {localizer.format_timestamp(at): at for at in times}.items():
-        text = text.replace(written, _time_element(localizer, at))
+    timestamps = [value for value in message.values.values() if isinstance(value, datetime)]
+    # Two times in the same minute have one text, which must be replaced only once.
+    by_text = {localizer.format_timestamp(timestamp): timestamp for timestamp in timestamps}
+    for formatted, timestamp in by_text.items():
+        text = text.replace(formatted, _time_element(localizer, timestamp))
     return text
 
 
@@ -246,6 +274,7 @@ def _choice_label(name: str, question: Question, gettext: Translate) -> str:
 
 
 def _grade_label(name: str, question: Question, gettext: Translate) -> str:
+    """Translate a grade's name if it is a built-in one."""
     return gettext(name) if question.grades == YES_NO_GRADES else name
 
 
@@ -262,7 +291,10 @@ def _ballot_rules(question: Question, weight_unit: str = "", *, gettext: Transla
 
 
 def _mark_names(text: str) -> Markup:
-    """Keep the names in a message (see `isolated`) from a browser's translator."""
+    """Mark the names in a message, so that a browser's translator leaves them alone.
+
+    `isolated` has put each name between the Unicode isolates U+2068 and U+2069.
+    """
     return (
         escape(text)
         .replace("\u2068", Markup('<bdi translate="no">'))
@@ -270,6 +302,6 @@ def _mark_names(text: str) -> Markup:
     )
 
 
-def _utc(at: datetime) -> datetime:
+def _utc(timestamp: datetime) -> datetime:
     """Mark a naive datetime from protobuf as UTC."""
-    return at.replace(tzinfo=UTC)
+    return timestamp.replace(tzinfo=UTC)

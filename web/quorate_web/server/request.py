@@ -1,4 +1,8 @@
-"""The request context of the voters' pages, and the wrapper that turns views into endpoints."""
+"""The request context of the voters' pages, and the wrapper that turns views into endpoints.
+
+A *view* takes a `RequestContext` and returns a response. `@page` makes a Starlette endpoint of it.
+The numbered rules that this module cites are those of `session.py`.
+"""
 
 import logging
 from collections.abc import Awaitable, Callable, Mapping, Sequence
@@ -35,6 +39,7 @@ from quorate_web.server.session import (
     LEFT_COOKIE,
     MAX_LOGINS,
     OTHERS_COOKIE,
+    SESSION_COOKIE,
     STORAGE_COOKIE,
     Cookies,
     Handover,
@@ -42,14 +47,15 @@ from quorate_web.server.session import (
     Session,
     decode_others,
     decode_session,
+    encode_others,
     encode_value,
     owner_tag,
     parse_storage_key,
     short_tag,
     written,
-    written_others,
 )
 from quorate_web.server.settings import Language, Settings
+from quorate_web.server.voter_pages import ForeignBallotPage, LoginPage, MessagePage, NotFoundPage
 
 
 @dataclass(frozen=True, slots=True)
@@ -68,14 +74,19 @@ class Site:
 
     def read_session(self, cookies: Mapping[str, str]) -> Session | None:
         """Return the session in the cookies, if any."""
-        return decode_session(Cookies(self.settings).get_personal(cookies, "quorate"))
+        return decode_session(Cookies(self.settings).get_personal(cookies, SESSION_COOKIE))
 
 
 log = logging.getLogger(__name__)
 
 _SECRET_FIELDS = {"also", "challenge", "code", "link", "lookup", "session", "signature"}
+"""The fields that a page never repeats when it offers to send its form in another language."""
 _PAGES_WITH_STYLES = {"login.html", "ballot.html", "review.html", "receipt.html"}
 _PAGES_WITH_LOGIN = {"ballot.html", "review.html"}
+"""Their script can take the login along to another web server (rule 7)."""
+_MAX_LANGUAGE_CHARS = 5
+_MAX_ACCEPT_LANGUAGE_BYTES = 200
+_MAX_ADDRESS_CHARS = 100
 _client_network = lru_cache(4096)(client_network)
 _URLENCODED = "application/x-www-form-urlencoded"
 _YEAR_S = 31_536_000
@@ -121,12 +132,12 @@ _OTHER_CODE_KEPT = lazy(
     "You are logged in with a code that is not for this election. Enter the code in your "
     "invitation to this one: your ballot is kept."
 )
-_KEPT = (_ENDED, _ENDED_SENT, _ELSEWHERE, _OTHER_CODE_KEPT)
+_BALLOT_IS_KEPT = (_ENDED, _ENDED_SENT, _ELSEWHERE, _OTHER_CODE_KEPT)
 _KEPT_WITH_CODE = lazy(
     "Your vote is not confirmed, because you are not logged in to this election. If you sign in "
     "with your account, fill in your ballot again and cast it. Only a code keeps your answers."
 )
-"""Replaces those where members can sign in: no ballot goes along to the portal."""
+"""Replaces those messages where members can sign in: no ballot goes along to the portal."""
 _REPEATED = lazy("For your safety a login form works only once. Enter your code again.")
 
 
@@ -138,27 +149,33 @@ class RequestContext:
         self.filled = filled
         self.site = cast("Site", request.app.state.site)
         self.cookies = Cookies(self.site.settings)
-        sent = request.cookies
+        cookies = request.cookies
         headers = dict(request.scope["headers"])
-        self.session = self._logged_in = self.site.read_session(sent)
-        self.signed_in = self.cookies.get_all(sent, self.session) if self.session else {}
-        self.handover = Handover(self.cookies, sent)
+        self._cookie_session = self.site.read_session(cookies)
+        self.session = self._cookie_session
+        """The login with which this request acts. `choose_login` and views may replace it."""
+        self.signed_in: dict[str, Session] = {}
+        """After a sign-in, the member's logins by the `short_tag` of each election (rule 8)."""
+        if self.session:
+            self.signed_in = self.cookies.get_sign_in_logins(cookies, self.session)
+        self.handover = Handover(self.cookies, cookies)
         self.reader = Reader(
-            self.cookies.get_personal(sent, READ_COOKIE),
+            self.cookies.get_personal(cookies, READ_COOKIE),
             headers.get(b"authorization", b"").decode("latin-1"),
             self.session.token if self.session else b"",
         )
         self.prefers_page = headers.get(b"prefer") == b"return=representation"
         """Whether page.js asks for a page to show in the place of its own."""
         self._query = dict(_parse_fields(request.scope["query_string"]))
-        self.chosen = self.query("language")[:5]
-        chosen = self.chosen or sent.get("language", "")[:5]
-        accepted = headers.get(b"accept-language", b"")[:200].decode("latin-1")
-        self._wanted_languages = chosen, accepted, self.site.settings.language
+        self.chosen = self.query("language")[:_MAX_LANGUAGE_CHARS]
+        """The language that this request's address asks for, or ""."""
+        preferred = self.chosen or cookies.get("language", "")[:_MAX_LANGUAGE_CHARS]
+        accepted = headers.get(b"accept-language", b"")[:_MAX_ACCEPT_LANGUAGE_BYTES]
+        self._wanted_languages = preferred, accepted.decode("latin-1"), self.site.settings.language
         self.offer_languages(LANGUAGES)
 
     def offer_languages(self, offered: tuple[Language, ...]) -> None:
-        """Respond in the one of these that the reader likes best."""
+        """Set `language` to the one of these that the visitor prefers."""
         self.language: Language = negotiate_language(*self._wanted_languages, offered)
 
     @property
@@ -173,32 +190,46 @@ class RequestContext:
 
     @cached_property
     def logins(self) -> list[KeptLogin]:
-        """The browser's logins as the request came, the one that acts first."""
-        cookies = self.cookies
-        sent = self.request.cookies
-        others = decode_others(cookies.get_personal(sent, OTHERS_COOKIE))
-        if (active := self._logged_in) is None:
-            return others
-        key = parse_storage_key(cookies.get_personal(sent, STORAGE_COOKIE))
-        return [KeptLogin(active, key), *(e for e in others if e.session.voter != active.voter)]
+        """All logins in the request's cookies, the one that acts first (rule 6)."""
+        cookies = self.request.cookies
+        waiting = decode_others(self.cookies.get_personal(cookies, OTHERS_COOKIE))
+        active = self._cookie_session
+        if active is None:
+            return waiting
+        storage_key = parse_storage_key(self.cookies.get_personal(cookies, STORAGE_COOKIE))
+        others = [login for login in waiting if login.session.voter != active.voter]
+        return [KeptLogin(active, storage_key), *others]
 
     def choose_login(self, name: str) -> None:
-        """After a sign-in, act with the login for this election or meeting, or a lasting one."""
+        """After a sign-in, act with the login for the election or meeting of this name."""
         if not (self.signed_in and name):
             return
-        lasting = next((each for each in self.signed_in.values() if not each.electorate), None)
-        meeting, _, number = name.rpartition("-")  # a meeting's vote is named so
-        other = self.signed_in.get(short_tag(meeting), lasting) if number.isdigit() else lasting
-        if session := self.signed_in.get(short_tag(name), other):
-            self.session, self.reader.login = session, session.token
+        session = self._sign_in_login_for(name)
+        if session is not None:
+            self.session = session
+            self.reader.login = session.token
+
+    def _sign_in_login_for(self, name: str) -> Session | None:
+        """Return the election's own login, or else its meeting's, or else the lasting code's."""
+        if session := self.signed_in.get(short_tag(name)):
+            return session
+        meeting, _, number = name.rpartition("-")  # A meeting's vote is named MEETING-NUMBER.
+        if number.isdigit() and short_tag(meeting) in self.signed_in:
+            return self.signed_in[short_tag(meeting)]
+        return next((login for login in self.signed_in.values() if not login.electorate), None)
 
     def logins_beside(self, session: Session | None) -> list[KeptLogin]:
-        """Return the logins that the browser keeps while this one acts, or none does."""
+        """Return the logins that the browser keeps while this one acts, or while none does.
+
+        A new voter ends them, unless they were added as another person (rules 5 and 6).
+        """
         if session is None:
             return self.logins[:MAX_LOGINS]
-        others = [each for each in self.logins if each.session.voter != session.voter]
-        is_welcome = len(others) < len(self.logins) or self.is_adding or "joined" in self.filled
-        return others[: MAX_LOGINS - 1] if is_welcome else []
+        others = [login for login in self.logins if login.session.voter != session.voter]
+        was_logged_in = len(others) < len(self.logins)
+        if was_logged_in or self.is_adding or "joined" in self.filled:
+            return others[: MAX_LOGINS - 1]
+        return []
 
     @property
     def is_adding(self) -> bool:
@@ -207,7 +238,8 @@ class RequestContext:
 
     @property
     def _path(self) -> str:
-        return quote("/" + self.request.scope["path"].lstrip("/\\"))  # "//x.org/" is elsewhere
+        """The request's path, with one leading slash: "//x.org/" would lead to another site."""
+        return quote("/" + self.request.scope["path"].lstrip("/\\"))
 
     def query(self, name: str) -> str:
         """Return a query parameter, or ""."""
@@ -228,37 +260,42 @@ class RequestContext:
         **variables: object,
     ) -> Response:
         """Respond with a template. Pass `session` if this response logs a voter in."""
-        query = {name: value for name, value in self._query.items() if name != "language"}
         voter = session or self.session
+        layout = self._layout_variables(voter)
+        if voter and template in _PAGES_WITH_LOGIN and self.site.settings.moves_logins:
+            layout["movable_login"] = encode_value(written(voter))
+        renderer = self.site.renderer
+        # A script shows this ballot inside the login page, whose styles stay.
+        is_inside_login = self.prefers_page and template == "ballot.html"
+        has_styles = template in _PAGES_WITH_STYLES and not is_inside_login
+        if has_styles:
+            layout["inline_styles"] = renderer.inline_styles
+        html = renderer.render(template, self.language, layout | variables)
+        response = self.html_response(html, status)
+        if has_styles:
+            response.raw_headers.append((b"content-security-policy", renderer.inline_policy))
+        if session is not None:
+            self.store_session(response, session)
+        if "code" in self.filled:  # rule 3
+            self.handover.mark_used(response, self.form.value("shown"))
+        return response
+
+    def _layout_variables(self, voter: Session | None) -> dict[str, object]:
+        """Return the variables of base.html. A page's fields of the same name replace them."""
+        query = {name: value for name, value in self._query.items() if name != "language"}
         posted = {
             name: values for name, values in self.filled.items() if name not in _SECRET_FIELDS
         }
-        common = {
+        return {
             "asked_for": query,
             "is_form": self.request.method == "POST",
-            "others": [each.session for each in self.logins_beside(voter)] if voter else (),
+            "others": [login.session for login in self.logins_beside(voter)] if voter else (),
             "owner": owner_tag(voter.voter) if voter else "",
             "path": self._path,
             "posted": posted,
             "session": voter,
             "shown": self.handover.now_ms,
         }
-        if voter and template in _PAGES_WITH_LOGIN and self.site.settings.moves_logins:
-            common["movable_login"] = encode_value(written(voter))
-        renderer = self.site.renderer
-        has_styles = template in _PAGES_WITH_STYLES
-        has_styles &= not (self.prefers_page and template == "ballot.html")  # the login page's stay
-        if has_styles:
-            common["inline_styles"] = renderer.inline_styles
-        page = renderer.render(template, self.language, common | variables)
-        response = self.html_response(page, status)
-        if has_styles:
-            response.raw_headers.append((b"content-security-policy", renderer.inline_policy))
-        if session is not None:
-            self.store_session(response, session)
-        if "code" in self.filled:
-            self.handover.mark_used(response, self.form.value("shown"))
-        return response
 
     def html_response(self, page: str, status: int) -> Response:
         """Respond with rendered HTML."""
@@ -274,33 +311,36 @@ class RequestContext:
 
     def store_session(self, response: Response, session: Session, storage_key: str = "") -> None:
         """Set the session cookie, and any key to the voter's code. Other logins wait, or end."""
-        self.cookies.set_json(response, "quorate", written(session), until=session.ends)
+        self.cookies.set_json(response, SESSION_COOKIE, written(session), until=session.ends)
         if storage_key:
             self.cookies.set_json(response, STORAGE_COOKIE, storage_key, until=session.ends)
-        if self._logged_in is None or self._logged_in.voter != session.voter:
+        if self._cookie_session is None or self._cookie_session.voter != session.voter:
             self._hand_over(response, session)
             if not storage_key:
                 self._delete_cookie(response, STORAGE_COOKIE)
-        is_known = any(each.session.voter == session.voter for each in self.logins)
-        if self.is_adding and not is_known and "joined" not in self.filled:
-            response.delete_cookie(ADDING_COOKIE)
+        was_logged_in = any(login.session.voter == session.voter for login in self.logins)
+        if self.is_adding and not was_logged_in and "joined" not in self.filled:
+            response.delete_cookie(ADDING_COOKIE)  # It admits only one more voter (rule 5).
 
     def suspend_session(self, response: Response) -> None:
         """Let every login wait, since the browser passes to a voter who has none here."""
         self._hand_over(response, None)
-        for name in ("quorate", STORAGE_COOKIE):
+        for name in (SESSION_COOKIE, STORAGE_COOKIE):
             self._delete_cookie(response, name)
 
     def _hand_over(self, response: Response, session: Session | None) -> None:
+        """Pass the browser to another voter, or to nobody. Only the logins that may stay do."""
         self.handover.record(response, session.voter if session else None)
         response.delete_cookie(LEFT_COOKIE, httponly=True, samesite="strict")
         self._delete_cookie(response, READ_COOKIE)
         others = self.logins_beside(session)
-        staying = [each.session for each in others] + ([session] if session else [])
-        self.cookies.delete_all(response, self.request.cookies, staying)
+        staying = [login.session for login in others]
+        if session is not None:
+            staying.append(session)
+        self.cookies.delete_sign_in_logins(response, self.request.cookies, staying)
         if others:
-            until = max(each.session.ends for each in others)
-            self.cookies.set_json(response, OTHERS_COOKIE, written_others(others), until=until)
+            until = max(login.session.ends for login in others)
+            self.cookies.set_json(response, OTHERS_COOKIE, encode_others(others), until=until)
         else:
             self._delete_cookie(response, OTHERS_COOKIE)
 
@@ -320,23 +360,25 @@ class RequestContext:
             self.cookies.set_json(response, READ_COOKIE, self.reader.cookie, until=until)
 
     def is_form_of(self, session: Session) -> bool:
-        """Return whether the form may be used under this login."""
+        """Return whether the form may be used under this login (rule 1)."""
         return self.form.value("owner") in {"", owner_tag(session.voter)}
 
     def refuse_earlier_form(self) -> Response | None:
-        """Answer a form that an earlier user of the browser has left behind; None for any other."""
-        shown = self.form.value("shown")
+        """Refuse a form that an earlier user of the browser has left behind (rules 1 to 3).
+
+        Returns None for any other form.
+        """
+        form = self.form
+        shown = form.value("shown")
         session = self.session
-        if "signature" in self.filled:
+        if "signature" in form:  # A script has sent it, so it is not from the browser's history.
             return None
-        if "code" in self.filled:
-            is_in = session is not None and session.voter == self.form.value("name")
-            return (
-                self._reset_login(_REPEATED)
-                if self.handover.was_used(shown) and not is_in
-                else None
-            )
-        is_owner = session is not None and self.form.value("owner") == owner_tag(session.voter)
+        if "code" in form:
+            is_logged_in = session is not None and session.voter == form.value("name")
+            if self.handover.was_used(shown) and not is_logged_in:
+                return self._reset_login(_REPEATED)
+            return None
+        is_owner = session is not None and form.value("owner") == owner_tag(session.voter)
         if self.handover.came_after(shown) and not is_owner:
             return self._reset_login(_OUTDATED)
         if session is None or self.is_form_of(session):
@@ -346,16 +388,11 @@ class RequestContext:
 
     def refuse_ballot(self, session: Session) -> Response:
         """Answer a voter who has logged in on a page that carried another voter's ballot."""
-        return self.render(
-            "message.html",
-            409,
-            session=session,
+        page = ForeignBallotPage(
             title=lazy("That ballot belongs to another voter"),
             texts=[lazy("It was not cast in your name. Open your own ballot to vote.")],
-            again=None,
-            is_form=False,
-            path="/elections",
         )
+        return self.render_page(page, 409, session=session)
 
     def _reset_login(self, reason: Text) -> Response:
         """Answer with an empty login form that repeats nothing of what was sent."""
@@ -375,32 +412,32 @@ class RequestContext:
         `again` holds the fields that its retry button posts, to `action` or else to the same
         address. If it is empty, the button reloads the page.
         """
-        return self.render(
-            "message.html", status, title=title, texts=texts, again=again, action=action
-        )
+        page = MessagePage(title=title, texts=texts, again=again, action=action)
+        return self.render_page(page, status)
 
     def show_login(self, status: int = 200, *, error: Text | None = None) -> Response:
         """Respond with the login form, which carries any filled-in ballot along.
 
         Unless it answers a form, it offers the logins that the browser has.
         """
-        self.session, settings = None, self.site.settings
-        if settings.sign_in and settings.portal_url and error in _KEPT:
+        self.session = None
+        settings = self.site.settings
+        if settings.sign_in and settings.portal_url and error in _BALLOT_IS_KEPT:
             error = _KEPT_WITH_CODE
-        return self.render(
-            "login.html",
-            status,
-            carried=carried(self.filled) if "election" in self.filled else {},
+        form = self.form
+        page = LoginPage(
+            carried=carried(self.filled) if "election" in form else {},
             error=error,
             errors=LOGIN_ERRORS,
-            meeting=self.query("meeting") or self.form.value("meeting"),
-            logins=[each.session for each in self.logins] if self.request.method == "GET" else (),
-            name=self.form.value("name"),
-            next=self.query("next") or self.form.value("next"),
+            logins=[login.session for login in self.logins] if self.request.method == "GET" else (),
+            name=form.value("name"),
+            next=self.query("next") or form.value("next"),
+            meeting=self.query("meeting") or form.value("meeting"),
+            result=self.query("result") or form.value("result"),
             is_form=bool(self.filled),
-            result=self.query("result") or self.form.value("result"),
             path=self._path if self.filled else "/",
         )
+        return self.render_page(page, status)
 
     def ask_for_own_code(self, *, election: str = "", meeting: str = "") -> Response:
         """Answer a voter whose code is not for this election or meeting, if it exists at all."""
@@ -409,22 +446,25 @@ class RequestContext:
         return redirect("/", next=election, meeting=meeting, own="1")
 
     def show_not_found(self) -> Response:
-        """Answer for an election that does not exist or is for members only, alike."""
-        return self.render("not_found.html", 404, name=self.query("name"))
+        """Respond with 404. The page is the same for a missing election and one for members."""
+        return self.render_page(NotFoundPage(name=self.query("name")), 404)
 
     def require_login(self) -> Response:
         """Ask a voter without a valid session to log in."""
         if "election" not in self.filled:
             return redirect("/", next=self.query("name"))
-        origin, host = (self.request.headers.get(name, "") for name in ("origin", "host"))
-        if origin in self.site.settings.urls and urlsplit(origin).netloc != host:
+        origin = self.request.headers.get("origin", "")
+        host = self.request.headers.get("host", "")
+        is_from_other_server = origin in self.site.settings.urls and urlsplit(origin).netloc != host
+        if is_from_other_server:
             return self.show_login(403, error=_ELSEWHERE)
+        # A ballot gets its id on the review page, from where it may have been cast.
         return self.show_login(403, error=_ENDED_SENT if "id" in self.filled else _ENDED)
 
     def allows(self, rate: Rate, who: str = "", cost: float = 1) -> bool:
         """Apply a rate limit to `who`, or else to the client's address."""
         client = self.request.client
-        address = _client_network(client.host[:100]) if client else ""
+        address = _client_network(client.host[:_MAX_ADDRESS_CHARS]) if client else ""
         return self.site.rate_limiter.allow(rate, who or address, cost)
 
 
@@ -443,9 +483,11 @@ def page(function: View) -> Endpoint:
         if not allowed and size > BYTES_PER_TOKEN:
             return rate_limited(ctx)  # do not read a large body
         ctx.filled, _ = await read_form(request, max_files=0)
-        named = ctx.form.value("meeting") or ctx.form.value("election")
-        ctx.choose_login(named or ctx.query("name"))
-        if (refusal := ctx.refuse_earlier_form()) is not None:
+        form = ctx.form
+        ctx.choose_login(form.value("meeting") or form.value("election") or ctx.query("name"))
+        # This comes first, since the page of `rate_limited` repeats the form.
+        refusal = ctx.refuse_earlier_form()
+        if refusal is not None:
             return refusal
         if not allowed:
             return rate_limited(ctx)
@@ -479,10 +521,11 @@ def cross_origin(endpoint: Endpoint) -> Endpoint:
     return readable
 
 
-def redirect(path: str, **asked: str) -> Response:
+def redirect(path: str, **parameters: str) -> Response:
     """Redirect to one of our pages with 303. Empty query parameters are left out."""
-    query = urlencode({name: value for name, value in asked.items() if value})
-    return RedirectResponse(quote(path) + (f"?{query}" if query else ""), 303)
+    address = quote(path)
+    query = urlencode({name: value for name, value in parameters.items() if value})
+    return RedirectResponse(f"{address}?{query}" if query else address, 303)
 
 
 def rate_limited(ctx: RequestContext) -> Response:
@@ -532,9 +575,11 @@ class Upload(NamedTuple):
 
 async def read_form(request: Request, max_files: int) -> tuple[FormFields, Mapping[str, Upload]]:
     """Return a form's fields in their order, and its files. A GET has neither."""
+    if request.method != "POST":
+        return {}, {}
     filled: dict[str, list[str]] = {}
     files: dict[str, Upload] = {}
-    for name, value in await _read_fields(request, max_files) if request.method == "POST" else ():
+    for name, value in await _read_fields(request, max_files):
         if isinstance(value, str):
             filled.setdefault(name, []).append(value)
         else:
@@ -544,10 +589,11 @@ async def read_form(request: Request, max_files: int) -> tuple[FormFields, Mappi
 
 async def _read_fields(request: Request, max_files: int) -> Sequence[tuple[str, str | UploadFile]]:
     """Read a form. A voter's is short, and Starlette's streaming parser would triple its cost."""
-    is_plain = request.headers.get("content-type", "").partition(";")[0] == _URLENCODED
-    if is_plain and _body_size(request) <= BYTES_PER_TOKEN:
+    media_type, _, _ = request.headers.get("content-type", "").partition(";")
+    if media_type == _URLENCODED and _body_size(request) <= BYTES_PER_TOKEN:
         return _parse_fields(await request.body())
-    return (await request.form(max_files=max_files, max_fields=MAX_FIELDS)).multi_items()
+    form = await request.form(max_files=max_files, max_fields=MAX_FIELDS)
+    return form.multi_items()
 
 
 def _parse_fields(encoded: bytes) -> list[tuple[str, str]]:

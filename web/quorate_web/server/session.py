@@ -57,10 +57,17 @@ MAX_COOKIE_CHARS = 3000  # browsers keep 4096 bytes
 MAX_LOGINS = 4
 MAX_BALLOTS = 20  # as many as a sign-in hands out
 _ALL_COOKIE = "all-"
+"""The prefix of the cookies of rule 8."""
 _MAX_ALL_CHARS = 3900
 _DELETED = '""; expires=Thu, 01 Jan 1970 00:00:00 GMT; HttpOnly; Max-Age=0'
+SESSION_COOKIE = "quorate"
+RECEIPT_COOKIE = "ballot"
+"""It identifies the last ballot that was cast: its election, its id and its voter."""
 OTHERS_COOKIE = "others"
 STORAGE_COOKIE = "storage"
+"""It has the key under which the browser's storage keeps the voter's code."""
+MAX_USED_FORMS = 50
+_TIME_MS = re.compile(r"[0-9]{1,15}")
 _ENCODER = json.JSONEncoder(separators=(",", ":"))
 _STORAGE_KEY = re.compile(r"[A-Za-z0-9_-]{42}[AEIMQUYcgkosw048]")  # 32 bytes in base64url
 
@@ -101,8 +108,9 @@ def decode_value(encoded: str) -> object:
     if not 0 < len(encoded) <= MAX_COOKIE_CHARS:
         return None
     try:
-        value = json.loads(text := from_base64(encoded).decode())
-        if "\\ud" in text.lower():  # JSON can hold a lone surrogate
+        text = from_base64(encoded).decode()
+        value = json.loads(text)
+        if "\\ud" in text.lower():  # JSON can hold a lone surrogate, for which encoding raises.
             json.dumps(value, ensure_ascii=False).encode()
     except (ValueError, RecursionError):
         return None
@@ -121,8 +129,11 @@ class Cookies:
         secure = settings.certificate is not None or settings.behind_proxy
         prefix = "__Secure-" if domain else "__Host-"
         self._prefix = prefix if secure else ""
-        self._scope = f"; Domain={domain}" * bool(domain) + "; Path=/; SameSite=strict"
-        self._scope += "; Secure" * secure
+        self._attributes = "; Path=/; SameSite=strict"
+        if domain:
+            self._attributes = f"; Domain={domain}{self._attributes}"
+        if secure:
+            self._attributes += "; Secure"
 
     def full_name(self, name: str) -> str:
         """Return a cookie's name as the browser has it."""
@@ -148,32 +159,45 @@ class Cookies:
         """Return a voter's cookie, or None if it is missing or the voter has left this host."""
         return None if LEFT_COOKIE in cookies else self.get_json(cookies, name)
 
-    def set_all(self, response: Response, session: Session, logins: Mapping[str, Session]) -> None:
-        """Keep a member's logins by election (rule 8): the first ones, as many as fit."""
-        value = "".join(
-            f"{short_tag(name)}.{to_base64(each.electorate)}.{to_base64(each.token)}~"
-            for name, each in logins.items()
-        )[:_MAX_ALL_CHARS].rpartition("~")[0]
-        content = f"{value}; expires={format_datetime(session.ends, usegmt=True)}; HttpOnly"
-        self._set(response, _ALL_COOKIE + short_tag(session.voter), content)
-
-    def get_all(self, cookies: Mapping[str, str], session: Session) -> dict[str, Session]:
-        """Return what `set_all` has kept for this voter, by the `short_tag` of each election."""
-        value = cookies.get(self._prefix + _ALL_COOKIE + short_tag(session.voter), "")
-        found = dict[str, Session]()
-        for each in value.split("~")[:MAX_BALLOTS] if value else ():
-            with suppress(ValueError):
-                tag, scope, token = each.split(".")
-                kept = replace(session, token=from_base64(token), electorate=from_base64(scope))
-                found[tag] = session if kept.electorate == session.electorate else kept
-        return found
-
-    def delete_all(
-        self, response: Response, cookies: Mapping[str, str], but: Sequence[Session] = ()
+    def set_sign_in_logins(
+        self, response: Response, session: Session, logins: Mapping[str, Session]
     ) -> None:
-        """Delete what `set_all` has kept, `but` for these voters."""
-        staying = {_ALL_COOKIE + short_tag(each.voter) for each in but}
-        for name in {each.removeprefix(self._prefix) for each in cookies} - staying:
+        """Keep a member's logins by election (rule 8): the first ones, as many as fit.
+
+        Each entry is `TAG.ELECTORATE.TOKEN`, and `~` separates them.
+        """
+        entries = "".join(
+            f"{short_tag(election)}.{to_base64(login.electorate)}.{to_base64(login.token)}~"
+            for election, login in logins.items()
+        )
+        whole_entries, _, _ = entries[:_MAX_ALL_CHARS].rpartition("~")
+        expires = format_datetime(session.ends, usegmt=True)
+        self._set(response, _all_cookie(session), f"{whole_entries}; expires={expires}; HttpOnly")
+
+    def get_sign_in_logins(
+        self, cookies: Mapping[str, str], session: Session
+    ) -> dict[str, Session]:
+        """Return this voter's logins of rule 8, by the `short_tag` of each election."""
+        value = cookies.get(self._prefix + _all_cookie(session))
+        if not value:
+            return {}
+        logins = dict[str, Session]()
+        for entry in value.split("~")[:MAX_BALLOTS]:
+            with suppress(ValueError):  # A malformed entry is skipped.
+                tag, electorate, token = entry.split(".")
+                login = replace(
+                    session, token=from_base64(token), electorate=from_base64(electorate)
+                )
+                logins[tag] = session if login.electorate == session.electorate else login
+        return logins
+
+    def delete_sign_in_logins(
+        self, response: Response, cookies: Mapping[str, str], staying: Sequence[Session] = ()
+    ) -> None:
+        """Delete the cookies of rule 8, except those of the voters who are `staying`."""
+        names = {full_name.removeprefix(self._prefix) for full_name in cookies}
+        names -= {_all_cookie(session) for session in staying}
+        for name in names:
             if re.fullmatch(f"{_ALL_COOKIE}[0-9a-f]+", name):
                 self.delete(response, name)
 
@@ -183,19 +207,30 @@ class Cookies:
 
     def _set(self, response: Response, name: str, content: str) -> None:
         """Add the header. Starlette's `set_cookie` takes ten times as long."""
-        line = f"{self._prefix}{name}={content}{self._scope}"
+        line = f"{self._prefix}{name}={content}{self._attributes}"
         response.raw_headers.append((b"set-cookie", line.encode("latin-1")))
+
+
+def _all_cookie(session: Session) -> str:
+    return _ALL_COOKIE + short_tag(session.voter)
 
 
 def decode_session(value: object) -> Session | None:
     """Return the session in a cookie, or None if it is malformed or expired."""
     match value:
-        case [_, _, _] | [_, _, _, _]:
-            return decode_session([*value, "", ""][:5])
-        case [str() as voter, str() as token, int() as ends, str() as shown_as, str() as scope]:
+        case [voter, token, ends]:
+            return decode_session([voter, token, ends, "", ""])
+        case [voter, token, ends, shown_as]:
+            return decode_session([voter, token, ends, shown_as, ""])
+        case [str(voter), str(token), int(ends), str(shown_as), str(electorate)]:
             try:
-                end = datetime.fromtimestamp(ends, UTC)
-                session = Session(voter, from_base64(token), end, shown_as, from_base64(scope))
+                session = Session(
+                    voter=voter,
+                    token=from_base64(token),
+                    ends=datetime.fromtimestamp(ends, UTC),
+                    shown_as=shown_as,
+                    electorate=from_base64(electorate),
+                )
             except (ValueError, OverflowError, OSError):
                 return None
             return session if session.ends > datetime.now(UTC) else None
@@ -204,7 +239,7 @@ def decode_session(value: object) -> Session | None:
 
 
 def written(session: Session) -> list[object]:
-    """Return a session as the cookie value that `decode_session` reads."""
+    """Return a session as the list that `decode_session` reads, without empty fields at its end."""
     value = [session.voter, to_base64(session.token), int(session.ends.timestamp())]
     if session.electorate:
         return [*value, session.shown_as, to_base64(session.electorate)]
@@ -225,26 +260,25 @@ class KeptLogin(NamedTuple):
 
 def decode_others(value: object) -> list[KeptLogin]:
     """Return the logins in the cookie `others` that have not ended, the latest first."""
-    kept = list[KeptLogin]()
-    for each in value[:MAX_LOGINS] if isinstance(value, list) else ():
-        match each:
-            case [encoded, key] if session := decode_session(encoded):
-                kept.append(KeptLogin(session, parse_storage_key(key)))
+    if not isinstance(value, list):
+        return []
+    logins = list[KeptLogin]()
+    for entry in value[:MAX_LOGINS]:
+        match entry:
+            case [encoded, storage_key]:
+                if session := decode_session(encoded):
+                    logins.append(KeptLogin(session, parse_storage_key(storage_key)))
             case _:
-                pass
-    return kept
+                pass  # A malformed entry is skipped.
+    return logins
 
 
-def written_others(logins: Sequence[KeptLogin]) -> list[object]:
+def encode_others(logins: Sequence[KeptLogin]) -> list[object]:
     """Return the first logins as the value that `decode_others` reads: as many as fit a cookie."""
-    value: list[object] = [[written(each.session), each.storage_key] for each in logins]
+    value: list[object] = [[written(login.session), login.storage_key] for login in logins]
     while len(encode_value(value)) > MAX_COOKIE_CHARS:
         value.pop()
     return value
-
-
-_TIME_MS = re.compile(r"[0-9]{1,15}")
-MAX_USED_FORMS = 50
 
 
 def owner_tag(voter: str) -> str:
@@ -258,14 +292,18 @@ def short_tag(name: str) -> str:
 
 
 class Handover:
-    """One request's view of the browser's last change of user. `now_ms` stamps new forms."""
+    """The browser's last change of user, as one request's cookies have it (rules 2 and 3).
+
+    `now_ms` stamps new forms. The parameter `shown` is the stamp that a submitted form carries.
+    """
 
     def __init__(self, cookies: Cookies, sent: Mapping[str, str]) -> None:
         self._cookies = cookies
-        last = sent.get(cookies.full_name("handover"), "")
-        self._last_ms = int(last) if _TIME_MS.fullmatch(last) else 0
+        last_handover = sent.get(cookies.full_name("handover"), "")
+        self._last_ms = int(last_handover) if _TIME_MS.fullmatch(last_handover) else 0
         self._sent = sent
-        self.now_ms = max(time.time_ns() // 1_000_000, self._last_ms + 1)  # servers' clocks differ
+        # A new form must be newer than the last handover, although the servers' clocks differ.
+        self.now_ms = max(time.time_ns() // 1_000_000, self._last_ms + 1)
 
     def came_after(self, shown: str) -> bool:
         """Return whether the browser changed hands after a form was shown."""
@@ -274,22 +312,22 @@ class Handover:
     def record(self, response: Response, voter: str | None = None) -> None:
         """Note that the browser passes to a voter, or to nobody. Drop anybody else's receipt."""
         self._cookies.set_plain(response, "handover", str(self.now_ms))
-        receipt = self._cookies.get_json(self._sent, "ballot")
-        if not (isinstance(receipt, list) and receipt[-1:] == [voter]):
-            self._cookies.delete(response, "ballot")
+        receipt = self._cookies.get_json(self._sent, RECEIPT_COOKIE)
+        is_their_receipt = isinstance(receipt, list) and receipt[-1:] == [voter]
+        if not is_their_receipt:
+            self._cookies.delete(response, RECEIPT_COOKIE)
 
     @property
-    def _used(self) -> list[str]:
+    def _used_forms(self) -> list[str]:
         used = self._cookies.get_json(self._sent, "used")
         return used.split() if isinstance(used, str) else []
 
     def was_used(self, shown: str) -> bool:
         """Return whether this login form was sent before."""
-        return shown in self._used
+        return shown in self._used_forms
 
     def mark_used(self, response: Response, shown: str) -> None:
         """Note that a login form was sent."""
         if _TIME_MS.fullmatch(shown):
-            self._cookies.set_json(
-                response, "used", " ".join([*self._used, shown][-MAX_USED_FORMS:])
-            )
+            used_forms = [*self._used_forms, shown][-MAX_USED_FORMS:]
+            self._cookies.set_json(response, "used", " ".join(used_forms))

@@ -42,7 +42,11 @@ LOGO_TYPES = {
 """The media type of each allowed logo file suffix."""
 MAX_LOGO_BYTES = 256 << 10
 _DESK_URL = r"^(https://[^/?#@\s]+/?|http://(localhost|127\.0\.0\.1)(:[0-9]+)?/?)?$"
+"""An HTTPS origin, an HTTP origin on this machine, or nothing."""
 _DOMAIN = r"^([a-z0-9]([a-z0-9-]*[a-z0-9])?(\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)+)?$"
+"""A domain of at least two labels, or nothing."""
+IPV4_MAPPED_PREFIX_BITS = 96
+"""The length of `::ffff:`, which comes before an IPv4 address that is written as IPv6."""
 
 
 _Limit = Annotated[int, Field(ge=1, le=1_000_000)]
@@ -153,12 +157,13 @@ class Settings(BaseModel):
     @field_validator("trusted_proxies")
     @classmethod
     def _are_networks(cls, value: tuple[str, ...]) -> tuple[str, ...]:
-        for each in value:
+        for network in value:
             try:
-                ip_network(each)
+                ip_network(network)
             except ValueError:
                 raise ValueError(
-                    f"{each!a:.80} is not an IP address or network, such as 10.0.0.1 or 10.0.0.0/8"
+                    f"{network!a:.80} is not an IP address or network, "
+                    "such as 10.0.0.1 or 10.0.0.0/8"
                 ) from None
         return value
 
@@ -186,7 +191,8 @@ class Settings(BaseModel):
     @field_validator("colour")
     @classmethod
     def _is_legible(cls, value: str) -> str:
-        if (contrast := contrast_with_white(value)) < MIN_CONTRAST:
+        contrast = contrast_with_white(value)
+        if contrast < MIN_CONTRAST:
             raise ValueError(
                 f"is too light for white text ({contrast:.1f}:1, {MIN_CONTRAST} is the minimum)"
             )
@@ -208,26 +214,23 @@ class Settings(BaseModel):
     @field_validator("site_urls", "entrances")
     @classmethod
     def _are_origins(cls, value: tuple[str, ...]) -> tuple[str, ...]:
-        value = tuple(each.removesuffix("/") for each in value)  # letters have the slash
-        for each in value:
-            parts = urlsplit(each)
-            if (
-                parts.scheme not in {"http", "https"}
-                or not parts.hostname
-                or parts.path
-                or parts.query
-            ):
+        urls = tuple(url.removesuffix("/") for url in value)  # letters have the slash
+        for url in urls:
+            parts = urlsplit(url)
+            has_host = parts.scheme in {"http", "https"} and bool(parts.hostname)
+            if not has_host or parts.path or parts.query:
                 raise ValueError(
-                    f"{each!a:.80} is not a site address, such as https://vote.example.org"
+                    f"{url!a:.80} is not a site address, such as https://vote.example.org"
                 )
-        return value
+        return urls
 
     @model_validator(mode="after")
     def _is_safe(self) -> Self:
         if (self.certificate is None) != (self.key is None):
             raise ValueError("certificate and key must be set together")
-        is_near = is_loopback(self.listen) or (self.plain_lan and is_lan_address(self.address[0]))
-        if self.certificate is None and not self.behind_proxy and not is_near:
+        host, _ = self.address
+        allows_plaintext = is_loopback(self.listen) or (self.plain_lan and is_lan_address(host))
+        if self.certificate is None and not self.behind_proxy and not allows_plaintext:
             raise ValueError(
                 "listen: other machines need a certificate (certificate, key), or a proxy that has "
                 "one (behind_proxy = true)"
@@ -236,9 +239,8 @@ class Settings(BaseModel):
             raise ValueError("desk_url needs a desk_folder that this server may write to")
         if self.site_urls and self.entrances:
             raise ValueError("entrances is the earlier name of site_urls; set only site_urls")
-        hosts = [str(urlsplit(each).hostname) for each in self.urls]
         if self.cookie_domain and not all(
-            _is_within_domain(host, self.cookie_domain) for host in hosts
+            _is_within_domain(site_host, self.cookie_domain) for site_host in self._site_hosts
         ):
             raise ValueError(f"cookie_domain: a site address is not within {self.cookie_domain}")
         return self
@@ -249,11 +251,19 @@ class Settings(BaseModel):
         return self.site_urls or self.entrances
 
     @property
+    def _site_hosts(self) -> list[str]:
+        return [str(urlsplit(url).hostname) for url in self.urls]
+
+    @property
     def moves_logins(self) -> bool:
-        """Whether the other addresses are names below the first, with cookies of their own."""
-        hosts = [str(urlsplit(each).hostname) for each in self.urls]
-        is_below = len(hosts) > 1 and all(each.endswith(f".{hosts[0]}") for each in hosts[1:])
-        return is_below and not self.cookie_domain
+        """Whether a page's script takes the login along to another server (`session`, rule 7).
+
+        It does if the other addresses are names below the first, with cookies of their own.
+        """
+        if len(self.urls) <= 1 or self.cookie_domain:
+            return False
+        first_host, *other_hosts = self._site_hosts
+        return all(host.endswith(f".{first_host}") for host in other_hosts)
 
     @property
     def address(self) -> tuple[str, int]:
@@ -263,7 +273,7 @@ class Settings(BaseModel):
     @property
     def proxies(self) -> tuple[Network, ...]:
         """The networks of the trusted proxies."""
-        return tuple(_unmapped(ip_network(each)) for each in self.trusted_proxies)
+        return tuple(_unmapped(ip_network(network)) for network in self.trusted_proxies)
 
 
 def load_settings(
@@ -289,17 +299,18 @@ def load_settings(
 def _first_error(errors: ValidationError) -> str:
     """Return the first validation error as one line."""
     error = errors.errors(include_url=False, include_input=False)[0]
-    where = ".".join(map(str, error["loc"]))
-    what = describe_setting_error(error["type"], error["msg"], error.get("ctx", {}))
+    setting = ".".join(map(str, error["loc"]))
+    problem = describe_setting_error(error["type"], error["msg"], error.get("ctx", {}))
     more = errors.error_count() - 1
     rest = f" (and {more} more)" if more else ""
-    return f"{where}: {what}{rest}" if where else f"{what}{rest}"
+    return f"{setting}: {problem}{rest}" if setting else f"{problem}{rest}"
 
 
 def _unmapped(network: Network) -> Network:
     """Return an IPv4-mapped network (::ffff:10.0.0.0/104) as IPv4, and any other as it is."""
-    if isinstance(network, IPv6Network) and (first := network.network_address.ipv4_mapped):
-        return IPv4Network((first, network.prefixlen - 96))
+    if isinstance(network, IPv6Network) and network.network_address.ipv4_mapped:
+        prefix_length = network.prefixlen - IPV4_MAPPED_PREFIX_BITS
+        return IPv4Network((network.network_address.ipv4_mapped, prefix_length))
     return network
 
 

@@ -5,6 +5,7 @@ Nothing is kept once a call has ended. A caller that is cancelled does not cance
 
 import asyncio
 from collections.abc import Callable, Coroutine, Hashable
+from functools import partial
 from typing import Any, TypeVar
 
 from quorate_client import NotDone
@@ -22,18 +23,21 @@ class SharedCalls:
         """Return the answer of the call under way, or else of a new one. Raises what it raises."""
         task: asyncio.Task[A] | None = self._calls.get(key)
         if task is None or task.done():
-            task = self._calls[key] = asyncio.create_task(call())
-            task.add_done_callback(lambda done: self._forget(key, done))
+            task = asyncio.create_task(call())
+            self._calls[key] = task
+            task.add_done_callback(partial(self._forget, key))
         return await asyncio.shield(task)
 
     async def join_next(self, key: Hashable, call: Callable[[], Coroutine[None, None, A]]) -> A:
-        """Like `join`, with a call that begins after this one. So a reader sees its own writes.
+        """Like `join`, but never with a call that has already begun, which may miss a write.
 
         If no node answers the call under way, this one fails too, and does not wait twice.
         """
-        if (earlier := self._calls.get(key)) is not None and not earlier.done():
+        earlier = self._calls.get(key)
+        if earlier is not None and not earlier.done():
             await asyncio.wait([earlier])
-            if not earlier.cancelled() and isinstance(error := earlier.exception(), NotDone):
+            error = None if earlier.cancelled() else earlier.exception()
+            if isinstance(error, NotDone):
                 raise error
         return await self.join(key, call)
 
@@ -41,4 +45,4 @@ class SharedCalls:
         if self._calls.get(key) is task:
             del self._calls[key]
         if not task.cancelled():
-            task.exception()  # all callers may have gone
+            task.exception()  # If all callers have gone, asyncio would log it as never retrieved.

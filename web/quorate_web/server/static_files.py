@@ -3,7 +3,7 @@
 Rule 1. Pages name a file with its version, as in `/looks/login.js?v=HASH`. Browsers keep it for a
         year without asking, since other content has another address.
 Rule 2. At any other address, a file is revalidated on each use. So a corrected booth takes effect
-        at once, and a server never lends its own content to another release's version.
+        at once, and no browser keeps this release's content under another release's version.
 Rule 3. A page's script is served together with the modules that it imports.
 Rule 4. The pages from the login to the receipt carry their styles, which spares two requests.
 """
@@ -77,34 +77,51 @@ class StaticFile:
         body = self.content
         accepted = _encodings(request.headers.get("accept-encoding", ""))
         if "br" in accepted:
-            body, headers["Content-Encoding"] = self._brotli, "br"
+            body = self._brotli
+            headers["Content-Encoding"] = "br"
         elif "gzip" in accepted:
-            body, headers["Content-Encoding"] = self._gzip, "gzip"
+            body = self._gzip
+            headers["Content-Encoding"] = "gzip"
         return Response(body, media_type=self._media_type, headers=headers)
 
 
 def _encodings(header: str) -> set[str]:
     """Return the encodings that Accept-Encoding names and does not refuse."""
-    parts = (each.partition(";") for each in header.lower().replace(" ", "").split(","))
-    return {name for name, _, quality in parts if not _REFUSED_ENCODING.fullmatch(quality)}
+    encodings = set[str]()
+    for entry in header.lower().replace(" ", "").split(","):
+        name, _, quality = entry.partition(";")
+        if not _REFUSED_ENCODING.fullmatch(quality):
+            encodings.add(name)
+    return encodings
 
 
 @cache
 def static_files() -> Mapping[str, StaticFile]:
     """Return this installation's files by their address. They are read once."""
+    sources = _read_sources()
+    contents = dict(sources)
+    for name in sources:
+        if name.startswith("looks/") and name.endswith(".js"):
+            contents[name] = bundle(name, sources)  # rule 3
+    contents["looks/voter.js"] = compact(contents["looks/voter.js"].decode()).encode()
+    for former_name, name in _FORMER_NAMES.items():
+        contents[former_name] = contents[name]
+    files = dict[str, StaticFile]()
+    for name, content in contents.items():
+        file_name = INDEX if name == "booth/" else name  # Its suffix gives the media type.
+        files[f"/{name}"] = StaticFile(file_name, content)
+    return files
+
+
+def _read_sources() -> dict[str, bytes]:
+    """Return the booth's files below `booth/`, and the other scripts and styles below `looks/`."""
     booth = read_folder(_PACKAGE / "booth")
     booth |= {"": booth[INDEX], MANIFEST: write_manifest(booth)}
-    looks = read_folder(_PACKAGE / "static") | {"result.css": _RESULT_STYLES.read_bytes()}
+    looks = read_folder(_PACKAGE / "static")
+    looks["result.css"] = _RESULT_STYLES.read_bytes()
     sources = {f"booth/{name}": content for name, content in booth.items()}
     sources |= {f"looks/{name}": content for name, content in looks.items()}
-    scripts = [f"looks/{name}" for name in looks if name.endswith(".js")]
-    contents = sources | {name: bundle(name, sources) for name in scripts}
-    contents["looks/voter.js"] = compact(contents["looks/voter.js"].decode()).encode()
-    contents |= {former: contents[name] for former, name in _FORMER_NAMES.items()}
-    return {
-        f"/{name}": StaticFile(INDEX if name == "booth/" else name, content)
-        for name, content in contents.items()
-    }
+    return sources
 
 
 class StaticFilesApp:
@@ -114,9 +131,11 @@ class StaticFilesApp:
         """Respond with the file at the request's path."""
         if scope["method"] not in {"GET", "HEAD"}:
             raise HTTPException(405)
-        if (found := static_files().get(scope["path"])) is None:
+        file = static_files().get(scope["path"])
+        if file is None:
             raise HTTPException(404)
-        await found.respond(Request(scope))(scope, receive, send)
+        response = file.respond(Request(scope))
+        await response(scope, receive, send)
 
 
 def colour_styles(colour: str) -> StaticFile:
@@ -135,8 +154,9 @@ def logo_version(file: Path | None, content: bytes) -> str:
 def inline_styles(colour: str) -> str:
     """Return the voters' style sheet with the organisation's colour, for a `<style>` element."""
     sheets = static_files()["/booth/style.css"], colour_styles(colour)
-    text = "".join(each.content.decode() for each in sheets)
-    return " ".join(re.sub(r"/\*.*?\*/", "", text, flags=re.DOTALL).split())
+    styles = "".join(sheet.content.decode() for sheet in sheets)
+    without_comments = re.sub(r"/\*.*?\*/", "", styles, flags=re.DOTALL)
+    return " ".join(without_comments.split())
 
 
 def add_versions(template: str, colour: str) -> str:
@@ -144,7 +164,9 @@ def add_versions(template: str, colour: str) -> str:
     files = {**static_files(), "/looks/colours.css": colour_styles(colour)}
 
     def versioned(match: re.Match[str]) -> str:
-        found = files.get(match[1])
-        return match[0] if found is None else f'"{match[1]}?v={found.version}"'
+        address = match[1]
+        if address not in files:
+            return match[0]
+        return f'"{address}?v={files[address].version}"'
 
     return re.sub(r'"(/(?:looks|booth)/[\w./-]+)"', versioned, template)

@@ -25,7 +25,7 @@ class Certificate:
 
     def __init__(self, certificate: Path, key: Path) -> None:
         self._files = certificate, key
-        self._loaded = _mtimes(*self._files)
+        self._loaded_mtimes = _mtimes(*self._files)
         try:
             self.context, self.names = _load(certificate, key)
         except (OSError, ValueError) as error:
@@ -36,20 +36,20 @@ class Certificate:
 
     async def watch(self) -> None:
         """Reload the files whenever they change, until cancelled."""
-        warned = self._loaded
+        warned_mtimes = self._loaded_mtimes
         while True:
             await asyncio.sleep(POLL_S)
-            now = _mtimes(*self._files)
-            if now in {self._loaded, None}:
+            mtimes = _mtimes(*self._files)
+            if mtimes is None or mtimes == self._loaded_mtimes:
                 continue
             try:
                 self.context, self.names = _load(*self._files)
             except (OSError, ValueError) as error:  # perhaps only one file is new so far
-                if now != warned:
+                if mtimes != warned_mtimes:
                     log.warning("the new certificate can't be used yet: %s", _reason(error))
-                warned = now
+                warned_mtimes = mtimes
             else:
-                self._loaded = now
+                self._loaded_mtimes = mtimes
                 log.info("a new certificate is used from now on")
 
 
@@ -65,7 +65,7 @@ def _load(certificate: Path, key: Path) -> tuple[ssl.SSLContext, frozenset[str]]
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     context.minimum_version = ssl.TLSVersion.TLSv1_2
     chain = read_bytes(certificate)
-    read_bytes(key)  # OpenSSL reads it without a limit
+    read_bytes(key)  # This only checks its size: OpenSSL would read it without a limit.
     context.load_cert_chain(certificate, key, _refuse_passphrase)
     try:
         leaf = x509.load_pem_x509_certificate(chain)
@@ -76,6 +76,7 @@ def _load(certificate: Path, key: Path) -> tuple[ssl.SSLContext, frozenset[str]]
 
 
 def _refuse_passphrase() -> str:
+    """Fail when OpenSSL needs a passphrase. Without this callback it would ask at the terminal."""
     raise ValueError("the key has a passphrase")
 
 

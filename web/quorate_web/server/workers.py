@@ -22,7 +22,8 @@ _HANDLED = {*_STOP, signal.SIGCHLD, signal.SIGHUP}
 
 
 def run_workers(count: int, work: Callable[[], None]) -> None:
-    """Run `work` in so many processes, until a signal has stopped them all."""
+    """Run `work` in `count` processes, until a signal has stopped them all."""
+    # Blocked signals stay pending, so `sigwait` misses none that arrives between two calls.
     signal.pthread_sigmask(signal.SIG_BLOCK, _HANDLED)
     workers = [_start(work) for _ in range(count)]
     is_stopping = False
@@ -30,8 +31,9 @@ def run_workers(count: int, work: Callable[[], None]) -> None:
         if signal.sigwait(_HANDLED) in _STOP:
             is_stopping = True
             for worker in workers:
-                worker.terminate()  # the second time, it stops at once
-        for worker in [each for each in workers if not each.is_alive()]:
+                worker.terminate()  # A second signal makes a worker stop at once.
+        ended = [worker for worker in workers if not worker.is_alive()]
+        for worker in ended:
             workers.remove(worker)
             if not is_stopping:
                 log.error("a worker has ended with status %s: starting another", worker.exitcode)
@@ -46,6 +48,7 @@ def _start(work: Callable[[], None]) -> BaseProcess:
 
 
 def _work(work: Callable[[], None]) -> None:
+    """Set a new worker process up, and run `work` in it."""
     os.setpgid(0, 0)  # Ctrl-C reaches the parent alone, which passes it on
     threading.Thread(target=_stop_after_parent, daemon=True).start()
     signal.signal(signal.SIGHUP, signal.SIG_IGN)
@@ -54,6 +57,8 @@ def _work(work: Callable[[], None]) -> None:
 
 
 def _stop_after_parent() -> None:
-    if (parent := multiprocessing.parent_process()) is not None:
+    """Wait until the parent has gone, and then stop this worker gracefully (rule 3)."""
+    parent = multiprocessing.parent_process()
+    if parent is not None:
         parent.join()
         os.kill(os.getpid(), signal.SIGTERM)

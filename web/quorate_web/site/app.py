@@ -11,7 +11,7 @@ from starlette.routing import Mount, Route
 
 from quorate_web.server import messages
 from quorate_web.server.admission import AdmissionMiddleware, AdmissionQueue
-from quorate_web.server.cluster import ClusterClient, Readiness
+from quorate_web.server.cluster import ClusterClient
 from quorate_web.server.middleware.links import LinkRepairMiddleware
 from quorate_web.server.middleware.logs import AccessLogMiddleware, ErrorMiddleware
 from quorate_web.server.middleware.security import (
@@ -19,11 +19,21 @@ from quorate_web.server.middleware.security import (
     CsrfMiddleware,
     SecurityHeadersMiddleware,
 )
+from quorate_web.server.readiness import Readiness
 from quorate_web.server.rendering import Renderer
 from quorate_web.server.request import RequestContext, Site, cross_origin
 from quorate_web.server.settings import Settings
 from quorate_web.server.static_files import StaticFilesApp
-from quorate_web.site.views import attachments, ballot, elections, login, meeting, site
+from quorate_web.site.views import (
+    attachments,
+    ballot,
+    elections,
+    login,
+    meeting,
+    receipt,
+    results,
+    site,
+)
 from quorate_web.site.views.relay import RelayMiddleware
 from quorate_web.site.views.sealed_api import ROUTES as SEALED
 from quorate_web.site.views.sealed_api import RecordCache
@@ -49,13 +59,13 @@ _ROUTES = [  # tried in this order
     Route("/cast", ballot.cast, methods=["POST"]),
     Route("/attachments/{digest}", cross_origin(attachments.attachment)),
     Route("/time-left", ballot.time_left),
-    Route("/receipt", ballot.receipt, methods=["GET", "POST"]),
-    Route("/receipt.ballot", ballot.receipt_file),
-    Route("/check", ballot.check_form),
-    Route("/check", ballot.check, methods=["POST"]),
-    Route("/result", elections.result),
-    Route("/result.{form:str}", elections.result_file),
-    Route("/certificate", elections.site_certificate),
+    Route("/receipt", receipt.receipt, methods=["GET", "POST"]),
+    Route("/receipt.ballot", receipt.receipt_file),
+    Route("/check", receipt.check_form),
+    Route("/check", receipt.check, methods=["POST"]),
+    Route("/result", results.result),
+    Route("/result.{form:str}", results.result_file),
+    Route("/certificate", results.site_certificate),
     *meeting.ROUTES,
     *TRUSTEE_PAGE,
     Route("/about", site.about_page),
@@ -69,6 +79,7 @@ _ROUTES = [  # tried in this order
     Mount("/booth", StaticFilesApp()),
 ]
 _BALLOTS = frozenset({"/cast", "/meeting/cast", "/meeting/cast-all", "/sealed/cast"})
+"""The paths that a busy server serves first."""
 _NEVER_QUEUED = ("/alive", "/ready", "/looks/", "/booth/")
 """They cost little, and a busy server must not look dead."""
 
@@ -82,15 +93,18 @@ def make_app(
     client.reads_as_officer = False
     site_urls = settings.urls
     queue = AdmissionQueue()
-    plain = settings.certificate is None and not settings.behind_proxy
+    is_plain_http = settings.certificate is None and not settings.behind_proxy
     app = Starlette(
         routes=_ROUTES,
-        middleware=[
+        middleware=[  # The first one is the outermost.
             Middleware(AccessLogMiddleware),
-            Middleware(SecurityHeadersMiddleware, site_urls, secure=not plain),
+            Middleware(SecurityHeadersMiddleware, site_urls, secure=not is_plain_http),
             Middleware(RelayMiddleware),
             Middleware(
-                CsrfMiddleware, site_urls, loopback_only=plain, certificate_names=certificate_names
+                CsrfMiddleware,
+                site_urls,
+                loopback_only=is_plain_http,
+                certificate_names=certificate_names,
             ),
             Middleware(LinkRepairMiddleware),
             Middleware(BodyLimitMiddleware),

@@ -19,10 +19,11 @@ from quorate_client import LocalError
 from quorate_common.connection_limiter import ConnectionLimits
 from quorate_common.logs import once_a_minute
 from quorate_web.server.admission import AdmissionQueue, Work
-from quorate_web.server.cluster import load_profile, make_client, watch_cluster
+from quorate_web.server.cluster import load_profile, make_client
+from quorate_web.server.cluster_watch import watch_cluster
 from quorate_web.server.connections import HttpConnection, WebConnectionLimiter
 from quorate_web.server.live_meetings import LiveMeetings
-from quorate_web.server.settings import Settings
+from quorate_web.server.settings import IPV4_MAPPED_PREFIX_BITS, Settings
 from quorate_web.server.tls_reload import Certificate, load_certificate
 from quorate_web.server.workers import run_workers
 from quorate_web.site.app import make_app
@@ -31,15 +32,17 @@ from quorate_web.site.branding import follow_branding
 log = logging.getLogger(__name__)
 
 BACKLOG = 4096
+FILES_PER_CONNECTION = 2
+"""A socket, and the file that it is being sent."""
 SPARE_FILES = 100
 """File descriptors for logs, records and connections to the nodes."""
 ACCEPT_BATCH = 16
 """Connections that are accepted at a time. The rest are left to workers that are less busy."""
 ACCEPT_SHARE = 1 / 32
-"""A lone worker takes this share of its limit: in the backlog, health checks wait for a crowd."""
+"""A lone worker accepts this part of its limit at a time. Health checks wait in the backlog too."""
 ACCEPT_PAUSE_S = 1.0
 GC_THRESHOLD = 20_000
-"""New objects between two collections. At 700, a crowd's requests are scanned again and again."""
+"""New objects between two collections. At the default, waiting requests are scanned repeatedly."""
 KEEP_ALIVE_S = 120
 GRACEFUL_SHUTDOWN_S = 10
 
@@ -66,7 +69,7 @@ class _Server(uvicorn.Server):
         self._meetings = meetings
         self._tls = tls
         self._limiter = limiter
-        self._handshakes = set[asyncio.Task[None]]()  # the loop alone would forget them
+        self._handshakes = set[asyncio.Task[None]]()  # The loop has only weak references to tasks.
         self._log = once_a_minute(__name__)
 
     @contextmanager
@@ -75,7 +78,7 @@ class _Server(uvicorn.Server):
         loop = asyncio.get_running_loop()
         for number in (signal.SIGTERM, signal.SIGINT):
             loop.add_signal_handler(number, self._stop)
-        loop.add_signal_handler(signal.SIGHUP, lambda: None)  # renewed files are taken without it
+        loop.add_signal_handler(signal.SIGHUP, lambda: None)  # Files are reloaded without it.
         yield
 
     async def startup(self, sockets: list[socket.socket] | None = None) -> None:
@@ -100,8 +103,7 @@ class _Server(uvicorn.Server):
     def _accept(self, listener: socket.socket) -> None:
         """Admit waiting connections. The event loop's own server would begin with the handshake."""
         loop = asyncio.get_running_loop()
-        share = self._limiter.limits.per_address * ACCEPT_SHARE if self.config.workers == 1 else 0
-        for _ in range(max(ACCEPT_BATCH, int(share))):
+        for _ in range(self._accept_batch()):
             try:
                 tcp, (peer, *_) = listener.accept()
             except (BlockingIOError, ConnectionAbortedError):
@@ -120,6 +122,12 @@ class _Server(uvicorn.Server):
             task = loop.create_task(self._start(connection))
             self._handshakes.add(task)
             task.add_done_callback(self._handshakes.discard)
+
+    def _accept_batch(self) -> int:
+        """Return how many connections to accept in one turn of the loop."""
+        if self.config.workers > 1:
+            return ACCEPT_BATCH
+        return max(ACCEPT_BATCH, int(self._limiter.limits.per_address * ACCEPT_SHARE))
 
     async def _start(self, connection: HttpConnection) -> None:
         """Begin a few handshakes in each turn of the loop. Hundreds would block it for seconds."""
@@ -163,9 +171,12 @@ async def serve(settings: Settings, shared: socket.socket | None = None) -> None
         with shared or open_listener(settings) as listener:
             log.info("pages at %s://%s", "https" if tls else "http", settings.listen)
             async with watch_cluster(client, settings), asyncio.TaskGroup() as group:
-                watchers = [] if tls is None else [group.create_task(tls.watch())]
-                watchers.append(group.create_task(follow_branding(app)))
-                watchers.append(group.create_task(app.state.records.remove_deleted()))
+                watchers = [
+                    group.create_task(follow_branding(app)),
+                    group.create_task(app.state.records.remove_deleted()),
+                ]
+                if tls is not None:
+                    watchers.append(group.create_task(tls.watch()))
                 await make_server(app, settings, tls).serve(sockets=[listener])
                 for watcher in watchers:
                     watcher.cancel()
@@ -197,9 +208,9 @@ def make_server(
 def _proxy_networks(settings: Settings) -> list[str]:
     """Return the trusted proxies, those of IPv4 also as a dual-stack socket reports them."""
     mapped = [
-        f"::ffff:{each.network_address}/{96 + each.prefixlen}"
-        for each in settings.proxies
-        if isinstance(each, IPv4Network)
+        f"::ffff:{network.network_address}/{IPV4_MAPPED_PREFIX_BITS + network.prefixlen}"
+        for network in settings.proxies
+        if isinstance(network, IPv4Network)
     ]
     return [*map(str, settings.proxies), *mapped]
 
@@ -207,15 +218,10 @@ def _proxy_networks(settings: Settings) -> list[str]:
 def _make_limiter(settings: Settings) -> WebConnectionLimiter:
     """Return the connection limiter, with lower limits if file descriptors would run out."""
     limits = ConnectionLimits(settings.limits.connections, settings.limits.connections_per_address)
-    needed = 2 * limits.total + SPARE_FILES  # a socket, and the file that it is being sent
-    files, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
-    if 0 <= files < needed:  # "no limit" is negative
-        raised = min(needed, hard) if hard >= 0 else needed
-        with suppress(OSError, ValueError):
-            resource.setrlimit(resource.RLIMIT_NOFILE, (raised, hard))
-            files = raised
-    if 0 <= files < needed:
-        limits = limits.capped((files - SPARE_FILES) // 2)
+    needed = FILES_PER_CONNECTION * limits.total + SPARE_FILES
+    files = _raise_file_limit(needed)
+    if files < needed:
+        limits = limits.capped((files - SPARE_FILES) // FILES_PER_CONNECTION)
         log.warning(
             "limits.connections is lowered to %d: raise the limit of open files from %d to %d",
             limits.total,
@@ -225,13 +231,27 @@ def _make_limiter(settings: Settings) -> WebConnectionLimiter:
     return WebConnectionLimiter(limits, settings.proxies)
 
 
+def _raise_file_limit(needed: int) -> int:
+    """Try to raise the limit of open files. Return how many of those `needed` are allowed."""
+    soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
+    if soft < 0 or soft >= needed:  # "No limit" is negative.
+        return needed
+    raised = needed if hard < 0 else min(needed, hard)
+    try:
+        resource.setrlimit(resource.RLIMIT_NOFILE, (raised, hard))
+    except (OSError, ValueError):
+        return soft
+    return raised
+
+
 def open_listener(settings: Settings) -> socket.socket:
     """Return the listening socket. Raises LocalError, including TemporaryListenError."""
     host, port = settings.address
     family = socket.AF_INET
     dual_stack = False
     with suppress(ValueError):  # it is a host name
-        if isinstance(address := ip_address(host), IPv6Address):
+        address = ip_address(host)
+        if isinstance(address, IPv6Address):
             family = socket.AF_INET6
             dual_stack = address.is_unspecified
     try:
@@ -247,5 +267,7 @@ def open_listener(settings: Settings) -> socket.socket:
                 f"listen: {settings.listen} is in use by another process"
             ) from error
         reason = f"listen: can't use {settings.listen}: {error.strerror or error}"
-        is_temporary = isinstance(error, socket.gaierror) or error.errno == errno.EADDRNOTAVAIL
-        raise (TemporaryListenError if is_temporary else LocalError)(reason) from error
+        # The name may resolve in a moment, or the interface may get its address.
+        if isinstance(error, socket.gaierror) or error.errno == errno.EADDRNOTAVAIL:
+            raise TemporaryListenError(reason) from error
+        raise LocalError(reason) from error

@@ -24,7 +24,8 @@ from quorate_operations.pki.store import CertificateStore, read_certificates, re
 from quorate_operations.provision import plan_cluster, write_cluster
 from quorate_operations.provision.layout import generate_cluster
 from quorate_proto.signing.x509 import has_issued
-from quorate_web.server.cluster import ClusterClient, reload_profile
+from quorate_web.server.cluster import ClusterClient
+from quorate_web.server.cluster_watch import reload_profile
 from support.suite.levels import first_in_gate
 
 NOW = dt.datetime.now(dt.UTC)
@@ -94,7 +95,7 @@ def test_due_and_expired_certificates_are_renewed_with_their_keys(
 async def test_a_desk_that_started_with_an_expired_ca_takes_up_the_renewed_one(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("quorate_web.server.cluster.RELOAD_S", 0.01)
+    monkeypatch.setattr("quorate_web.server.cluster_watch.RELOAD_S", 0.01)
     folder = cluster(tmp_path / "c", 4000)
     async with ClusterClient(Profile.load(folder)) as client:
         await asyncio.to_thread(renewed, folder)

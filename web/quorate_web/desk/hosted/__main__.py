@@ -39,7 +39,8 @@ from quorate_web.desk.hosted.access import Access
 from quorate_web.desk.hosted.app import make_hosted_desk
 from quorate_web.desk.portal.app import close_portal, make_portal
 from quorate_web.desk.state import WRITABLE, DeskSite
-from quorate_web.server.cluster import ClusterClient, reload_profile
+from quorate_web.server.cluster import ClusterClient
+from quorate_web.server.cluster_watch import reload_profile
 from quorate_web.server.rendering import Renderer
 from quorate_web.server.settings import ServerLimits, Settings, is_loopback
 from quorate_web.site.server import make_server, open_listener

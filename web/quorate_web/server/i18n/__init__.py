@@ -1,8 +1,8 @@
 """Localization of the pages.
 
 English is the source text, in code and templates; `quorate_office.i18n` has the translations.
-`lazy` marks a text that is translated later, when it is rendered. `errors.py` words the errors of
-the lower layers, and `update.py` maintains the catalogues.
+`lazy` marks a text that is translated later, when it is rendered. `errors/` words the errors of the
+lower layers, and `quorate_web.i18n.update` maintains the catalogues.
 """
 
 from typing import NamedTuple

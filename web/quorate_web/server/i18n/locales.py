@@ -4,6 +4,7 @@ from collections.abc import Mapping, Sequence
 from datetime import UTC, datetime, tzinfo
 from functools import cached_property, lru_cache
 from gettext import NullTranslations
+from operator import itemgetter
 
 from babel import Locale
 from babel.numbers import format_decimal, get_decimal_symbol
@@ -16,6 +17,7 @@ from quorate_web.server.i18n import Text
 from quorate_web.server.settings import Language
 
 _UNIT_SECONDS = {"day": 86_400, "hour": 3_600, "minute": 60}
+_MAX_HEADER_CHARS = 1000
 
 
 def language_name(language: str) -> str:
@@ -44,33 +46,34 @@ class Localizer:
     def render(self, message: Text) -> str:
         """Translate a text and fill in its values."""
         text = self.catalogue.gettext(message.text)
-        values = {
-            name: self.format_timestamp(value)
-            if isinstance(value, datetime)
-            else isolated(value)
-            if isinstance(value, str)
-            else self.render(value)
-            if isinstance(value, Text)
-            else value
-            for name, value in message.values.items()
-        }
+        values = {name: self._format_value(value) for name, value in message.values.items()}
         return text % values if values else text
 
-    def format_timestamp(self, at: datetime) -> str:
-        """Format a time with its weekday and time zone."""
-        return format_time(to_zone(at, self._zone), self.language)
+    def _format_value(self, value: object) -> object:
+        if isinstance(value, datetime):
+            return self.format_timestamp(value)
+        if isinstance(value, str):
+            return isolated(value)  # A right-to-left name must not reorder the sentence.
+        if isinstance(value, Text):
+            return self.render(value)
+        return value
 
-    def format_short(self, at: datetime) -> str:
+    def format_timestamp(self, timestamp: datetime) -> str:
+        """Format a time with its weekday and time zone."""
+        return format_time(to_zone(timestamp, self._zone), self.language)
+
+    def format_short(self, timestamp: datetime) -> str:
         """Format a time briefly, for a table."""
-        return format_time(to_zone(at, self._zone), self.language, brief=True)
+        return format_time(to_zone(timestamp, self._zone), self.language, brief=True)
 
     def format_duration(self, seconds: int) -> str:
         """Format a duration in its two largest units: `3 days, 4 hours`."""
         parts = list[str]()
         for unit, size in _UNIT_SECONDS.items():
+            # Leading units of zero are left out. Minutes are always there.
             if seconds >= size or parts or unit == "minute":
-                parts.append(format_unit(seconds // size, f"duration-{unit}", locale=self.locale))
-                seconds %= size
+                count, seconds = divmod(seconds, size)
+                parts.append(format_unit(count, f"duration-{unit}", locale=self.locale))
         return ", ".join(parts[:2])
 
     def format_number(self, value: int) -> str:
@@ -90,26 +93,30 @@ def negotiate_language(
 ) -> Language:
     """Return the voter's `chosen` language, else the best of Accept-Language, else `default`."""
     for tag in (chosen, *_parse_accept_language(accepted), default):
-        if (language := tag.partition("-")[0].lower()) in offered:
+        language = tag.partition("-")[0].lower()  # `de-AT` is `de`
+        if language in offered:
             return language
     return offered[0]
 
 
-def to_zone(at: datetime, zone: tzinfo) -> datetime:
+def to_zone(timestamp: datetime, zone: tzinfo) -> datetime:
     """Convert a time to a zone, or to UTC if that would overflow the calendar."""
     try:
-        return at.astimezone(zone)
+        return timestamp.astimezone(zone)
     except OverflowError:
-        return at.astimezone(UTC)
+        return timestamp.astimezone(UTC)
 
 
 def _parse_accept_language(accepted: str) -> Sequence[str]:
     """Return the languages of Accept-Language (RFC 9110, 12.5.4), most preferred first."""
-    weighted: list[tuple[float, str]] = []
-    for part in accepted[:1000].split(","):
-        tag, _, quality = part.strip().partition(";q=")
+    preferences: list[tuple[float, str]] = []
+    for part in accepted[:_MAX_HEADER_CHARS].split(","):
+        tag, _, written_quality = part.strip().partition(";q=")
         try:
-            weighted.append((-float(quality or 1), tag))
+            quality = float(written_quality or 1)
         except ValueError:
             continue
-    return [tag for quality, tag in sorted(weighted, key=lambda each: each[0]) if quality]
+        if quality:  # Zero means "not acceptable".
+            preferences.append((quality, tag))
+    preferences.sort(key=itemgetter(0), reverse=True)  # Equal ones keep the header's order.
+    return [tag for _, tag in preferences]

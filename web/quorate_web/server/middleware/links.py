@@ -13,13 +13,17 @@ from starlette.types import ASGIApp, Receive, Scope, Send
 
 from quorate_record.formats.booth_manifest import PATH
 
-_PAGES = ("/", f"/{PATH}")
-_ESCAPED_FRAGMENT = re.compile(r"%(?:25)?23(?=(?:name|code)(?:=|%3[Dd]|%253[Dd]))")
+_LOGIN_PAGES = ("/", f"/{PATH}")
+"""The pages that a personal link opens: the login form, and the booth."""
+_ESCAPED_HASH = re.compile(r"%(?:25)?23(?=(?:name|code)(?:=|%3[Dd]|%253[Dd]))")
+"""A `#` that was escaped once (`%23`) or twice (`%2523`), before `name=` or `code=`."""
 _QUERY_FIELDS = ("link", "next", "meeting")
 _FRAGMENT_FIELDS = ("name", "code", "number", "e", "m")
 _RESULT_LINK = re.compile(
-    r"(/result\?name=[\w.~%+-]+)%(?:25)?23([te][\w=&%-]{44,120}ballot[\w=&%-]{110,130})"
+    r"(?P<address>/result\?name=[\w.~%+-]+)%(?:25)?23"
+    r"(?P<fragment>[te][\w=&%-]{44,120}ballot[\w=&%-]{110,130})"
 )
+"""A voter's link to a result, with an escaped `#`. Its fragment identifies their ballot."""
 _MAX_ESCAPES = 2
 
 
@@ -31,30 +35,43 @@ class LinkRepairMiddleware:
 
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
         """Redirect a damaged link, and pass on any other request."""
-        link = ""
-        if scope["type"] == "http" and scope["method"] in ("GET", "HEAD"):
-            path = scope.get("raw_path", b"").partition(b"?")[0]
-            query = scope["query_string"]
-            if b"code" in path or b"code" in query or path == b"/result":
-                link = repair_link((path + b"?" + query).decode("latin-1").rstrip("?"))
-        await (RedirectResponse(link, 303) if link else self._app)(scope, receive, send)
+        link = _repaired_link_of(scope)
+        app = RedirectResponse(link, 303) if link else self._app
+        await app(scope, receive, send)
+
+
+def _repaired_link_of(scope: Scope) -> str:
+    """Return where a request must be redirected to, or "" if it is not a damaged link."""
+    if scope["type"] != "http" or scope["method"] not in ("GET", "HEAD"):
+        return ""
+    path = scope.get("raw_path", b"").partition(b"?")[0]
+    query = scope["query_string"]
+    may_be_damaged = b"code" in path or b"code" in query or path == b"/result"
+    if not may_be_damaged:
+        return ""
+    target = (path + b"?" + query).decode("latin-1").rstrip("?")
+    return repair_link(target)
 
 
 def repair_link(target: str) -> str:
     """Return the personal link that a request's path and query stand for, or ""."""
-    if found := _RESULT_LINK.match(target):
-        return f"{found[1]}#{quote(unquote(unquote(found[2])), safe='=&')}"
-    address, *rest = _ESCAPED_FRAGMENT.split(target, maxsplit=1)
+    if result_link := _RESULT_LINK.match(target):
+        fragment = unquote(unquote(result_link["fragment"]))
+        return f"{result_link['address']}#{quote(fragment, safe='=&')}"
+    address, *after_hash = _ESCAPED_HASH.split(target, maxsplit=1)
     page, _, query = address.partition("?")
-    fragment = "".join(rest).replace("?", "&")  # a rewriter may append a query of its own
+    fragment = "".join(after_hash).replace("?", "&")  # A rewriter may append a query of its own.
     for _ in range(_MAX_ESCAPES):
         if "code=" not in fragment:
             fragment = unquote(fragment)
     fields = dict(parse_qsl(f"{query}&{fragment}"))
-    if page not in _PAGES or "code" not in fields:
+    if page not in _LOGIN_PAGES or "code" not in fields:
         return ""
-    public, personal = (
-        urlencode({name: fields[name] for name in names if name in fields}, quote_via=quote)
-        for names in (_QUERY_FIELDS, _FRAGMENT_FIELDS)
-    )
-    return f"{page}{public and '?'}{public}#{personal}"
+    public = _encode(fields, _QUERY_FIELDS)
+    personal = _encode(fields, _FRAGMENT_FIELDS)
+    return f"{page}?{public}#{personal}" if public else f"{page}#{personal}"
+
+
+def _encode(fields: dict[str, str], names: tuple[str, ...]) -> str:
+    """Return the fields of these names in the form of a query string."""
+    return urlencode({name: fields[name] for name in names if name in fields}, quote_via=quote)

@@ -9,6 +9,7 @@ An exception's text may contain user input, so only its type and its source line
 import logging
 import time
 import traceback
+from http import HTTPStatus
 
 from starlette.responses import PlainTextResponse
 from starlette.types import ASGIApp, Message, Receive, Scope, Send
@@ -41,12 +42,18 @@ class AccessLogMiddleware:
         try:
             await self._app(scope, receive, tracking_send)
         finally:
-            page = getattr(scope.get("endpoint"), "__name__", "file")
-            took_ms = 1000 * (time.monotonic() - began)
-            level = logging.WARNING if status >= 500 else logging.INFO  # noqa: PLR2004 - HTTP
-            method = scope["method"] if scope["method"] in _METHODS else "other"
-            if page not in _HEALTH_CHECKS or level > logging.INFO:
-                log.log(level, "%s %s: %d in %.0f ms", method, page, status, took_ms)
+            _log_request(scope, status, took_ms=1000 * (time.monotonic() - began))
+
+
+def _log_request(scope: Scope, status: int, took_ms: float) -> None:
+    # The view's name stands for the path, which is the client's input.
+    page = getattr(scope.get("endpoint"), "__name__", "file")
+    has_failed = status >= HTTPStatus.INTERNAL_SERVER_ERROR
+    if page in _HEALTH_CHECKS and not has_failed:
+        return
+    level = logging.WARNING if has_failed else logging.INFO
+    method = scope["method"] if scope["method"] in _METHODS else "other"
+    log.log(level, "%s %s: %d in %.0f ms", method, page, status, took_ms)
 
 
 class ErrorMiddleware:
@@ -66,9 +73,10 @@ class ErrorMiddleware:
 
         try:
             await self._app(scope, receive, tracking_send)
-        except Exception as error:  # noqa: BLE001 - whatever it is
-            where = "".join(traceback.format_tb(error.__traceback__))
-            log.error("%s\n%s", type(error).__name__, where)  # noqa: TRY400 - see above
+        except Exception as error:  # noqa: BLE001 - the last resort for every view
+            frames = "".join(traceback.format_tb(error.__traceback__))
+            # `log.exception` would also write the exception's text.
+            log.error("%s\n%s", type(error).__name__, frames)  # noqa: TRY400
             if started:  # a partial response must not look complete
                 raise ConnectionAbortedError from None
             response = PlainTextResponse(

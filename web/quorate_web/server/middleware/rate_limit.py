@@ -30,16 +30,22 @@ class RateLimiter:
 
     def __init__(self) -> None:
         self._buckets: OrderedDict[tuple[Rate, str], tuple[float, float]] = OrderedDict()
+        """Each bucket's tokens, and the time of that count. The least recently used is first."""
         self._log = once_a_minute(__name__)
 
     def allow(self, rate: Rate, key: str, cost: float = 1) -> bool:
-        """Take `cost` tokens from a bucket, and return whether it held at least one."""
+        """Take `cost` tokens from a bucket, and return whether it held at least one.
+
+        A negative cost gives tokens back.
+        """
         now = time.monotonic()
-        left, then = self._buckets.pop((rate, key), (rate.burst, now))
-        left = min(rate.burst, left + (now - then) * rate.per_minute / 60)
-        self._buckets[rate, key] = (max(0.0, left - cost), now)
+        tokens, counted_at = self._buckets.pop((rate, key), (rate.burst, now))
+        refill = (now - counted_at) * rate.per_minute / 60
+        tokens = min(rate.burst, tokens + refill)
+        self._buckets[rate, key] = (max(0.0, tokens - cost), now)
         if len(self._buckets) > MAX_BUCKETS:
             self._buckets.popitem(last=False)
-        if left < 1:
+        if tokens < 1:
             self._log.warning(f"{rate.name} ({rate.per_minute:g} a minute) is reached: refusing")
-        return left >= 1
+            return False
+        return True

@@ -24,7 +24,7 @@ from starlette.types import ASGIApp, Message, Receive, Scope, Send
 from quorate_common.address import strip_port
 
 PERMISSIONS = "camera=(), geolocation=(), microphone=(), payment=(), usb=()"
-_LOCAL = frozenset({"localhost", "127.0.0.1", "[::1]"})
+_LOOPBACK_NAMES = frozenset({"localhost", "127.0.0.1", "[::1]"})
 _SAFE_METHODS = frozenset({"GET", "HEAD"})
 _PREFLIGHT = {"Access-Control-Allow-Headers": "Authorization", "Access-Control-Max-Age": "600"}
 
@@ -51,38 +51,58 @@ class CsrfMiddleware:
         self._app = app
         self._site_urls = frozenset(site_urls)
         self._scheme = "http" if loopback_only else "https"
-        hosts = {urlsplit(each).netloc.rpartition("@")[2].lower() for each in site_urls}
-        names = {strip_port(host) for host in hosts}.union(() if exact else _LOCAL)
+        names = {_host_name(url) for url in site_urls}
+        if not exact:
+            names |= _LOOPBACK_NAMES
         self._names = names if loopback_only or site_urls else None
+        """The host names that are served. None: any."""
 
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
         """Pass the request on, or refuse it."""
-        if scope["type"] == "http" and (refusal := self._refusal(scope)):
-            await refusal(scope, receive, send)
-            return
-        await self._app(scope, receive, send)
+        response = self._own_response(scope) if scope["type"] == "http" else None
+        app = self._app if response is None else response
+        await app(scope, receive, send)
 
-    def _refusal(self, scope: Scope) -> Response | None:
+    def _own_response(self, scope: Scope) -> Response | None:
+        """Return a refusal or the answer to a CORS preflight, or None to pass the request on."""
         headers = Headers(scope=scope)
         host = headers.get("host", "").lower()
-        name = strip_port(host)
-        if not (self._names is None or name in self._names or name in self._certificate_names()):
+        if not self._serves(strip_port(host)):
             return PlainTextResponse("These pages have another address.\n", 421)
         if scope["method"] in _SAFE_METHODS:
             return None
-        is_preflight = scope["method"] == "OPTIONS" and not self._exact  # for a read token
-        if is_preflight and (allowed := cors_headers(Request(scope), self._site_urls)):
-            return Response(status_code=204, headers=allowed | _PREFLIGHT)
+        # Browsers ask first before a script sends a read token to another of our addresses.
+        if scope["method"] == "OPTIONS" and not self._exact:
+            cors = cors_headers(Request(scope), self._site_urls)
+            if cors:
+                return Response(status_code=204, headers=cors | _PREFLIGHT)
         if scope["method"] != "POST":
             return PlainTextResponse("Only GET and POST.\n", 405, {"Allow": "GET, HEAD, POST"})
-        origin = headers.get("origin", "")
-        schemes = {scope["scheme"], self._scheme}  # a proxy may not forward the browser's scheme
-        is_own = headers.get("sec-fetch-site") == "same-origin" or any(
-            origin == f"{scheme}://{host}" for scheme in schemes
-        )
-        if origin in self._site_urls or (is_own and not self._exact):
+        if self._accepts_origin(headers, scope["scheme"], host):
             return None
         return PlainTextResponse("A form of another site was refused.\n", 403)
+
+    def _serves(self, name: str) -> bool:
+        """Return whether a request's host name is one of ours (rule 2)."""
+        return self._names is None or name in self._names or name in self._certificate_names()
+
+    def _accepts_origin(self, headers: Headers, scheme: str, host: str) -> bool:
+        """Return whether a POST comes from one of our pages (rule 1)."""
+        origin = headers.get("origin", "")
+        if origin in self._site_urls:
+            return True
+        if self._exact:
+            return False
+        if headers.get("sec-fetch-site") == "same-origin":
+            return True
+        # A proxy may not forward the browser's scheme.
+        return origin in (f"{scheme}://{host}", f"{self._scheme}://{host}")
+
+
+def _host_name(url: str) -> str:
+    """Return an address's host as the Host header has it, without the port."""
+    host_and_port = urlsplit(url).netloc.rpartition("@")[2]
+    return strip_port(host_and_port.lower())
 
 
 def cors_headers(request: Request, site_urls: Collection[str]) -> dict[str, str]:
@@ -99,32 +119,35 @@ def cors_headers(request: Request, site_urls: Collection[str]) -> dict[str, str]
 
 def content_security_policy(site_urls: Sequence[str], inline: str = "") -> str:
     """Return the policy of a page. It allows the styles, scripts and icon in the HTML `inline`."""
-
-    def allowed(tag: str) -> str:
-        texts = re.findall(f"<{tag}>(.*?)</{tag}>", inline, re.DOTALL)
-        hashes = (b64encode(sha256(each.encode()).digest()).decode() for each in texts)
-        return f"{tag}-src 'self'" + "".join(f" 'sha256-{each}'" for each in hashes)
-
     sources = " ".join(("'self'", *site_urls))
-    return "; ".join(
-        (
-            "default-src 'none'",
-            allowed("script"),
-            "worker-src 'self'",
-            allowed("style"),
-            "img-src 'self' blob:" + (" data:" if 'href="data:' in inline else ""),
-            f"connect-src {sources}",
-            f"form-action {sources}",
-            "base-uri 'none'",
-            "frame-ancestors 'none'",
-            "require-trusted-types-for 'script'",
-            "trusted-types quorate",  # to start a worker: its address must be one of ours
-        )
+    has_inline_icon = 'href="data:' in inline
+    directives = (
+        "default-src 'none'",
+        _inline_directive("script", inline),
+        "worker-src 'self'",
+        _inline_directive("style", inline),
+        "img-src 'self' blob: data:" if has_inline_icon else "img-src 'self' blob:",
+        f"connect-src {sources}",
+        f"form-action {sources}",
+        "base-uri 'none'",
+        "frame-ancestors 'none'",
+        "require-trusted-types-for 'script'",
+        "trusted-types quorate",  # to start a worker: its address must be one of ours
     )
+    return "; ".join(directives)
+
+
+def _inline_directive(tag: str, html: str) -> str:
+    """Return the directive that allows our own files, and each `tag` element of the HTML."""
+    directive = f"{tag}-src 'self'"
+    for content in re.findall(f"<{tag}>(.*?)</{tag}>", html, re.DOTALL):
+        digest = b64encode(sha256(content.encode()).digest()).decode()
+        directive += f" 'sha256-{digest}'"
+    return directive
 
 
 class SecurityHeadersMiddleware:
-    """Adds the headers. Forms and scripts may also send to `site_urls`.
+    """Adds the security headers that a view has not set. Pages may also send to `site_urls`.
 
     `secure` adds HSTS, for sites that browsers reach over HTTPS.
     """
@@ -153,10 +176,10 @@ class SecurityHeadersMiddleware:
 
         async def send_with_headers(message: Message) -> None:
             if message["type"] == "http.response.start":
-                own = message.get("headers", ())
-                names = {name for name, _ in own}
-                defaults = [each for each in self._headers if each[0] not in names]
-                message["headers"] = [*own, *defaults]
+                view_headers = message.get("headers", ())
+                view_names = {name for name, _ in view_headers}
+                defaults = [header for header in self._headers if header[0] not in view_names]
+                message["headers"] = [*view_headers, *defaults]
             await send(message)
 
         await self._app(scope, receive, send_with_headers)

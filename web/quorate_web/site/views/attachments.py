@@ -22,5 +22,5 @@ async def attachment(ctx: RequestContext) -> Response:
         content = await ctx.site.attachments.get(ctx.client, digest)
     except NotFound:
         raise HTTPException(404) from None
-    kind = photo_type(content) or "text/plain"
-    return Response(content, media_type=kind, headers={"Cache-Control": _IMMUTABLE})
+    media_type = photo_type(content) or "text/plain"
+    return Response(content, media_type=media_type, headers={"Cache-Control": _IMMUTABLE})

@@ -2,11 +2,14 @@
 
 With JavaScript the code stays in the browser, which signs a challenge. Without it the code is sent
 here, turned into a key, and discarded once the key has signed.
+
+A code is either a member's lasting one, or belongs to one election or meeting, whose list of voters
+is its *electorate*. The code's *lookup key* lets the nodes find its voter without a name.
 """
 
 import asyncio
 from contextlib import suppress
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from http import HTTPStatus
 from urllib.parse import parse_qs, unquote, urlencode
 
@@ -18,7 +21,7 @@ from quorate_proto.signing.codes import LOOKUP_BYTES, derive_lookup, read_code
 from quorate_proto.signing.confusables import MAX_NAME_BYTES, code_spellings
 from quorate_proto.signing.electorate import ID_BYTES
 from quorate_proto.signing.encoding import from_base64, to_base64
-from quorate_web.server.form import FormFields, form_value
+from quorate_web.server.form import Form
 from quorate_web.server.i18n import lazy
 from quorate_web.server.middleware.rate_limit import LOGINS_PER_NAME
 from quorate_web.server.reader import COOKIE as READ_COOKIE
@@ -39,21 +42,33 @@ from quorate_web.server.session import (
     LEFT_COOKIE,
     MAX_BALLOTS,
     OTHERS_COOKIE,
+    SESSION_COOKIE,
     STORAGE_COOKIE,
     Session,
     decode_session,
     decode_value,
     parse_storage_key,
 )
+from quorate_web.server.voter_pages import MessagePage
 from quorate_web.site.views.ballot import open_ballot, review
 
 _TARGETS = ("next", "meeting", "result")
 """The fields that name the election, the meeting or the result that a voter came for."""
 _READ_PAGES = ("/result", "/certificate", "/small-print")
+"""The pages that a link with a read token may lead to."""
+_ATTEMPTS_PER_LOGIN = 2
+"""A script's login counts twice against the rate limit: its challenge, and its signature."""
 _NO_COOKIES = lazy(
     "Your code is right, but your browser blocks cookies. This site needs a cookie to "
     "keep you logged in. Allow cookies for this site, or use another browser, and log in again."
 )
+
+
+@dataclass(frozen=True, kw_only=True)
+class CookieCheckPage(MessagePage):
+    """A page that loads its own address again, with the query `asked_for`."""
+
+    asked_for: dict[str, str]
 
 
 @page
@@ -73,20 +88,21 @@ async def challenge(ctx: RequestContext) -> Response:
     name = ctx.form.text("name")
     if not allow_login_attempt(ctx, name):
         return rate_limited(ctx)
-    issued, found = await ctx.client.get_challenge_by_code(name, _lookup_key(ctx.filled))
-    cluster = found.cluster or (await ctx.client.get_roll_head()).cluster
-    names = {"name": found.voter_name, "display_name": found.display_name}
-    if found.electorate:
-        names["electorate"] = to_base64(found.electorate)
-    return JSONResponse(
-        {
-            "authority": to_base64(issued.authority or b""),
-            "challenge": to_base64(issued.challenge),
-            "cluster": to_base64(cluster),
-            **(names if found.voter_name else {}),
-            **({"ready": await _is_ready(ctx)} if ctx.site.settings.urls else {}),
-        }
-    )
+    issued, entry = await ctx.client.get_challenge_by_code(name, _lookup_key(ctx.form))
+    cluster = entry.cluster or (await ctx.client.get_roll_head()).cluster
+    answer: dict[str, object] = {
+        "authority": to_base64(issued.authority or b""),
+        "challenge": to_base64(issued.challenge),
+        "cluster": to_base64(cluster),
+    }
+    if entry.voter_name:
+        answer["name"] = entry.voter_name
+        answer["display_name"] = entry.display_name
+        if entry.electorate:
+            answer["electorate"] = to_base64(entry.electorate)
+    if ctx.site.settings.urls:  # Only then can the script choose another server.
+        answer["ready"] = await _is_ready(ctx)
+    return JSONResponse(answer)
 
 
 async def _is_ready(ctx: RequestContext) -> bool:
@@ -98,34 +114,40 @@ async def _is_ready(ctx: RequestContext) -> bool:
 @page
 async def log_in(ctx: RequestContext) -> Response:
     """Log a voter in, and continue where they were."""
-    filled = ctx.filled
-    name = form_value(filled, "name").strip()
+    form = ctx.form
+    name = form.text("name")
     if not allow_login_attempt(ctx, name):
         return rate_limited(ctx)
     try:
-        session = await _login(ctx, name, filled)
-        further = await _further_logins(ctx, session)
+        session = await _new_session(ctx, name, form)
+        sign_in_logins = await _sign_in_logins(ctx, session, form)
     except Unauthenticated:
-        response = ctx.show_login(403, error=LOGIN_ERRORS["refused" if name else "nameless"])
-        if ctx.logins and not ctx.is_adding and "election" not in filled:
-            _end_login(ctx, response)
-        return response
+        return _refuse_login(ctx, name)
     except ValueError:
         return ctx.show_login(422, error=LOGIN_ERRORS["slip"])
     except QuorateError:
         return ctx.show_login(503, error=LOGIN_ERRORS["silent"])
     if not ctx.is_form_of(session):
         return ctx.refuse_ballot(session)
-    if form_value(filled, "election"):
+    if form.value("election"):  # The form carries a ballot that was filled in before.
         ctx.read_as(session)
         return await review(ctx, session)
-    response = await _ballot_with_login(ctx, session) or redirect("/welcome", **_targets(filled))
-    ctx.store_session(response, session, parse_storage_key(form_value(filled, "storage_key")))
-    others = [each.session for each in ctx.logins_beside(session)]
-    ctx.cookies.delete_all(response, ctx.request.cookies, others)
-    if further:
-        ctx.cookies.set_all(response, session, further)
+    response = await _ballot_with_login(ctx, session) or redirect("/welcome", **_targets(form))
+    ctx.store_session(response, session, parse_storage_key(form.value("storage_key")))
+    # This login replaces those of the voter's earlier sign-in. Other people's stay.
+    others = [login.session for login in ctx.logins_beside(session)]
+    ctx.cookies.delete_sign_in_logins(response, ctx.request.cookies, staying=others)
+    if sign_in_logins:
+        ctx.cookies.set_sign_in_logins(response, session, sign_in_logins)
         forgive_login(ctx, name)
+    return response
+
+
+def _refuse_login(ctx: RequestContext, name: str) -> Response:
+    """Show the form again. The device may be lent, so its logins end (`session`, rule 5)."""
+    response = ctx.show_login(403, error=LOGIN_ERRORS["refused" if name else "nameless"])
+    if ctx.logins and not ctx.is_adding and "election" not in ctx.form:
+        _end_logins(ctx, response)
     return response
 
 
@@ -134,11 +156,12 @@ async def _ballot_with_login(ctx: RequestContext, session: Session) -> Response 
     if not ctx.prefers_page or ctx.logins:
         return None
     name = ctx.form.value("next")
-    ctx.filled = {}
+    ctx.filled = {}  # The ballot page must repeat nothing of the login form.
     ctx.session = session
     ctx.read_as(session)
     with suppress(QuorateError):
-        if (response := await open_ballot(ctx, name)).status_code == HTTPStatus.OK:
+        response = await open_ballot(ctx, name)
+        if response.status_code == HTTPStatus.OK:
             response.headers["Content-Location"] = f"/ballot?{urlencode({'name': name})}"
             return response
     return None
@@ -156,19 +179,19 @@ async def resume(ctx: RequestContext) -> Response:
     return response
 
 
-def _targets(filled: FormFields) -> dict[str, str]:
-    return {name: form_value(filled, name) for name in _TARGETS}
+def _targets(form: Form) -> dict[str, str]:
+    return {name: form.value(name) for name in _TARGETS}
 
 
 @page
 async def switch(ctx: RequestContext) -> Response:
     """Go on under another login of this browser. If the voter has none, no login acts any more."""
     voter = ctx.form.value("voter")
-    targets = _targets(ctx.filled)
-    for session, key in ctx.logins:
-        if session.voter == voter:
+    targets = _targets(ctx.form)
+    for login in ctx.logins:
+        if login.session.voter == voter:
             response = redirect("/welcome", **targets)
-            ctx.store_session(response, session, key)
+            ctx.store_session(response, login.session, login.storage_key)
             return response
     response = redirect("/", **targets)
     ctx.suspend_session(response)
@@ -192,7 +215,7 @@ async def refused_sign_in(ctx: RequestContext) -> Response:
     """
     response = Response(status_code=204, headers={"Cross-Origin-Resource-Policy": "same-site"})
     if ctx.request.headers.get("sec-fetch-dest", "image") == "image" and not ctx.is_adding:
-        _end_login(ctx, response)
+        _end_logins(ctx, response)
     return response
 
 
@@ -204,90 +227,102 @@ def storage_key(ctx: RequestContext) -> str:
 @page
 async def welcome(ctx: RequestContext) -> Response:
     """Continue after a login, or report that the browser has not kept the cookie."""
-    following, meeting, result = map(ctx.query, _TARGETS)
-    if ctx.session is not None and result:
-        return redirect("/result", name=result)
-    if ctx.session is not None and meeting:
-        return redirect("/meeting", name=meeting)
     if ctx.session is not None:
-        return redirect("/ballot", name=following) if following else redirect("/elections")
+        return _redirect_to_target(ctx)
     if ctx.query("again"):
         return ctx.show_login(403, error=_NO_COOKIES)
     # After a form from another site, browsers withhold SameSite cookies until a page here asks.
-    again = {"again": "1", "next": following}
-    again |= {name: ctx.query(name) for name in _TARGETS if ctx.query(name)}
-    response = ctx.render(
-        "message.html", title=lazy("One moment …"), texts=(), again={}, asked_for=again
-    )
-    response.headers["Refresh"] = f"0; url=/welcome?{urlencode(again)}"
+    query = {"again": "1", "next": ctx.query("next")}
+    query |= {name: ctx.query(name) for name in _TARGETS if ctx.query(name)}
+    cookie_check = CookieCheckPage(title=lazy("One moment …"), texts=(), again={}, asked_for=query)
+    response = ctx.render_page(cookie_check)
+    response.headers["Refresh"] = f"0; url=/welcome?{urlencode(query)}"
     return response
+
+
+def _redirect_to_target(ctx: RequestContext) -> Response:
+    if result := ctx.query("result"):
+        return redirect("/result", name=result)
+    if meeting := ctx.query("meeting"):
+        return redirect("/meeting", name=meeting)
+    if election := ctx.query("next"):
+        return redirect("/ballot", name=election)
+    return redirect("/elections")
 
 
 def allow_login_attempt(ctx: RequestContext, name: str) -> bool:
     """Count a login attempt against the rate limits of its address, and of its name or code."""
-    logins = len(code_spellings(name[:MAX_NAME_BYTES])) if "code" in ctx.filled else 1
-    logins += min(ctx.form.value("also").count(" "), MAX_BALLOTS)
-    if not ctx.allows(ctx.site.settings.limits.logins, cost=logins):
+    form = ctx.form
+    # A typed code is tried with each spelling of the name, and a sign-in brings further logins.
+    attempts = len(code_spellings(name[:MAX_NAME_BYTES])) if "code" in form else 1
+    attempts += min(form.value("also").count(" "), MAX_BALLOTS)
+    if not ctx.allows(ctx.site.settings.limits.logins, cost=attempts):
         return False
-    voter = name or _lookup_key(ctx.filled).hex()
+    voter = name or _lookup_key(form).hex()
     return not voter or ctx.allows(LOGINS_PER_NAME, voter)
 
 
 def forgive_login(ctx: RequestContext, name: str) -> None:
-    """Take back what a right code and its challenge have cost a name: each switch is a login."""
-    ctx.allows(LOGINS_PER_NAME, name, cost=-2)
+    """Refund a successful login to its name's rate limit: each switch of voter is a new login."""
+    ctx.allows(LOGINS_PER_NAME, name, cost=-_ATTEMPTS_PER_LOGIN)
 
 
-def _lookup_key(filled: FormFields) -> bytes:
+def _lookup_key(form: Form) -> bytes:
     """Return the lookup key that a script has sent, or that of the code; empty if malformed."""
-    with suppress(ValueError):
-        if "code" in filled:
-            return derive_lookup(read_code(form_value(filled, "code")))
-        if len(lookup := from_base64(form_value(filled, "lookup"))) == LOOKUP_BYTES:
-            return lookup
-    return b""
+    try:
+        if "code" in form:
+            return derive_lookup(read_code(form.value("code")))
+        lookup = from_base64(form.value("lookup"))
+    except ValueError:
+        return b""
+    return lookup if len(lookup) == LOOKUP_BYTES else b""
 
 
-async def _login(ctx: RequestContext, name: str, filled: FormFields) -> Session:
-    """Return the new session. Raises ValueError for a malformed code, and the client's errors."""
-    if signature := form_value(filled, "signature"):
-        electorate = electorate_field(filled)
-        login = await ctx.client.log_in_signed(
-            name, _issued(filled), from_base64(signature), electorate=electorate
-        )
-        return Session.of(
-            name, login, form_value(filled, "display_name")[:MAX_NAME_BYTES], electorate
-        )
-    key, login = await ctx.client.log_in_by_code(name, form_value(filled, "code") or "-")
-    return Session.of(key.name, login, key.display_name, key.electorate)
+async def _new_session(ctx: RequestContext, name: str, form: Form) -> Session:
+    """Log in at the nodes. Raises ValueError for a malformed code, and the client's errors."""
+    signature = form.value("signature")
+    if not signature:  # No script has run, so the form has the code itself.
+        key, login = await ctx.client.log_in_by_code(name, form.value("code") or "-")
+        return Session.of(key.name, login, key.display_name, key.electorate)
+    electorate = parse_electorate(form.value("electorate"))
+    login = await ctx.client.log_in_signed(
+        name, _parse_challenge(form), from_base64(signature), electorate=electorate
+    )
+    return Session.of(name, login, form.value("display_name")[:MAX_NAME_BYTES], electorate)
 
 
-def _issued(filled: FormFields) -> Challenge:
-    authority = from_base64(form_value(filled, "authority"))
-    return Challenge(authority or None, from_base64(form_value(filled, "challenge")))
+def _parse_challenge(form: Form) -> Challenge:
+    authority = from_base64(form.value("authority"))
+    return Challenge(authority or None, from_base64(form.value("challenge")))
 
 
-async def _further_logins(ctx: RequestContext, session: Session) -> dict[str, Session]:
-    """Return the logins for which sign_in.js has signed, by election. It raises as `_login`."""
+async def _sign_in_logins(ctx: RequestContext, session: Session, form: Form) -> dict[str, Session]:
+    """Log in to each election of a member who has signed in. Raises as `_new_session` does.
 
-    async def one(line: str) -> tuple[str, Session] | None:
-        scope, signature, election = line.split(".", 2)
-        if (electorate := electorate_field({"electorate": [scope]})) == session.electorate:
+    sign_in.js lists them in the field `also`, each as `ELECTORATE.SIGNATURE.ELECTION`.
+    """
+
+    async def log_in_to(entry: str) -> tuple[str, Session] | None:
+        encoded_electorate, signature, election = entry.split(".", 2)
+        electorate = parse_electorate(encoded_electorate)
+        if electorate == session.electorate:
             return unquote(election), session
-        with suppress(Unauthenticated):  # its code was replaced since
+        try:
             login = await ctx.client.log_in_signed(
-                session.voter, _issued(ctx.filled), from_base64(signature), electorate=electorate
+                session.voter, _parse_challenge(form), from_base64(signature), electorate=electorate
             )
-            return unquote(election), replace(session, token=login.token, electorate=electorate)
-        return None
+        except Unauthenticated:  # This election's code has been replaced since.
+            return None
+        return unquote(election), replace(session, token=login.token, electorate=electorate)
 
-    lines = ctx.form.value("also").split(" ")[:MAX_BALLOTS]
-    return dict(filter(None, await asyncio.gather(*map(one, filter(None, lines)))))
+    entries = form.value("also").split(" ")[:MAX_BALLOTS]
+    logins = await asyncio.gather(*(log_in_to(entry) for entry in entries if entry))
+    return dict(login for login in logins if login is not None)
 
 
-def electorate_field(filled: FormFields) -> bytes:
-    """Return the electorate that a script has from `challenge`, or b"". Raises ValueError."""
-    electorate = from_base64(form_value(filled, "electorate"))
+def parse_electorate(encoded: str) -> bytes:
+    """Return the id of an electorate, or b"" for a lasting code. Raises ValueError."""
+    electorate = from_base64(encoded)
     if len(electorate) not in {0, ID_BYTES}:
         raise ValueError(f"an electorate's id has {ID_BYTES} bytes")
     return electorate
@@ -296,12 +331,14 @@ def electorate_field(filled: FormFields) -> bytes:
 @page
 async def read_link(ctx: RequestContext) -> Response:
     """Put the token of a link with `#t=` into the cookie, and show the link's page again."""
-    name, path, link = (ctx.form.value(each) for each in ("name", "page", "link"))
-    token = link.strip().rpartition("#")[2]
-    ctx.reader.add(name, parse_read_token(parse_qs(token).get("t", [token])[0]))
+    name = ctx.form.value("name")
+    path = ctx.form.value("page")
+    fragment = ctx.form.text("link").rpartition("#")[2]
+    token = parse_qs(fragment).get("t", [fragment])[0]  # A bare token works too.
+    ctx.reader.add(name, parse_read_token(token))
     response = redirect(path if path in _READ_PAGES else "/result", name=name)
     if LEFT_COOKIE in ctx.request.cookies:  # it would void the token, too
-        _end_login(ctx, response)
+        _end_logins(ctx, response)
         response.delete_cookie(LEFT_COOKIE, httponly=True, samesite="strict")
     return response
 
@@ -310,14 +347,15 @@ async def read_link(ctx: RequestContext) -> Response:
 async def log_out(ctx: RequestContext) -> Response:
     """End every login of this browser."""
     response = redirect("/")
-    _end_login(ctx, response)
+    _end_logins(ctx, response)
     return response
 
 
-def _end_login(ctx: RequestContext, response: Response) -> None:
-    for name in ("quorate", OTHERS_COOKIE, STORAGE_COOKIE, READ_COOKIE):
+def _end_logins(ctx: RequestContext, response: Response) -> None:
+    """Delete every cookie of the browser's voters, and void the forms that they leave behind."""
+    for name in (SESSION_COOKIE, OTHERS_COOKIE, STORAGE_COOKIE, READ_COOKIE):
         ctx.cookies.delete(response, name)
-    ctx.cookies.delete_all(response, ctx.request.cookies)
+    ctx.cookies.delete_sign_in_logins(response, ctx.request.cookies)
     for name in (ADDING_COOKIE, BOOTH_COOKIE):
         if name in ctx.request.cookies:
             response.delete_cookie(name)

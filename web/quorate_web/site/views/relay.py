@@ -1,5 +1,8 @@
 """The trustees' API below `/trustee/relay/`: passes their files to the nodes and back.
 
+A trustee holds one of the keys of a sealed election. The *relay* is the place on the nodes where an
+election's trustees exchange files. An *opening* is a trustee's file of decrypted ballots.
+
 Rule 1. Every call carries the token of a trustee's link as a bearer token. It is in no address, so
         no access log has it. A body is read only after the nodes have recognised the token.
 Rule 2. No cookie counts here, so there is no CSRF check, and any origin may call: the trustee's
@@ -8,7 +11,7 @@ Rule 3. Nothing is kept here. Any web server can answer any call, and every call
 Rule 4. A record is served only if a majority of the nodes has the same, and never from a cache:
         its last rows can forbid an opening. It is not served if a restore forbids one.
 Rule 5. For a meeting's tellers, the election is the secret vote whose ballots are being opened.
-Rule 6. What is for members only is read with the token that the nodes give with the relay.
+Rule 6. An election for members only is read with the token that the nodes give with the relay.
 """
 
 import asyncio
@@ -46,6 +49,7 @@ from quorate_record.formats.archive import SUFFIX
 from quorate_record.formats.definition import Definition
 from quorate_record.trustees.files import Draft, LossObjection
 from quorate_record.trustees.relay import MAX_FILE_BYTES, MAX_OPENING_BYTES, TOKEN_PATTERN, kind_of
+from quorate_web.server.cluster import ClusterClient
 from quorate_web.server.middleware.logs import ErrorMiddleware
 from quorate_web.server.middleware.security import BodyLimitMiddleware
 from quorate_web.server.request import RequestContext
@@ -69,21 +73,24 @@ _HEADERS = {
 
 
 class _Call(NamedTuple):
-    """A request whose token is valid, with its relay. `written` is its election's definition."""
+    """A request whose token is valid, with its relay."""
 
     ctx: RequestContext
     token: str
     relay: GetRelayResponse
     meeting: Meeting | None
-    written: bytes
+    """Set if the trustees are a meeting's tellers."""
+    encoded_definition: bytes
+    """Empty while there is no election to open."""
 
     def definition(self) -> Definition:
-        if not self.written:
+        if not self.encoded_definition:
             raise NotFound("the roll is not frozen yet")
-        return Definition.read(self.written)
+        return Definition.read(self.encoded_definition)
 
 
-async def _call_of(ctx: RequestContext, token: str, relay: GetRelayResponse) -> _Call:
+async def _make_call(ctx: RequestContext, token: str, relay: GetRelayResponse) -> _Call:
+    """Find the election that a relay is for (rule 5)."""
     meeting = None if relay.definition else await _meeting_of(ctx, Draft.read(relay.draft))
     if meeting is None:
         return _Call(ctx, token, relay, None, relay.definition)
@@ -95,6 +102,7 @@ async def _call_of(ctx: RequestContext, token: str, relay: GetRelayResponse) -> 
 
 
 async def _meeting_of(ctx: RequestContext, draft: Draft) -> Meeting | None:
+    """Return the meeting that the trustees' draft belongs to, if it is not an election's."""
     with suppress(NotFound, InvalidRequest):
         meeting = await ctx.client.get_meeting(draft.title)
         if meeting.terms.meeting_id == draft.election_id:
@@ -109,7 +117,7 @@ def _is_uncounted(vote: MeetingVote) -> bool:
 async def relay_files(call: _Call) -> Response:
     """Return all small files of the election."""
     relay = call.relay
-    files = (relay.draft, relay.accepts, *(each.content for each in relay.files))
+    files = (relay.draft, relay.accepts, *(file.content for file in relay.files))
     try:
         await call.ctx.client.get_sealed_election("", e=call.definition().e)
         is_announced = True
@@ -117,13 +125,15 @@ async def relay_files(call: _Call) -> Response:
         is_announced = False
     answer = {
         "trustee": relay.trustee,
-        "files": [to_base64(each) for each in files if each],
-        "definition": to_base64(call.written),
+        "files": [to_base64(content) for content in files if content],
+        "definition": to_base64(call.encoded_definition),
         "record": is_announced,
         "closed": relay.closed,
     }
-    if meeting := call.meeting:
-        is_over = meeting.state is MeetingState.ENDED and not any(map(_is_uncounted, meeting.votes))
+    meeting = call.meeting
+    if meeting is not None:
+        has_uncounted_vote = any(_is_uncounted(vote) for vote in meeting.votes)
+        is_over = meeting.state is MeetingState.ENDED and not has_uncounted_vote
         answer |= {
             "meeting": meeting.terms.title,
             "charter": to_base64(meeting.terms.charter),
@@ -150,26 +160,33 @@ async def relay_record(call: _Call) -> Response:
     client = call.ctx.client
     definition = call.definition()
     _check_restore(await client.get_sealed_election("", e=definition.e))
-    if known := call.ctx.request.headers.get("if-none-match"):
-        tag = f'"{(await client.get_record_digest(definition.e)).hex()}"'
-        if known == tag:
+    if known_tag := call.ctx.request.headers.get("if-none-match"):
+        digest = await client.get_record_digest(definition.e)
+        tag = f'"{digest.hex()}"'
+        if known_tag == tag:
             return Response(status_code=304, headers={"ETag": tag})
-    with tempfile.TemporaryDirectory(prefix="quorate-") as folder:
-        path = Path(folder) / f"record{SUFFIX}"
-        for _ in range(_RECORD_ATTEMPTS):  # it grows while the nodes sign a step
-            await client.fetch_record(definition.e, path)
-            alike = await client.compare_record(definition.e, path, enough=definition.majority)
-            if alike >= definition.majority:
-                break
-        else:
-            raise HTTPException(503, "The servers do not have the same record yet. Try again.")
-        content = await asyncio.to_thread(read_record, path)
+    content = await _fetch_agreed_record(client, definition)
     headers = {"ETag": f'"{sha256(content).hexdigest()}"'}
     return Response(content, media_type="application/octet-stream", headers=headers)
 
 
+async def _fetch_agreed_record(client: ClusterClient, definition: Definition) -> bytes:
+    """Return a record that a majority of the nodes has (rule 4)."""
+    with tempfile.TemporaryDirectory(prefix="quorate-") as folder:
+        path = Path(folder) / f"record{SUFFIX}"
+        for _ in range(_RECORD_ATTEMPTS):  # The record grows while the nodes sign a step.
+            await client.fetch_record(definition.e, path)
+            agreeing = await client.compare_record(definition.e, path, enough=definition.majority)
+            if agreeing >= definition.majority:
+                return await asyncio.to_thread(read_record, path)
+    raise HTTPException(503, "The servers do not have the same record yet. Try again.")
+
+
 def _check_restore(election: SealedElection) -> None:
-    """Stop a trustee where the record, by which they decide, would wrongly let them open."""
+    """Refuse the record if a restore forbids an opening.
+
+    Trustees decide by the record whether to open the ballots, and it does not show these cases.
+    """
     if election.is_on_hold:
         raise HTTPException(409, "The election is on hold since a restore. Ask the officer.")
     if election.is_uncountable:
@@ -218,7 +235,8 @@ class RelayMiddleware:
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
         """Answer a call of the API, and pass on any other request."""
         is_ours = scope["type"] == "http" and scope["path"].startswith(PREFIX)
-        await (self._api if is_ours else self._app)(scope, receive, send)
+        app = self._api if is_ours else self._app
+        await app(scope, receive, send)
 
     async def _serve(self, scope: Scope, receive: Receive, send: Send) -> None:
         try:
@@ -239,21 +257,24 @@ class RelayMiddleware:
         if request.method == "OPTIONS":
             return Response(status_code=204)
         name = request.scope["path"].removeprefix(PREFIX)
-        if (view := _VIEWS.get((request.method, name))) is None:
+        view = _VIEWS.get((request.method, name))
+        if view is None:
             raise HTTPException(404)
         request.scope["endpoint"] = view  # for the access log
         ctx = RequestContext(request, {})
         if not ctx.allows(ctx.site.settings.limits.requests):
             raise HTTPException(429, "Too many requests. Try again in a minute.")
-        if (bearer := _BEARER.fullmatch(request.headers.get("authorization", ""))) is None:
+        bearer = _BEARER.fullmatch(request.headers.get("authorization", ""))
+        if bearer is None:
             raise HTTPException(401, _UNKNOWN_LINK)
+        token = bearer[1]
         try:
-            relay = await ctx.client.get_relay(bearer[1])
+            relay = await ctx.client.get_relay(token)
         except NotFound:
             raise HTTPException(401, _UNKNOWN_LINK) from None
         with reading_with(relay.read_token):
-            call = await _call_of(ctx, bearer[1], relay)
-            if name == "files":
+            call = await _make_call(ctx, token, relay)
+            if name == "files":  # These are small, so they need no transfer slot.
                 return await view(call)
             async with self._transfers:
                 return await view(call)

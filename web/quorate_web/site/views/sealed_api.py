@@ -1,5 +1,8 @@
 """The JSON API below `/sealed`, which the booth uses for sealed elections, and its record cache.
 
+The *booth* is the page that encrypts a ballot in the voter's browser. It names an election by the
+hash of its definition, in the parameter `e`. Its *record* is the file that auditors check.
+
 Rule 1. The booth trusts none of these responses: it verifies the signatures itself.
 Rule 2. No code, vote or seed ever arrives here. Ballots are sealed and signed.
 Rule 3. The booth needs no cookie. So any web server of the site can answer any step, two tabs
@@ -26,6 +29,7 @@ import weakref
 from collections import OrderedDict
 from collections.abc import Awaitable, Callable
 from contextlib import suppress
+from dataclasses import dataclass
 from functools import lru_cache, partial
 from pathlib import Path
 from typing import Generic, TypeVar
@@ -54,17 +58,23 @@ from quorate_proto.v1.sealed_pb2 import CastSealedBallotResponse
 from quorate_web.server import messages
 from quorate_web.server.ballot_form import is_outdated
 from quorate_web.server.cluster import ClusterClient
-from quorate_web.server.form import form_value
+from quorate_web.server.form import Form
 from quorate_web.server.reader import holds, read_token_for
 from quorate_web.server.request import RequestContext, cross_origin, page, rate_limited, redirect
 from quorate_web.server.static_files import StaticFile, static_files
 from quorate_web.site.views import login as views_login
 from quorate_web.site.views.elections import list_mine, next_ballot
-from quorate_web.site.views.login import allow_login_attempt, electorate_field, forgive_login
+from quorate_web.site.views.login import allow_login_attempt, forgive_login, parse_electorate
 
 CACHE_S = 5.0
 MAX_CACHED_ELECTIONS = 20
 MAX_BALLOTS_WITH_LOGIN = 4
+MAX_VOTER_NUMBER = 2**53
+"""JavaScript's numbers are exact up to here."""
+_MAX_NUMBER_DIGITS = 20
+_HASH_BYTES = 32
+_KEY_BYTES = 32
+_CHALLENGE_BYTES = 32
 A = TypeVar("A")
 
 
@@ -74,7 +84,8 @@ class CachedValue(Generic[A]):
     def __init__(self, client: ClusterClient, ask: Callable[[], Awaitable[A]]) -> None:
         self._client = client
         self._ask = ask
-        self._entry: tuple[float, A] | None = None
+        self._value: A | None = None
+        self._expires_at = 0.0
         self._feed_version: int | None = None
         self._lock = asyncio.Lock()
 
@@ -82,43 +93,53 @@ class CachedValue(Generic[A]):
         """Return the value. Raises what `ask` raises."""
         async with self._lock:
             version = self._client.feed_version
-            is_void = version != self._feed_version
-            if is_void or self._entry is None or self._entry[0] < time.monotonic():
-                answer = await self._ask()
-                self._entry = time.monotonic() + CACHE_S, answer
+            is_stale = version != self._feed_version or self._expires_at < time.monotonic()
+            if self._value is None or is_stale:
+                self._value = await self._ask()
+                self._expires_at = time.monotonic() + CACHE_S
                 self._feed_version = version
-            return self._entry[1]
+            return self._value
 
 
 class CachedElection:
     """One election's cached state, notices, record digest and record file."""
 
     def __init__(
-        self, client: ClusterClient, e: bytes, read_token: bytes, folder: Callable[[], Path]
+        self,
+        client: ClusterClient,
+        election_hash: bytes,
+        read_token: bytes,
+        folder: Callable[[], Path],
     ) -> None:
         self.read_token = read_token
         """The token with which it is read. Empty: anybody may read it."""
-        self.election: CachedValue[SealedElection] = CachedValue(
-            client, partial(self._read, partial(client.get_sealed_election, "", e=e))
-        )
-        self.digest = CachedValue(client, partial(self._read, partial(client.get_record_digest, e)))
-        self.listed = CachedValue(client, partial(self._read, partial(self._listed, client)))
+        self.election = CachedValue(client, self._read_election)
+        self.digest = CachedValue(client, self._read_digest)
+        self.listed = CachedValue(client, self._read_listed)
+        """The election as lists have it, with its notices and its paper ballots."""
         self.accepted = set[int]()
         """Hashes of the signatures of accepted ballots. Their repeats are relayed in any case."""
         self._clock_offset = CachedValue(client, partial(_clock_offset, client))
-        self._fetch = partial(client.fetch_record, e)
+        self._client = client
+        self._hash = election_hash
         self._folder = folder
         self._file: Path | None = None
         self._lock = asyncio.Lock()
 
-    async def _read(self, ask: Callable[[], Awaitable[A]]) -> A:
+    async def _read_election(self) -> SealedElection:
         with reading_with(self.read_token):
-            return await ask()
+            return await self._client.get_sealed_election("", e=self._hash)
 
-    async def _listed(self, client: ClusterClient) -> Election:
-        """Return the election for its notices and its paper ballots. Both need an electorate."""
-        definition = (await self.election.get()).definition
-        return await client.get_election(definition.title) if definition.codes else Election()
+    async def _read_digest(self) -> bytes:
+        with reading_with(self.read_token):
+            return await self._client.get_record_digest(self._hash)
+
+    async def _read_listed(self) -> Election:
+        election = await self.election.get()
+        if not election.definition.codes:  # Notices and paper ballots both need an electorate.
+            return Election()
+        with reading_with(self.read_token):
+            return await self._client.get_election(election.definition.title)
 
     async def cluster_time(self) -> float:
         """Return the cluster's time, in seconds since 1970."""
@@ -127,16 +148,19 @@ class CachedElection:
     async def record(self) -> Path:
         """Return the file with the current record."""
         async with self._lock:
-            file = self._folder() / f"{(await self.digest.get()).hex()}.qrecord"
+            digest = await self.digest.get()
+            file = self._folder() / f"{digest.hex()}.qrecord"
             if file != self._file:
-                await self._read(partial(self._fetch, file))
+                with reading_with(self.read_token):
+                    await self._client.fetch_record(self._hash, file)
                 self.delete_record()
                 self._file = file
             return file
 
     async def is_deleted(self) -> bool:
         """Return whether the nodes have deleted the record, and remove the cached file if so."""
-        if not (await self.election.get()).is_deleted:
+        election = await self.election.get()
+        if not election.is_deleted:
             return False
         async with self._lock:
             self.delete_record()
@@ -155,7 +179,9 @@ class CachedElection:
 
 
 async def _clock_offset(client: ClusterClient) -> float:
-    return (await client.cluster_clock()).timestamp() - time.monotonic()
+    """Return what must be added to `time.monotonic()` to get the cluster's time."""
+    cluster_time = await client.cluster_clock()
+    return cluster_time.timestamp() - time.monotonic()
 
 
 class RecordCache:
@@ -168,47 +194,59 @@ class RecordCache:
         self._loading: dict[tuple[bytes, bytes], CachedElection] = {}
         self._temp_folder: Path | None = None
 
-    async def get(self, e: bytes) -> CachedElection:
+    async def get(self, election_hash: bytes) -> CachedElection:
         """Return an election by its hash. Raises NotFound, and what the client raises."""
-        cached = self._elections.get(e)
-        if cached is None or not await self._serves(e, cached):
-            key = e, read_token_for(e)
-            new = self._loading.setdefault(key, CachedElection(self._client, *key, self._folder))
-            try:
-                election = await new.election.get()
-            finally:
-                self._loading.pop(key, None)
-            cached = self._elections.setdefault(e, new)
-            if not key[1] or not election.definition.audience:  # it is public
-                cached.read_token = b""
-            if len(self._elections) > MAX_CACHED_ELECTIONS:
-                self._elections.popitem(last=False)[1].delete_record()
-        if e in self._elections:
-            self._elections.move_to_end(e)
+        cached = self._elections.get(election_hash)
+        if cached is None or not await self._serves(election_hash, cached):
+            cached = await self._load(election_hash)
+        if election_hash in self._elections:
+            self._elections.move_to_end(election_hash)
         return cached
 
-    async def _serves(self, e: bytes, cached: CachedElection) -> bool:
+    async def _load(self, election_hash: bytes) -> CachedElection:
+        """Ask the nodes with the visitor's read token. Only their answer adds an entry (rule 6)."""
+        read_token = read_token_for(election_hash)
+        key = election_hash, read_token
+        loading = self._loading.setdefault(
+            key, CachedElection(self._client, election_hash, read_token, self._folder)
+        )
+        try:
+            election = await loading.election.get()
+        finally:
+            self._loading.pop(key, None)
+        cached = self._elections.setdefault(election_hash, loading)
+        is_public = not read_token or not election.definition.audience
+        if is_public:
+            cached.read_token = b""
+        if len(self._elections) > MAX_CACHED_ELECTIONS:
+            _, evicted = self._elections.popitem(last=False)
+            evicted.delete_record()
+        return cached
+
+    async def _serves(self, election_hash: bytes, cached: CachedElection) -> bool:
         """Return whether the visitor may read an entry, and the nodes still answer for it."""
         if cached.read_token and not holds(cached.read_token):
             return False
         try:
             await cached.election.get()
         except NotFound:  # a restore can take back that it was made public
-            self._elections.pop(e, cached).delete_record()
+            self._elections.pop(election_hash, cached).delete_record()
             return False
         return True
 
     async def remove_deleted(self) -> None:
         """Remove the cached records that the nodes have deleted, until cancelled."""
-        checked: int | None = None
+        checked_version: int | None = None
         while True:
             await asyncio.sleep(CACHE_S)
-            if (version := self._client.feed_version) in (None, checked):
+            version = self._client.feed_version
+            if version is None or version == checked_version:
                 continue
+            with_record = [cached for cached in self._elections.values() if cached.has_record]
             with suppress(QuorateError):
-                for cached in [each for each in self._elections.values() if each.has_record]:
-                    await cached.is_deleted()
-                checked = version
+                for cached in with_record:
+                    await cached.is_deleted()  # This also removes the file.
+                checked_version = version
 
     def _folder(self) -> Path:
         if self._temp_folder is None:
@@ -217,14 +255,11 @@ class RecordCache:
         return self._temp_folder
 
 
-E_BYTES = 32
-
-
 async def find_election(ctx: RequestContext, encoded: str) -> CachedElection:
     """Return the election that a page asks for, by its hash."""
     try:
         records: RecordCache = ctx.request.app.state.records
-        return await records.get(decode_field(encoded, E_BYTES))
+        return await records.get(decode_field(encoded, _HASH_BYTES))
     except Untrusted:  # a node sent an invalid or different definition
         raise HTTPException(502) from None
 
@@ -232,16 +267,20 @@ async def find_election(ctx: RequestContext, encoded: str) -> CachedElection:
 def decode_field(encoded: str, length: int | None = None) -> bytes:
     """Decode a base64 field. Responds with 400 if it is malformed or has the wrong length."""
     try:
-        found = from_base64(encoded)
+        decoded = from_base64(encoded)
     except ValueError:
         raise HTTPException(400) from None
-    if length is not None and len(found) != length:
+    if length is not None and len(decoded) != length:
         raise HTTPException(400)
-    return found
+    return decoded
 
 
-KEY_BYTES = 32
-MAX_VOTER_NUMBER = 2**53
+def _parse_voter_number(text: str) -> int:
+    """Return a voter's number on the roll. Responds with 400 if it is malformed."""
+    is_number = text.isascii() and text.isdecimal()
+    if not is_number or not 0 < int(text[:_MAX_NUMBER_DIGITS]) < MAX_VOTER_NUMBER:
+        raise HTTPException(400)
+    return int(text)
 
 
 @page
@@ -250,33 +289,25 @@ async def cast(ctx: RequestContext) -> Response:
 
     If its voter has `seen` too few notices and withdrawals, a new ballot gets the status instead.
     """
-    filled = ctx.filled
-    number = ctx.form.value("number")
-    if (
-        not number.isascii()
-        or not number.isdecimal()
-        or not 0 < int(number[:20]) < MAX_VOTER_NUMBER
-    ):
-        raise HTTPException(400)
-    cached = await find_election(ctx, form_value(filled, "election"))
+    form = ctx.form
+    number = _parse_voter_number(form.value("number"))
+    cached = await find_election(ctx, form.value("election"))
     election = await cached.election.get()
     ballot = Envelope(
         definition=election.definition,
-        number=int(number),
-        key=decode_field(form_value(filled, "key"), KEY_BYTES),
-        ballot=decode_field(form_value(filled, "ballot")),
-        signature=decode_field(form_value(filled, "signature"), SIGNATURE_BYTES),
+        number=number,
+        key=decode_field(form.value("key"), _KEY_BYTES),
+        ballot=decode_field(form.value("ballot")),
+        signature=decode_field(form.value("signature"), SIGNATURE_BYTES),
     )
-    if (
-        "seen" in filled
-        and election.stage.name == "OPEN"
-        and hash(ballot.signature) not in cached.accepted
-    ):
-        notices = (await cached.listed.get()).corrections.notices
-        if is_outdated(filled, len(notices) + sum(map(len, election.withdrawn.values()))):
+    is_new = hash(ballot.signature) not in cached.accepted
+    if "seen" in form and election.stage.name == "OPEN" and is_new:
+        listed = await cached.listed.get()
+        withdrawals = sum(len(choices) for choices in election.withdrawn.values())
+        if is_outdated(form.fields, len(listed.corrections.notices) + withdrawals):
             return JSONResponse({"answers": [], "now": await _status_json(cached)})
     answers = await ctx.client.relay_sealed(ballot)
-    if any(each.receipt for each in answers.values()):
+    if any(answer.receipt for answer in answers.values()):
         cached.accepted.add(hash(ballot.signature))
     return JSONResponse(
         {"answers": [_answer_json(node, answer) for node, answer in sorted(answers.items())]}
@@ -320,7 +351,9 @@ async def site(ctx: RequestContext) -> Response:
     )
     if ctx.query("texts") and not ctx.logins:  # nothing personal is kept or compressed
         response = _with_texts(bytes(response.body)).respond(ctx.request)
-        del response.headers["Access-Control-Allow-Origin"], response.headers["Cache-Control"]
+        # `respond` has set these for a static file. The site's defaults apply here.
+        del response.headers["Access-Control-Allow-Origin"]
+        del response.headers["Cache-Control"]
     return ctx.remember_language(response)
 
 
@@ -343,19 +376,29 @@ async def mine(ctx: RequestContext) -> Response:
 @page
 async def following(ctx: RequestContext) -> Response:
     """Return the next ballot of a member who has signed in, for the booth's receipt."""
-    return JSONResponse(await next_ballot(ctx, ctx.query("e")))
+    upcoming = await next_ballot(ctx, ctx.query("e"))
+    if upcoming is None:
+        return JSONResponse({})
+    return JSONResponse({"title": upcoming.title, "address": upcoming.address})
 
 
 async def roll_entry(ctx: RequestContext, token: bytes) -> dict[str, object]:
-    """Return a voter's entry and sealed elections. Some have an entry of their own."""
+    """Return a voter's entry on the roll, and their sealed elections.
 
-    async def sealed() -> list[MyElection]:
-        return [each async for each in list_mine(ctx, token) if each.election.sealed]
+    An election with an electorate of its own also has the voter's entry in that.
+    """
 
-    entry, listed = await asyncio.gather(ctx.client.get_my_entry(by=token), sealed())  # one batch
-    due = list(filter(_is_due, listed))[:MAX_BALLOTS_WITH_LOGIN] if "ballots" in ctx.filled else []
-    ballots = {each.election.name: await _ballot_json(ctx, each) for each in due}
-    elections = [_election_json(each) | ballots.get(each.election.name, {}) for each in listed]
+    async def list_sealed() -> list[MyElection]:
+        return [mine async for mine in list_mine(ctx, token) if mine.election.sealed]
+
+    # Concurrent calls reach the nodes in one batch.
+    entry, sealed = await asyncio.gather(ctx.client.get_my_entry(by=token), list_sealed())
+    ballots = dict[str, dict[str, object]]()
+    if "ballots" in ctx.form:  # rule 8
+        due = [mine for mine in sealed if _is_due(mine)]
+        for mine in due[:MAX_BALLOTS_WITH_LOGIN]:
+            ballots[mine.election.name] = await _ballot_json(ctx, mine)
+    elections = [_election_json(mine) | ballots.get(mine.election.name, {}) for mine in sealed]
     return {
         "elections": elections,
         "group": entry.group,
@@ -407,13 +450,15 @@ async def election(ctx: RequestContext) -> Response:
     """
     cached = await find_election(ctx, ctx.query("e"))
     fields: dict[str, object] = {**await _signed_json(cached)}
-    definition = (await cached.election.get()).definition
-    if doubted := [question.id for question in definition.questions if misplaced(question)]:
-        fields["misplaced"] = doubted
+    sealed = await cached.election.get()
+    misplaced_ids = [question.id for question in sealed.definition.questions if misplaced(question)]
+    if misplaced_ids:
+        fields["misplaced"] = misplaced_ids
     return JSONResponse(fields)
 
 
 async def _signed_json(cached: CachedElection) -> dict[str, str]:
+    """Return the definition and the nodes' signed announcement, which the booth verifies."""
     response = (await cached.election.get()).response
     return {
         "announcement": to_base64(response.announcement),
@@ -421,24 +466,34 @@ async def _signed_json(cached: CachedElection) -> dict[str, str]:
     }
 
 
-_CHALLENGE_BYTES = 32
+@dataclass(frozen=True)
+class SignedChallenge:
+    """A login challenge, with the signature that the booth has made with the voter's key."""
+
+    challenge: Challenge
+    signature: bytes
+
+
+def parse_signed_challenge(form: Form) -> SignedChallenge:
+    """Read the booth's login form. Responds with 400 if it is malformed."""
+    challenge = Challenge(
+        decode_field(form.value("authority")) or None,
+        decode_field(form.value("challenge"), _CHALLENGE_BYTES),
+    )
+    return SignedChallenge(challenge, decode_field(form.value("signature"), SIGNATURE_BYTES))
 
 
 @page
 async def log_in(ctx: RequestContext) -> Response:
     """Return the entry of the voter who has signed a challenge; null if the signature is wrong."""
-    filled = ctx.filled
-    name = form_value(filled, "name").strip()
+    name = ctx.form.text("name")
     if not allow_login_attempt(ctx, name):
         return rate_limited(ctx)
-    challenge = Challenge(
-        decode_field(form_value(filled, "authority")) or None,
-        decode_field(form_value(filled, "challenge"), _CHALLENGE_BYTES),
-    )
-    signature = decode_field(form_value(filled, "signature"), SIGNATURE_BYTES)
+    signed = parse_signed_challenge(ctx.form)
     try:
+        electorate = parse_electorate(ctx.form.value("electorate"))
         login = await ctx.client.log_in_signed(
-            name, challenge, signature, electorate=electorate_field(filled)
+            name, signed.challenge, signed.signature, electorate=electorate
         )
     except (Unauthenticated, ValueError):
         return JSONResponse({"entry": None})
@@ -449,7 +504,8 @@ async def log_in(ctx: RequestContext) -> Response:
 @page
 async def now(ctx: RequestContext) -> Response:
     """Return an election's stage and record hash. Times are milliseconds since 1970."""
-    return JSONResponse(await _status_json(await find_election(ctx, ctx.query("e"))))
+    cached = await find_election(ctx, ctx.query("e"))
+    return JSONResponse(await _status_json(cached))
 
 
 async def _status_json(cached: CachedElection) -> dict[str, object]:
@@ -464,7 +520,7 @@ async def _status_json(cached: CachedElection) -> dict[str, object]:
         "complaints_until": response.complaints_until_us // 1000,
         "ends": response.ends_us // 1000,
         "may_open": response.may_open_us // 1000,
-        "notices": [each.text for each in listed.corrections.notices] if is_open else [],
+        "notices": [notice.text for notice in listed.corrections.notices] if is_open else [],
         "opens": election.definition.opens_us // 1000,
         "paper_until": listed.paper.deadline.ToMilliseconds() if listed.paper.awaited else 0,
         "record": "" if is_deleted else (await cached.digest.get()).hex(),

@@ -1,5 +1,6 @@
 """The site's fixed content: booth, colour, logo and about page; and the health checks."""
 
+from dataclasses import dataclass
 from functools import cache
 from hashlib import sha256
 
@@ -9,12 +10,20 @@ from starlette.staticfiles import NotModifiedResponse
 
 from quorate_office.checks.before_opening.findings import CLUSTER_HEADER
 from quorate_web.server.middleware.security import content_security_policy, cors_headers
+from quorate_web.server.page import Page
 from quorate_web.server.request import RequestContext, page
 from quorate_web.server.settings import LOGO_TYPES
 from quorate_web.server.static_files import REVALIDATE, colour_styles, static_files
 
 LOGO_KEPT_S = 3600
-"""Not for ever: a file can be replaced while the pages still name its former version."""
+"""How long browsers keep a logo. Its file can be replaced while pages name the former version."""
+
+
+@dataclass(frozen=True, kw_only=True)
+class AboutPage(Page):
+    """The explanation of how voting works."""
+
+    template = "about.html"
 
 
 def revalidated(request: Request, response: Response) -> Response:
@@ -27,7 +36,7 @@ def revalidated(request: Request, response: Response) -> Response:
 @page
 async def about_page(ctx: RequestContext) -> Response:
     """Explain how voting works, and whom voters must trust."""
-    return ctx.render("about.html")
+    return ctx.render_page(AboutPage())
 
 
 async def booth(request: Request) -> Response:
@@ -71,12 +80,12 @@ async def logo(request: Request) -> Response:
     file = site.settings.logo
     if file is None or not (site.logo or file.is_file()):
         return PlainTextResponse("There is none.\n", 404)
-    kind = LOGO_TYPES[file.suffix.lower()]
-    if site.logo:
+    media_type = LOGO_TYPES[file.suffix.lower()]
+    if site.logo:  # A shared desk's logo comes from the cluster, and is in no file.
         headers = {"ETag": f'"{sha256(site.logo).hexdigest()}"'}
-        response = Response(site.logo, headers=headers, media_type=kind)
+        response = Response(site.logo, headers=headers, media_type=media_type)
     else:
-        response = FileResponse(file, media_type=kind, stat_result=file.stat())
+        response = FileResponse(file, media_type=media_type, stat_result=file.stat())
     response = revalidated(request, response)
     if request.url.query == site.renderer.logo_query:
         response.headers["Cache-Control"] = f"max-age={LOGO_KEPT_S}"

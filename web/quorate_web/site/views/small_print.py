@@ -1,20 +1,38 @@
 """The small print that invitations link to: an election's risks and rules, for its voters."""
 
+from collections.abc import Sequence
 from contextlib import suppress
-from dataclasses import replace
+from dataclasses import dataclass, replace
 
 from starlette.responses import Response
 
 from quorate_client import ElectionState, NotFound
 from quorate_office.letters.mailing import LetterElection
-from quorate_office.letters.small_print import small_print
+from quorate_office.letters.small_print import Paragraph, small_print
 from quorate_office.letters.wording import Wording
+from quorate_proto.v1.election_pb2 import Election
 from quorate_record.formats.definition import format_fingerprint
+from quorate_web.server.page import Page
 from quorate_web.server.request import RequestContext, page
 
 PAGE_SIZE = 1000
 MAX_LISTED = 50
 _CURRENT = (ElectionState.ANNOUNCED, ElectionState.OPEN)
+
+
+@dataclass(frozen=True, kw_only=True)
+class SmallPrintPage(Page):
+    """The small print of one election, or of elections in general."""
+
+    template = "small_print.html"
+
+    name: str
+    title: str
+    paragraphs: Sequence[Paragraph]
+    is_unknown: bool
+    """Whether the address names an election that the visitor cannot read."""
+    elections: Sequence[Election]
+    """The current elections, to choose from. Empty if the page is about one."""
 
 
 @page
@@ -25,27 +43,39 @@ async def small_print_page(ctx: RequestContext) -> Response:
     """
     name = ctx.query("name")
     fingerprint = ctx.query("e").replace("-", "").upper()
-    ballot = await _election(ctx, name) if name else None
-    elections = []
-    if ballot is None:
-        elections = [each async for each in ctx.client.list_elections(page_size=PAGE_SIZE)]
-        for each in elections:
-            if each.sealed and format_fingerprint(each.sealed).replace("-", "") == fingerprint:
-                ballot = await _election(ctx, each.name)
-    is_unknown = ballot is None and bool(name or fingerprint)
-    current = [] if ballot else [each for each in elections if each.state in _CURRENT]
-    return ctx.render(
-        "small_print.html",
-        404 if is_unknown else 200,
+    subject = await _read_subject(ctx, name) if name else None
+    listed = list[Election]()
+    if subject is None:
+        listed = [election async for election in ctx.client.list_elections(page_size=PAGE_SIZE)]
+        for election in listed:
+            if _has_fingerprint(election, fingerprint):
+                subject = await _read_subject(ctx, election.name)
+    if subject is None:
+        title = ""
+        current = [election for election in listed if election.state in _CURRENT]
+    else:
+        title = subject.title or subject.name
+        current = []
+    is_unknown = subject is None and bool(name or fingerprint)
+    content = SmallPrintPage(
         name=name,
-        title="" if ballot is None else ballot.title or ballot.name,
-        paragraphs=list(small_print(Wording(ctx.language), ballot)),
+        title=title,
+        paragraphs=list(small_print(Wording(ctx.language), subject)),
         is_unknown=is_unknown,
         elections=current[:MAX_LISTED],
     )
+    return ctx.render_page(content, 404 if is_unknown else 200)
 
 
-async def _election(ctx: RequestContext, name: str) -> LetterElection | None:
+def _has_fingerprint(election: Election, fingerprint: str) -> bool:
+    """Return whether a sealed election has this fingerprint, which is given without dashes."""
+    if not election.sealed:
+        return False
+    return format_fingerprint(election.sealed).replace("-", "") == fingerprint
+
+
+async def _read_subject(ctx: RequestContext, name: str) -> LetterElection | None:
+    """Return the election of this name, or else the meeting, as its invitations describe it."""
     with suppress(NotFound):
         details = await ctx.client.get_election_details(name)
         if not details.election.sealed:
@@ -53,5 +83,6 @@ async def _election(ctx: RequestContext, name: str) -> LetterElection | None:
         sealed = await ctx.client.get_sealed_election(name)
         return replace(LetterElection.of_sealed(sealed.definition), name=name)
     with suppress(NotFound):
-        return LetterElection.of_meeting(name, (await ctx.client.get_meeting(name)).terms)
+        meeting = await ctx.client.get_meeting(name)
+        return LetterElection.of_meeting(name, meeting.terms)
     return None

@@ -13,6 +13,7 @@ from quorate_web.server.static_files import StaticFile
 
 @cache
 def _page() -> tuple[StaticFile, str]:
+    """Return the page as one file, and its content security policy."""
     content, policy = build(Path(__file__).parents[2])
     return StaticFile(FILE_NAME, content), f"{policy}; frame-ancestors 'none'"
 

@@ -1,7 +1,8 @@
 """The pages' wording of errors and warnings from the lower layers, by their stable code.
 
 A message has one text, where it is raised. `quorate_web.i18n.update` extracts it to EXTRACTED_FILE.
-The modules here word only those whose text suits no page, as when it explains a flag or a file.
+Some of those texts suit no page, as when they explain a flag or a file. The modules of this package
+replace them, in DESK_TEXTS.
 """
 
 import json
@@ -34,30 +35,29 @@ DESK_TEXTS: Mapping[str, Text] = {
     **shares.TEXTS,
     **store.TEXTS,
 }
-ERROR_TEXTS: Mapping[str, Text] = {
-    **{code: Text(text) for code, text in json.loads(EXTRACTED_FILE.read_bytes()).items()},
-    **DESK_TEXTS,
+_EXTRACTED_TEXTS = {
+    code: Text(text) for code, text in json.loads(EXTRACTED_FILE.read_bytes()).items()
 }
+ERROR_TEXTS: Mapping[str, Text] = {**_EXTRACTED_TEXTS, **DESK_TEXTS}
 
 
 def error_text(message: str) -> Text:
     """Return the pages' wording of a message. One without a known code stays English."""
     if not isinstance(message, Message) or message.code not in ERROR_TEXTS:
         return Text(message, untranslated=True)
-    params = {
-        name: error_text(value) if isinstance(value, Message) else str(value)
-        for name, value in message.params.items()
-    }
-    return Text(ERROR_TEXTS[message.code].text, dict(params))
+    params: dict[str, object] = {}
+    for name, value in message.params.items():
+        params[name] = error_text(value) if isinstance(value, Message) else str(value)
+    return Text(ERROR_TEXTS[message.code].text, params)
 
 
 def warning_texts(subject: Election | Draft, code: str = "") -> list[Text]:
-    """Return a node's warnings, or those with one code. Older nodes send only English."""
-    codes: Sequence[Election.WarningCode | Draft.WarningCode] = subject.warning_codes
-    if len(codes) != len(subject.warnings):
-        return [error_text(text) for text in subject.warnings if not code]
+    """Return a node's warnings: all of them, or only those with the given `code`."""
+    details: Sequence[Election.WarningCode | Draft.WarningCode] = subject.warning_codes
+    if len(details) != len(subject.warnings):  # Older nodes send English texts without codes.
+        return [] if code else [error_text(text) for text in subject.warnings]
     return [
         error_text(Message(text, detail.code, **detail.params))
-        for text, detail in zip(subject.warnings, codes, strict=True)
-        if code in {"", detail.code}
+        for text, detail in zip(subject.warnings, details, strict=True)
+        if not code or detail.code == code
     ]

@@ -1,0 +1,190 @@
+"""An election's result as a page, a certificate or a file, or why there is none yet."""
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+from datetime import UTC, datetime
+
+from starlette.responses import Response
+
+from quorate_client import ElectionDetails, GetResultsOutcome, Results, SealedElection
+from quorate_client.validation import from_microseconds
+from quorate_counting.publishing.certificate import Certificate, certificate
+from quorate_counting.publishing.export import write_csv, write_json, write_page
+from quorate_counting.publishing.publication import Publication
+from quorate_counting.publishing.sections import Section, sections
+from quorate_office.i18n import SOURCE_LANGUAGE
+from quorate_office.publishing import describe_sealed, read_publication
+from quorate_proto.signing.encoding import to_base64
+from quorate_proto.v1.election_pb2 import Election
+from quorate_proto.v1.record_pb2 import GetSealedElectionResponse
+from quorate_web.server.i18n import Text, lazy
+from quorate_web.server.messages import MessageTexts, annulled, awaits_paper
+from quorate_web.server.page import Page
+from quorate_web.server.request import RequestContext, page, redirect
+from quorate_web.server.settings import Settings
+
+_FILES = {
+    "csv": (write_csv, "text/csv"),
+    "html": (write_page, "text/html"),
+    "json": (write_json, "application/json"),
+}
+"""For each suffix of `/result.SUFFIX`, the function that writes the file, and its media type."""
+
+
+@dataclass(frozen=True, kw_only=True)
+class ResultPage(Page):
+    """A published result."""
+
+    template = "result.html"
+
+    publication: Publication
+    questions: Sequence[Section]
+    election: Election | None
+    election_hash: str
+    """In base64. It is empty unless the election is sealed."""
+    read_token: str
+    """In base64. It is empty unless the election is for members only."""
+    restored: GetSealedElectionResponse.Restored | None
+
+
+@dataclass(frozen=True, kw_only=True)
+class CertificatePage(Page):
+    """A result's certificate, to print."""
+
+    template = "certificate.html"
+
+    certificate: Certificate
+    name: str
+
+
+@dataclass(frozen=True)
+class _PublishedElection:
+    """A result with its election. `details` is None if the result has only the plain counts."""
+
+    publication: Publication
+    details: ElectionDetails | None
+    sealed: SealedElection | None
+
+
+async def _read_published(
+    ctx: RequestContext, name: str, results: Results, language: str
+) -> _PublishedElection:
+    """Ask the nodes for the election that belongs to an available result."""
+    details = await ctx.client.get_election_details(name) if results.result else None
+    sealed = None
+    if details and details.election.sealed:
+        sealed = await ctx.client.get_sealed_election(name, e=details.election.sealed)
+    about_sealed = describe_sealed(sealed, language) if sealed else ()
+    publication = read_publication(name, results, details, about_sealed, sealed=sealed)
+    return _PublishedElection(publication, details, sealed)
+
+
+@page
+async def result(ctx: RequestContext) -> Response:
+    """Show a result, or say when to look again."""
+    name = ctx.query("name")
+    results = await ctx.client.get_results(name)
+    if results.outcome != GetResultsOutcome.AVAILABLE:
+        return await _show_pending(ctx, name, results)
+    translate = ctx.site.renderer.localizers[ctx.language].catalogue.gettext
+    published = await _read_published(ctx, name, results, ctx.language)
+    election = published.details.election if published.details else None
+    read_token = ctx.reader.token(name) if election and election.members_only else b""
+    if election and published.sealed:
+        ctx.reader.add(election.sealed, read_token)  # The link to the record names it by its hash.
+    result_page = ResultPage(
+        publication=published.publication,
+        questions=sections(published.publication, translate),
+        election=election,
+        election_hash=to_base64(election.sealed) if election else "",
+        read_token=to_base64(read_token),
+        restored=published.sealed.response.restored if published.sealed else None,
+    )
+    return ctx.render_page(result_page)
+
+
+@page
+async def site_certificate(ctx: RequestContext) -> Response:
+    """Show a result's certificate, in the name of the site's organisation if that is set."""
+    organisation = ctx.site.settings.organisation
+    is_named = organisation != Settings.model_fields["organisation"].default
+    name = ctx.query("name")
+    results = await ctx.client.get_results(name)
+    if results.outcome != GetResultsOutcome.AVAILABLE:
+        return await _show_pending(ctx, name, results)
+    localizer = ctx.site.renderer.localizers[ctx.language]
+    published = await _read_published(ctx, name, results, ctx.language)
+    content = certificate(
+        published.publication,
+        organisation if is_named else "",
+        lambda microseconds: localizer.format_timestamp(from_microseconds(microseconds)),
+        localizer.catalogue.gettext,
+    )
+    return ctx.render_page(CertificatePage(certificate=content, name=name))
+
+
+@page
+async def result_file(ctx: RequestContext) -> Response:
+    """Hand a result out as a file: the same bytes as from `quorate election result`."""
+    name = ctx.query("name")
+    suffix = ctx.request.path_params["form"]
+    results = await ctx.client.get_results(name)
+    if results.outcome != GetResultsOutcome.AVAILABLE or suffix not in _FILES:
+        return redirect("/result", name=name)
+    write, media_type = _FILES[suffix]
+    published = await _read_published(ctx, name, results, SOURCE_LANGUAGE)
+    headers = {"Content-Disposition": f'attachment; filename="result.{suffix}"'}
+    return Response(write(published.publication), media_type=media_type, headers=headers)
+
+
+async def _show_pending(ctx: RequestContext, name: str, results: Results) -> Response:
+    """Say why there is no result to show."""
+    texts: MessageTexts
+    match results.outcome:
+        case GetResultsOutcome.ELECTION_OPEN:
+            open_election = await ctx.client.get_election(name)
+            until = open_election.end_time.ToDatetime(UTC)
+            texts = (
+                lazy("This election is still open"),
+                lazy("Nobody knows a result before the end: %(when)s", when=until),
+            )
+        case GetResultsOutcome.AWAITS_PAPER:
+            texts = awaits_paper(await ctx.client.get_election(name))
+        case GetResultsOutcome.COUNTING:
+            texts = (lazy("The ballots are being counted"), lazy("Check again in a minute."))
+        case GetResultsOutcome.NOT_PUBLISHED:
+            texts = (
+                lazy("The result is not published yet"),
+                lazy("The ballots are counted. An election officer will publish the result."),
+            )
+        case GetResultsOutcome.BEING_OPENED:
+            election = await ctx.client.get_sealed_election(name)
+            texts = lazy("The ballots are not counted yet"), *_next_step(election)
+        case GetResultsOutcome.ELECTION_ANNULLED:
+            texts = annulled(results.annulled_because)
+        case _:
+            return ctx.show_not_found()
+    return ctx.show_message(*texts)
+
+
+def _next_step(election: SealedElection) -> MessageTexts:
+    """Return what a sealed election waits for."""
+    if election.is_on_hold or election.is_uncountable:
+        return (lazy("The count is on hold, because the servers were restored from a backup."),)
+    if not election.response.waits_for:
+        return (lazy("The servers are processing them. Check again in a minute."),)
+    if election.definition.key_holder:
+        return (lazy("The election officer will count them and publish the result."),)
+    return lazy("The trustees unlock them, one after the other."), _next_trustee(election)
+
+
+def _next_trustee(election: SealedElection) -> Text:
+    response = election.response
+    who = response.waits_for
+    begins = from_microseconds(response.may_open_us)
+    until = from_microseconds(response.overdue_us)
+    if begins > datetime.now(UTC):
+        return lazy(
+            "Next is %(who)s, from %(begins)s until %(until)s.", who=who, begins=begins, until=until
+        )
+    return lazy("Next is %(who)s, until %(until)s.", who=who, until=until)
