@@ -14,22 +14,25 @@ def parse_origin(url: str, option: str) -> str:
     try:
         parts = urlsplit(url)
         host = (parts.hostname or "").encode("idna").decode()
-        default = _DEFAULT_PORTS[parts.scheme]
-        port = default if parts.port is None else parts.port
+        default_port = _DEFAULT_PORTS[parts.scheme]
+        port = default_port if parts.port is None else parts.port
     except (KeyError, ValueError):
         raise _not_a_site(url, option) from None
-    host = f"[{host}]" if ":" in host else host
+    if ":" in host:  # IPv6
+        host = f"[{host}]"
     is_bare = not (parts.path.strip("/") or parts.query or parts.fragment or "@" in parts.netloc)
     if not is_bare or address_problem(f"{host}:{port}"):
         raise _not_a_site(url, option)
-    return f"{parts.scheme}://{host}" + ("" if port == default else f":{port}")
+    origin = f"{parts.scheme}://{host}"
+    return origin if port == default_port else f"{origin}:{port}"
 
 
 def parse_public_url(url: str) -> str:
     """Return the desk's origin, if browsers offer passkeys there. Raises UsageError."""
     origin = parse_origin(url, "--public-url")
     host = host_of(origin)
-    if ":" in host or host.replace(".", "").isdecimal():
+    is_ip_address = ":" in host or host.replace(".", "").isdecimal()
+    if is_ip_address:
         raise UsageError(
             f"--public-url: passkeys need a host name, and {host} is an IP address; write"
             " https://desk.example.org, or http://localhost:PORT on this machine"
@@ -40,7 +43,7 @@ def parse_public_url(url: str) -> str:
 
 
 def check_apart(desk: str, site: str) -> None:
-    """Raise UsageError unless the two origins are kept apart by browsers.
+    """Raise UsageError unless browsers keep the desk's origin apart from the voting site's.
 
     Another port is not enough, since cookies and passkeys have none. That is accepted only on
     localhost, where the site has no other name to use.
@@ -53,13 +56,17 @@ def check_apart(desk: str, site: str) -> None:
 
 
 def parse_portal_url(url: str, *, desk: str, site: str) -> str:
-    """Return the portal's origin, if it is private enough and its own. Raises UsageError."""
+    """Return the origin of the members' portal. Raises UsageError.
+
+    It needs HTTPS unless it is on this machine, and a host name of its own.
+    """
     origin = parse_origin(url, "--portal-url")
     host = host_of(origin)
     is_local = is_local_url(origin)
     if origin.startswith("http:") and not is_local:
         raise UsageError(f"--portal-url: members' addresses need HTTPS; write https://{host}")
-    if host == host_of(desk) or origin == site or (host == host_of(site) and not is_local):
+    shares_site_host = origin == site or (host == host_of(site) and not is_local)
+    if host == host_of(desk) or shares_site_host:
         raise UsageError(
             f"--portal-url: {host} is the desk's or the voting site's name, whose cookies the "
             "portal would get; give it one of its own, such as https://members.example.org, or "

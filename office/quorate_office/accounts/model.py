@@ -29,9 +29,11 @@ MAX_OFFICERS = 50
 MAX_PASSKEYS = 10
 """For each officer."""
 MAX_EVENTS = 500
-"""Of changes, of sign-ins and of downloads each, so that one sort cannot push another out."""
+"""Changes share this limit. Every other kind has its own, so sign-ins cannot push changes out."""
 MAX_PROJECTOR_LINKS = 50
 """A further one ends the oldest."""
+_TOKEN_BYTES = 24
+_OFFICER_ID_BYTES = 16
 
 
 def _now() -> datetime:
@@ -39,7 +41,7 @@ def _now() -> datetime:
 
 
 def hash_token(token: str) -> str:
-    """Return what is kept of a random token."""
+    """Return the hash that is stored in place of a random token."""
     return sha256(token.encode(errors="replace")).hexdigest()
 
 
@@ -63,7 +65,7 @@ class Rights:
 
     @property
     def is_administrator(self) -> bool:
-        """Whether the role is that."""
+        """Whether the role is that of an administrator."""
         return self.role is Role.ADMINISTRATOR
 
 
@@ -114,7 +116,22 @@ class Officer:
 
     def passkeys_at(self, host: str) -> list[Passkey]:
         """Return the passkeys that work at a host. The desk may have had another address."""
-        return [each for each in self.passkeys if each.host == host]
+        return [passkey for passkey in self.passkeys if passkey.host == host]
+
+
+class OwnedPasskey(NamedTuple):
+    """A passkey, with the officer whom it belongs to."""
+
+    officer: Officer
+    passkey: Passkey
+
+
+class SignedIn(NamedTuple):
+    """A session, with its officer and the passkey that began it."""
+
+    officer: Officer
+    passkey: Passkey
+    session: Session
 
 
 @dataclass(slots=True)
@@ -163,16 +180,13 @@ class EventKind(StrEnum):
     @property
     def is_change(self) -> bool:
         """Whether it has changed an account, and not only used one."""
-        return self not in {
-            EventKind.SIGNED_IN,
-            EventKind.CODES_DOWNLOADED,
-            EventKind.KEY_DOWNLOADED,
-            *LINK_EVENTS,
-        }
+        return self in CHANGE_EVENTS
 
 
 LINK_EVENTS = frozenset({EventKind.ACCOUNT_LINKED, EventKind.ACCOUNT_UNLINKED})
-"""Those about a member's account. Their subject is the member's roll number."""
+"""The events about a member's account. Their subject is the member's roll number."""
+_USE_EVENTS = frozenset({EventKind.SIGNED_IN, EventKind.CODES_DOWNLOADED, EventKind.KEY_DOWNLOADED})
+CHANGE_EVENTS = frozenset(EventKind) - _USE_EVENTS - LINK_EVENTS
 
 
 @dataclass(slots=True)
@@ -204,7 +218,10 @@ class Accounts:
 
     def named(self, name: str) -> Officer | None:
         """Return the officer of this name."""
-        return next((each for each in self.officers if is_same_name(name, each.name)), None)
+        for officer in self.officers:
+            if is_same_name(name, officer.name):
+                return officer
+        return None
 
     def officer(self, officer_id: str) -> Officer:
         """Return the officer with this id. Raises LocalError."""
@@ -213,44 +230,55 @@ class Accounts:
                 return officer
         raise local_error("this officer has been removed", code="officer-unknown")
 
-    def owner_of(self, passkey_id: str) -> tuple[Officer, Passkey] | None:
-        """Return the passkey with this id, after its officer."""
-        pairs = ((officer, each) for officer in self.officers for each in officer.passkeys)
-        return next((pair for pair in pairs if pair[1].id == passkey_id), None)
+    def owner_of(self, passkey_id: str) -> OwnedPasskey | None:
+        """Return the passkey with this id, and its officer."""
+        for officer in self.officers:
+            for passkey in officer.passkeys:
+                if passkey.id == passkey_id:
+                    return OwnedPasskey(officer, passkey)
+        return None
 
-    def session(self, digest: str) -> tuple[Officer, Passkey, Session] | None:
-        """Return the session with this digest, after its officer and passkey."""
+    def session(self, digest: str) -> SignedIn | None:
+        """Return the session whose token has this hash, even if it has timed out."""
         for officer in self.officers:
             for passkey in officer.passkeys:
                 for session in passkey.sessions:
                     if session.digest == digest:
-                        return officer, passkey, session
+                        return SignedIn(officer, passkey, session)
         return None
 
-    def who_can_sign_in(self, host: str) -> list[Officer]:
-        """Return the officers who have a passkey for this host."""
-        return [each for each in self.officers if each.passkeys_at(host)]
+    def officers_with_passkey(self, host: str) -> list[Officer]:
+        """Return the officers who can sign in at this host."""
+        return [officer for officer in self.officers if officer.passkeys_at(host)]
 
     def administrators(self, host: str) -> list[Officer]:
-        """Return the administrators who have a passkey for this host."""
-        return [each for each in self.who_can_sign_in(host) if each.rights.is_administrator]
+        """Return the administrators who can sign in at this host."""
+        officers = self.officers_with_passkey(host)
+        return [officer for officer in officers if officer.rights.is_administrator]
 
     def open_invitations(self) -> list[Invitation]:
         """Return the invitations that have not expired."""
-        return [each for each in self.invitations if each.expires > _now()]
+        return [invitation for invitation in self.invitations if invitation.expires > _now()]
 
     def invitation(self, token: str) -> Invitation | None:
         """Return the open invitation that has this token."""
         digest = hash_token(token)
-        return next((each for each in self.open_invitations() if each.digest == digest), None)
+        for invitation in self.open_invitations():
+            if invitation.digest == digest:
+                return invitation
+        return None
 
     def invite(
         self, name: str | None, by: Officer | None, rights: Rights = ALL_RIGHTS
     ) -> tuple[Invitation, str]:
         """Invite a new officer. Return the invitation and its token."""
         _require_administrator(by)
-        kept = [each for each in self.open_invitations() if not is_same_name(name or "", each.name)]
-        taken = self._taken_names(kept)
+        others = [  # rule 2
+            invitation
+            for invitation in self.open_invitations()
+            if not is_same_name(name or "", invitation.name)
+        ]
+        taken = self._taken_names(others)
         name = "" if name is None else parse_name(name, taken)
         if len(taken) >= MAX_OFFICERS:
             raise local_error(
@@ -258,9 +286,9 @@ class Accounts:
                 code="officers-full",
                 most=MAX_OFFICERS,
             )
-        self.invitations = kept
+        self.invitations = others
         self._record(EventKind.INVITED, by, name, rights)
-        return self._issue(secrets.token_hex(16), name, by, rights)
+        return self._issue(secrets.token_hex(_OFFICER_ID_BYTES), name, by, rights)
 
     def reset(self, officer: Officer, by: Officer | None) -> tuple[Invitation, str]:
         """Revoke an officer's passkeys. Return an invitation to make a new one, and its token."""
@@ -278,7 +306,9 @@ class Accounts:
             return
         if not rights.is_administrator:
             self._require_other_administrator(officer, host)
-            self.invitations = [each for each in self.invitations if each.by != officer.id]
+            self.invitations = [
+                invitation for invitation in self.invitations if invitation.by != officer.id
+            ]
         if rights.role is Role.DOOR:
             self._end_projector_links(officer)
         officer.rights = rights
@@ -296,11 +326,14 @@ class Accounts:
                 self._record(EventKind.CANCELLED, by, invitation.name)
 
     def invitee(self, invitation: Invitation, typed_name: str) -> Officer:
-        """Return the officer whom an invitation would enrol. Nothing is changed."""
+        """Return the officer whom an invitation would enrol: a known one, or a new one.
+
+        Nothing is changed. `typed_name` counts only if the invitation has no name.
+        """
         known = self.named(invitation.name or typed_name)
         if known is not None and (known.id == invitation.officer_id or invitation.is_first):
             return known
-        others = [each for each in self.open_invitations() if each is not invitation]
+        others = [other for other in self.open_invitations() if other is not invitation]
         name = parse_name(invitation.name or typed_name, self._taken_names(others))
         return Officer(invitation.officer_id, name, rights=invitation.rights)
 
@@ -311,9 +344,9 @@ class Accounts:
         if officer not in self.officers:
             self.officers.append(officer)
         self.invitations = [
-            each
-            for each in self.open_invitations()
-            if each is not invitation and not each.is_first and each.officer_id != officer.id
+            other
+            for other in self.open_invitations()
+            if other is not invitation and not other.is_first and other.officer_id != officer.id
         ]
         self._record(EventKind.ENROLLED, officer, officer.name)
 
@@ -337,27 +370,32 @@ class Accounts:
 
     def remove_passkey(self, officer: Officer, passkey_id: str, host: str) -> None:
         """Remove one of an officer's own passkeys, unless it is gone or their last at `host`."""
-        kept = [each for each in officer.passkeys if each.id != passkey_id]
-        if not any(each.host == host for each in kept):
+        remaining = [passkey for passkey in officer.passkeys if passkey.id != passkey_id]
+        if not any(passkey.host == host for passkey in remaining):
             raise _locks_out()
-        if kept != officer.passkeys:
-            officer.passkeys = kept
+        if remaining != officer.passkeys:
+            officer.passkeys = remaining
             self._record(EventKind.PASSKEY_REMOVED, officer, officer.name)
 
     def record_use(self, use: PasskeyUse) -> None:
         """Close a challenge, and advance the passkey's counter. It is safe to repeat."""
-        still_open = {each: end for each, end in self.answered.items() if end > use.at_s}
-        self.answered = still_open | {use.challenge: use.expires_s}
-        if found := self.owner_of(use.passkey_id):
-            found[1].sign_count = max(found[1].sign_count, use.sign_count)
-            found[1].used = datetime.fromtimestamp(int(use.at_s), UTC)
+        # An expired challenge is refused in any case, so it need not be kept.
+        self.answered = {
+            challenge: expires_s
+            for challenge, expires_s in self.answered.items()
+            if expires_s > use.at_s
+        }
+        self.answered[use.challenge] = use.expires_s
+        if owned := self.owner_of(use.passkey_id):
+            owned.passkey.sign_count = max(owned.passkey.sign_count, use.sign_count)
+            owned.passkey.used = datetime.fromtimestamp(int(use.at_s), UTC)
 
     def record_sign_in(self, officer: Officer) -> None:
         """Record that an officer has signed in."""
         self._record(EventKind.SIGNED_IN, officer, officer.name)
 
     def record(self, kind: EventKind, by: str, subject: str) -> None:
-        """Record what the officer of the name `by` has done."""
+        """Record an event. `by` is the name of the officer who has caused it."""
         self._append(Event(_now(), kind, by, subject))
 
     def record_download(self, name: str) -> None:
@@ -375,7 +413,7 @@ class Accounts:
     def link_projector(self, meeting_id: bytes, by: Officer) -> str:
         """Make a meeting's link for the projector, in place of any other. Return its token."""
         self.unlink_projector(meeting_id)
-        token = secrets.token_hex(24)
+        token = secrets.token_hex(_TOKEN_BYTES)
         link = ProjectorLink(hash_token(token), meeting_id.hex(), by.id)
         self.projector_links = [*self.projector_links, link][-MAX_PROJECTOR_LINKS:]
         return token
@@ -383,18 +421,21 @@ class Accounts:
     def unlink_projector(self, meeting_id: bytes) -> None:
         """End a meeting's link for the projector, if it has one."""
         meeting = meeting_id.hex()
-        self.projector_links = [each for each in self.projector_links if each.meeting != meeting]
+        self.projector_links = [link for link in self.projector_links if link.meeting != meeting]
 
-    def projected(self, token: str) -> str:
+    def projected_meeting(self, token: str) -> str:
         """Return the id of the meeting whose link has this token, in hex, or ""."""
         digest = hash_token(token)
-        return next((each.meeting for each in self.projector_links if each.digest == digest), "")
+        for link in self.projector_links:
+            if link.digest == digest:
+                return link.meeting
+        return ""
 
     def _end_projector_links(self, officer: Officer) -> None:
-        self.projector_links = [each for each in self.projector_links if each.by != officer.id]
+        self.projector_links = [link for link in self.projector_links if link.by != officer.id]
 
     def _require_other_administrator(self, officer: Officer, host: str) -> None:
-        others = [each for each in self.administrators(host) if each is not officer]
+        others = [other for other in self.administrators(host) if other is not officer]
         if officer.rights.is_administrator and not others:
             raise local_error(
                 "that would lock you out; make another officer an administrator first",
@@ -402,24 +443,32 @@ class Accounts:
             )
 
     def _taken_names(self, invitations: list[Invitation]) -> set[str]:
-        return {each.name for each in self.officers} | {each.name for each in invitations} - {""}
+        names = {officer.name for officer in self.officers}
+        return names | {invitation.name for invitation in invitations if invitation.name}
 
     def _issue(
         self, officer_id: str, name: str, by: Officer | None, rights: Rights
     ) -> tuple[Invitation, str]:
-        token = secrets.token_hex(24)
-        expires = _now() + INVITATION_LIFETIME
+        token = secrets.token_hex(_TOKEN_BYTES)
         invitation = Invitation(
-            hash_token(token), officer_id, name, by.id if by else "", expires, rights=rights
+            digest=hash_token(token),
+            officer_id=officer_id,
+            name=name,
+            by=by.id if by else "",
+            expires=_now() + INVITATION_LIFETIME,
+            rights=rights,
         )
         self.invitations.append(invitation)
         return invitation, token
 
     def _revoke(self, officer: Officer) -> None:
+        """End an officer's passkeys, their links, and the invitations for or by them (rule 3)."""
         officer.passkeys = []
         self._end_projector_links(officer)
         self.invitations = [
-            each for each in self.open_invitations() if officer.id not in (each.officer_id, each.by)
+            invitation
+            for invitation in self.open_invitations()
+            if officer.id not in (invitation.officer_id, invitation.by)
         ]
 
     def _check_unknown(self, passkey: Passkey) -> None:
@@ -432,12 +481,12 @@ class Accounts:
         self._append(Event(_now(), kind, by.name if by else "", subject, rights))
 
     def _append(self, event: Event) -> None:
+        """Add an event, and drop the oldest of its group beyond MAX_EVENTS."""
         self.events.append(event)
-        kinds = {each for each in EventKind if each.is_change}
-        kinds = kinds if event.kind in kinds else {event.kind}
-        alike = [each for each in self.events if each.kind in kinds]
-        if len(alike) > MAX_EVENTS:
-            self.events.remove(alike[0])
+        kinds = CHANGE_EVENTS if event.kind.is_change else {event.kind}
+        group = [logged for logged in self.events if logged.kind in kinds]
+        if len(group) > MAX_EVENTS:
+            self.events.remove(group[0])
 
 
 def _require_administrator(by: Officer | None) -> None:

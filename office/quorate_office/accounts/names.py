@@ -11,8 +11,12 @@ RESERVED = ("registrar", "operator", "system", "the system", "das System")
 """The audit log has these where no officer is named."""
 
 _PUNCTUATION = " .,-'\u2019\u200c\u200d"
+"""It ends with the typographic apostrophe, and the zero-width non-joiner and joiner."""
+_NAME_CATEGORIES = ("L", "M", "N")
+"""Unicode's categories of letters, marks and numbers."""
 _SIMILAR_ALPHABETS = {"LATIN", "GREEK", "CYRILLIC", "CHEROKEE", "ARMENIAN"}
-_TWINS = {
+"""These have letters that look alike, so a name may use only one of them."""
+_HOMOGLYPHS = {
     "a": "\u0410\u0430\u0391\u03b1\u0251",
     "b": "\u0412\u0392",
     "c": "\u0421\u0441",
@@ -33,8 +37,10 @@ _TWINS = {
     "y": "\u0423\u0443\u03a5",
     "z": "\u0396",
 }
-"""Homoglyphs: the digits and the Latin, Cyrillic and Greek letters that pass for each letter."""
-_TO_LATIN = {ord(twin): letter for letter, twins in _TWINS.items() for twin in twins}
+"""The digits and the Latin, Cyrillic and Greek letters that pass for each letter."""
+_TO_LATIN = {
+    ord(homoglyph): letter for letter, homoglyphs in _HOMOGLYPHS.items() for homoglyph in homoglyphs
+}
 
 
 def parse_name(typed: str, taken: Iterable[str]) -> str:
@@ -67,10 +73,15 @@ def is_same_name(typed: str, name: str) -> bool:
 def _is_well_formed(name: str) -> bool:
     if len(name) > MAX_NAME_CHARS or not any(map(str.isalpha, name)):
         return False
-    if not all(c in _PUNCTUATION or unicodedata.category(c)[0] in "LMN" for c in name):
+    if not all(_is_allowed(character) for character in name):
         return False
-    alphabets = {unicodedata.name(c, "").partition(" ")[0] for c in name}
+    # A letter's Unicode name begins with its alphabet, as in GREEK SMALL LETTER ALPHA.
+    alphabets = {unicodedata.name(character, "").partition(" ")[0] for character in name}
     return len(alphabets & _SIMILAR_ALPHABETS) <= 1 and legibility_error(name) is None
+
+
+def _is_allowed(character: str) -> bool:
+    return character in _PUNCTUATION or unicodedata.category(character).startswith(_NAME_CATEGORIES)
 
 
 def _looks_like(name: str, other: str) -> bool:
@@ -81,5 +92,10 @@ def _appearances(name: str) -> set[str]:
     """Return a name's letters as a hasty reader sees them: as written, and with sorted words."""
     latin = unicodedata.normalize("NFKD", name).translate(_TO_LATIN)
     words = latin.replace("-", " ").replace(",", " ").split()
-    keys = ["".join(filter(str.isalnum, name_key(word))).replace("rn", "m") for word in words]
+    keys = [_word_key(word) for word in words]
     return {"".join(keys), "".join(sorted(keys))}
+
+
+def _word_key(word: str) -> str:
+    letters = "".join(character for character in name_key(word) if character.isalnum())
+    return letters.replace("rn", "m")  # The two look alike in many fonts.

@@ -4,7 +4,8 @@ The desk and `quorate desk invite` both change them. Each change reads them, app
 replaces them in one transaction, so an invitation cannot be used twice.
 
 Earlier releases know no roles: they give every account in FILE_NAME all rights, and drop the fields
-that they do not know. So that has only administrators, and ROLES_FILE has whatever is newer.
+that they do not know. So that file has only administrators. ROLES_FILE has the other officers, and
+the events and links that earlier releases lack.
 
 Signing in and out must work while a shared store cannot be changed. Such a change is *noted*: it
 holds in this process at once, and is saved with the next transaction that succeeds.
@@ -15,6 +16,7 @@ from contextlib import ExitStack, contextmanager
 from dataclasses import replace
 from pathlib import Path
 from threading import Lock
+from typing import NamedTuple
 
 from pydantic import TypeAdapter, ValidationError
 
@@ -37,6 +39,19 @@ _NEWER_EVENTS = LINK_EVENTS.union(
 )
 
 
+Change = Callable[[Accounts], None]
+_Contents = dict[str, bytes | None]
+"""The two documents by name. A missing one is None."""
+
+
+class _Snapshot(NamedTuple):
+    """Parsed accounts, with the documents and the noted changes that they were made from."""
+
+    contents: _Contents
+    noted: tuple[Change, ...]
+    accounts: Accounts
+
+
 class AccountsUnavailableError(LocalError):
     """The accounts cannot be read or written, or are damaged."""
 
@@ -46,8 +61,8 @@ class AccountStore:
 
     def __init__(self, folder: Path) -> None:
         self._folder = folder
-        self._cached: tuple[object, Accounts] = None, Accounts()
-        self._noted: tuple[Callable[[Accounts], None], ...] = ()
+        self._snapshot: _Snapshot | None = None
+        self._noted: tuple[Change, ...] = ()
         self._noting = Lock()
 
     @property
@@ -55,49 +70,54 @@ class AccountStore:
         """Whether a noted change waits for a transaction."""
         return bool(self._noted)
 
-    def note(self, change: Callable[[Accounts], None]) -> None:
+    def note(self, change: Change) -> None:
         """Apply a change without a transaction. It must be safe to repeat, and must not raise."""
         with self._noting:
             self._noted += (change,)
 
     def current(self) -> Accounts:
         """Return the accounts as they are now, for reading only."""
-        noted = self._noted  # first: it is emptied after a commit
-        with _unavailable(), Store(self._folder, create=False) as store:
-            content = _read(Documents(store, ACCOUNTS))
-            cached = self._cached
-            if (content, noted) != cached[0]:
-                accounts = self._parse(store, content)
-                for change in noted:
-                    change(accounts)
-                cached = self._cached = (content, noted), accounts
-        return cached[1]
+        # Take the noted changes before the documents: a commit in between would move one from
+        # here to there, and it must not be missed in both.
+        noted = self._noted
+        with _reporting_unavailable(), Store(self._folder, create=False) as store:
+            contents = _read(Documents(store, ACCOUNTS))
+            snapshot = self._snapshot
+            if snapshot is not None and snapshot.contents == contents and snapshot.noted == noted:
+                return snapshot.accounts
+            accounts = self._parse(store, contents)
+            for change in noted:
+                change(accounts)
+            self._snapshot = _Snapshot(contents, noted, accounts)
+        return accounts
 
     @contextmanager
     def changing(self) -> Generator[Accounts]:
         """Yield the accounts, and save them unless the block raises."""
+        # The transaction spans the caller's block, but the caller's errors must pass unchanged.
         with ExitStack() as stack:
-            with _unavailable():
-                documents = Documents(stack.enter_context(Store(self._folder)), ACCOUNTS)
-                stack.enter_context(documents.store.transaction())
+            with _reporting_unavailable():
+                store = stack.enter_context(Store(self._folder))
+                documents = Documents(store, ACCOUNTS)
+                stack.enter_context(store.transaction())
                 before = _read(documents)
-                accounts = self._parse(documents.store, before)
-            for change in (noted := self._noted):
+                accounts = self._parse(store, before)
+            noted = self._noted
+            for change in noted:
                 change(accounts)
             yield accounts
-            with _unavailable(), stack.pop_all():
-                for name, part in _split(accounts).items():
-                    after = _CODEC.dump_json(part, indent=1) + b"\n"
-                    if after != before[name] and (before[name] or part != Accounts()):
-                        documents.put(name, after)
+            with _reporting_unavailable(), stack.pop_all():  # Leaving this block commits.
+                _write(documents, accounts, before)
         with self._noting:
-            self._noted = tuple(each for each in self._noted if each not in noted)
+            self._noted = tuple(change for change in self._noted if change not in noted)
 
-    def _parse(self, store: Store, contents: dict[str, bytes | None]) -> Accounts:
-        accounts, newer = (self._parse_one(store, *each) for each in contents.items())
+    def _parse(self, store: Store, contents: _Contents) -> Accounts:
+        """Join the two documents. This reverses `_split`."""
+        accounts = self._parse_one(store, FILE_NAME, contents[FILE_NAME])
+        newer = self._parse_one(store, ROLES_FILE, contents[ROLES_FILE])
         accounts.officers += newer.officers
         accounts.invitations += newer.invitations
-        accounts.events = sorted(accounts.events + newer.events, key=lambda each: each.at)
+        accounts.events = sorted(accounts.events + newer.events, key=lambda event: event.at)
         accounts.projector_links = newer.projector_links
         return accounts
 
@@ -106,7 +126,8 @@ class AccountStore:
             return Accounts() if content is None else _CODEC.validate_json(content)
         except ValidationError:
             path = self._folder / name
-            if path.exists():  # so that the damage goes with the file
+            # Drop the store's copy, so that deleting or replacing the file repairs the damage.
+            if path.exists():
                 store.query(f"DELETE FROM {ACCOUNTS.name} WHERE name = ?", (name,))  # noqa: S608
             raise LocalError(
                 f"{path}: is damaged; take it from a backup, or delete it and invite the officers"
@@ -114,32 +135,43 @@ class AccountStore:
             ) from None
 
 
-def _read(documents: Documents) -> dict[str, bytes | None]:
-    """Return both documents. Reading again shows that no change came between them."""
-    found = {name: documents.get(name) for name in (FILE_NAME, ROLES_FILE)}
-    return found if documents.get(FILE_NAME) == found[FILE_NAME] else _read(documents)
+def _read(documents: Documents) -> _Contents:
+    """Return both documents, from the same state of the store."""
+    while True:
+        contents = {name: documents.get(name) for name in (FILE_NAME, ROLES_FILE)}
+        if documents.get(FILE_NAME) == contents[FILE_NAME]:  # No change came between the two.
+            return contents
+
+
+def _write(documents: Documents, accounts: Accounts, before: _Contents) -> None:
+    """Save the documents that have changed. An empty one is not created."""
+    for name, part in _split(accounts).items():
+        if not before[name] and part == Accounts():
+            continue
+        content = _CODEC.dump_json(part, indent=1) + b"\n"
+        if content != before[name]:
+            documents.put(name, content)
 
 
 def _split(accounts: Accounts) -> dict[str, Accounts]:
-    """Return what each document has."""
-    newer = Accounts(
-        officers=[each for each in accounts.officers if not each.rights.is_administrator],
-        invitations=[each for each in accounts.invitations if not each.rights.is_administrator],
-        events=[each for each in accounts.events if each.kind in _NEWER_EVENTS],
-        projector_links=accounts.projector_links,
-    )
-    released = replace(
-        accounts,
-        officers=[each for each in accounts.officers if each.rights.is_administrator],
-        invitations=[each for each in accounts.invitations if each.rights.is_administrator],
-        events=[each for each in accounts.events if each.kind not in _NEWER_EVENTS],
-        projector_links=[],
-    )
+    """Divide the accounts into the two documents, and return those by name."""
+    released = replace(accounts, officers=[], invitations=[], events=[], projector_links=[])
+    newer = Accounts(projector_links=accounts.projector_links)
+    for officer in accounts.officers:
+        part = released if officer.rights.is_administrator else newer
+        part.officers.append(officer)
+    for invitation in accounts.invitations:
+        part = released if invitation.rights.is_administrator else newer
+        part.invitations.append(invitation)
+    for event in accounts.events:
+        part = newer if event.kind in _NEWER_EVENTS else released
+        part.events.append(event)
     return {FILE_NAME: released, ROLES_FILE: newer}
 
 
 @contextmanager
-def _unavailable() -> Generator[None]:
+def _reporting_unavailable() -> Generator[None]:
+    """Turn a LocalError into AccountsUnavailableError. A shared store's errors keep their type."""
     try:
         yield
     except (StoreConflictError, StoreOutcomeUnknownError, StoreUnavailableError):

@@ -7,7 +7,7 @@ Rule 3. A POST must come from the desk's own origin, and a GET that another orig
 Rule 4. A session belongs to one passkey, and ends when that is revoked. It is valid at every desk
         that shares the store (`sessions.py`).
 Rule 5. Granting or revoking access needs the passkey again (`officers.py`).
-Rule 6. An unauthenticated client makes the desk keep nothing but a rate limit's bucket, and cannot
+Rule 6. An unauthenticated client takes no memory but a rate limit's bucket, and cannot
         use up an officer's attempts (`passkeys.py`, `sign_in.py`).
 
 The accounts and their rules are in `quorate_office.accounts`.

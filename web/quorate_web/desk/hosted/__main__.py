@@ -5,15 +5,16 @@ import asyncio
 import json
 import logging
 import sys
-from collections.abc import Mapping
-from contextlib import nullcontext, suppress
+from collections.abc import AsyncGenerator, Mapping
+from contextlib import asynccontextmanager, nullcontext, suppress
+from dataclasses import dataclass
 from pathlib import Path
 from socket import socket
-from typing import NamedTuple
 
 import uvicorn
 import uvloop
 from pydantic import ValidationError
+from starlette.applications import Starlette
 
 from quorate_client import LocalError
 from quorate_client.errors import UsageError
@@ -26,7 +27,6 @@ from quorate_common.process import prepare_process
 from quorate_office import sharing
 from quorate_office.accounts.address import (
     check_apart,
-    host_of,
     parse_origin,
     parse_portal_url,
     parse_public_url,
@@ -45,20 +45,56 @@ from quorate_web.server.rendering import Renderer
 from quorate_web.server.settings import ServerLimits, Settings, is_loopback
 from quorate_web.site.server import make_server, open_listener
 
+log = logging.getLogger(__name__)
+
 LIMITS = ServerLimits(connections=1000, connections_per_address=100)
+EXIT_INTERRUPTED = 130
 _THIS_MACHINE = ("127.0.0.0/8", "::1")
 
 
-class _Portal(NamedTuple):
-    """The portal's public address, and the settings of its listener."""
+@dataclass(frozen=True)
+class _Listener:
+    """A site's public address, and the settings of the listener behind its proxy."""
 
     origin: str
     settings: Settings
 
 
+@dataclass(frozen=True)
+class _Options:
+    """The checked command line."""
+
+    desk: _Listener
+    portal: _Listener | None
+    """The members' public pages, which the same process serves under another host name."""
+    site: str
+    """The voting site's origin, or ""."""
+    folder: Path
+    as_json: bool
+
+    @property
+    def portal_url(self) -> str:
+        return self.portal.origin if self.portal else ""
+
+
 def main(arguments: list[str] | None = None) -> int:
     """Serve the desk until SIGTERM or Ctrl-C; return the exit status."""
     reuse_freed_memory()
+    args = _parser().parse_args(arguments)
+    try:
+        options = _check_options(args)
+        _start_logging()
+        prepare_process()
+        uvloop.run(_serve(options))
+    except LocalError as error:
+        print(f"error: {error}", file=sys.stderr)  # noqa: T201 - it is for people
+        return error.exit_code
+    except KeyboardInterrupt:  # before the server handles signals itself
+        return EXIT_INTERRUPTED
+    return 0
+
+
+def _parser() -> argparse.ArgumentParser:
     parser = argparse.ArgumentParser(prog="quorate desk")
     parser.add_argument("--cluster", required=True, type=Path)
     parser.add_argument("--public-url", required=True)
@@ -69,27 +105,22 @@ def main(arguments: list[str] | None = None) -> int:
     parser.add_argument("--portal-listen", default="")
     parser.add_argument("--trusted-proxy", action="append", default=[])
     parser.add_argument("--json", action="store_true")
-    args = parser.parse_args(arguments)
-    try:
-        origin = parse_public_url(args.public_url)
-        site = args.site and parse_origin(args.site, "--site")
-        check_apart(origin, site)
-        settings = _settings(args.cluster, args.listen, args.trusted_proxy)
-        portal = None
-        if args.portal_url:
-            portal = _Portal(
-                parse_portal_url(args.portal_url, desk=origin, site=site),
-                _settings(args.cluster, args.portal_listen, args.trusted_proxy, "--portal-listen"),
-            )
-        _start_logging()
-        prepare_process()
-        uvloop.run(_serve(settings, args.folder, origin, site, portal, as_json=args.json))
-    except LocalError as error:
-        print(f"error: {error}", file=sys.stderr)  # noqa: T201 - it is for people
-        return error.exit_code
-    except KeyboardInterrupt:  # before the server handles signals itself
-        return 130
-    return 0
+    return parser
+
+
+def _check_options(args: argparse.Namespace) -> _Options:
+    """Check the addresses on the command line. Raises UsageError."""
+    origin = parse_public_url(args.public_url)
+    site = parse_origin(args.site, "--site") if args.site else ""
+    check_apart(origin, site)
+    desk = _Listener(origin, _settings(args.cluster, args.listen, args.trusted_proxy))
+    portal = None
+    if args.portal_url:
+        portal = _Listener(
+            parse_portal_url(args.portal_url, desk=origin, site=site),
+            _settings(args.cluster, args.portal_listen, args.trusted_proxy, "--portal-listen"),
+        )
+    return _Options(desk, portal, site, args.folder, as_json=args.json)
 
 
 def _start_logging() -> None:
@@ -99,6 +130,7 @@ def _start_logging() -> None:
 
 
 def _settings(cluster: Path, listen: str, proxies: list[str], option: str = "--listen") -> Settings:
+    """Return a listener's settings. Raises UsageError, which names the `option`."""
     try:
         parse_address(listen)
     except ValueError as error:
@@ -121,47 +153,52 @@ def _settings(cluster: Path, listen: str, proxies: list[str], option: str = "--l
         raise UsageError(f"--trusted-proxy: {reason}") from None
 
 
-async def _serve(  # noqa: PLR0913 - its options
-    settings: Settings,
-    folder: Path,
-    origin: str,
-    site: str,
-    portal: _Portal | None,
-    *,
-    as_json: bool,
-) -> None:
+async def _serve(options: _Options) -> None:
+    settings = options.desk.settings
     async with ClusterClient(load_officer_profile(settings.cluster)) as client:
         desk = DeskSite(
             settings=settings,
             client=client,
             renderer=Renderer(settings),
-            folder=folder,
-            served_site=site,
+            folder=options.folder,
+            served_site=options.site,
             hosted=True,
-            portal_url=portal.origin if portal else "",
+            portal_url=options.portal_url,
             connect=lambda: POOL.client(client.profile),
         )
-        app = make_hosted_desk(desk, origin)
+        app = make_hosted_desk(desk, options.desk.origin)
         access: Access = app.state.access
+        portal = options.portal
         with (
-            open_listener(settings) as listener,
-            open_listener(portal.settings) if portal else nullcontext() as public,
+            open_listener(settings) as desk_socket,
+            open_listener(portal.settings) if portal else nullcontext() as portal_socket,
         ):
-            _prepare(folder, settings.cluster)
+            _prepare_folder(options.folder, settings.cluster)
             with jobs.running(desk):
-                await _announce(access, site, settings.listen, portal, as_json=as_json)
-                async with asyncio.TaskGroup() as group:
-                    reloading = reload_profile(client, settings.cluster, load_officer_profile)
-                    tasks = [*map(group.create_task, (reloading, access.keep_saving()))]
-                    servers = {listener: make_server(app, settings)}
-                    pages = portal and make_portal(desk, portal.origin)
-                    if portal and public and pages:
-                        servers[public] = make_server(pages, portal.settings)
+                await _save_addresses(access, options)
+                await _print_addresses(access, options)
+                async with _background_tasks(desk, access):
+                    servers = {desk_socket: make_server(app, settings)}
+                    portal_app: Starlette | None = None
+                    if portal and portal_socket:
+                        portal_app = make_portal(desk, portal.origin)
+                        servers[portal_socket] = make_server(portal_app, portal.settings)
                     await _serve_all(servers)
-                    if pages:
-                        await close_portal(pages)
-                    for task in tasks:
-                        task.cancel()
+                    if portal_app is not None:
+                        await close_portal(portal_app)
+
+
+@asynccontextmanager
+async def _background_tasks(desk: DeskSite, access: Access) -> AsyncGenerator[None]:
+    """Reload the cluster's files and save the accounts, while the context lasts."""
+    async with asyncio.TaskGroup() as group:
+        reloading = group.create_task(
+            reload_profile(desk.client, desk.settings.cluster, load_officer_profile)
+        )
+        saving = group.create_task(access.keep_saving())
+        yield
+        reloading.cancel()
+        saving.cancel()
 
 
 async def _serve_all(servers: Mapping[socket, uvicorn.Server]) -> None:
@@ -169,55 +206,63 @@ async def _serve_all(servers: Mapping[socket, uvicorn.Server]) -> None:
 
     async def serve(listener: socket) -> None:
         await servers[listener].serve(sockets=[listener])
-        for each in servers.values():
-            each.should_exit = True
+        for server in servers.values():
+            server.should_exit = True
 
     await asyncio.gather(*map(serve, servers))
 
 
-def _prepare(folder: Path, cluster: Path) -> None:
-    """Make the folder, and share it if it is new."""
+def _prepare_folder(folder: Path, cluster: Path) -> None:
+    """Make the folder, and share it if it is new.
+
+    A damaged store or damaged settings do not stop the desk, since its pages report them.
+    """
     with writing(folder):
         folder.mkdir(parents=True, exist_ok=True)
     try:
         sharing.share_if_new(folder, cluster)
-    except LocalError as error:  # its pages report a store that cannot be used
-        logging.getLogger(__name__).warning("%s", error)
-    with suppress(LocalError):  # and damaged settings
+    except LocalError as error:
+        log.warning("%s", error)
+    with suppress(LocalError):
         Organisation.load(folder).publish(folder)
 
 
-async def _announce(
-    access: Access, site: str, listen: str, portal: _Portal | None, *, as_json: bool
-) -> None:
-    """Save the addresses in the folder for commands, and print the desk's."""
-    origin = access.party.origin
+async def _save_addresses(access: Access, options: _Options) -> None:
+    """Save the public addresses with the accounts, where commands find them."""
 
     def set_addresses(accounts: Accounts) -> None:
-        accounts.public_url = origin
-        accounts.site_url = site
-        accounts.portal_url = portal.origin if portal else ""
+        accounts.public_url = options.desk.origin
+        accounts.site_url = options.site
+        accounts.portal_url = options.portal_url
 
     access.store.note(set_addresses)
     await access.save()
-    lines = [f"The desk at {origin} listens on {listen}."]
-    document: dict[str, object] = {"url": origin, "listen": listen}
-    if portal:
+
+
+async def _print_addresses(access: Access, options: _Options) -> None:
+    desk = options.desk
+    lines = [f"The desk at {desk.origin} listens on {desk.settings.listen}."]
+    document: dict[str, object] = {"url": desk.origin, "listen": desk.settings.listen}
+    if portal := options.portal:
         lines.append(f"The portal at {portal.origin} listens on {portal.settings.listen}.")
         document["portal"] = {"url": portal.origin, "listen": portal.settings.listen}
+    if await _lacks_officers(access):
+        lines.append("No officer has a passkey for it yet: `quorate desk invite` prints a link.")
+    text = json.dumps(document) if options.as_json else "\n".join(lines)
+    print(text, flush=True)  # noqa: T201
+
+
+async def _lacks_officers(access: Access) -> bool:
+    """Return whether nobody can sign in. False if the accounts are unreadable or may be stale."""
     try:
         is_current = sharing.status(access.folder).state in WRITABLE
-        enrolled = (await access.accounts()).who_can_sign_in(host_of(origin))
-        can_sign_in = bool(enrolled) or not is_current
+        accounts = await access.accounts()
     except LocalError as error:
         if getattr(message_of(error), "code", "") not in {"store-damaged", "store-full"}:
             raise
-        logging.getLogger(__name__).warning("%s", error)  # it serves again once that is fixed
-        can_sign_in = True
-    if not can_sign_in:
-        lines.append("No officer has a passkey for it yet: `quorate desk invite` prints a link.")
-    text = json.dumps(document) if as_json else "\n".join(lines)
-    print(text, flush=True)  # noqa: T201
+        log.warning("%s", error)  # The desk serves again once that is fixed.
+        return False
+    return is_current and not accounts.officers_with_passkey(access.party.host)
 
 
 if __name__ == "__main__":

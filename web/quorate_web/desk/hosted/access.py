@@ -1,11 +1,11 @@
-"""What the hosted desk's views share: accounts, passkeys, sessions, and who is signed in."""
+"""The state that decides who may use the hosted desk: accounts, passkeys and sessions."""
 
 import asyncio
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from pathlib import Path
 from threading import Lock
-from typing import NamedTuple, TypeVar, cast
+from typing import TypeVar, cast
 
 from starlette.concurrency import run_in_threadpool
 from starlette.datastructures import Headers
@@ -13,7 +13,7 @@ from starlette.datastructures import Headers
 from quorate_client import LocalError
 from quorate_common.logs import once_a_minute
 from quorate_office import sharing
-from quorate_office.accounts.model import Accounts, Officer, Passkey, Session
+from quorate_office.accounts.model import Accounts, SignedIn
 from quorate_office.accounts.store import AccountStore
 from quorate_web.desk.hosted.passkeys import RelyingParty
 from quorate_web.desk.hosted.sessions import Sessions
@@ -26,19 +26,12 @@ SAVE_PERIOD_S = 1.0
 _log = once_a_minute(__name__)
 
 
-class SignedIn(NamedTuple):
-    """An officer, and the passkey and session of their request."""
-
-    officer: Officer
-    passkey: Passkey
-    session: Session
-
-
 @dataclass(frozen=True, slots=True)
 class Access:
-    """The state that decides who may use the desk.
+    """The accounts, the relying party and the sessions of one desk.
 
-    It works in Starlette's threads: asyncio's may all be waiting for a cluster that is down.
+    The store blocks, so it is used in threads. They are Starlette's, because those of asyncio may
+    all be waiting for a cluster that is down.
     """
 
     folder: Path
@@ -53,16 +46,27 @@ class Access:
         return await run_in_threadpool(self.store.current)
 
     async def identify(self, headers: Headers) -> SignedIn | None:
-        """Return who has sent a request. Raises LocalError if the accounts cannot be read."""
+        """Return a request's officer and session, or None if it has no valid session.
+
+        Raises LocalError if the accounts cannot be read.
+        """
         digest = self.sessions.digest(headers)
-        found = (await self.accounts()).session(digest) if digest else None
-        return SignedIn(*found) if found and self.sessions.left_s(found[2]) > 0 else None
+        if not digest:
+            return None
+        accounts = await self.accounts()
+        sign_in = accounts.session(digest)
+        if sign_in is None or self.sessions.left_s(sign_in.session) <= 0:
+            return None
+        return sign_in
 
     async def authenticate(self, purpose: str, credential: str) -> str:
-        """Return the id of the passkey that has answered, even offline. Raises LocalError."""
+        """Verify a passkey's answer, and return its id. This needs no majority.
+
+        Raises LocalError.
+        """
 
         def verify() -> str:
-            with self._verifying:
+            with self._verifying:  # Two requests with the same answer must not both pass.
                 _, use = self.party.authenticate(purpose, credential, self.store.current())
                 self.store.note(lambda accounts: accounts.record_use(use))
             return use.passkey_id
@@ -74,7 +78,7 @@ class Access:
         return await run_in_threadpool(self._apply, change)
 
     async def save(self) -> None:
-        """Save the noted changes if that is possible, and wait a moment for it."""
+        """Save the store's noted changes if it takes changes now. Wait at most SAVE_TIMEOUT_S."""
         if self.store.has_unsaved and sharing.status(self.folder).state in WRITABLE:
             saving = asyncio.ensure_future(run_in_threadpool(self._save))
             await asyncio.wait([saving], timeout=SAVE_TIMEOUT_S)
@@ -86,13 +90,14 @@ class Access:
             await self.save()
 
     def _save(self) -> None:
-        if self._saving.acquire(timeout=SAVE_TIMEOUT_S):
-            try:
-                self._apply(lambda _: None)
-            except LocalError as error:
-                _log.warning(f"the accounts are not saved yet: {error}")
-            finally:
-                self._saving.release()
+        if not self._saving.acquire(timeout=SAVE_TIMEOUT_S):
+            return
+        try:
+            self._apply(lambda _: None)  # Any transaction saves the noted changes.
+        except LocalError as error:
+            _log.warning(f"the accounts are not saved yet: {error}")
+        finally:
+            self._saving.release()
 
     def _apply(self, change: Callable[[Accounts], T]) -> T:
         def apply() -> T:
@@ -108,5 +113,5 @@ def access_of(ctx: RequestContext) -> Access:
 
 
 def signed_in(ctx: RequestContext) -> SignedIn:
-    """Return who is signed in. Only for views behind the gate."""
+    """Return the request's officer and session. A public route has none: see `gate.py`."""
     return cast("SignedIn", ctx.request.state.signed_in)

@@ -35,10 +35,12 @@ class _ReadinessMiddleware:
 
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
         is_check = scope.get("path") == "/ready" and scope.get("method") in {"GET", "HEAD"}
-        await (PlainTextResponse("ready\n") if is_check else self._app)(scope, receive, send)
+        app = PlainTextResponse("ready\n") if is_check else self._app
+        await app(scope, receive, send)
 
 
 async def _http_error(request: Request, error: Exception) -> Response:
+    """Render an HTTP error as a page for an officer, and as plain text for anybody else."""
     if "officer" in request.scope["state"]:
         return await http_error(request, error)
     status = error.status_code if isinstance(error, HTTPException) else 500
@@ -55,7 +57,7 @@ def make_hosted_desk(
     access = Access(desk.folder, store, RelyingParty(origin, desk.folder, clock), sessions)
     app = Starlette(
         routes=[*PUBLIC_ROUTES, *officers.ROUTES, *projector.ROUTES, *ROUTES],
-        middleware=[
+        middleware=[  # The first one is the outermost.
             Middleware(AccessLogMiddleware),
             Middleware(SecurityHeadersMiddleware, (), secure=secure),
             Middleware(ErrorMiddleware),
@@ -68,6 +70,7 @@ def make_hosted_desk(
     )
     app.state.site = desk
     app.state.access = access
+    # The views that hand out keys are shared with the local desk, so they find these here.
     app.state.confirm_key_download = officers.confirm_key_download
     app.state.confirm_handover = officers.confirm_handover
     return app

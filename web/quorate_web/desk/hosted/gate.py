@@ -32,12 +32,17 @@ UPLOAD_TIMEOUT_S = 600.0
 PUBLIC_ROUTES = [*sign_in.PUBLIC_ROUTES, *projector.PUBLIC_ROUTES]
 _PUBLIC = {(method, route.path) for route in PUBLIC_ROUTES for method in route.methods or ()}
 _BRANDING = {"/looks/colours.css", "/looks/logo", "/looks/organisation.toml"}
+_MAX_ADDRESS_CHARS = 100
 
 
 def is_public(method: str, path: str) -> bool:
     """Return whether a request needs no session. Only whole paths match, never prefixes."""
-    is_file = path in _BRANDING or (path.startswith("/looks/") and path in static_files())
-    return (method, path) in _PUBLIC or ((is_file or path in manual_files()) and method != "POST")
+    if (method, path) in _PUBLIC:
+        return True
+    if method == "POST":
+        return False
+    is_static_file = path.startswith("/looks/") and path in static_files()
+    return is_static_file or path in _BRANDING or path in manual_files()
 
 
 class SessionMiddleware:
@@ -50,7 +55,8 @@ class SessionMiddleware:
         self._public = BodyLimitMiddleware(app, MAX_PUBLIC_BODY_BYTES)
         self._private = BodyLimitMiddleware(app, MAX_BODY_BYTES, UPLOAD_TIMEOUT_S)
         self._access = access
-        self._posting = Counter[str]()
+        self._public_posts = Counter[str]()
+        """The number of public POSTs under way, by client address."""
         self._log = once_a_minute(__name__)
 
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
@@ -58,37 +64,43 @@ class SessionMiddleware:
         if scope["type"] == "lifespan":
             await self._public(scope, receive, send)
         elif scope["type"] == "http":
-            scope["state"] = {"may": _nothing}  # a server may share one between requests
-            await (await self._choose(scope))(scope, receive, send)
+            # Replace the state, and do not change it: a server may share one between requests.
+            scope["state"] = {"may": _allows_nothing}
+            app = await self._choose_app(scope)
+            await app(scope, receive, send)
 
     async def _public_post(self, scope: Scope, receive: Receive, send: Send) -> None:
-        address = client_network((scope.get("client") or [""])[0][:100])
-        if self._posting[address] >= MAX_PUBLIC_POSTS:
+        """Pass a POST on, unless its address has MAX_PUBLIC_POSTS under way."""
+        client = scope.get("client")
+        host = client[0] if client else ""
+        address = client_network(host[:_MAX_ADDRESS_CHARS])
+        if self._public_posts[address] >= MAX_PUBLIC_POSTS:
             await PlainTextResponse("Too many requests at a time.\n", 429)(scope, receive, send)
             return
-        self._posting[address] += 1
+        self._public_posts[address] += 1
         try:
             await self._public(scope, receive, send)
         finally:
-            self._posting -= Counter([address])
+            self._public_posts -= Counter([address])  # Subtraction also drops a count of zero.
 
-    async def _choose(self, scope: Scope) -> ASGIApp:
-        if is_public(scope["method"], scope["path"]):
-            return self._public_post if scope["method"] == "POST" else self._public
-        headers = Headers(scope=scope)
+    async def _choose_app(self, scope: Scope) -> ASGIApp:
+        """Return the application that may serve a request, or the response that refuses it."""
         is_post = scope["method"] == "POST"
+        if is_public(scope["method"], scope["path"]):
+            return self._public_post if is_post else self._public
+        headers = Headers(scope=scope)
         is_navigation = headers.get("sec-fetch-mode", "navigate") == "navigate"
-        is_own = headers.get("sec-fetch-site", "none") in {"none", "same-origin"}
+        # A request that another origin has started gets no session (the package's rule 3).
+        is_from_desk = headers.get("sec-fetch-site", "none") in {"none", "same-origin"}
         try:
-            signed_in = await self._access.identify(headers) if is_own else None
+            signed_in = await self._access.identify(headers) if is_from_desk else None
         except LocalError as error:
             self._log.warning(str(error))
             return PlainTextResponse("The officers' accounts cannot be read.\n", 503)
         if signed_in is None:
             if not is_navigation:
                 return PlainTextResponse("Sign in first.\n", 403)
-            state = {"may": _nothing, "is_unsent": is_post and scope["path"] != "/sign-out"}
-            return await sign_in.sign_in_page(Request(dict(scope, method="GET", state=state)))
+            return await _sign_in_page(scope)
         if is_navigation or is_post:  # a page that only refreshes itself may be unattended
             self._access.sessions.touch(signed_in.session)
         may = partial(roles.allows, signed_in.officer.rights)
@@ -96,8 +108,15 @@ class SessionMiddleware:
         return self._private if may(scope["path"], scope["method"]) else _refusal(scope)
 
 
-def _nothing(_path: str, _method: str) -> bool:
+def _allows_nothing(_path: str, _method: str) -> bool:
     return False
+
+
+async def _sign_in_page(scope: Scope) -> Response:
+    """Show the sign-in page in place of the requested one. It says if a form was not sent."""
+    is_unsent = scope["method"] == "POST" and scope["path"] != "/sign-out"
+    state = {"may": _allows_nothing, "is_unsent": is_unsent}
+    return await sign_in.sign_in_page(Request(dict(scope, method="GET", state=state)))
 
 
 def _refusal(scope: Scope) -> Response:

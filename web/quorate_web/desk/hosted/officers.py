@@ -4,7 +4,8 @@ A form that grants or revokes access carries a passkey's answer in `credential`.
 for that officer and that route, and is verified in the same transaction as the change.
 """
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass, field, replace
 from typing import TypeVar
 
 from starlette.exceptions import HTTPException
@@ -14,7 +15,6 @@ from starlette.routing import Route
 from quorate_client import LocalError
 from quorate_office.accounts.address import invitation_link
 from quorate_office.accounts.model import (
-    LINK_EVENTS,
     Accounts,
     Event,
     EventKind,
@@ -24,6 +24,7 @@ from quorate_office.accounts.model import (
     Role,
 )
 from quorate_office.accounts.names import MAX_NAME_CHARS
+from quorate_office.accounts.overview import AccountOverview, account_overview
 from quorate_operations.cluster_folder import RECOVERY_FILE
 from quorate_proto.signing.confusables import tidy
 from quorate_web.desk.fields import FieldError
@@ -32,7 +33,9 @@ from quorate_web.desk.hosted.passkeys import REFUSED
 from quorate_web.desk.hosted.sign_in import json_text
 from quorate_web.desk.refusals import DeskError, describe_error
 from quorate_web.desk.request import DeskContext, desk_page, offline_page
+from quorate_web.server.form import Form, FormFields
 from quorate_web.server.i18n import Text, lazy
+from quorate_web.server.page import Page
 from quorate_web.server.request import redirect
 
 T = TypeVar("T")
@@ -56,6 +59,48 @@ _EVENTS: Mapping[EventKind, Text] = {
     EventKind.ACCOUNT_LINKED: lazy("Changed the account of number %(name)s on the member list"),
     EventKind.ACCOUNT_UNLINKED: lazy("Unlinked the account of number %(name)s on the member list"),
 }
+_PROPOSED_RIGHTS = Rights(Role.OFFICER)
+
+
+@dataclass(frozen=True, kw_only=True)
+class OfficersPage(Page):
+    """The officers with their passkeys, the form for inviting one, and the account log."""
+
+    template = "desk/hosted/officers.html"
+
+    overview: AccountOverview
+    me: Officer
+    host: str
+    """The desk's host name. Passkeys for its former ones are not shown."""
+    describe: Callable[[Event], Text]
+    has_removed: bool
+    is_role_changed: bool
+    max_name: int = MAX_NAME_CHARS
+    # The invitation's form, if it is shown again:
+    filled: FormFields = field(default_factory=dict[str, list[str]])
+    errors: Sequence[FieldError] = ()
+    invitee_rights: Rights = _PROPOSED_RIGHTS
+
+
+@dataclass(frozen=True, kw_only=True)
+class InvitationLinkPage(Page):
+    """A new invitation's link."""
+
+    template = "desk/hosted/link.html"
+
+    invitation: Invitation
+    link: str
+
+
+@dataclass(frozen=True, kw_only=True)
+class NewPasskeyPage(Page):
+    """The form that makes a further passkey."""
+
+    template = "desk/hosted/new_passkey.html"
+
+    options: str
+    """The JSON for `navigator.credentials.create`."""
+    max_label: int = MAX_NAME_CHARS
 
 
 def _describe(event: Event) -> Text:
@@ -64,36 +109,23 @@ def _describe(event: Event) -> Text:
     return Text(_EVENTS[event.kind].text, {"name": event.subject or lazy("a new officer")})
 
 
-async def _render(ctx: DeskContext, status: int = 200, **variables: object) -> Response:
+async def _officers_page(ctx: DeskContext) -> OfficersPage:
     access = access_of(ctx)
-    accounts = await access.accounts()
     me = signed_in(ctx).officer
-    is_door = me.rights.role is Role.DOOR  # which sees only its own passkeys
-    events = [(each, _describe(each)) for each in reversed(accounts.events) if not is_door]
-    return ctx.render_desk(
-        "hosted/officers.html",
-        status,
-        has_removed=bool(ctx.query("removed")),
+    return OfficersPage(
+        overview=account_overview(await access.accounts(), me, access.party.host),
         me=me,
-        officers=[me] if is_door else accounts.officers,
-        administrators=accounts.administrators(access.party.host),
-        is_role_changed=bool(ctx.query("changed")),
         host=access.party.host,
-        invitations=accounts.open_invitations(),
-        changes=[each for each in events if each[0].kind.is_change],
-        downloads=[each for each in events if each[0].kind is EventKind.CODES_DOWNLOADED],
-        key_downloads=[each for each in events if each[0].kind is EventKind.KEY_DOWNLOADED],
-        links=[each for each in events if each[0].kind in LINK_EVENTS],
-        sign_ins=[each for each in events if each[0].kind is EventKind.SIGNED_IN],
-        max_name=MAX_NAME_CHARS,
-        **variables,
+        describe=_describe,
+        has_removed=bool(ctx.query("removed")),
+        is_role_changed=bool(ctx.query("changed")),
     )
 
 
 @offline_page
 async def officers(ctx: DeskContext) -> Response:
     """List the officers, their passkeys, the open invitations and the account log."""
-    return await _render(ctx)
+    return ctx.render_page(await _officers_page(ctx))
 
 
 @offline_page
@@ -101,16 +133,24 @@ async def confirmation_options(ctx: DeskContext) -> Response:
     """Issue the challenge for the form that will be sent to the route in `path`."""
     party = access_of(ctx).party
     me = signed_in(ctx).officer
-    purpose = f"confirm {me.id} {ctx.form.value('path')}"
+    purpose = _confirmation_purpose(me, ctx.form.value("path"))
     return json_text(party.request_options(purpose, me.passkeys_at(party.host)))
 
 
+def _confirmation_purpose(officer: Officer, path: str) -> str:
+    return f"confirm {officer.id} {path}"
+
+
 async def _confirmed(ctx: DeskContext, change: Callable[[Accounts, Officer], T]) -> T:
-    """Apply a change as the signed-in officer, if their passkey has confirmed this form."""
+    """Apply a change as the signed-in officer, if their passkey has confirmed this form.
+
+    `change` gets the accounts and that officer, both as the transaction has read them.
+    """
     access = access_of(ctx)
     me = signed_in(ctx).officer
-    purpose = f"confirm {me.id} {ctx.request.scope['path']}"
-    if not (credential := ctx.form.value("credential")):
+    purpose = _confirmation_purpose(me, ctx.request.scope["path"])
+    credential = ctx.form.value("credential")
+    if not credential:
         raise DeskError(REFUSED)
 
     def apply(accounts: Accounts) -> T:
@@ -135,29 +175,33 @@ async def confirm_handover(ctx: DeskContext) -> None:
 
 def _show_link(ctx: DeskContext, invitation: Invitation, token: str) -> Response:
     link = invitation_link(access_of(ctx).party.origin, token)
-    return ctx.render_desk("hosted/link.html", invitation=invitation, link=link)
+    return ctx.render_page(InvitationLinkPage(invitation=invitation, link=link))
 
 
-def _read_rights(ctx: DeskContext) -> Rights:
+def parse_rights(form: Form) -> Rights:
     """Return the form's role. The form of earlier releases has none, and means an administrator."""
     try:
-        role = Role(ctx.form.value("role") or Role.ADMINISTRATOR)
+        role = Role(form.value("role") or Role.ADMINISTRATOR)
     except ValueError:
         raise HTTPException(400) from None
     if role is not Role.DOOR:
         return Rights(role)
-    return Rights(role, "shows_codes" in ctx.filled, "adds_members" in ctx.filled)
+    return Rights(role, shows_codes="shows_codes" in form, adds_members="adds_members" in form)
 
 
 @desk_page
 async def change_role(ctx: DeskContext) -> Response:
     """Change an officer's role."""
-    other = ctx.form.value("officer")
-    host = access_of(ctx).party.host
-    if not ctx.form.value("role"):
+    if not ctx.form.value("role"):  # It would make them an administrator.
         raise HTTPException(400)
-    rights = _read_rights(ctx)
-    await _confirmed(ctx, lambda it, me: it.set_rights(it.officer(other), rights, me, host))
+    officer_id = ctx.form.value("officer")
+    rights = parse_rights(ctx.form)
+    host = access_of(ctx).party.host
+
+    def set_rights(accounts: Accounts, me: Officer) -> None:
+        accounts.set_rights(accounts.officer(officer_id), rights, me, host)
+
+    await _confirmed(ctx, set_rights)
     return redirect(PATH, changed="yes")
 
 
@@ -165,29 +209,40 @@ async def change_role(ctx: DeskContext) -> Response:
 async def invite(ctx: DeskContext) -> Response:
     """Invite a new officer, and show the link."""
     name = ctx.form.value("invitee")
-    rights = _read_rights(ctx)
+    rights = parse_rights(ctx.form)
     try:
-        issued = await _confirmed(ctx, lambda accounts, me: accounts.invite(name, me, rights))
+        invitation, token = await _confirmed(
+            ctx, lambda accounts, me: accounts.invite(name, me, rights)
+        )
     except LocalError as error:
-        errors = [FieldError("invitee", describe_error(error))]
-        return await _render(ctx, 422, errors=errors, filled={"invitee": [name]}, chosen=rights)
-    return _show_link(ctx, *issued)
+        page = replace(
+            await _officers_page(ctx),
+            filled={"invitee": [name]},
+            errors=[FieldError("invitee", describe_error(error))],
+            invitee_rights=rights,
+        )
+        return ctx.render_page(page, 422)
+    return _show_link(ctx, invitation, token)
 
 
 @desk_page
 async def reset(ctx: DeskContext) -> Response:
     """Revoke a colleague's passkeys, and show the link with which they make a new one."""
-    other = ctx.form.value("officer")
-    issued = await _confirmed(ctx, lambda accounts, me: accounts.reset(accounts.officer(other), me))
-    return _show_link(ctx, *issued)
+    officer_id = ctx.form.value("officer")
+    invitation, token = await _confirmed(
+        ctx, lambda accounts, me: accounts.reset(accounts.officer(officer_id), me)
+    )
+    return _show_link(ctx, invitation, token)
 
 
 @desk_page
 async def remove(ctx: DeskContext) -> Response:
     """Remove an officer."""
-    other = ctx.form.value("officer")
+    officer_id = ctx.form.value("officer")
     host = access_of(ctx).party.host
-    await _confirmed(ctx, lambda accounts, me: accounts.remove(accounts.officer(other), me, host))
+    await _confirmed(
+        ctx, lambda accounts, me: accounts.remove(accounts.officer(officer_id), me, host)
+    )
     if ctx.form.value("shut-out"):
         return redirect("/settings/shut-out", done="removed")
     return redirect(PATH, removed="yes")
@@ -210,42 +265,51 @@ async def new_passkey(ctx: DeskContext) -> Response:
     organisation = ctx.site.settings.organisation
     known = me.passkeys_at(party.host)
     options = party.creation_options(f"add {me.id}", me, organisation, known)
-    return ctx.render_desk("hosted/new_passkey.html", options=options, max_label=MAX_NAME_CHARS)
+    return ctx.render_page(NewPasskeyPage(options=options))
 
 
 @desk_page
 async def add_passkey(ctx: DeskContext) -> Response:
     """Save a further passkey."""
     access = access_of(ctx)
-    me = signed_in(ctx).officer
+    sign_in = signed_in(ctx)
+    me = sign_in.officer
+    credential = ctx.form.value("credential")
+    label = _parse_label(ctx.form.value("label"))
 
     def add(accounts: Accounts) -> None:
-        if accounts.owner_of(signed_in(ctx).passkey.id) is None:  # revoked just now
+        if accounts.owner_of(sign_in.passkey.id) is None:  # It was revoked during this request.
             raise DeskError(REFUSED)
-        credential = ctx.form.value("credential")
         passkey = access.party.register(f"add {me.id}", credential, accounts)
-        label = "".join(filter(str.isprintable, tidy(ctx.form.value("label"))))
-        passkey.label = label[:MAX_NAME_CHARS]
+        passkey.label = label
         accounts.add_passkey(accounts.officer(me.id), passkey)
 
     await access.change(add)
     return redirect(PATH)
 
 
+def _parse_label(typed: str) -> str:
+    printable = "".join(character for character in tidy(typed) if character.isprintable())
+    return printable[:MAX_NAME_CHARS]
+
+
 @desk_page
 async def remove_passkey(ctx: DeskContext) -> Response:
     """Remove one of the officer's own passkeys, which ends its sessions."""
-    passkey = ctx.form.value("passkey")
+    passkey_id = ctx.form.value("passkey")
     host = access_of(ctx).party.host
-    await _confirmed(ctx, lambda accounts, me: accounts.remove_passkey(me, passkey, host))
+    await _confirmed(ctx, lambda accounts, me: accounts.remove_passkey(me, passkey_id, host))
     return redirect(PATH)
 
 
 @offline_page
 async def session(ctx: DeskContext) -> Response:
     """Tell a page's script when the session ends. A POST counts as activity, and a GET does not."""
-    answer = {"left_s": int(access_of(ctx).sessions.left_s(signed_in(ctx).session))}
-    return JSONResponse(answer | {"unreachable": True} if ctx.is_unreachable else answer)
+    left_s = access_of(ctx).sessions.left_s(signed_in(ctx).session)
+    answer: dict[str, int | bool] = {"left_s": int(left_s)}
+    if ctx.is_unreachable:
+        answer["unreachable"] = True
+    return JSONResponse(answer)
 
 
 @offline_page

@@ -1,4 +1,4 @@
-"""The WebAuthn relying party: challenges, and the two ceremonies, by the `webauthn` library.
+"""The WebAuthn relying party: it issues challenges, and verifies passkeys' answers to them.
 
 Passkeys are discoverable, so signing in needs no name, and always verify the user.
 
@@ -26,6 +26,7 @@ from quorate_web.desk.refusals import DeskError
 from quorate_web.server.i18n import lazy
 
 CHALLENGE_S = 600
+_BROWSER_TIMEOUT_MS = 1000 * CHALLENGE_S // 2
 MAX_CREDENTIAL_CHARS = 16 << 10
 _EXPIRY_BYTES = 8
 _NONCE_BYTES = 16
@@ -61,7 +62,7 @@ class RelyingParty:
             user_id=officer.id.encode(),
             user_name=officer.name,
             challenge=self._challenge(purpose),
-            timeout=1000 * CHALLENGE_S // 2,
+            timeout=_BROWSER_TIMEOUT_MS,
             authenticator_selection=structs.AuthenticatorSelectionCriteria(
                 resident_key=structs.ResidentKeyRequirement.REQUIRED, user_verification=_REQUIRED
             ),
@@ -74,7 +75,7 @@ class RelyingParty:
         options = webauthn.generate_authentication_options(
             rp_id=self.host,
             challenge=self._challenge(purpose),
-            timeout=1000 * CHALLENGE_S // 2,
+            timeout=_BROWSER_TIMEOUT_MS,
             allow_credentials=_descriptors(allowed),
             user_verification=_REQUIRED,
         )
@@ -92,7 +93,7 @@ class RelyingParty:
                 expected_origin=self.origin,
                 require_user_verification=True,
             )
-        accounts.record_use(self._use("", 0, challenge))
+        accounts.record_use(self._use(used_id="", sign_count=0, challenge=challenge))
         return Passkey(
             id=helpers.bytes_to_base64url(verified.credential_id),
             public_key=helpers.bytes_to_base64url(verified.credential_public_key),
@@ -103,11 +104,14 @@ class RelyingParty:
     def authenticate(
         self, purpose: str, credential: str, accounts: Accounts
     ) -> tuple[Officer, PasskeyUse]:
-        """Return who has answered, and the use that the caller must record. Raises DeskError."""
-        found = accounts.owner_of(passkey_id(credential))
-        if found is None:
+        """Return the passkey's officer, and the use that the caller must record.
+
+        Raises DeskError.
+        """
+        owned = accounts.owner_of(passkey_id(credential))
+        if owned is None:
             raise DeskError(UNKNOWN)
-        officer, passkey = found
+        officer, passkey = owned
         with _refusing():
             answer = helpers.parse_authentication_credential_json(credential)
             if answer.response.user_handle not in {None, b"", officer.id.encode()}:
@@ -124,20 +128,30 @@ class RelyingParty:
             )
         return officer, self._use(passkey.id, verified.new_sign_count, challenge)
 
-    def _use(self, passkey: str, sign_count: int, challenge: bytes) -> PasskeyUse:
-        return PasskeyUse(passkey, sign_count, _nonce(challenge), _expiry(challenge), self._clock())
+    def _use(self, used_id: str, sign_count: int, challenge: bytes) -> PasskeyUse:
+        return PasskeyUse(
+            passkey_id=used_id,
+            sign_count=sign_count,
+            challenge=_nonce(challenge),
+            expires_s=_expiry(challenge),
+            at_s=self._clock(),
+        )
 
     def _challenge(self, purpose: str) -> bytes:
         expiry = int(self._clock() + CHALLENGE_S).to_bytes(_EXPIRY_BYTES)
         return self._with_mac(expiry + secrets.token_bytes(_NONCE_BYTES), purpose)
 
     def _with_mac(self, head: bytes, purpose: str) -> bytes:
+        """Return the challenge that begins with `head`, which is its expiry and its nonce."""
         is_shared = sharing.is_shared(self._folder)
         key = sharing.derive_secret(self._folder, "challenges") if is_shared else self._own_key
         return head + hmac.digest(key, head + purpose.encode(errors="replace"), "sha256")
 
     def _open_challenge(self, purpose: str, client_data: bytes, accounts: Accounts) -> bytes:
-        """Return the challenge of an answer. Raises ValueError unless it is open."""
+        """Return the challenge that an answer is for.
+
+        Raises ValueError unless it is ours, for this purpose, unexpired and unanswered.
+        """
         challenge = helpers.parse_client_data_json(client_data).challenge
         expected = self._with_mac(challenge[: _EXPIRY_BYTES + _NONCE_BYTES], purpose)
         is_open = self._clock() < _expiry(challenge) and _nonce(challenge) not in accounts.answered
@@ -158,11 +172,10 @@ def passkey_id(credential: str) -> str:
     """Return the id of the passkey that an unverified answer names, or ""."""
     try:
         with _refusing():
-            return helpers.parse_authentication_credential_json(
-                credential[:MAX_CREDENTIAL_CHARS]
-            ).id
+            answer = helpers.parse_authentication_credential_json(credential[:MAX_CREDENTIAL_CHARS])
     except DeskError:
         return ""
+    return answer.id
 
 
 @contextmanager
@@ -175,5 +188,7 @@ def _refusing() -> Generator[None]:
 
 
 def _descriptors(passkeys: Sequence[Passkey]) -> list[structs.PublicKeyCredentialDescriptor]:
-    ids = (helpers.base64url_to_bytes(each.id) for each in passkeys)
-    return [structs.PublicKeyCredentialDescriptor(id=each) for each in ids]
+    return [
+        structs.PublicKeyCredentialDescriptor(id=helpers.base64url_to_bytes(passkey.id))
+        for passkey in passkeys
+    ]

@@ -1,5 +1,7 @@
 """Which routes each role may reach.
 
+The *door* role is for helpers who check members in at a meeting. Administrators reach all routes.
+
 Rule 1. The door role reaches only the routes that are listed here. A new route is closed to it.
 Rule 2. An officer reaches all routes, except those with which they could take the desk over.
 """
@@ -41,12 +43,14 @@ _ADMINISTRATION = (
     "/settings/sign-in",  # so would another provider
     "/settings/alerts",  # the desk calls any heartbeat URL
 )
-"""With the paths that begin like them."""
+"""Only administrators reach the paths that begin with one of these."""
 
 
 def allows(rights: Rights, path: str, method: str = "GET") -> bool:
     """Return whether an account may send a request."""
-    route = f"{'GET' if method == 'HEAD' else method} {path}"
+    if method == "HEAD":
+        method = "GET"
+    route = f"{method} {path}"
     if rights.is_administrator or route in _OWN_ACCOUNT:
         return True
     if rights.role is Role.OFFICER:

@@ -39,42 +39,51 @@ class Sessions:
         self._cookie = "__Host-desk" if secure else "desk-session"
         self._secure = secure
         self._clock = clock
-        self._active_s: dict[str, float] = {}
+        self._last_activity_s: dict[str, float] = {}
+        """Each session's last activity at this desk, by its digest. It may not be saved yet."""
 
     def begin(self, passkey_id: str, response: Response, *, is_sign_in: bool) -> None:
-        """Start a session, and set its cookie. The account log shows a sign-in."""
+        """Start a session, and set its cookie. With `is_sign_in`, the account log records it."""
         token = secrets.token_urlsafe()
         now = self._clock()
         session = Session(hash_token(token), now, now)
 
         def add(accounts: Accounts) -> None:
-            if (found := accounts.owner_of(passkey_id)) and not accounts.session(session.digest):
-                officer, passkey = found
-                live = [each for each in passkey.sessions if self.left_s(each) > 0]
-                passkey.sessions = [*live, replace(session)][-MAX_SESSIONS:]
-                if is_sign_in:
-                    accounts.record_sign_in(officer)
+            owned = accounts.owner_of(passkey_id)
+            if owned is None or accounts.session(session.digest):  # revoked, or added already
+                return
+            officer, passkey = owned
+            live = [earlier for earlier in passkey.sessions if self.left_s(earlier) > 0]
+            # A noted change runs on several copies of the accounts, so each gets its own session.
+            passkey.sessions = [*live, replace(session)][-MAX_SESSIONS:]
+            if is_sign_in:
+                accounts.record_sign_in(officer)
 
         self._store.note(add)
-        self._active_s = {key: at for key, at in self._active_s.items() if at + IDLE_S > now}
+        self._last_activity_s = {
+            digest: active_s
+            for digest, active_s in self._last_activity_s.items()
+            if active_s + IDLE_S > now
+        }
         response.set_cookie(
             self._cookie, token, secure=self._secure, httponly=True, samesite="strict"
         )
 
     def touch(self, session: Session) -> None:
         """Restart the idle timeout."""
-        now = self._active_s[session.digest] = self._clock()
+        now = self._clock()
+        self._last_activity_s[session.digest] = now
 
         def save(accounts: Accounts) -> None:
-            if found := accounts.session(session.digest):
-                found[2].active_s = max(found[2].active_s, now)
+            if stored := accounts.session(session.digest):
+                stored.session.active_s = max(stored.session.active_s, now)
 
         if now - session.active_s >= SAVE_ACTIVITY_S:
             self._store.note(save)
 
     def left_s(self, session: Session) -> float:
         """Return the seconds until a session ends, unless there is activity."""
-        active_s = max(session.active_s, self._active_s.get(session.digest, 0))
+        active_s = max(session.active_s, self._last_activity_s.get(session.digest, 0))
         return min(session.began_s + LIFETIME_S, active_s + IDLE_S) - self._clock()
 
     def end(self, headers: Headers, response: Response | None = None) -> None:
@@ -82,8 +91,8 @@ class Sessions:
         digest = self.digest(headers)
 
         def remove(accounts: Accounts) -> None:
-            if found := accounts.session(digest):
-                found[1].sessions.remove(found[2])
+            if stored := accounts.session(digest):
+                stored.passkey.sessions.remove(stored.session)
 
         if digest:
             self._store.note(remove)
@@ -95,6 +104,8 @@ class Sessions:
     def digest(self, headers: Headers) -> str:
         """Return the hash of a request's token, or "" if it has none."""
         # Starlette's parser strips Unicode spaces from names, which would defeat the prefix.
-        pairs = (each.partition("=") for each in "; ".join(headers.getlist("cookie")).split("; "))
-        token = next((value for name, _, value in pairs if name == self._cookie), "")
-        return token and hash_token(token)
+        for pair in "; ".join(headers.getlist("cookie")).split("; "):
+            name, _, token = pair.partition("=")
+            if name == self._cookie:
+                return hash_token(token) if token else ""
+        return ""

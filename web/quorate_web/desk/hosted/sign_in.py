@@ -1,13 +1,14 @@
 """The public routes: signing in, and accepting an invitation. `desk-passkeys.js` calls them.
 
 Attempts are rate-limited by client address. One that names a registered passkey or an open
-invitation counts in a bucket of its own. Nobody can guess either, so a stranger cannot lock an
+invitation counts in a bucket of its own. Nobody can guess either, so an outsider cannot lock an
 officer out, not even from the same network. Asking for a challenge costs no more than a refusal
 would, and has no limit.
 """
 
 from collections.abc import Awaitable, Callable, Mapping
 from contextlib import suppress
+from dataclasses import dataclass
 from functools import wraps
 
 from starlette.exceptions import HTTPException
@@ -29,6 +30,7 @@ from quorate_web.desk.request import DeskContext
 from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.messages import http_error_text
 from quorate_web.server.middleware.rate_limit import Rate
+from quorate_web.server.page import Page
 from quorate_web.server.request import LOGIN_ERRORS, Endpoint, read_form
 
 _log = once_a_minute(__name__)
@@ -44,12 +46,33 @@ _INVALID_LINK = lazy(
 )
 
 
+@dataclass(frozen=True, kw_only=True)
+class SignInPage(Page):
+    """The button that signs in with a passkey."""
+
+    template = "desk/hosted/sign_in.html"
+
+    is_unsent: bool
+    """Whether this page answers a form, which was therefore not carried out."""
+    guide: str = GUIDES["/sign-in"]
+    """The page appears under any address, so its guide cannot be found by the path."""
+
+
+@dataclass(frozen=True, kw_only=True)
+class InvitationPage(Page):
+    """The form with which an invited officer makes their passkey."""
+
+    template = "desk/hosted/invitation.html"
+
+    max_name: int = MAX_NAME_CHARS
+
+
 class _TooOftenError(Exception):
     """The rate limit is reached."""
 
 
 def _public(view: Callable[[DeskContext], Awaitable[Response]]) -> Endpoint:
-    """Make an endpoint that answers errors as JSON, and stores no response as `desk_page` would."""
+    """Make an endpoint of a view that needs no session. Its errors are answered as JSON."""
 
     @wraps(view)
     async def endpoint(request: Request) -> Response:
@@ -78,13 +101,14 @@ def _public(view: Callable[[DeskContext], Awaitable[Response]]) -> Endpoint:
 def _refusal(
     ctx: DeskContext, text: Text, status: int, headers: Mapping[str, str] | None = None
 ) -> Response:
-    words = ctx.site.renderer.localizers[ctx.language].render(text)
-    return JSONResponse({"error": words}, status, headers)
+    message = ctx.site.renderer.localizers[ctx.language].render(text)
+    return JSONResponse({"error": message}, status, headers)
 
 
-def _count_attempt(ctx: DeskContext, known: str) -> None:
+def _count_attempt(ctx: DeskContext, known_id: str) -> None:
     """Apply the rate limit to a known passkey or invitation, or else to the client's address."""
-    if not ctx.allows(ATTEMPTS, known and f"known {known}"):
+    bucket = f"known {known_id}" if known_id else ""
+    if not ctx.allows(ATTEMPTS, bucket):
         raise _TooOftenError
 
 
@@ -106,9 +130,7 @@ async def _start_session(ctx: DeskContext, passkey_id: str, *, is_sign_in: bool)
 async def sign_in_page(ctx: DeskContext) -> Response:
     """Offer to sign in. The gate shows this in place of any page that needs a session."""
     is_unsent = getattr(ctx.request.state, "is_unsent", False)
-    return ctx.render_desk(
-        "hosted/sign_in.html", 403, is_unsent=is_unsent, guide=GUIDES["/sign-in"]
-    )
+    return ctx.render_page(SignInPage(is_unsent=is_unsent), 403)
 
 
 @_public
@@ -122,22 +144,24 @@ async def sign_in(ctx: DeskContext) -> Response:
     """Start a session for the passkey that has answered."""
     access = access_of(ctx)
     credential = ctx.form.value("credential")
-    known = (await access.accounts()).owner_of(passkey_id(credential))
-    _count_attempt(ctx, known[1].id if known else "")
-    if known is None:
+    accounts = await access.accounts()
+    owned = accounts.owner_of(passkey_id(credential))
+    _count_attempt(ctx, owned.passkey.id if owned else "")
+    if owned is None:
+        # Without a majority, this desk's copy may lack a passkey that was made at another.
         raise DeskError(NO_MAJORITY if ctx.is_unreachable else UNKNOWN)
-    return await _start_session(
-        ctx, await access.authenticate(_SIGN_IN, credential), is_sign_in=True
-    )
+    verified_id = await access.authenticate(_SIGN_IN, credential)
+    return await _start_session(ctx, verified_id, is_sign_in=True)
 
 
 @_public
 async def invitation_page(ctx: DeskContext) -> Response:
     """Show the form of an invitation. It is the same for all: the token is in the fragment."""
-    return ctx.render_desk("hosted/invitation.html", max_name=MAX_NAME_CHARS)
+    return ctx.render_page(InvitationPage())
 
 
-async def _invitation(ctx: DeskContext) -> tuple[Accounts, Invitation]:
+async def _require_invitation(ctx: DeskContext) -> tuple[Accounts, Invitation]:
+    """Return the accounts, and the open invitation of the form's token. Raises DeskError."""
     if ctx.is_unreachable:  # a passkey that is made now could not be saved
         raise DeskError(NO_MAJORITY)
     accounts = await access_of(ctx).accounts()
@@ -150,14 +174,15 @@ async def _invitation(ctx: DeskContext) -> tuple[Accounts, Invitation]:
 
 @_public
 async def check_invitation(ctx: DeskContext) -> Response:
-    """Tell whom an invitation is for. It stays open, since mail scanners run scripts too."""
-    return JSONResponse({"name": (await _invitation(ctx))[1].name})
+    """Return the invited name. The invitation stays open, since mail scanners run scripts too."""
+    _, invitation = await _require_invitation(ctx)
+    return JSONResponse({"name": invitation.name})
 
 
 @_public
 async def invitation_options(ctx: DeskContext) -> Response:
     """Check the name, and issue the challenge for the invited officer's passkey."""
-    accounts, invitation = await _invitation(ctx)
+    accounts, invitation = await _require_invitation(ctx)
     officer = accounts.invitee(invitation, ctx.form.value("name"))
     purpose = f"enrol {invitation.digest}"
     organisation = ctx.site.settings.organisation
@@ -168,17 +193,21 @@ async def invitation_options(ctx: DeskContext) -> Response:
 async def accept_invitation(ctx: DeskContext) -> Response:
     """Use the invitation up for a new passkey, and start a session."""
     access = access_of(ctx)
-    token, name, credential = (ctx.form.value(f) for f in ("token", "name", "credential"))
-    await _invitation(ctx)
+    token = ctx.form.value("token")
+    name = ctx.form.value("name")
+    credential = ctx.form.value("credential")
+    await _require_invitation(ctx)
 
     def enrol(accounts: Accounts) -> Passkey:
-        if (invitation := accounts.invitation(token)) is None:  # somebody else was quicker
+        invitation = accounts.invitation(token)
+        if invitation is None:  # Another request has used it since the check above.
             raise DeskError(_INVALID_LINK)
         passkey = access.party.register(f"enrol {invitation.digest}", credential, accounts)
         accounts.enrol(invitation, accounts.invitee(invitation, name), passkey)
         return passkey
 
-    return await _start_session(ctx, (await access.change(enrol)).id, is_sign_in=False)
+    new_passkey = await access.change(enrol)
+    return await _start_session(ctx, new_passkey.id, is_sign_in=False)
 
 
 _POST = ["POST"]
