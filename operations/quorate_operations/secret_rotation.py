@@ -24,7 +24,7 @@ from quorate_operations.cluster_folder import (
     remote_hosts,
     replace_files,
 )
-from quorate_operations.pki import inventory
+from quorate_operations.pki import staleness
 
 TOKEN_LIFETIME = dt.timedelta(hours=1)
 MAX_CLOCK_SKEW = dt.timedelta(seconds=5)  # between two nodes that are ready
@@ -53,7 +53,7 @@ def rotate_secret(
     Raises LocalError. The old secret then stays in use, and the call can be repeated.
     """
     started = time.monotonic()
-    inventory.check_not_stale(directory, inventory.stale_secret, inventory.stale_members, also=also)
+    staleness.check_not_stale(directory, staleness.stale_secret, staleness.stale_members, also=also)
     begins += dt.timedelta(seconds=int(time.monotonic() - started))
     begins = begins.astimezone(dt.UTC).replace(microsecond=0)
     old_end = begins + MAX_CLOCK_SKEW

@@ -41,7 +41,7 @@ from quorate_operations.cluster_folder import (
     file_errors,
     lock_folder,
 )
-from quorate_operations.pki.inventory import unfinished_sealed_elections
+from quorate_operations.pki.live_checks import unfinished_sealed_elections
 from quorate_proto.v1.cluster_pb2 import GetClusterStatusResponse, NodeStatus
 
 SETTLED_TIMEOUT_S = 2.0

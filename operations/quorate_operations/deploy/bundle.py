@@ -44,8 +44,8 @@ from quorate_operations.cluster_folder import (
     to_toml,
 )
 from quorate_operations.pki.due import set_lifetime
-from quorate_operations.pki.inventory import can_sign
 from quorate_operations.pki.issue import issue_officer
+from quorate_operations.pki.staleness import can_sign
 from quorate_operations.pki.store import CA_CERTIFICATE, NODE_CERTIFICATE, REVOKED, CertificateStore
 from quorate_operations.provision import write_files
 from quorate_operations.provision.layout import NewFile, archive_path

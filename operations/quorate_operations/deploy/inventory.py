@@ -12,7 +12,7 @@ from pathlib import Path
 from quorate_client import LocalError, Profile
 from quorate_operations.cluster_folder import NODES, PROFILE, SETTINGS
 from quorate_operations.hostnames import is_loopback, parse_ip, validate_host
-from quorate_operations.pki import inventory as pki
+from quorate_operations.pki import staleness
 from quorate_operations.provision import NodePlan, check_target
 from quorate_operations.provision.layout import archive_path
 
@@ -52,7 +52,9 @@ def check_machines(
     for name, cluster_id in found.items():
         if name != replaced:
             _check_machine(directory, profile, name, cluster_id)
-    pki.check_not_stale(directory, pki.stale_trust, pki.stale_secret, pki.stale_members)
+    staleness.check_not_stale(
+        directory, staleness.stale_trust, staleness.stale_secret, staleness.stale_members
+    )
 
 
 def _check_members(

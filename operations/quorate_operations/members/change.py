@@ -36,17 +36,17 @@ from quorate_operations.cluster_folder import (
     replace_files,
     to_toml,
 )
+from quorate_operations.members.inheritance import local_settings
 from quorate_operations.members.new_node import (
     add_node,
     all_on_host,
     generate_files,
     known_nodes,
-    local_settings,
     plan_new_node,
 )
-from quorate_operations.pki import inventory
-from quorate_operations.pki.inventory import unfinished_sealed_elections
+from quorate_operations.pki import staleness
 from quorate_operations.pki.issue import issue_node, load_signing_keys
+from quorate_operations.pki.live_checks import unfinished_sealed_elections
 from quorate_operations.pki.store import NODE_CERTIFICATE, CertificateStore
 from quorate_operations.processes.process_table import lock_holder
 from quorate_operations.provision.plan import METRICS, NodePlan
@@ -328,12 +328,12 @@ class Membership:
 
     def _check_not_stale(self, purpose: Purpose) -> None:
         """Raise LocalError if the folder would give a node outdated credentials."""
-        if not inventory.can_sign(self._directory):
+        if not staleness.can_sign(self._directory):
             return
-        checks = [inventory.stale_trust]
+        checks = [staleness.stale_trust]
         if purpose != "move":  # a moved node keeps the secret that it has
-            checks.append(inventory.stale_secret)
-        inventory.check_not_stale(self._directory, *checks)
+            checks.append(staleness.stale_secret)
+        staleness.check_not_stale(self._directory, *checks)
 
     def _finish_move(
         self, answer: PutMember, node: NodePlan, settings: Mapping[str, object] | None

@@ -5,9 +5,6 @@ members only so that it finds the cluster at its first start. Its bootstrap mark
 Rule 2: the folder is written atomically, before the profile names the node. Repeating a request
 completes an interrupted one and changes nothing after a finished one.
 Rule 3: the CA's key must be here and match, so that the cluster will trust the certificate.
-Rule 4: a new node inherits the settings on which all local members agree. A replacement inherits
-those of the node that it replaces.
-Rule 5: `course_login` is off if any member has it off, because one open node is enough for harm.
 """
 
 import datetime as dt
@@ -34,7 +31,6 @@ from quorate_operations.cluster_folder import (
     PROFILE,
     RECEIPTS,
     SECRET,
-    SETTINGS,
     file_errors,
     invalid_settings,
     read_node_settings,
@@ -42,6 +38,7 @@ from quorate_operations.cluster_folder import (
     to_toml,
 )
 from quorate_operations.hostnames import LOOPBACK, is_loopback, is_same_host, validate_node_name
+from quorate_operations.members.inheritance import inherited_settings, local_settings
 from quorate_operations.pki.ca import Identity
 from quorate_operations.pki.issue import load_signing_keys
 from quorate_operations.pki.revoke import merged_crls
@@ -70,57 +67,6 @@ from quorate_operations.provision.plan import (
 MAX_MEMBERS = 15
 MemberEntries = Sequence[Mapping[str, Any]]
 """The `[[members]]` of `node.toml`: name, client, peer and, except in lab mode, officer."""
-
-# A node's identity and paths. `voters_create` applies only to the initial members.
-_NOT_INHERITED = {
-    "cluster_id",
-    "name",
-    "lab",
-    "data_dir",
-    "secret_file",
-    "backup_recipient",
-    "listen",
-    "tls",
-    "members",
-    "voters_create",
-}
-
-
-def local_settings(directory: Path, name: str) -> dict[str, Any] | None:
-    """Return a node's settings, or None if its folder is not here. Raises LocalError."""
-    folder = directory / NODES / name
-    return read_node_settings(folder) if folder.is_dir() else None
-
-
-def inherited_settings(directory: Path, name: str, members: Sequence[str]) -> dict[str, object]:
-    """Return the settings that a new or replaced node inherits (rules 4 and 5).
-
-    Raises LocalError.
-    """
-    local_nodes = [node for node in members if (directory / NODES / node / SETTINGS).exists()]
-    others = [local_settings(directory, node) or {} for node in local_nodes if node != name]
-    settings = _common_values(others)
-    if name in local_nodes:
-        with suppress(LocalError):  # damaged settings may be the reason for the replacement
-            settings |= local_settings(directory, name) or {}
-    inherited = {key: value for key, value in settings.items() if key not in _NOT_INHERITED}
-    if any(other.get("course_login") is False for other in others):
-        inherited["course_login"] = False
-    return inherited
-
-
-def _common_values(tables: Sequence[Any]) -> dict[str, Any]:
-    """Return the entries on which all tables agree, recursively."""
-    if not tables:
-        return {}
-    common: dict[str, Any] = {}
-    for key in tables[0]:
-        values = [table.get(key) for table in tables]
-        if all(isinstance(value, dict) for value in values):
-            common[key] = _common_values(values)
-        elif values.count(values[0]) == len(values):
-            common[key] = values[0]
-    return common
 
 
 def metrics_address(directory: Path, name: str) -> tuple[str, int] | None:

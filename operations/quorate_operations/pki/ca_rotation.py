@@ -23,9 +23,10 @@ from quorate_client.profile import FORMER_CAS
 from quorate_common.files.staging import NewContent
 from quorate_operations.cluster_folder import file_errors, replace_files
 from quorate_operations.pki.ca import CertificateAuthority
-from quorate_operations.pki.inventory import check_elections, open_for_signing, wait_for_nodes
 from quorate_operations.pki.issue import reissue
+from quorate_operations.pki.live_checks import check_elections, wait_for_nodes
 from quorate_operations.pki.revoke import active_credentials, record_replaced, sign_crls
+from quorate_operations.pki.staleness import open_for_signing
 from quorate_operations.pki.store import (
     CA_CERTIFICATE,
     CA_KEY,

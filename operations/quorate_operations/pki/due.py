@@ -19,9 +19,10 @@ from quorate_common.files.staging import NewContent
 from quorate_operations.cluster_folder import lock_folder, replace_files
 from quorate_operations.pki import inventory
 from quorate_operations.pki.ca import CA_LIFETIME, LEAF_LIFETIME, CertificateAuthority
-from quorate_operations.pki.inventory import CA_NAME, CA_ROLE, open_for_signing
+from quorate_operations.pki.inventory import CA_NAME, CA_ROLE
 from quorate_operations.pki.issue import Renewal
 from quorate_operations.pki.revoke import active_credentials, record_replaced
+from quorate_operations.pki.staleness import open_for_signing
 from quorate_operations.pki.store import (
     CA_CERTIFICATE,
     NODE_ROLE,

@@ -18,8 +18,9 @@ from quorate_counting.display import visible
 from quorate_operations.cluster_folder import file_errors, replace_files
 from quorate_operations.hostnames import validate_host, validate_node_name
 from quorate_operations.pki.ca import LEAF_LIFETIME, MAX_COMMON_NAME_BYTES, Identity
-from quorate_operations.pki.inventory import CA_ROLE, open_for_signing
+from quorate_operations.pki.inventory import CA_ROLE
 from quorate_operations.pki.revoke import active_credentials, record_replaced
+from quorate_operations.pki.staleness import open_for_signing
 from quorate_operations.pki.store import (
     CA_CERTIFICATE,
     NODE_CERTIFICATE,

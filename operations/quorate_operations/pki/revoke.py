@@ -19,7 +19,7 @@ from quorate_client.files.io import read_file
 from quorate_common.files.reading import REVOCATION_LIST_LIMIT
 from quorate_common.files.staging import NewContent
 from quorate_operations.cluster_folder import FORMER, is_joining, replace_files
-from quorate_operations.pki.inventory import PROBE_TIMEOUT_S, open_for_signing
+from quorate_operations.pki.staleness import PROBE_TIMEOUT_S, open_for_signing
 from quorate_operations.pki.store import (
     NODE_CERTIFICATE,
     NODE_ROLE,

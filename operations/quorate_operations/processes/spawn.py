@@ -11,9 +11,6 @@ Rule 2: a large log is therefore rotated by copying and truncating. A line writt
 steps is lost.
 Rule 3: only the owner can read a log, whatever the umask is.
 
-`run.json` in a cluster's folder tells scripts what is running. Quorate itself never reads it,
-because it may be stale or missing. It uses `process_table` instead.
-
 The helpers for asyncio leave no task or signal handler behind.
 """
 
@@ -27,13 +24,11 @@ import shutil
 import signal
 from collections.abc import AsyncGenerator, Callable, Coroutine, Generator, Iterable, Sequence
 from contextlib import contextmanager
-from dataclasses import asdict, dataclass
+from dataclasses import dataclass
 from pathlib import Path
 from typing import TypeVar
 
 from quorate_client import LocalError
-from quorate_common.files.writing import atomic_write
-from quorate_operations.cluster_folder import file_errors
 
 T = TypeVar("T")
 MAX_LOG_BYTES = 10 * 2**20  # for the log and for its rotated copy
@@ -227,39 +222,6 @@ async def start_process(command: Sequence[str], log: Path) -> ChildProcess:
     except OSError as error:
         raise LocalError(f"{error.filename or command[0]}: {error.strerror}") from error
     return ChildProcess(process, log, log_start)
-
-
-RUN_FILE = "run.json"
-
-
-@dataclass(frozen=True, slots=True)
-class RunEntry:
-    """One node in `run.json`; `pid` is None while it is down, `log` is relative to the folder."""
-
-    name: str
-    endpoint: str
-    officer_endpoint: str | None
-    pid: int | None
-    log: str
-
-
-class RunFile:
-    """The file `run.json` in a cluster's folder, which tells scripts what is running."""
-
-    def __init__(self, directory: Path) -> None:
-        self.path = directory / RUN_FILE
-
-    def write(self, cluster_id: str, entries: Sequence[RunEntry]) -> None:
-        """Replace the file atomically. Raises LocalError."""
-        nodes = [asdict(entry) for entry in entries]
-        document = json.dumps({"cluster_id": cluster_id, "nodes": nodes}, indent=2) + "\n"
-        with file_errors(f"{self.path} cannot be written"):
-            atomic_write(self.path, document.encode())
-
-    def remove(self) -> None:
-        """Remove the file if it exists."""
-        with contextlib.suppress(OSError):
-            self.path.unlink(missing_ok=True)
 
 
 @contextlib.asynccontextmanager

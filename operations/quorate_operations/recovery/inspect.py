@@ -1,6 +1,7 @@
 """Inspecting backups and surviving disks, and choosing the disk to recover from.
 
-`quorate-node contents` summarizes the state in a backup or a data folder.
+`quorate-node contents` summarizes the state in a backup or a data folder. Here a disk is
+one node's data folder. `survey` reads them all, after `fencing` has found no node alive.
 
 Rule 1: a surviving majority needs no recovery; it continues by itself and loses nothing. A node
 that answers has not lost its disk, wherever it is. The disks say who the members are and where,
@@ -17,15 +18,6 @@ must be shown to be no newer than the best disk. Otherwise recovery is refused.
 Rule 6: the nodes' folders may differ in age, so recovery is refused unless all trust one another. A
 certificate that is revoked in any folder is revoked in all. The certificates of nodes that are left
 out are kept, so that they can still be revoked.
-
-The fencing check comes before recovery, because a surviving old node would cause a split brain.
-
-Rule 7: a node is gone only if none of its addresses accepts a connection. A firewall may block one
-address and not another.
-Rule 8: a server that presents this cluster's certificate is alive, even if a certificate has
-expired.
-Rule 9: nothing proves that a server is not ours. A frozen node is silent, an overloaded one closes
-the connection, and one with a newer CA looks foreign. Only the operator can override this.
 """
 
 import datetime as dt
@@ -33,23 +25,17 @@ import json
 import os
 import re
 import shlex
-import socket
-import ssl
 import subprocess
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
-from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from dataclasses import asdict, dataclass, field, replace
 from datetime import datetime
-from enum import Enum
-from functools import partial
 from pathlib import Path
 from typing import Any, NamedTuple
 
 from cryptography import x509
 
-from quorate_client import Backup, Client, LocalError, Node, Profile, QuorateError
-from quorate_common.address import parse_address
+from quorate_client import Backup, LocalError, Profile
 from quorate_common.data_format import DataFormat
 from quorate_common.files.staging import NewContent
 from quorate_operations.cluster_folder import (
@@ -64,107 +50,9 @@ from quorate_operations.cluster_folder import (
 from quorate_operations.pki.revoke import record_replaced
 from quorate_operations.pki.store import CA_CERTIFICATE, NODE_CERTIFICATE, read_certificates
 from quorate_operations.processes.process_table import contents_command, quorate_command
+from quorate_operations.recovery.fencing import MemberAddress, check_fenced, member_addresses
 from quorate_proto.signing.x509 import has_issued
 from quorate_record.formats.definition import Definition
-
-PROBE_TIMEOUT_S = 2.0
-_NO_CHECK_TIME = 0x200000  # OpenSSL's X509_V_FLAG_NO_CHECK_TIME, for which Python has no name
-_ANSWERS = (
-    "{name} answers at {address}: it is not lost. If too few other nodes are left, stop it and"
-    " copy its folder here"
-)
-_IN_DOUBT = (
-    "{name} may not be lost: something at {address} {does}. Stop it, or there may be two"
-    " clusters. If it is not a node of this cluster: --force not-ours"
-)
-
-
-class MemberAddress(NamedTuple):
-    """One of a member's addresses, as host:port."""
-
-    name: str
-    address: str
-
-
-class _ProbeResult(Enum):
-    """The behaviour of a server that accepted the connection."""
-
-    OURS = "is of this cluster"
-    SILENT = "takes connections and says nothing, as a frozen node does"
-    UNKNOWN = "has a CA that this folder does not know, as a node has if the folder is an old copy"
-    HANGS_UP = "takes connections and hangs up, as an overloaded node does"
-
-
-def member_addresses(members: Iterable[Mapping[str, str | None]]) -> list[MemberAddress]:
-    """Return the distinct addresses in member entries of a profile, settings or a log."""
-    addresses = []
-    for member in members:
-        for kind in ("client", "officer", "peer"):
-            address = member.get(kind)
-            if address:
-                addresses.append(MemberAddress(str(member["name"]), address))
-    return list(dict.fromkeys(addresses))
-
-
-def check_fenced(
-    profile: Profile, addresses: Iterable[MemberAddress], *, even_in_doubt: bool
-) -> None:
-    """Raise LocalError if a node is or may be alive at any of the addresses."""
-    addresses = list(addresses)
-    with ThreadPoolExecutor(max(1, len(addresses))) as pool:
-        results = list(pool.map(partial(_probe, profile), addresses))
-    open_addresses = {
-        target: result
-        for target, result in zip(addresses, results, strict=True)
-        if result is not None
-    }
-    for target, result in open_addresses.items():
-        if result is _ProbeResult.OURS:
-            raise LocalError(_ANSWERS.format(name=target.name, address=target.address))
-    if open_addresses and not even_in_doubt:
-        target, result = next(iter(open_addresses.items()))
-        message = _IN_DOUBT.format(name=target.name, address=target.address, does=result.value)
-        raise LocalError(message)
-
-
-def _probe(profile: Profile, target: MemberAddress) -> _ProbeResult | None:
-    """Return how the server at an address behaves, or None if nothing accepts a connection."""
-    try:
-        connection = socket.create_connection(parse_address(target.address), PROBE_TIMEOUT_S)
-    except OSError:
-        return None
-    try:
-        with connection, _tls_context(profile.ca).wrap_socket(connection):
-            return _ProbeResult.OURS
-    except TimeoutError:
-        return _ProbeResult.SILENT
-    except ssl.SSLCertVerificationError:
-        return _ProbeResult.UNKNOWN
-    except OSError:  # a node in lab mode has no TLS
-        if profile.lab and _answers_status(profile, target):
-            return _ProbeResult.OURS
-        return _ProbeResult.HANGS_UP
-
-
-def _tls_context(ca: bytes | None) -> ssl.SSLContext:
-    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
-    context.check_hostname = False  # any node of the cluster is one too many
-    context.verify_flags |= _NO_CHECK_TIME
-    context.set_alpn_protocols(["h2"])
-    if ca is not None:
-        context.load_verify_locations(cadata=ca.decode("ascii", "ignore"))
-    return context
-
-
-def _answers_status(profile: Profile, target: MemberAddress) -> bool:
-    only_target = replace(profile, nodes=(Node(target.name, target.address),))
-    try:
-        with Client(only_target, timeout_s=PROBE_TIMEOUT_S) as client:
-            client.cluster_status()
-    except QuorateError:
-        return False
-    return True
-
 
 OPEN = "open"
 

@@ -57,11 +57,11 @@ from quorate_operations.processes.process_table import contents_command
 from quorate_operations.provision import InitialState, NewCluster, Plan, check_target, provision
 from quorate_operations.provision.layout import initial_state_name
 from quorate_operations.recovery.amendment import apply_batch, new_batch, note_restore
+from quorate_operations.recovery.fencing import MemberAddress
 from quorate_operations.recovery.former_keys import FormerKeys
 from quorate_operations.recovery.inspect import (
     BACKUP_SUFFIX,
     Disk,
-    MemberAddress,
     StateDifference,
     StateSummary,
     Survey,

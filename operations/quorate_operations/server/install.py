@@ -35,7 +35,7 @@ from quorate_operations.deploy.machine import NODE, invite_first_officer
 from quorate_operations.deploy.ssh import Login
 from quorate_operations.hostnames import LOOPBACK
 from quorate_operations.pki.ca import LEAF_LIFETIME
-from quorate_operations.pki.inventory import can_sign
+from quorate_operations.pki.staleness import can_sign
 from quorate_operations.provision import Ports, plan_machines, provision
 from quorate_operations.recovery import recover
 from quorate_operations.server import dns

@@ -32,7 +32,8 @@ from quorate_operations.deploy.host_list import literal, write_host_list
 from quorate_operations.deploy.machine import install_python, role_script
 from quorate_operations.deploy.ssh import Login, Server, connect
 from quorate_operations.hostnames import is_loopback
-from quorate_operations.pki.inventory import can_sign, officer_profile
+from quorate_operations.pki.inventory import officer_profile
+from quorate_operations.pki.staleness import can_sign
 from quorate_operations.pki.store import CA_KEY, CertificateStore, load_ca_keys
 from quorate_operations.server.gathering import (
     HOME,

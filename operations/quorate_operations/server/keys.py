@@ -14,7 +14,7 @@ from quorate_operations.deploy.health import wait_for_copy
 from quorate_operations.pki import issue
 from quorate_operations.pki.ca_rotation import begin_forced_rotation, end_forced_rotation
 from quorate_operations.pki.due import renew_due
-from quorate_operations.pki.inventory import wait_for_nodes
+from quorate_operations.pki.live_checks import wait_for_nodes
 from quorate_operations.pki.store import CertificateStore
 from quorate_operations.secret_rotation import rotate_secret
 from quorate_operations.server.gathering import KEYS

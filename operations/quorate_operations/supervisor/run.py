@@ -1,4 +1,4 @@
-"""The process supervisor: starts, watches, restarts and stops a cluster's nodes and web servers.
+"""The process supervisor: starts, watches, restarts and stops a cluster's nodes.
 
 Rule 1: no node outlives the `async with` block, however it ends.
 Rule 2: no failure of one node, a web server or the supervisor's own files stops the other nodes.
@@ -17,13 +17,13 @@ as it was then.
 import asyncio
 import time
 from collections.abc import Callable, Collection, Sequence
-from contextlib import suppress
 from pathlib import Path
 from typing import Self
 
 from quorate_client import LocalError, Node, NotDone, Profile
-from quorate_operations.cluster_folder import BOOTSTRAP_MARKER, is_joining, remote_hosts
-from quorate_operations.processes.process_table import Service, node_command, quorate_command
+from quorate_operations.cluster_folder import is_joining
+from quorate_operations.processes.process_table import node_command, quorate_command
+from quorate_operations.processes.run_file import RunEntry, RunFile
 from quorate_operations.processes.spawn import (
     EXIT_CONFIG,
     EXIT_REMOVED,
@@ -31,8 +31,6 @@ from quorate_operations.processes.spawn import (
     GRACE_S,
     ChildProcess,
     ProcessExit,
-    RunEntry,
-    RunFile,
     rotate_log,
     start_process,
 )
@@ -362,101 +360,3 @@ class Supervisor:
         await self._hurry.wait()
         for process in running:
             process.kill()
-
-
-async def supervise_web_servers(
-    servers: Sequence[Service], report: Callable[[Event], None], *, restart: bool
-) -> None:
-    """Run web servers and the desk until cancelled. `restart` restarts those that die."""
-    async with asyncio.TaskGroup() as group:
-        for server in servers:
-            group.create_task(_supervise(server, report, restart=restart))
-        group.create_task(_rotate_logs([_log(server) for server in servers]))
-
-
-async def _supervise(server: Service, report: Callable[[Event], None], *, restart: bool) -> None:
-    """Run one web server or the desk until it is permanently down."""
-    backoff = Backoff()
-    while True:
-        began = time.monotonic()
-        try:
-            process = await start_process(server.command, _log(server))
-            report(Started(server.name, process.pid))
-            exited = await _wait(process)
-        except LocalError as error:  # out of disk space or processes
-            how = str(error)
-            error_line = ""
-        else:
-            if exited.returncode == EXIT_CONFIG:
-                report(Unfit(server.name, exited.reason))
-                return
-            how = exited.how
-            error_line = exited.error_line
-        restart_in_s = backoff.delay_s(time.monotonic() - began) if restart else None
-        report(Died(server.name, how, error_line, restart_in_s))
-        if restart_in_s is None:
-            return
-        await asyncio.sleep(restart_in_s)
-
-
-async def _wait(process: ChildProcess) -> ProcessExit:
-    """Wait for a process to exit, and stop it on cancellation."""
-    try:
-        return await process.wait()
-    finally:
-        await process.stop()
-
-
-async def _rotate_logs(logs: Sequence[Path]) -> None:
-    while True:
-        await asyncio.sleep(MAINTENANCE_INTERVAL_S)
-        for log in logs:
-            rotate_log(log)
-
-
-def _log(server: Service) -> Path:
-    return server.directory / LOGS / f"{server.log}.log"
-
-
-NEW_NODE_POLL_S = 0.5
-
-
-async def start_new_nodes(
-    directory: Path, supervisor: Supervisor, report: Callable[[Event], None]
-) -> None:
-    """Start the nodes that `quorate member` adds or replaces, until cancelled.
-
-    Only new folders are considered. A node that is down for any other reason stays down.
-    """
-    tried = set(_new_node_markers(directory).values())
-    while True:
-        await asyncio.sleep(NEW_NODE_POLL_S)
-        markers = _new_node_markers(directory)
-        untried = {name: marker for name, marker in markers.items() if marker not in tried}
-        if not untried:
-            continue
-        try:
-            profile = await asyncio.to_thread(Profile.load, directory)
-            elsewhere = await asyncio.to_thread(remote_hosts, directory, profile)
-        except LocalError:  # the profile may be missing briefly
-            continue
-        for node in profile.nodes:
-            if node.name not in untried or supervisor.supervises(node.name):
-                continue
-            tried.add(untried[node.name])
-            if node.name in elsewhere:
-                continue
-            try:
-                await supervisor.join(node)
-            except LocalError as error:
-                report(Unfit(node.name, str(error)))
-
-
-def _new_node_markers(directory: Path) -> dict[str, tuple[int, int]]:
-    """Return the inode and modification time of each bootstrap marker, by node name."""
-    markers: dict[str, tuple[int, int]] = {}
-    for file in directory.glob(f"nodes/*/data/{BOOTSTRAP_MARKER}"):
-        with suppress(OSError):  # the node has just started, and removed it
-            stat = file.stat()
-            markers[file.parent.parent.name] = (stat.st_ino, stat.st_mtime_ns)
-    return markers

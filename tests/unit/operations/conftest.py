@@ -2,7 +2,7 @@
 
 import pytest
 
-from quorate_operations.pki import inventory
+from quorate_operations.pki import staleness
 
 
 @pytest.fixture(autouse=True)
@@ -13,4 +13,4 @@ def no_node_answers(request, monkeypatch):
         raise ConnectionRefusedError
 
     if request.path.name != "test_fencing.py":
-        monkeypatch.setattr(inventory, "create_connection", refuse)
+        monkeypatch.setattr(staleness, "create_connection", refuse)

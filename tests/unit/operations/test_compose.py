@@ -356,7 +356,7 @@ def expired(volumes: Volumes, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -
     with monkeypatch.context() as patch:
         patch.setattr("quorate_operations.pki.inventory.RENEWAL_WINDOW", timedelta.min)
         slots.fill(PLAN, [])
-    monkeypatch.setattr("quorate_operations.pki.inventory._find_staleness", lambda *_: None)
+    monkeypatch.setattr("quorate_operations.pki.staleness._find_staleness", lambda *_: None)
     return slots
 
 

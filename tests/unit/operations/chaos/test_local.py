@@ -23,7 +23,7 @@ from quorate_operations.chaos.local import (
 )
 from quorate_operations.chaos.model import Fault, Repair
 from quorate_operations.processes.process_table import running_nodes
-from quorate_operations.processes.spawn import RunEntry, RunFile
+from quorate_operations.processes.run_file import RunEntry, RunFile
 from quorate_operations.provision import plan_cluster, provision
 from support.hosts.firewall import lines_about, needs_iptables
 from support.nodes.cluster import eventually, free_ports

@@ -13,7 +13,7 @@ import pytest
 from quorate_client.errors import LocalError
 from quorate_node.auth.tls import load_credentials
 from quorate_node.config import load_config
-from quorate_operations.pki import inventory
+from quorate_operations.pki import live_checks
 from quorate_operations.pki.ca_rotation import rotate_ca
 from quorate_operations.pki.issue import renew
 from quorate_operations.pki.revoke import revoke
@@ -29,7 +29,7 @@ NODES = ("n1", "n2", "n3")
 
 @pytest.fixture
 def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
-    monkeypatch.setattr(inventory, "STATUS_TIMEOUT_S", 0.1)  # nobody answers
+    monkeypatch.setattr(live_checks, "STATUS_TIMEOUT_S", 0.1)  # nobody answers
     provision(tmp_path / "c", plan_cluster(nodes=3, client_port=free_port()))
     return tmp_path / "c"
 
@@ -165,7 +165,7 @@ def test_an_interrupted_step_is_repeated(
 def test_no_step_is_done_while_a_node_may_not_be_ready_for_it(
     folder: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(inventory, "RELOAD_TIMEOUT_S", 0.0)
+    monkeypatch.setattr(live_checks, "RELOAD_TIMEOUT_S", 0.0)
     assert rotate_ca(folder, NOW).number == 1
     before = {path: path.read_bytes() for path in folder.rglob("*.*") if path.is_file()}
     with pytest.raises(Exception, match=r"n1, n2, n3 do not answer: start .*; nothing was changed"):

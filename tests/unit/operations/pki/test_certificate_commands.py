@@ -17,8 +17,9 @@ from quorate_node.auth.tls import Credentials, load_credentials
 from quorate_node.config import load_config
 from quorate_operations.compose import Volumes
 from quorate_operations.members.change import update_moved_node, update_profile
-from quorate_operations.members.new_node import add_node, known_nodes, local_settings
-from quorate_operations.pki import inventory
+from quorate_operations.members.inheritance import local_settings
+from quorate_operations.members.new_node import add_node, known_nodes
+from quorate_operations.pki import live_checks
 from quorate_operations.pki.ca import CertificateAuthority
 from quorate_operations.pki.ca_rotation import rotate_ca
 from quorate_operations.pki.inventory import CertificateInfo, list_certificates, officer_profile
@@ -99,7 +100,7 @@ def test_renewal_gives_a_new_key_and_keeps_names_and_files(folder: Path) -> None
 def test_renewal_updates_mounted_volumes_like_the_vault(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(inventory, "STATUS_TIMEOUT_S", 0.1)  # nobody answers
+    monkeypatch.setattr(live_checks, "STATUS_TIMEOUT_S", 0.1)  # nobody answers
     volumes = Volumes(tmp_path / "vault", tmp_path / "officers", tmp_path / "nodes")
     for path in (volumes.vault, volumes.officers, *(volumes.nodes / name for name in NODES)):
         path.mkdir(parents=True)
@@ -281,7 +282,7 @@ def test_revocation_is_permanent_and_reaches_all_nodes(folder: Path) -> None:
 def test_ca_rotation_does_not_reissue_revoked_certificates(
     folder: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(inventory, "STATUS_TIMEOUT_S", 0.1)  # nobody answers
+    monkeypatch.setattr(live_checks, "STATUS_TIMEOUT_S", 0.1)  # nobody answers
     hers = issue_officer(folder, "operator", "Ada Lovelace", NOW)
     stolen = own_number(hers / "operator.pem")
     revoke(folder, ["Ada Lovelace", "registrar"], NOW)
@@ -346,7 +347,7 @@ def remove_n3(folder: Path) -> None:
 def test_a_member_that_was_removed_gets_no_new_key_and_can_be_revoked(
     folder: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(inventory, "STATUS_TIMEOUT_S", 0.1)  # nobody answers
+    monkeypatch.setattr(live_checks, "STATUS_TIMEOUT_S", 0.1)  # nobody answers
     remove_n3(folder)
     issue_node(folder, "n4", ["10.0.0.4"], NOW)  # it is yet to come
     last = own(folder, "n3")

@@ -12,14 +12,8 @@ from unittest.mock import Mock
 import pytest
 
 from quorate_client.errors import LocalError
-from quorate_operations.processes.spawn import (
-    ChildProcess,
-    ProcessExit,
-    RunEntry,
-    RunFile,
-    last_line,
-    start_process,
-)
+from quorate_operations.processes.run_file import RunEntry, RunFile
+from quorate_operations.processes.spawn import ChildProcess, ProcessExit, last_line, start_process
 
 ENTRY = RunEntry("n1", "127.0.0.1:1", None, 123, "logs/n1.log")
 STUBBORN = "import signal, sys, time; signal.signal(15, signal.SIG_IGN); print('up', flush=True)\n"

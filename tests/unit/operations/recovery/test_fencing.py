@@ -15,8 +15,8 @@ import pytest
 from quorate_client.errors import LocalError
 from quorate_common.address import parse_address
 from quorate_operations.pki.ca_rotation import rotate_ca
-from quorate_operations.pki.inventory import check_not_stale
 from quorate_operations.pki.issue import renew
+from quorate_operations.pki.staleness import check_not_stale
 from quorate_operations.recovery.inspect import survey
 from support.nodes.stopped_cluster import cluster, kept
 

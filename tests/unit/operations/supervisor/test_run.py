@@ -18,9 +18,10 @@ from quorate_client.profile import Node, Profile
 from quorate_operations.cluster_folder import BOOTSTRAP_MARKER
 from quorate_operations.processes.process_table import WebServer, running_web_servers, web_servers
 from quorate_operations.provision import plan_cluster, provision
-from quorate_operations.supervisor import run
+from quorate_operations.supervisor import new_nodes, run
 from quorate_operations.supervisor.events import Died, Event, Left, Started, Stopped, Unfit
-from quorate_operations.supervisor.run import Backoff, Supervisor, supervise_web_servers
+from quorate_operations.supervisor.run import Backoff, Supervisor
+from quorate_operations.supervisor.services import supervise_web_servers
 from support.nodes.cluster import eventually
 from support.processes.fake_processes import SLEEPS, sleeper
 
@@ -460,7 +461,7 @@ def lay_out(folder: Path, *names: str) -> None:
 async def test_a_node_whose_folder_is_new_is_started_once(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(run, "NEW_NODE_POLL_S", 0.01)
+    monkeypatch.setattr(new_nodes, "NEW_NODE_POLL_S", 0.01)
     events: list[Event] = []
 
     def command(node: Node) -> Sequence[str]:
@@ -478,7 +479,7 @@ async def test_a_node_whose_folder_is_new_is_started_once(
         needed=1,
         command=command,
     ) as running:
-        looking = asyncio.create_task(run.start_new_nodes(tmp_path, running, events.append))
+        looking = asyncio.create_task(new_nodes.start_new_nodes(tmp_path, running, events.append))
         await asyncio.sleep(0)  # it notes what is there already
         lay_out(tmp_path, "n1", "n2")
         while running.supervises("n2") or "n2" not in started():  # noqa: ASYNC110  it ends by itself
