@@ -101,7 +101,7 @@ def test_a_nodes_volume_holds_its_own_files_and_nobody_elses(volumes: Volumes) -
     assert len(keys) == 3
 
 
-def test_the_officers_have_no_key_but_their_own(volumes: Volumes) -> None:
+def test_officers_volume_has_only_the_officers_keys(volumes: Volumes) -> None:
     volumes.fill(PLAN, [])
     assert files(volumes.officers) == {
         f"cluster/{file}" for file in ("cluster.toml", "ca.pem", "backup.pub", *OFFICER_FILES)
@@ -111,7 +111,7 @@ def test_the_officers_have_no_key_but_their_own(volumes: Volumes) -> None:
 
 
 @pytest.mark.parametrize("name", ["ca.key", "backup.key"])
-def test_this_key_is_in_the_vault_alone(volumes: Volumes, name: str) -> None:
+def test_ca_and_backup_keys_are_only_in_the_vault(volumes: Volumes, name: str) -> None:
     volumes.fill(PLAN, [])
     held = [path for path in volumes.vault.parent.rglob("*") if path.name == name]
     assert held == [volumes.vault / "cluster" / name]
@@ -274,7 +274,7 @@ def test_a_volume_of_another_cluster_is_left_alone(volumes: Volumes, tmp_path: P
     assert load_config(volumes.nodes / "n1/node/node.toml", {}).cluster_id == other.cluster_id
 
 
-def test_a_cluster_without_its_vault_runs_on(volumes: Volumes) -> None:
+def test_cluster_keeps_running_without_its_vault(volumes: Volumes) -> None:
     volumes.fill(PLAN, [])
     subprocess.run(["rm", "-r", volumes.vault / "cluster"], check=True)
     before = state(volumes)
@@ -422,7 +422,9 @@ def test_a_domain_switches_the_course_login_off_also_on_a_replaced_disk(volumes:
     assert course_logins() == {False}
 
 
-def test_a_replaced_disk_without_a_backup_is_told_so(volumes: Volumes, tmp_path: Path) -> None:
+def test_replacing_a_disk_without_a_backup_warns_of_the_missing_receipt_key(
+    volumes: Volumes, tmp_path: Path
+) -> None:
     (tmp_path / "backups").mkdir()
     slots = replace(volumes, backups=tmp_path / "backups")
     slots.fill(PLAN, [])
@@ -635,5 +637,5 @@ def test_a_lab_with_a_domain_or_a_mistyped_setting_is_refused(variables, complai
 @pytest.mark.parametrize(
     ("text", "is_lab"), [("1", True), ("True", True), ("0", False), ("", False)]
 )
-def test_the_lab_setting_is_read_as_people_write_it(text, is_lab):
+def test_lab_setting_accepts_the_usual_spellings(text, is_lab):
     assert is_lab_setting({"QUORATE_LAB": text}) is is_lab

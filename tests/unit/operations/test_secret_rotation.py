@@ -85,7 +85,7 @@ def test_an_interrupted_rotation_is_completed_by_the_next(folder: Path) -> None:
     assert half in [secret.value for secret in known(folder)]
 
 
-def test_the_file_does_not_grow_for_ever(folder: Path) -> None:
+def test_secret_file_keeps_a_limited_number_of_secrets(folder: Path) -> None:
     for minute in range(2 * MAX_SECRETS):
         rotate_secret(folder, NOON + dt.timedelta(minutes=minute), stolen=False)
     assert len(known(folder)) == MAX_SECRETS
@@ -136,7 +136,7 @@ def test_the_command_says_what_it_changed_and_who_still_needs_it(
 
 
 @pytest.mark.parametrize("time", ["soon", "4s", ""])
-def test_a_wrong_time_is_a_wrong_usage_of_that_option(
+def test_invalid_time_is_a_usage_error_that_names_the_option(
     folder: Path, capsys: pytest.CaptureFixture[str], time: str
 ) -> None:
     assert main(["secret", "rotate", str(folder), "--in", time]) == 2

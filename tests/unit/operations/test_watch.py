@@ -62,7 +62,7 @@ def test_each_change_is_one_event(before, after, expected):
     assert changes(cluster(before), cluster(after)) == expected
 
 
-def test_a_failover_is_told_cause_first():
+def test_failover_is_reported_with_its_cause_first():
     events = events_between(cluster("Lff"), cluster("-fL", term=2), AT)
     assert [event.text for event in events] == ["n1 stopped answering", "n3 leads (term 2)"]
     assert {event.time for event in events} == {AT}

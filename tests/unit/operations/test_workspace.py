@@ -52,7 +52,7 @@ def test_a_new_cluster_avoids_taken_ports(tmp_path, monkeypatch):
         workspace.ensure_cluster(first)
 
 
-def test_it_can_run_while_a_majority_of_the_nodes_have_their_ports(made):
+def test_workspace_can_run_while_a_majority_of_the_nodes_have_their_ports(made):
     one, two, _ = (parse_address(node.client) for node in Profile.load(made.cluster).nodes)
     with ExitStack() as taken:
         taken.enter_context(socket.create_server(one))
@@ -116,7 +116,7 @@ def test_certificates_are_renewed_when_a_laptop_wakes_years_later(made, monkeypa
     assert "renewed until" in asyncio.run(first_event()).line
 
 
-def test_a_moved_folder_starts_nothing(tmp_path):
+def test_start_refuses_a_moved_folder(tmp_path):
     site, desk = "https://vote.example.org", "https://desk.vote.example.org"
     Moved("you@server", site, desk, "0" * 32, is_finished=True).save(tmp_path)
     with pytest.raises(LocalError, match=f"Your desk is at {desk}"):

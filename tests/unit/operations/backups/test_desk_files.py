@@ -21,7 +21,7 @@ def restore(files, folder):
     return Store(folder)
 
 
-def test_codes_and_accounts_are_taken_but_no_opening_key_or_invitation(tmp_path):
+def test_backup_has_codes_and_accounts_but_no_opening_key_or_invitation(tmp_path):
     key = ElectionKey.at(tmp_path, bytes(16))
     key.make_folder()
     for path in (key.path, key.path.with_suffix(".signed"), tmp_path / "Board.secret"):
@@ -39,7 +39,7 @@ def test_codes_and_accounts_are_taken_but_no_opening_key_or_invitation(tmp_path)
     assert json.loads(accounts) == {"officers": ["Ada"], "invitations": []}
 
 
-def test_the_code_list_is_taken_from_the_store_while_its_file_lags(tmp_path):
+def test_backup_reads_the_code_list_from_the_store_while_its_file_lags(tmp_path):
     letters = CodeList(tmp_path / "letters.csv")
     ann = letters.issue("Ann", "members", 1, with_code=True)
     letters.save()
@@ -51,7 +51,7 @@ def test_the_code_list_is_taken_from_the_store_while_its_file_lags(tmp_path):
     assert list(CodeList(tmp_path / "new/letters.csv")) == [ann, ben]
 
 
-def test_a_sealed_elections_file_is_taken_but_not_a_meetings(tmp_path):
+def test_backup_has_a_sealed_elections_file_but_not_a_meetings_file(tmp_path):
     taken = {
         "organisation.toml": 'name = "Club"',
         "held.toml": 'key_holder = "officer"',

@@ -71,7 +71,7 @@ def names(*paths):
     return {path.name for path in paths}
 
 
-def test_pruning_takes_own_old_and_torn_files_and_nothing_of_others(server, tmp_path):
+def test_pruning_deletes_only_its_own_old_backups_and_unfinished_uploads(server, tmp_path):
     old, new = store(server.root, 40 * DAY), store(tmp_path)
     (server.root / f".{old.name}.me.part").write_text("torn")
     (server.root / f".{old.name}.me.upload").write_text("torn")
@@ -87,7 +87,7 @@ def test_pruning_takes_own_old_and_torn_files_and_nothing_of_others(server, tmp_
     assert names(*server.root.iterdir()) == {"notes.txt", *names(new, earlier, foreign[0])}
 
 
-def test_a_trial_keeps_no_open_election_beside_the_originals(server, tmp_path):
+def test_trial_restore_copies_no_open_election_while_the_original_does(server, tmp_path):
     store(server.root, 3, is_open=True)
     store(tmp_path, 2, is_open=True)
     original = store(server.root, 1, FORMER, is_open=True)
@@ -207,7 +207,7 @@ def test_the_check_finds_a_bucket_that_keeps_what_is_deleted(unknown, monkeypatc
         assert ("Turn off" in capsys.readouterr().err) == keeps
 
 
-def test_start_copies_to_a_versioned_bucket_and_says_what_it_keeps(tmp_path):
+def test_start_copies_to_a_versioned_bucket_and_warns_of_old_versions(tmp_path):
     remembered = []
     workspace = SimpleNamespace(
         cluster=tmp_path, backups=tmp_path, off_site=str, set_off_site=remembered.append

@@ -24,7 +24,7 @@ def after(backups, rule=expired):
     return sorted(kept)
 
 
-def test_hourly_backups_thin_out_to_days_and_weeks_and_none_outlives_its_time():
+def test_hourly_backups_thin_out_to_days_and_weeks_and_then_expire():
     last = 60 * 24 + 12
     kept = after(map(backup, range(last + 1)))
     hours = [(each.made - START) // timedelta(hours=1) for each in kept]
@@ -32,13 +32,13 @@ def test_hourly_backups_thin_out_to_days_and_weeks_and_none_outlives_its_time():
     assert hours == [*weekly, *daily, *range(last - 23, last + 1)]
 
 
-def test_a_close_takes_those_made_while_it_was_open_and_leaves_the_history():
+def test_closing_an_election_deletes_only_the_backups_made_while_it_was_open():
     before, during = backup(0), [backup(hour, is_open=True) for hour in range(1, 100)]
     assert len(after([before, *during])) > 24
     assert after([before, *during, backup(100, 1)]) == [before, backup(100, 1)]
 
 
-def test_a_close_without_ballots_takes_them_too_but_a_restore_to_an_earlier_time_does_not():
+def test_open_backups_go_after_a_close_without_ballots_but_not_after_a_restore():
     during, restored = backup(0, is_open=True), replace(backup(1), cluster="d")
     assert after([during, backup(1)]) == [backup(1)]
     assert after([during, restored]) == [during, restored]

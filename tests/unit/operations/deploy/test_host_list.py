@@ -42,7 +42,7 @@ def cluster(tmp_path_factory):
         ([N1, N2, N3, "--domain=a.example.org", "--domain=a.example.org"], "different names"),
     ],
 )
-def test_a_list_must_name_the_members_and_their_machines(cluster, capsys, given, message):
+def test_host_list_must_name_the_members_and_their_machines(cluster, capsys, given, message):
     folder, cluster_id = cluster
     status = main(
         ["deploy", "check", str(folder), *(it.replace("OURS", cluster_id) for it in given)]

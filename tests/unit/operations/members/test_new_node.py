@@ -74,7 +74,7 @@ def test_the_profile_gains_the_node_and_is_otherwise_unchanged(apart: Path) -> N
     assert Profile.load(apart).officers["registrar"].key.is_file()
 
 
-def test_the_same_request_again_changes_nothing_and_another_one_is_refused(apart: Path) -> None:
+def test_repeated_request_changes_nothing_and_a_different_one_is_refused(apart: Path) -> None:
     first = add_node(apart, "n3", "c")
     before = everything(apart)
     again = add_node(apart, "n3", "c")
@@ -133,7 +133,7 @@ def test_a_new_node_gets_the_revocation_lists(apart: Path) -> None:
     assert revoked == (apart / "nodes/n1/revoked.pem").read_bytes()
 
 
-def test_on_one_host_it_gets_the_next_ports(tmp_path: Path) -> None:
+def test_new_node_on_the_shared_host_gets_the_next_ports(tmp_path: Path) -> None:
     provision(tmp_path / "c", plan_cluster(nodes=3, client_port=7401))
     addresses = {
         "name": "n4",
@@ -158,7 +158,7 @@ def test_on_one_host_it_gets_the_next_ports(tmp_path: Path) -> None:
         ("n3", "localhost", "which only its own machine can reach"),
     ],
 )
-def test_refuses_an_invalid_name_or_address(
+def test_new_node_with_an_invalid_name_or_address_is_refused(
     apart: Path, name: str, address: str | None, words: str
 ) -> None:
     before = everything(apart)

@@ -27,14 +27,14 @@ MOVED = Moved("you@server", "https://vote.example.org", "https://desk.vote.examp
 
 
 @pytest.mark.parametrize("text", ["host", "you@vote.example.org:2222", "root@[2001:db8::1]:22"])
-def test_a_login_is_written_as_it_was_typed(text):
+def test_parsed_login_is_formatted_as_it_was_typed(text):
     assert str(Login.parse(text)) == text
 
 
 @pytest.mark.parametrize(
     "text", ["", "-v", "you@", "a b", "you@host:0", "host:65536", "ssh://host"]
 )
-def test_a_bad_login_shows_the_form(text):
+def test_invalid_login_is_refused_with_an_example(text):
     with pytest.raises(LocalError, match=r"you@vote\.example\.org:2222"):
         Login.parse(text)
 
@@ -66,7 +66,7 @@ def test_an_unfit_server_is_refused(machine, probed, problem):
     assert problem in machine.problem(PROBED | {"systemd": True} | probed)
 
 
-def test_a_server_needs_no_python_yet():
+def test_server_without_python_is_accepted():
     assert not replace(BARE, python="").problem(PROBED | {"systemd": True})
 
 
@@ -82,7 +82,7 @@ def test_a_playbooks_failure_is_cut_to_its_cause():
 @pytest.mark.skipif(
     not shutil.which("ansible-inventory"), reason="needs Debian's package ansible-core"
 )
-def test_ansible_reads_the_host_list_as_it_was_meant(tmp_path):
+def test_ansible_reads_the_host_list_with_its_values_unchanged(tmp_path):
     name, file = 'Club "{{ 1 }}": é # ⛵', tmp_path / "hosts.yml"
     write_host_list(file, {"quorate_web": literal({"organisation": name}), "ansible_port": None})
     command = ["ansible-inventory", "-i", file, "--host", "n1"]
@@ -117,7 +117,7 @@ def test_a_lost_server_comes_back_from_the_backup_that_is_chosen(tmp_path):
         lost_backups(tmp_path, "", None)
 
 
-def test_a_moved_folder_says_where_to_go_on(tmp_path):
+def test_moved_folder_is_refused_with_the_next_step(tmp_path):
     check_not_moved(tmp_path)
     with file_lock(tmp_path / LOCK), pytest.raises(LocalError, match="is working on"):
         check_not_moved(tmp_path)

@@ -91,7 +91,7 @@ def test_a_node_cannot_sign(authority: CertificateAuthority) -> None:
 
 
 @pytest.mark.parametrize(("days", "trusted"), [(-2, False), (-1, True), (825, True), (826, False)])
-def test_the_lifetime_of_a_node_certificate(
+def test_node_certificate_is_valid_only_for_its_lifetime(
     authority: CertificateAuthority, days: int, trusted: bool
 ) -> None:
     leaf = certificate(authority.issue_node("n1", "10.1.2.3"))

@@ -85,7 +85,7 @@ def test_a_process_that_only_names_the_settings_is_not_a_node(folder: Path) -> N
         ([""], None),
     ],
 )
-def test_a_nodes_command_line_is_known_by_its_form(
+def test_node_is_recognized_by_its_command_line(
     arguments: Sequence[str], config: str | None
 ) -> None:
     assert parse_node_config(arguments) == config
@@ -105,7 +105,7 @@ ctypes.CDLL(None).pthread_exit(0)
 """
 
 
-def test_a_process_has_exited_once_its_last_thread_has_though_nobody_has_reaped_it():
+def test_unreaped_process_counts_as_exited_once_its_last_thread_has_ended():
     with subprocess.Popen([sys.executable, "-c", MAIN_THREAD_ENDS], stdin=subprocess.PIPE) as child:
         handle = ProcessHandle(child.pid)
         status = Path(f"/proc/{child.pid}/status")

@@ -145,7 +145,7 @@ async def test_a_process_that_ignores_sigterm_is_killed(tmp_path: Path) -> None:
     assert (await process.wait()).returncode == -signal.SIGKILL
 
 
-async def test_a_process_is_out_of_reach_of_the_terminals_ctrl_c(tmp_path: Path) -> None:
+async def test_child_process_does_not_get_the_terminals_ctrl_c(tmp_path: Path) -> None:
     process = await stand_in(tmp_path, "import time; time.sleep(600)")
     assert os.getpgid(process.pid) == process.pid != os.getpgid(0)
     assert os.getsid(process.pid) == process.pid

@@ -34,7 +34,7 @@ def test_ports_count_up_from_the_client_port() -> None:
     ]
 
 
-def test_only_on_the_loopback_address_have_nodes_another_one_for_their_peers() -> None:
+def test_nodes_get_separate_peer_addresses_only_on_loopback() -> None:
     for host in ("localhost", "127.0.0.2", "10.0.0.1", "n1.example.org"):
         nodes = plan_cluster(nodes=2, client_port=7401, host=host).nodes
         assert [node.peer for node in nodes] == [f"{host}:7601", f"{host}:7602"]
@@ -51,7 +51,7 @@ def test_an_ipv6_address_gets_brackets() -> None:
 
 
 @pytest.mark.parametrize("nodes", [-1, 0, 10])
-def test_refuses_a_number_of_nodes_out_of_range(nodes: int) -> None:
+def test_plan_refuses_a_number_of_nodes_out_of_range(nodes: int) -> None:
     with pytest.raises(LocalError, match="1 to 9 nodes"):
         plan_cluster(nodes=nodes, client_port=7401)
 
@@ -60,13 +60,15 @@ def test_refuses_a_number_of_nodes_out_of_range(nodes: int) -> None:
     ("client", "officer", "peer"),
     [(0, 100, 200), (65535, 100, 200), (100, 65534, 200), (100, 200, -1), (65400, None, None)],
 )
-def test_refuses_ports_out_of_range(client: int, officer: int | None, peer: int | None) -> None:
+def test_plan_refuses_ports_out_of_range(
+    client: int, officer: int | None, peer: int | None
+) -> None:
     with pytest.raises(LocalError, match=r"is not in 1\.\.65535"):
         plan_cluster(nodes=3, client_port=client, officer_port=officer, peer_port=peer)
 
 
 @pytest.mark.parametrize(("officer", "peer"), [(102, 200), (200, 202), (200, 98), (100, 200)])
-def test_refuses_ranges_that_overlap(officer: int, peer: int) -> None:
+def test_plan_refuses_port_ranges_that_overlap(officer: int, peer: int) -> None:
     with pytest.raises(LocalError, match=r"port \d+ would be .* and also "):
         plan_cluster(nodes=3, client_port=100, officer_port=officer, peer_port=peer)
 
@@ -75,13 +77,13 @@ def test_refuses_ranges_that_overlap(officer: int, peer: int) -> None:
     "host",
     ["", "0" + ".0" * 3, "::", "224.0.0.1", "127.0.0.256", "a b", "-a", "a..b", "fe80::1%lo", "é"],
 )
-def test_refuses_an_unusable_host(host: str) -> None:
+def test_plan_refuses_an_unusable_host(host: str) -> None:
     with pytest.raises(LocalError):
         plan_cluster(nodes=1, client_port=1, host=host)
 
 
 @pytest.mark.parametrize("host", ["localhost", "n1", "vote.example.org", "10.0.0.1"])
-def test_takes_names_and_addresses(host: str) -> None:
+def test_plan_accepts_dns_names_and_ip_addresses(host: str) -> None:
     assert plan_cluster(nodes=1, client_port=1, host=host).nodes[0].client == f"{host}:1"
 
 
@@ -94,7 +96,7 @@ def test_the_same_port_on_two_hosts_is_no_overlap() -> None:
     ("nodes", "lab", "words"),
     [(3, False, []), (4, False, ["no more failures than 3"]), (3, True, ["lab mode"])],
 )
-def test_warns_of_unwise_plans(nodes: int, lab: bool, words: list[str]) -> None:
+def test_unwise_plan_has_warnings(nodes: int, lab: bool, words: list[str]) -> None:
     warnings = plan_cluster(nodes=nodes, client_port=7401, lab=lab).warnings
     assert len(warnings) == len(words)
     assert all(word in warning for word, warning in zip(words, warnings, strict=True))
@@ -163,7 +165,7 @@ def test_a_node_binds_only_addresses_that_are_certainly_local(host: str, listene
         ("n1=a:7401,peer=b:7401", "port 7401 would be the client port of n1 and also the peer"),
     ],
 )
-def test_refuses_invalid_node_specifications(given: str, words: str) -> None:
+def test_plan_refuses_invalid_node_specifications(given: str, words: str) -> None:
     with pytest.raises(LocalError, match=words) as refused:
         plan_machines([given, "n9=z"], Ports())
     assert "\n" not in str(refused.value)
@@ -180,7 +182,7 @@ def test_refuses_invalid_node_specifications(given: str, words: str) -> None:
         ([f"n{number}=h{number}" for number in range(10)], "1 to 9 nodes, not 10"),
     ],
 )
-def test_refuses_nodes_that_do_not_fit_together(given: list[str], words: str) -> None:
+def test_plan_refuses_nodes_that_do_not_fit_together(given: list[str], words: str) -> None:
     with pytest.raises(LocalError, match=words):
         plan_machines(given, Ports())
 
@@ -206,7 +208,7 @@ def test_spellings_of_one_host_are_the_same_host(one: str, other: str) -> None:
     assert plan_machines([f"n1={one}", f"n2={other}:7402"], Ports())
 
 
-def test_a_lab_has_no_officers_there_either() -> None:
+def test_lab_on_separate_machines_has_no_officer_ports() -> None:
     assert plan_machines(["n1=a"], Ports(), lab=True).nodes[0].officer is None
     for given, ports in (("n1=a,officer=b", Ports()), ("n1=a", Ports(officer=1))):
         with pytest.raises(LocalError, match="lab mode has no officer ports"):
@@ -301,7 +303,7 @@ def test_the_command_says_which_archive_goes_where(
 
 
 @pytest.mark.parametrize("other", [["--nodes", "3"], ["--host", "a"]])
-def test_one_host_and_several_contradict_each_other(
+def test_options_for_one_host_and_for_several_are_refused_together(
     tmp_path: Path, capsys: pytest.CaptureFixture[str], other: list[str]
 ) -> None:
     assert main(["init", str(tmp_path / "c"), "--node", "n1=a", *other]) == 2

@@ -68,7 +68,7 @@ def test_a_lab_has_certificates_for_its_nodes_only(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("plan", [PLAN, LAB], ids=["tls", "lab"])
-def test_a_node_takes_its_settings_and_its_certificate(tmp_path: Path, plan: Plan) -> None:
+def test_node_accepts_its_generated_settings_and_certificate(tmp_path: Path, plan: Plan) -> None:
     provision(tmp_path / "c", plan)
     for name in ("n1", "n2", "n3"):
         config = load_config(tmp_path / "c/nodes" / name / "node.toml", {})
@@ -183,7 +183,7 @@ def test_an_empty_folder_is_filled_in_place(tmp_path: Path) -> None:
     ]
 
 
-def test_refuses_an_unusable_target(tmp_path: Path) -> None:
+def test_provision_refuses_an_unusable_target(tmp_path: Path) -> None:
     (tmp_path / "full").mkdir()
     (tmp_path / "full/mine").write_text("keep")
     (tmp_path / "file").write_text("keep")

@@ -52,7 +52,7 @@ def test_a_surviving_majority_needs_no_recovery(tmp_path: Path) -> None:
         survey(folder)
 
 
-def test_a_recovery_that_is_repeated_does_not_say_that_all_is_lost(tmp_path: Path) -> None:
+def test_repeated_recovery_does_not_report_all_data_as_lost(tmp_path: Path) -> None:
     folder = cluster(tmp_path)
     kept(folder, "n1", 0, 1)
     recover_cluster(folder, survey(folder))
@@ -60,7 +60,7 @@ def test_a_recovery_that_is_repeated_does_not_say_that_all_is_lost(tmp_path: Pat
         survey(folder)
 
 
-def test_disks_of_another_cluster_are_no_help(tmp_path: Path) -> None:
+def test_disks_of_another_cluster_are_refused(tmp_path: Path) -> None:
     folder = cluster(tmp_path)
     with pytest.raises(LocalError, match="no node's data is left"):
         survey(folder)
@@ -94,7 +94,7 @@ def test_old_folders_are_moved_aside_and_lost_disks_are_fenced(tmp_path: Path) -
     assert {path.name for path in folder.iterdir() if path.name.startswith(".")} == set()
 
 
-def test_the_cluster_s_and_the_officers_profiles_know_the_new_id_and_all_former_ones(
+def test_recovered_profiles_have_the_new_id_and_all_former_ones(
     tmp_path: Path,
 ) -> None:
     folder = cluster(tmp_path)

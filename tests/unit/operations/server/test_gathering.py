@@ -62,7 +62,7 @@ def test_a_revocation_that_one_server_missed_stays_and_a_dead_node_can_be_revoke
 
 
 @pytest.mark.long
-def test_services_last_as_long_as_the_ca_unless_a_setting_says_otherwise(cluster, tmp_path):
+def test_services_certificates_last_as_long_as_the_ca_by_default(cluster, tmp_path):
     def ends():
         files = [it.with_suffix(".pem") for it in (tmp_path / "n1").rglob("*.key")]
         return [read_certificates(it)[0].not_valid_after_utc for it in files]
@@ -74,7 +74,7 @@ def test_services_last_as_long_as_the_ca_unless_a_setting_says_otherwise(cluster
     assert deliver(cluster, "n1", 90) == []
 
 
-def test_a_server_names_no_program_or_file_of_the_operators(tmp_path):
+def test_servers_settings_cannot_name_a_program_or_file_of_the_operator(tmp_path):
     settings = {"quorate_domain": "a.example", "quorate_command": "x", "quorate_logo": "/a/ca.key"}
     host = Host(None, None, {f"{HOME[1:]}/server.json": json.dumps({"settings": settings})})
     assert host.settings(tmp_path) == {"quorate_domain": "a.example", "quorate_backup_off_site": ""}

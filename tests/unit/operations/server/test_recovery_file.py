@@ -31,7 +31,7 @@ def test_a_file_of_version_0_5_opens():
         lambda text: f"Für Ada:\n{text}Grüße".encode("cp1252"),
     ],
 )
-def test_it_survives_editors_and_mail(saved):
+def test_recovery_file_opens_after_editors_and_mail_have_reformatted_it(saved):
     assert parse(saved(KEPT.decode())) == parse(KEPT)
 
 
@@ -44,12 +44,12 @@ def test_it_survives_editors_and_mail(saved):
     ],
     ids=["empty", "cut", "changed"],
 )
-def test_damage_is_not_blamed_on_the_words(content, problem):
+def test_damaged_file_is_not_reported_as_wrong_words(content, problem):
     with pytest.raises(LocalError, match=problem):
         parse(content)
 
 
-def test_only_its_words_open_it_and_no_error_repeats_them():
+def test_wrong_words_are_refused_without_being_repeated():
     content, words = KEYS.lock()
     body, each = parse(content), words.split()
     assert Recovery.unlock(body, f" {'-'.join(each).upper()}\n") == KEYS

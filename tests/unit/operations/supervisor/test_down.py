@@ -75,7 +75,7 @@ def test_nodes_that_are_paused_or_ignore_sigterm_are_stopped(folder: Path) -> No
 
 
 @pytest.mark.long
-def test_an_up_that_runs_is_ended_first_so_that_it_starts_nothing_again(folder: Path) -> None:
+def test_running_up_is_stopped_first_so_that_it_restarts_nothing(folder: Path) -> None:
     command = [sys.executable, "-c", UP, str(folder)]
     environment = {**os.environ, "PYTHONPATH": os.pathsep.join(sys.path)}
     with subprocess.Popen(command, env=environment) as up:

@@ -25,7 +25,7 @@ async def test_a_cluster_of_several_machines_is_not_run_on_one_of_them(tmp_path:
     assert not (tmp_path / "c/logs").exists()
 
 
-def test_the_one_node_of_this_machine_is_named_with_the_command_that_runs_it(
+def test_refusal_names_the_command_that_runs_the_one_local_node(
     tmp_path: Path,
 ) -> None:
     provision(tmp_path / "c", plan_cluster(nodes=2, client_port=1))
@@ -41,7 +41,7 @@ def test_a_single_node_of_another_machine_is_not_run_either(tmp_path: Path) -> N
         check_all_local(tmp_path / "c", Profile.load(tmp_path / "c"))
 
 
-def test_addresses_of_this_machine_and_a_single_host_are_run(tmp_path: Path) -> None:
+def test_nodes_at_local_addresses_or_on_a_single_host_are_run(tmp_path: Path) -> None:
     provision(tmp_path / "a", plan_machines(["n1=127.0.0.1", "n2=127.0.0.2"], Ports()))
     provision(tmp_path / "b", plan_cluster(nodes=2, client_port=1, host=ELSEWHERE))
     for name in ("a", "b"):  # one that is not there yet may be there in a moment

@@ -106,7 +106,7 @@ def unfit(event: Event) -> bool:
     return isinstance(event, Unfit)
 
 
-async def test_nothing_is_left_at_the_end(tmp_path: Path) -> None:
+async def test_no_node_outlives_the_supervisor(tmp_path: Path) -> None:
     events = Events()
     async with supervisor(tmp_path, events, NODE_SLEEPS) as running:
         assert run_pids(tmp_path) == events.pids()
@@ -116,7 +116,7 @@ async def test_nothing_is_left_at_the_end(tmp_path: Path) -> None:
     assert [type(event) for event in events] == [Started, Started, Stopped]
 
 
-async def test_nothing_is_left_after_an_error(tmp_path: Path) -> None:
+async def test_no_node_outlives_an_error_in_the_supervisors_block(tmp_path: Path) -> None:
     events = Events()
     with pytest.raises(ZeroDivisionError):
         async with supervisor(tmp_path, events, NODE_SLEEPS):
@@ -125,7 +125,7 @@ async def test_nothing_is_left_after_an_error(tmp_path: Path) -> None:
     assert not (tmp_path / "run.json").exists()
 
 
-async def test_nothing_is_left_when_a_later_node_cannot_be_started(tmp_path: Path) -> None:
+async def test_started_nodes_are_stopped_when_a_later_one_cannot_start(tmp_path: Path) -> None:
     events = Events()
 
     def command(node: Node) -> Sequence[str]:
@@ -211,7 +211,7 @@ async def test_a_node_that_is_unfit_stays_down_with_its_reason_and_the_others_go
     assert [event.name for event in events if isinstance(event, Started)].count("n2") == 1
 
 
-async def test_a_node_that_is_unfit_for_another_reason_is_not_to_be_replaced(
+async def test_node_that_is_unfit_for_another_reason_gets_no_hint_to_replace_it(
     tmp_path: Path,
 ) -> None:
     events = Events()
@@ -256,7 +256,7 @@ async def test_the_supervisor_fails_when_no_majority_can_run(tmp_path: Path) -> 
     assert gone(events.pids())
 
 
-async def test_a_node_that_has_yet_to_join_is_not_missed_for_a_majority(tmp_path: Path) -> None:
+async def test_joining_node_does_not_count_towards_the_majority(tmp_path: Path) -> None:
     for name in ("n2", "n3"):
         (tmp_path / "nodes" / name / "data").mkdir(parents=True)
         (tmp_path / "nodes" / name / "data/newborn.json").write_text('{"joining": true}')
@@ -266,7 +266,7 @@ async def test_a_node_that_has_yet_to_join_is_not_missed_for_a_majority(tmp_path
         assert running.running("n1")
 
 
-async def test_one_unfit_node_is_too_many_where_all_are_needed(tmp_path: Path) -> None:
+async def test_supervisor_fails_at_one_unfit_node_if_all_are_needed(tmp_path: Path) -> None:
     events = Events()
     with pytest.raises(LocalError, match=r"^n3 did not start"):
         async with three(tmp_path, events, "n3", needed=3) as running:
@@ -311,7 +311,7 @@ async def test_a_removed_node_is_neither_restarted_nor_counted(
     assert len(events.pids()) == len(THREE.nodes)
 
 
-async def test_a_node_that_joins_is_kept_like_the_others(tmp_path: Path) -> None:
+async def test_node_that_joins_is_supervised_like_the_others(tmp_path: Path) -> None:
     events = Events()
     async with supervisor(tmp_path, events, NODE_SLEEPS, restart=True) as running:
         assert not running.supervises("n3")
@@ -376,7 +376,7 @@ async def test_a_temporary_failure_without_restart_suggests_restart(tmp_path: Pa
     assert event == Unfit("n1", "the clock is not set", "with --restart it is tried again")
 
 
-async def test_too_many_that_can_not_start_yet_are_a_failure_that_may_be_repeated(
+async def test_too_many_nodes_that_cannot_start_yet_raise_not_done(
     tmp_path: Path,
 ) -> None:
     with pytest.raises(NotDone, match=r"^n1 did not start: the clock is not set; with --restart"):
@@ -410,7 +410,7 @@ async def test_a_failed_restart_stops_no_other_node(tmp_path: Path) -> None:
         await events.wait_for(started, times=3)
 
 
-async def test_a_held_node_is_not_down_for_good(tmp_path: Path) -> None:
+async def test_held_node_does_not_count_as_permanently_down(tmp_path: Path) -> None:
     events = Events()
     async with supervisor(tmp_path, events, "raise SystemExit(1)") as running:
         running.kill("n2")
@@ -421,7 +421,7 @@ async def test_a_held_node_is_not_down_for_good(tmp_path: Path) -> None:
     assert gone(events.pids())
 
 
-async def test_one_that_ignores_sigterm_is_killed_when_hurried(tmp_path: Path) -> None:
+async def test_node_that_ignores_sigterm_is_killed_when_hurried(tmp_path: Path) -> None:
     events = Events()
     code = "import signal, time; signal.signal(15, 1); print('up', flush=True); time.sleep(600)"
     log = tmp_path / "logs" / "n1.log"
