@@ -56,10 +56,10 @@ def find_candidacies(
 
 
 def withdraw(
-    client: Client, name: str, who: Candidacy, *, act_id: bytes | None = None
+    client: Client, name: str, candidacy: Candidacy, *, act_id: bytes | None = None
 ) -> ActionResult:
     """Record that a candidate has withdrawn. `describe_withdrawal` gives the effects."""
-    return client.withdraw_candidate(name, who.question.id, who.name, act_id=act_id)
+    return client.withdraw_candidate(name, candidacy.question.id, candidacy.name, act_id=act_id)
 
 
 def find_tied_motions(client: Client, name: str, question_id: str | None = None) -> list[str]:

@@ -1,6 +1,7 @@
 """What officers learn of a restore: when it was, and which elections may have lost ballots."""
 
 from collections.abc import Sequence
+from dataclasses import dataclass
 from datetime import UTC, datetime
 from pathlib import Path
 from typing import NamedTuple
@@ -10,7 +11,7 @@ from quorate_common.data_format import DataFormat
 from quorate_office.elections.repeating import RUNNING, Repeat, find_repeat, is_stranded
 from quorate_office.mail.audience import identity_of
 from quorate_office.mail.queue import Kind, MailQueue, State
-from quorate_office.sealed.restored import REASON
+from quorate_office.sealed.restored import REASON, held_elections
 from quorate_proto.v1.election_pb2 import Election, Restore
 
 
@@ -47,10 +48,39 @@ class Affected(NamedTuple):
         return not is_gone and self.election.end_time.ToDatetime(UTC) <= self.restored_to
 
 
+@dataclass(frozen=True, slots=True)
+class Aftermath:
+    """Everything that officers still have to deal with after restores.
+
+    Attributes:
+        restores: the restores that nobody has dealt with, oldest first.
+        on_hold: the names of the sealed elections that wait to be resumed.
+        affected: the first of the elections that may have lost ballots.
+        more_affected: the number of further such elections.
+    """
+
+    restores: Sequence[Restore]
+    on_hold: Sequence[str]
+    affected: Sequence[Affected]
+    more_affected: int
+
+
+def read_aftermath(client: Client, folder: Path, *, limit: int) -> Aftermath | None:
+    """Return what is left to do, with at most `limit` elections. None if nothing is."""
+    on_hold = held_elections(client)
+    restores = open_restores(client)
+    if not on_hold and not restores:
+        return None
+    elections = affected_by(client, restores)
+    affected = [describe(client, folder, election) for election in elections[:limit]]
+    return Aftermath(restores, on_hold, affected, more_affected=len(elections) - len(affected))
+
+
 def open_restores(client: Client) -> list[Restore]:
     """Return the restores that no officer has dealt with, oldest first. Older nodes have none."""
-    is_known = client.get_roll_head().data_format >= DataFormat.V6
-    return client.list_restores() if is_known else []
+    if client.get_roll_head().data_format < DataFormat.V6:
+        return []
+    return client.list_restores()
 
 
 def settle(client: Client, restored_us: int, *, act_id: bytes | None = None) -> ActionResult:
@@ -59,23 +89,39 @@ def settle(client: Client, restored_us: int, *, act_id: bytes | None = None) -> 
 
 
 def affected_by(client: Client, restores: Sequence[Restore]) -> list[Election]:
-    """Return the elections that these restores have hit, by their end. Meetings' votes are not."""
-    hit = (each for each in client.list_elections() if each.restore in restores)
-    return sorted((each for each in hit if not each.meeting), key=lambda it: it.end_time.seconds)
+    """Return the elections that these restores affect, by their end, without meetings' votes."""
+    elections = [
+        election
+        for election in client.list_elections()
+        if election.restore in restores and not election.meeting
+    ]
+    return sorted(elections, key=lambda election: election.end_time.seconds)
 
 
 def describe(client: Client, folder: Path, election: Election) -> Affected:
-    """Return where an election stands that has a `restore`. Raises LocalError."""
-    is_void = bool(election.sealed) and (  # it goes on only after a recovery
-        election.state == ElectionState.ANNULLED
-        or is_stranded(client.get_sealed_election(election.name, e=election.sealed))
-    )
+    """Return the state of an election that a restore has affected. Raises LocalError."""
+    is_void = _is_void(client, election)
     is_running = election.state in RUNNING and not is_void
-    occasion = f"{identity_of(election)} {election.restore.restore_time.ToMicroseconds()}"
-    with MailQueue.open(folder, create=False) as queue:
-        is_told = any(
-            (each.kind, each.identity) == (Kind.RESTORE, occasion) and each.counts[State.SENT]
-            for each in queue.batches(election.name)
-        )
+    is_told = _is_restore_mailed(folder, election)
     repeat = None if is_running else find_repeat(client, folder, election)
     return Affected(election, is_running, is_void, is_told, repeat)
+
+
+def _is_void(client: Client, election: Election) -> bool:
+    """Return whether this is a secret ballot that is annulled, or can only be annulled."""
+    if not election.sealed:
+        return False
+    if election.state == ElectionState.ANNULLED:
+        return True
+    return is_stranded(client.get_sealed_election(election.name, e=election.sealed))
+
+
+def _is_restore_mailed(folder: Path, election: Election) -> bool:
+    """Return whether any member has been sent the mail about this very restore."""
+    occasion = f"{identity_of(election)} {election.restore.restore_time.ToMicroseconds()}"
+    with MailQueue.open(folder, create=False) as queue:
+        for batch in queue.batches(election.name):
+            is_about_restore = batch.kind == Kind.RESTORE and batch.identity == occasion
+            if is_about_restore and batch.counts[State.SENT]:
+                return True
+    return False

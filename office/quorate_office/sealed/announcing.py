@@ -1,8 +1,9 @@
 """Freezing the roll for a sealed election, and announcing it.
 
 An officer who holds the key does both with `announce`. With trustees, `freeze` comes first, and
-they sign in between. Each has a `review` that returns what the officer should see before.
-An election with an electorate writes that in place of the freeze, and the roll stays free.
+they sign in between. `review` and `review_freeze` return what the officer should see beforehand.
+An election with an electorate (its own list of voters) writes that in place of the freeze, so the
+roll can still be changed.
 
 The rules of `setups` apply. Every step first looks at what is done, so it can be repeated after a
 kill at any point. Everything here raises LocalError, and what the client raises.
@@ -50,7 +51,10 @@ from quorate_record.trustees.keystore import KeyFile
 
 
 class Review(NamedTuple):
-    """What a step would do. Give it `seen`, and it refuses a file that has changed since.
+    """What a step would do.
+
+    `seen` is the hash of the election's file. Pass it to the step, which then refuses a file that
+    has changed since.
 
     Until the roll is frozen, an officer's own key and the election's id are placeholders.
     """
@@ -85,25 +89,31 @@ def announce(  # noqa: PLR0913 - the officer's answers
     NotDone until all have signed.
     """
     with setup.locked():
-        definition, held = _check(client, setup)
+        definition, held_election = _check(client, setup)
         was_begun = setup.definition() is not None
-        if held is None:
-            act = _submit(client, setup, definition, *_trustees_signatures(setup, definition))
+        if held_election is None:
+            accepts, checked = _trustees_signatures(setup, definition)
+            result = _submit(client, setup, definition, accepts, checked)
         elif setups.is_announced(client, definition):
-            act = setups.DONE
+            result = setups.DONE
         elif seen not in {None, setup.file_hash()}:
-            act = ActionResult(ActionOutcome.DRAFT_CHANGED)
+            result = ActionResult(ActionOutcome.DRAFT_CHANGED)
         else:
-            key = _make_key(client, setup, held, passphrase) if makes_key else _saved_key(setup)
+            if makes_key:
+                key = _make_key(client, setup, held_election, passphrase)
+            else:
+                key = _saved_key(setup)
             with key.unlock(passphrase) as officer:
-                definition, act = _freeze(client, setup, held, officer, progress)
-                if act.outcome == ActionOutcome.DONE:
-                    act = _submit(client, setup, definition, *_sign(officer, definition))
-    if act.outcome != ActionOutcome.DONE:
-        return Announcement(act, definition)
-    if was_begun and definition.codes == LASTING_CODES:  # some may have been replaced meanwhile
+                definition, result = _freeze(client, setup, held_election, officer, progress)
+                if result.outcome == ActionOutcome.DONE:
+                    accepts, checked = _sign(officer, definition)
+                    result = _submit(client, setup, definition, accepts, checked)
+    if result.outcome != ActionOutcome.DONE:
+        return Announcement(result, definition)
+    # Codes may have been replaced since an earlier attempt wrote the electorate.
+    if was_begun and definition.codes == LASTING_CODES:
         follow_roll(client, setup.codes())
-    return Announcement(act, definition, await_signatures(client, definition))
+    return Announcement(result, definition, await_signatures(client, definition))
 
 
 def _submit(
@@ -113,6 +123,7 @@ def _submit(
     accepts: Sequence[Accept],
     checked: Sequence[Signed],
 ) -> ActionResult:
+    """Send the signed definition to the nodes, with the attachments that they lack."""
     _require_https(setup, definition.groups)
     if not definition.codes:
         return client.announce_sealed(definition, accepts, checked)
@@ -121,7 +132,8 @@ def _submit(
     codes = setup.codes()
     require_secret(codes, definition.election_id, definition.title)
     with suppress(LocalError):  # the trustees have signed it, whatever the file says now
-        for content in setup.election()[0].attachments.values():  # no freeze has kept them
+        written, _ = setup.election()
+        for content in written.attachments.values():  # no freeze has kept them
             client.put_attachment(content)
     token = read_token_of(codes, definition.election_id) if definition.audience else b""
     return client.announce_sealed(definition, accepts, checked, read_token=token)
@@ -131,14 +143,14 @@ def review(client: Client, setup: SetupFolder) -> Review:
     """Run the guards of `announce`, and return what it would announce."""
     with setup.locked():
         seen = setup.file_hash()
-        definition, held = _check(client, setup)
+        definition, held_election = _check(client, setup)
     is_done = setups.is_announced(client, definition)
     warnings = list[str]()
-    if held is None:
+    if held_election is None:
         _trustees_signatures(setup, definition)
     elif not is_done:
-        warnings += setups.draft_warnings(client, setup, held)
-    if held is None or not is_done:
+        warnings += setups.draft_warnings(client, setup, held_election)
+    if held_election is None or not is_done:
         warnings += receipt_key_warnings(client, definition)
     return Review(definition, is_done, warnings, seen)
 
@@ -146,10 +158,10 @@ def review(client: Client, setup: SetupFolder) -> Review:
 def make_key(client: Client, setup: SetupFolder, passphrase: str) -> KeyFile:
     """Make the officer's key ahead of `announce`, and return its backup."""
     with setup.locked():
-        _, held = _check(client, setup)
-        if held is None:
+        _, held_election = _check(client, setup)
+        if held_election is None:
             raise local_error(f"{setup.file}: its trustees make the keys", code="key-not-held")
-        backup = _make_key(client, setup, held, passphrase).read()
+        backup = _make_key(client, setup, held_election, passphrase).read()
     unlock_file(backup, passphrase)  # somebody else may have made it, with other words
     return backup
 
@@ -159,20 +171,23 @@ def freeze(
 ) -> ActionResult:
     """Freeze the roll, and write the definition for the trustees. Raises NotDone without keys."""
     with setup.locked():
-        if (written := _check_freeze(client, setup)) is None:
+        written = _check_freeze(client, setup)
+        if written is None:
             return setups.DONE
         if seen not in {None, setup.file_hash()}:
             return ActionResult(ActionOutcome.DRAFT_CHANGED)
         if setups.is_taken(client, written.name):
             return ActionResult(ActionOutcome.NAME_TAKEN)
-        return _freeze(client, setup, written, progress=progress)[1]
+        _, result = _freeze(client, setup, written, progress=progress)
+        return result
 
 
 def review_freeze(client: Client, setup: SetupFolder) -> Review:
     """Run the guards of `freeze`, and return what the trustees would accept."""
     with setup.locked():
         seen = setup.file_hash()
-        if (written := _check_freeze(client, setup)) is None:
+        written = _check_freeze(client, setup)
+        if written is None:
             return Review(setups.require_definition(setup), is_done=True, warnings=(), seen=seen)
         definition = _preview(client, setup, written)
     warnings = setups.draft_warnings(client, setup, written)
@@ -191,31 +206,52 @@ class Overview(NamedTuple):
 
 def overview(client: Client, setup: SetupFolder) -> Overview:
     """Return where a setup with trustees stands. This changes nothing, and waits for no lock."""
-    seen, (written, _) = setup.file_hash(), setup.election()
-    (step, missing), definition = setup_status(setup, client.cluster_clock()), setup.definition()
+    seen = setup.file_hash()
+    written, _ = setup.election()
+    step, missing = setup_status(setup, client.cluster_clock())
+    definition = setup.definition()
     warnings: Sequence[str] = ()
     if definition is None:
         warnings = setups.draft_warnings(client, setup, written)
-        definition = _preview(client, setup, written) if step == Step.FREEZE else None
+        if step == Step.FREEZE:
+            definition = _preview(client, setup, written)
     elif step == Step.ANNOUNCE:
         warnings = receipt_key_warnings(client, definition)
     return Overview(step, missing, definition, warnings, seen)
 
 
+def run_step(
+    client: Client, setup: SetupFolder, step: Step, *, seen: str | None, progress: Progress
+) -> ActionResult:
+    """Do one of the officer's steps in a setup with trustees."""
+    match step:
+        case Step.DRAFT:
+            return setups.draft(client, setup).act
+        case Step.FREEZE:
+            return freeze(client, setup, seen=seen, progress=progress)
+        case Step.THAW:
+            return setups.thaw(client, setup)
+        case Step.COLLECT:
+            setups.collect(setup)
+            return setups.DONE
+        case _:
+            return announce(client, setup).act
+
+
 def _check(client: Client, setup: SetupFolder) -> tuple[Definition, WrittenElection | None]:
     """Return the definition to announce, and the election's file if the officer holds the key."""
     setups.clear_if_thawed(client, setup)
-    begun = setup.definition()
-    if begun is not None and not begun.key_holder and not setup.is_held:
-        return begun, None  # the trustees have signed it, whatever the file says now
+    frozen = setup.definition()
+    if frozen is not None and not frozen.key_holder and not setup.is_held:
+        return frozen, None  # the trustees have signed it, whatever the file says now
     written, terms = setup.election()
     if not terms.key_holder:
         return setups.require_definition(setup), None
-    if begun is not None and _is_of_another_election(client, begun, written):
+    if frozen is not None and _is_of_another_election(client, frozen, written):
         setup.clear()
-    elif begun is not None and _describes(client, begun, written):
-        return begun, written
-    elif begun is not None and not setups.is_announced(client, begun):
+    elif frozen is not None and _describes(client, frozen, written):
+        return frozen, written
+    elif frozen is not None and not setups.is_announced(client, frozen):
         raise _changed_after_freeze(setup)
     setups.require_future_end(client, setup, written)
     _require_https(setup, written.definition.groups)
@@ -224,11 +260,18 @@ def _check(client: Client, setup: SetupFolder) -> tuple[Definition, WrittenElect
             f"there is an election named {written.name} already; choose another name",
             code="election-name-taken",
         )
+    return _with_placeholder_key(client, setup, written), written
+
+
+def _with_placeholder_key(
+    client: Client, setup: SetupFolder, written: WrittenElection
+) -> Definition:
+    """Return a definition to check and show, for an officer who may have no key yet."""
     election_id = bytes(ID_BYTES)
     name = client.officer_name()
     placeholder = derive_keys(digest(b""), election_id).public(name)
     voters = _count(client, setup, written)
-    return client.define_sealed(written, election_id, {name: placeholder}, voters=voters), written
+    return client.define_sealed(written, election_id, {name: placeholder}, voters=voters)
 
 
 def _changed_after_freeze(setup: SetupFolder) -> LocalError:
@@ -263,34 +306,41 @@ def _require_https(setup: SetupFolder, groups: Sequence[str]) -> None:
 
 
 def _current_draft(setup: SetupFolder) -> Draft:
-    if (draft := setup.draft()) is None or setup.has_outgrown(draft):
-        what = "has no draft" if draft is None else "was changed since its draft"
+    """Return the setup's draft. Raises LocalError unless it fits the election's file."""
+    draft = setup.draft()
+    if draft is None or setup.has_outgrown(draft):
+        problem = "has no draft" if draft is None else "was changed since its draft"
         first = setups.command("draft", setup)
-        raise local_error(f"{setup.file}: {what}; first: {first}", code="setup-not-drafted")
+        raise local_error(f"{setup.file}: {problem}; first: {first}", code="setup-not-drafted")
     return draft
 
 
-def _is_of_another_election(client: Client, begun: Definition, written: WrittenElection) -> bool:
+def _is_of_another_election(client: Client, frozen: Definition, written: WrittenElection) -> bool:
     """Return whether the file was used before: on another cluster, or under another name."""
-    if begun.cluster != client.get_roll_head().cluster:
+    if frozen.cluster != client.get_roll_head().cluster:
         return True
-    return begun.title != written.name and setups.is_announced(client, begun)
+    return frozen.title != written.name and setups.is_announced(client, frozen)
 
 
-def _describes(client: Client, begun: Definition, written: WrittenElection) -> bool:
+def _describes(client: Client, frozen: Definition, written: WrittenElection) -> bool:
     """Return whether the file still gives this definition."""
-    facts = ClusterFacts(begun.cluster, begun.ca, begun.nodes, (), begun.opens_us, begun.other_cas)
-    if begun.codes:
+    facts = ClusterFacts(
+        frozen.cluster, frozen.ca, frozen.nodes, (), frozen.opens_us, frozen.other_cas
+    )
+    if frozen.codes:
         group = written.definition.groups[0]
-        voters = {(group, each.weight): each.holders for each in begun.classes}
-        facts = replace(facts, summary=(begun.roll, voters))
+        voters = {
+            (group, weight_class.weight): weight_class.holders for weight_class in frozen.classes
+        }
+        facts = replace(facts, summary=(frozen.roll, voters))
     else:
-        facts = replace(facts, roll=client.get_roll_log()[: begun.roll.count])
-    trustees = {each.name: each for each in begun.trustees}
-    again = build_definition(written, begun.election_id, trustees, facts)
-    if again.audience and begun.audience:
-        again = replace(again, audience=begun.audience)
-    return replace(again, salt=begun.salt) == begun
+        facts = replace(facts, roll=client.get_roll_log()[: frozen.roll.count])
+    trustees = {trustee.name: trustee for trustee in frozen.trustees}
+    rebuilt = build_definition(written, frozen.election_id, trustees, facts)
+    # The salt and the audience's token do not come from the file, so they are not compared.
+    if rebuilt.audience and frozen.audience:
+        rebuilt = replace(rebuilt, audience=frozen.audience)
+    return replace(rebuilt, salt=frozen.salt) == frozen
 
 
 def _make_key(
@@ -298,8 +348,8 @@ def _make_key(
 ) -> ElectionKey:
     """Return the officer's key. It is made under `passphrase` if there is none yet."""
     _refuse_second_key(setup)
-    if (begun := setup.definition()) is not None:
-        return ElectionKey.at(setup.file.parent, begun.election_id)
+    if (frozen := setup.definition()) is not None:
+        return ElectionKey.at(setup.file.parent, frozen.election_id)
     draft, _ = setup.write_draft(written.name, (client.officer_name(),))
     key = ElectionKey.at(setup.file.parent, draft.election_id)
     key.create(draft, passphrase)
@@ -351,14 +401,15 @@ def _freeze(
     if has_electorate:
         setup.put(setup.definition_file, definition.written)
         return definition, setups.DONE
-    act = client.freeze_roll(definition)
+    result = client.freeze_roll(definition)
     for _ in range(MAX_ATTEMPTS - 1):
-        if act.outcome != ActionOutcome.ROLL_DIFFERS:
+        if result.outcome != ActionOutcome.ROLL_DIFFERS:
             break
-        act = client.freeze_roll(definition := _define(client, setup, written))
-    if act.outcome == ActionOutcome.DONE:
+        definition = _define(client, setup, written)  # the roll has changed since it was read
+        result = client.freeze_roll(definition)
+    if result.outcome == ActionOutcome.DONE:
         setup.put(setup.definition_file, definition.written)
-    return definition, act
+    return definition, result
 
 
 def _write_electorate(
@@ -368,7 +419,7 @@ def _write_electorate(
     draft = _current_draft(setup)
     codes = setup.codes()
     rules = _rules(written)
-    if any(each.election_id == draft.election_id for each in client.list_freezes()):
+    if any(freeze.election_id == draft.election_id for freeze in client.list_freezes()):
         raise _changed_after_freeze(setup)  # by a run that was killed, without an electorate
     with intents.changing(client, codes):
         candidates = rules.candidates(client, codes)
@@ -415,15 +466,17 @@ def _sign(
 ) -> tuple[Sequence[Accept], Sequence[Signed]]:
     """Accept and check a definition as its only trustee."""
     accepts = (session.accept(officer, definition).accept,)
-    return accepts, (session.check(officer, AllAccepted(definition.e, accepts)).checked,)
+    checked = session.check(officer, AllAccepted(definition.e, accepts)).checked
+    return accepts, (checked,)
 
 
 def _trustees_signatures(
     setup: SetupFolder, definition: Definition
 ) -> tuple[Sequence[Accept], Sequence[Signed]]:
+    """Return the trustees' acceptances and checks. Raises NotDone while any is missing."""
     accepts = setup.accepts(definition)
     checked = setup.checked(definition, accepts)
-    signed = {each.by for each in checked} & {each.trustee for each in accepts}
+    signed = {check.by for check in checked} & {accept.trustee for accept in accepts}
     if missing := setups.absent_trustees(definition, signed):
         raise NotDone(
             f"{missing} did not check the acceptances yet, or the file is not beside {setup.file}: "

@@ -6,7 +6,7 @@ it survives an error in another field, and a sealed election's file can name it.
 
 import asyncio
 import re
-from collections.abc import Iterable, Mapping
+from collections.abc import Mapping
 
 from starlette.responses import Response
 
@@ -20,50 +20,62 @@ from quorate_web.desk.fields import FieldError
 from quorate_web.desk.request import DeskContext, desk_page
 from quorate_web.server.i18n.errors import error_text
 
+_UPLOAD_FIELD = re.compile(r"q[0-9]{1,3}\.c[0-9]{1,3}_upload")
+_SHA256_HEX = re.compile(r"[0-9a-f]{64}")
+
 
 async def take_photos(ctx: DeskContext) -> list[FieldError]:
-    """Put the hashes of uploaded photos into `ctx.filled`, and return the errors."""
+    """Store the uploaded photos, put their hashes into `ctx.filled`, and return the errors.
+
+    A photo whose box "Remove this photo" is ticked is taken out of the form first.
+    """
     filled = dict(ctx.filled)
+    for field in ctx.filled:
+        if field.endswith("_remove"):
+            del filled[field]
+            filled.pop(f"{field.removesuffix('_remove')}_photo", None)
+
     errors = list[FieldError]()
-    for name in ctx.filled:
-        if name.endswith("_remove"):
-            del filled[name]
-            filled.pop(f"{name.removesuffix('_remove')}_photo", None)
-    for name, sent in ctx.files.items():
-        if not (sent.content and re.fullmatch(r"q[0-9]{1,3}\.c[0-9]{1,3}_upload", name)):
+    for field, upload in ctx.files.items():
+        if not upload.content or not _UPLOAD_FIELD.fullmatch(field):
             continue
         try:
-            photo = await asyncio.to_thread(prepare_photo, sent.content)
+            photo = await asyncio.to_thread(prepare_photo, upload.content)
         except LocalError as error:
-            errors.append(FieldError(name, error_text(message_of(error))))
+            errors.append(FieldError(field, error_text(message_of(error))))
             continue
         write_attachments(ctx.desk.folder, {photo.digest: photo.content})
-        filled[f"{name.removesuffix('_upload')}_photo"] = [photo.digest]
+        filled[f"{field.removesuffix('_upload')}_photo"] = [photo.digest]
     ctx.filled = filled
     return errors
 
 
-async def find_attachments(ctx: DeskContext, digests: Iterable[str]) -> dict[str, bytes]:
-    """Return files from the officer's folder, or else from the cluster. Raises NotFound."""
-    return {
-        digest: read_attachment(ctx.desk.folder, digest)
-        or await ctx.site.attachments.get(ctx.client, digest)
-        for digest in digests
-    }
+async def _find_attachment(ctx: DeskContext, digest: str) -> bytes:
+    """Return a file from the officer's folder, or else from the cluster. Raises NotFound."""
+    if content := read_attachment(ctx.desk.folder, digest):
+        return content
+    return await ctx.site.attachments.get(ctx.client, digest)
 
 
 async def long_statements(ctx: DeskContext, definition: Definition) -> Mapping[str, str]:
     """Return the text of each long statement, by hash."""
-    named = {each.statement_file for asked in definition.questions for each in asked.details}
-    found = await find_attachments(ctx, named - {""})
-    return {digest: statement_text(content) for digest, content in found.items()}
+    statements = dict[str, str]()
+    for question in definition.questions:
+        for choice_details in question.details:
+            digest = choice_details.statement_file
+            if digest and digest not in statements:
+                statements[digest] = statement_text(await _find_attachment(ctx, digest))
+    return statements
 
 
 @desk_page
 async def photo(ctx: DeskContext) -> Response:
     """Serve a photo."""
     digest = ctx.request.path_params["digest"]
-    found = await find_attachments(ctx, re.findall(r"\A[0-9a-f]{64}\Z", digest))
-    if not (media_type := photo_type(found.get(digest, b""))):
+    if not _SHA256_HEX.fullmatch(digest):
         raise NotFound(digest)
-    return Response(found[digest], media_type=media_type)
+    content = await _find_attachment(ctx, digest)
+    media_type = photo_type(content)
+    if not media_type:
+        raise NotFound(digest)
+    return Response(content, media_type=media_type)

@@ -1,4 +1,4 @@
-"""The ballot beside the election form. Unlike a draft, it may be incomplete."""
+"""The preview of the ballot beside the election form. Unlike a draft, it may be incomplete."""
 
 from collections.abc import Mapping, Sequence
 from typing import NamedTuple
@@ -8,7 +8,7 @@ from quorate_web.desk.elections.election_form import questions_in, read_question
 from quorate_web.desk.elections.question_form import Fields, details_in, method_of, without_details
 from quorate_web.desk.fields import FieldError, FormError, read_lines, read_paragraphs
 from quorate_web.server.ballot_form import instructions
-from quorate_web.server.form import FormFields, form_value
+from quorate_web.server.form import Form
 from quorate_web.server.i18n import Text
 
 
@@ -18,7 +18,7 @@ class QuestionPreview(NamedTuple):
     Attributes:
         kind: "choosing", "ranking" or "scoring".
         details: the fields of each choice's statement, link and photo, by the choice's name.
-        question: None while it has no choices, or an `error`.
+        question: the parsed question. None while it has no choices, or has an `error`.
     """
 
     text: str
@@ -38,28 +38,33 @@ class BallotPreview(NamedTuple):
     questions: Sequence[QuestionPreview]
 
 
-def preview_ballot(filled: FormFields) -> BallotPreview:
+def preview_ballot(form: Form) -> BallotPreview:
     """Return the preview of an election form."""
     return BallotPreview(
-        form_value(filled, "title").strip(),
-        read_paragraphs(form_value(filled, "description")),
-        [_preview_question(fields) for fields in questions_in(filled)],
+        title=form.text("title"),
+        description=read_paragraphs(form.value("description")),
+        questions=[_preview_question(fields) for fields in questions_in(form.fields)],
     )
 
 
 def _preview_question(fields: Fields) -> QuestionPreview:
     method = method_of(fields)
-    choices = read_lines(fields.get("choices", ""))
-    details = {row.get("choice", "").strip(): row for row in details_in(fields).values()}
-    typed = QuestionPreview(read_paragraphs(fields.get("text", "")), method.kind, choices, details)
-    if not choices and not method.is_motion:
-        return typed
-    alone = {**without_details(fields), "text": typed.text or "?"}
+    as_typed = QuestionPreview(
+        text=read_paragraphs(fields.get("text", "")),
+        kind=method.kind,
+        choices=read_lines(fields.get("choices", "")),
+        details={row.get("choice", "").strip(): row for row in details_in(fields).values()},
+    )
+    if not as_typed.choices and not method.is_motion:
+        return as_typed
+
+    # The question is parsed alone, so that an error in another field does not hide it.
+    question_fields = {**without_details(fields), "text": as_typed.text or "?"}
     try:
-        [question] = read_questions([alone])  # so that no other field's error hides it
+        [question] = read_questions([question_fields])
     except FormError as invalid:
         field, message = invalid.errors[0]
-        return typed._replace(error=FieldError(field.removeprefix("q0."), message))
-    return typed._replace(
+        return as_typed._replace(error=FieldError(field.removeprefix("q0."), message))
+    return as_typed._replace(
         choices=question.choices, question=question, instructions=list(instructions(question))
     )

@@ -1,18 +1,21 @@
 """Desk views for what decision rules ask of officers: withdrawal, casting vote and run-off."""
 
+from dataclasses import dataclass
+from datetime import datetime
 from functools import partial
-from urllib.parse import urlencode
 
 from starlette.responses import Response
 
-from quorate_client import ActionOutcome, ActionResult, LocalError, WrittenElection
+from quorate_client import ActionOutcome, ActionResult, Client, LocalError, WrittenElection
 from quorate_client.validation import parse_time
 from quorate_office.capacity import capacity_warnings
 from quorate_office.elections import decisions, drafting
+from quorate_office.roll.electorates.writing import Progress
 from quorate_office.sealed.election_files import file_for
 from quorate_web.desk.elections import progress
-from quorate_web.desk.elections.elections import ask_to_confirm, show_error, submit
-from quorate_web.desk.fields import FormError, read_timestamp
+from quorate_web.desk.elections.election_page import show_error
+from quorate_web.desk.elections.elections import ask_to_confirm, submit
+from quorate_web.desk.fields import DeskForm, FieldError, FormError, read_timestamp
 from quorate_web.desk.refusals import describe_error
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
 from quorate_web.server.i18n import lazy
@@ -22,48 +25,74 @@ from quorate_web.server.request import redirect
 @desk_page
 async def withdraw(ctx: DeskContext) -> Response:
     """Record that a candidate has withdrawn."""
-    name = ctx.form.value("name")
-    questions = (await ctx.client.get_election_details(name)).definition.questions
-    candidates = {
-        f"{number}.{choice}": decisions.Candidacy(question, question.choices[choice])
-        for number, question in enumerate(questions)
-        for choice in question.candidates
-    }
-    if (chosen := candidates.get(ctx.form.value("candidate"))) is None:
+    details = await ctx.client.get_election_details(ctx.form.value("name"))
+    candidacies = dict[str, decisions.Candidacy]()
+    for index, question in enumerate(details.definition.questions):
+        for choice in question.candidates:
+            candidate = question.choices[choice]
+            candidacies[f"{index}.{choice}"] = decisions.Candidacy(question, candidate)
+    chosen = candidacies.get(ctx.form.value("candidate"))
+    if chosen is None:
         return await show_error(ctx, lazy("Choose the candidate who has withdrawn."))
     if not confirmed(ctx):
         return await ask_to_confirm(ctx)
-    return await submit(ctx, partial(decisions.withdraw, who=chosen, act_id=ctx.action_id))
+    return await submit(ctx, partial(decisions.withdraw, candidacy=chosen, act_id=ctx.action_id))
 
 
 @desk_page
 async def casting_vote(ctx: DeskContext) -> Response:
     """Record the chair's casting vote."""
-    question = ctx.form.value("question")
+    question_id = ctx.form.value("question")
     vote = ctx.form.value("vote")
     if vote not in {"yes", "no"}:
         return await show_error(ctx, lazy("Choose how the chair has voted."))
     if not confirmed(ctx):
         return await ask_to_confirm(ctx)
-    give = partial(decisions.give_casting_vote, yes=vote == "yes", act_id=ctx.action_id)
-    return await submit(ctx, partial(give, question_id=question))
+
+    def give_vote(client: Client, name: str) -> ActionResult:
+        return decisions.give_casting_vote(
+            client, name, question_id, yes=vote == "yes", act_id=ctx.action_id
+        )
+
+    return await submit(ctx, give_vote)
+
+
+@dataclass(frozen=True)
+class RunoffForm:
+    """The officer's choices for a run-off."""
+
+    first_round: str
+    name: str
+    title: str
+    ends: datetime
+
+
+def parse_runoff(form: DeskForm) -> RunoffForm:
+    """Read the form for a run-off. Raises FormError."""
+    name = form.text("runoff_name")
+    if not name:
+        raise FormError(FieldError("runoff_name", lazy("Enter a name for the run-off.")))
+    ends = read_timestamp("runoff_ends", form.text("runoff_ends"), form.text("zone"))
+    return RunoffForm(form.value("name"), name, form.text("runoff_title"), parse_time(ends))
 
 
 @desk_page
 async def runoff(ctx: DeskContext) -> Response:
     """Announce the run-off. A sealed one is written to a file, and its setup begins."""
-    keys = ("runoff_name", "runoff_title", "runoff_ends", "zone")
-    name, title, ends, zone = (ctx.form.text(key) for key in keys)
-    if not name:
-        return await show_error(ctx, lazy("Enter a name for the run-off."))
-    plan = partial(decisions.plan_runoff, first=ctx.form.value("name"), name=name)
     try:
-        end = parse_time(read_timestamp("runoff_ends", ends, zone))
-        language = ctx.desk.organisation.document_language()
-        planned = await ctx.desk.run(partial(plan, ends=end, title=title, language=language))
+        form = parse_runoff(ctx.form)
+        plan = partial(
+            decisions.plan_runoff,
+            first=form.first_round,
+            name=form.name,
+            ends=form.ends,
+            title=form.title,
+            language=ctx.desk.organisation.document_language(),
+        )
+        planned = await ctx.desk.run(plan)
         if planned.sealed is not None:
-            path = file_for(ctx.desk.folder, name)
-            await ctx.desk.run(partial(decisions.write_runoff, planned=planned, file=path))
+            path = file_for(ctx.desk.folder, form.name)
+            await ctx.desk.run(lambda client: decisions.write_runoff(client, planned, path))
             return redirect("/sealed", file=path.name)
         if not confirmed(ctx):
             return await ask_to_confirm(ctx)
@@ -76,24 +105,30 @@ async def runoff(ctx: DeskContext) -> Response:
 
 async def _announce(ctx: DeskContext, planned: WrittenElection) -> Response:
     """Announce a plain run-off. If it will hit a limit, stop at its draft, which says so."""
-    name = planned.name
-    desk = ctx.desk
-    query = urlencode({"name": planned.name})
-    act: ActionResult | Response
-    warnings = await desk.run(lambda it: capacity_warnings(it, desk.folder, planned.definition))
-    if warnings and not (await desk.run(lambda it: drafting.progress(it, planned))).is_announced:
-        save = partial(drafting.save_draft, folder=desk.folder, written=planned, replaces=b"")
-        act = (await desk.run(save)).act
-        page = "/draft"
-    else:
-        job = progress.Announcing(name, f"/draft?{query}", f"/election?{query}")
-        page = "/election"
-        act = await progress.run(
-            ctx, job, lambda it, step: drafting.create(it, planned, codes=desk.codes(), report=step)
+    folder = ctx.desk.folder
+
+    def must_stop_at_draft(client: Client) -> bool:
+        if not capacity_warnings(client, folder, planned.definition):
+            return False
+        return not drafting.progress(client, planned).is_announced
+
+    def create(client: Client, report: Progress) -> ActionResult:
+        return drafting.create(client, planned, codes=ctx.desk.codes(), report=report)
+
+    if await ctx.desk.run(must_stop_at_draft):
+        saved = await ctx.desk.run(
+            lambda client: drafting.save_draft(client, folder, planned, replaces=b"")
         )
-    if isinstance(act, Response):
-        return act
-    if act.outcome == ActionOutcome.DRAFT_CHANGED:
+        return await _show_outcome(ctx, saved.act, "/draft", planned.name)
+    result = await progress.run(ctx, progress.Job.for_draft(planned.name), create)
+    if isinstance(result, Response):
+        return result
+    return await _show_outcome(ctx, result, "/election", planned.name)
+
+
+async def _show_outcome(ctx: DeskContext, result: ActionResult, path: str, name: str) -> Response:
+    """Go on to the run-off's page at `path`, or show why it was not created."""
+    if result.outcome == ActionOutcome.DRAFT_CHANGED:
         taken = lazy("A draft has that name already. Choose another name, or discard the draft.")
         return await show_error(ctx, taken)
-    return ctx.after_action(act, lambda: redirect(page, name=name))
+    return ctx.after_action(result, lambda: redirect(path, name=name))

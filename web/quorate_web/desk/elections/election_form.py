@@ -1,7 +1,12 @@
-"""The election form. It is converted to the table of an election file, and validated as one.
+"""The election form, converted to and from an election's definition.
+
+A submitted form becomes the table that an election file would have, and is validated as one. So
+the desk and the command line accept the same elections.
 
 The fields of question N (from 0) begin with `qN.`. Lists have one entry on each line. Times are
 written without their zone, which has a field of its own. `question_form.py` converts a question.
+The field `sealed` is "no" for ordinary ballots, "officer" for a secret ballot whose key the officer
+holds, and "yes" for one with trustees.
 """
 
 import re
@@ -45,15 +50,14 @@ from quorate_web.desk.elections.question_form import (
     with_all_details,
 )
 from quorate_web.desk.fields import (
+    DeskForm,
     FieldError,
     FormError,
     read_lines,
-    read_number,
-    read_paragraphs,
     read_timestamp,
     written,
 )
-from quorate_web.server.form import FormFields, form_value
+from quorate_web.server.form import Form, FormFields
 from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.i18n.errors import error_text
 
@@ -62,9 +66,9 @@ METHOD_NAMES: Mapping[str, Text] = {
 }
 """The menu of counting methods."""
 USUAL_METHODS = ("plurality", "motion", "irv", "scottish-stv")
-"""Those that the menu has without "Show all options"."""
-
+"""The methods that the menu has without "Show all options"."""
 METHOD_FIELDS = {method.short_name: shown_fields(method) for method in METHODS.values()}
+"""The optional parts of the form that each method uses."""
 
 FLAGS = ("close_by_hand", "publish_by_hand", "revote", "weighted", "export", "officers_see_voters")
 WAITS = ("wait_board", "wait_last", "complaints")
@@ -74,7 +78,7 @@ HELD_MIN_CLASS = "held_min_class"
 TRUSTEES_FIELDS = {flag: f"trustees_{flag}" for flag in ("close_by_hand", "officers_see_voters")}
 """The fields for these flags if there are trustees, where they are not ticked at first."""
 OPEN_DAYS = 7
-EVENING = 20
+EVENING_HOUR = 20
 MAX_DERIVED_NAME_CHARS = 40
 QUESTION_TEMPLATES: Mapping[str, Mapping[str, str]] = {
     "person": {"method": "plurality", "seats": "1"},
@@ -101,12 +105,13 @@ _ANY_ELECTION = {
     "sealed": ["no"],
     "weighted": ["yes"],
 }
+"""A valid election without questions, into which `read_questions` puts its own."""
 _QUESTION_FIELD = re.compile(r"q([0-9]{1,3})\.([a-z0-9_]+)")
 
 
 def usual_end(now: datetime, zone: str) -> str:
     """Return the end that forms suggest: in a week, in the evening."""
-    evening = now.astimezone(ZoneInfo(zone)).replace(hour=EVENING, minute=0)
+    evening = now.astimezone(ZoneInfo(zone)).replace(hour=EVENING_HOUR, minute=0)
     return written(evening + timedelta(days=OPEN_DAYS), zone)
 
 
@@ -121,10 +126,11 @@ def new_election(template: str, now: datetime, zone: str) -> FormFields:
 def with_usual_access(filled: FormFields, members: int) -> FormFields:
     """Return the form with the settings that a new election for so many members starts with.
 
-    A copy that has any of them keeps what it has.
+    A copy that already has any of these settings stays as it is.
     """
-    has_any = any(form_value(filled, it) for it in ("codes", "latecomers", "officers_see_voters"))
-    if has_any or form_value(filled, "audience") == MEMBERS:
+    form = Form(filled)
+    has_access_settings = any(map(form.is_set, ("codes", "latecomers", "officers_see_voters")))
+    if has_access_settings or form.value("audience") == MEMBERS:
         return filled
     return {
         **filled,
@@ -150,7 +156,8 @@ def names_for(title: str) -> Iterator[str]:
 
 def groups_in(filled: FormFields) -> list[str]:
     """Return the form's groups, which are ticked or typed."""
-    return list(dict.fromkeys(read_lines("\n".join(filled.get("groups", ())))))
+    groups = read_lines("\n".join(filled.get("groups", ())))
+    return list(dict.fromkeys(groups))  # each once, in the order of the form
 
 
 def fields_of(
@@ -179,39 +186,65 @@ def fields_of(
         "latecomers": ["" if definition.latecomers is None else str(definition.latecomers)],
     }
     filled |= _paper_fields(definition.paper_s)
-    if sealed is not None and sealed.key_holder:
-        is_usual = sealed.min_class == SealedTerms.held_by_officer().min_class
-        filled |= {"sealed": [OFFICER], HELD_MIN_CLASS: ["" if is_usual else str(sealed.min_class)]}
-    elif sealed is not None:
-        filled |= {"sealed": ["yes"], "trustees": ["\n".join(sealed.trustees)]}
-        filled |= {term: [str(getattr(sealed, term))] for term in SEALED_NUMBERS}
-        waits = {term: timedelta(seconds=getattr(sealed, term)) for term in WAITS}
-        filled |= {term: [format_duration(wait)] for term, wait in waits.items()}
-    if sealed is not None and definition.uses_weights:
-        filled["small"] = [sealed.small]
-        if sealed.small == "accept":  # its `min_class` must not outlast the choice
-            filled |= {"min_class": [""], HELD_MIN_CLASS: [""]}
-    filled |= {flag: ["yes"] for flag in FLAGS if getattr(definition, flag)}
-    if filled["sealed"] == ["yes"]:
-        filled |= {field: ["yes"] for flag, field in TRUSTEES_FIELDS.items() if flag in filled}
+    if sealed is not None:
+        filled |= _sealed_fields(sealed, definition)
+    filled |= _flag_fields(definition, has_trustees=filled["sealed"] == ["yes"])
+
+    # A quorum that all questions share is shown once, as the election's.
     quorum = common_quorum(definition.questions)
-    rule = rule_fields("quorum", quorum.as_json() if quorum else {})
-    filled |= {name: [value] for name, value in rule.items()}
-    questions = [
-        question_fields(replace(each, quorum=None) if quorum else each, statements or {})
-        for each in definition.questions
-    ]
-    if not definition.weighted and all(each.weighted is False for each in definition.questions):
+    for field, value in rule_fields("quorum", quorum.as_json() if quorum else {}).items():
+        filled[field] = [value]
+    questions = list[dict[str, str]]()
+    for question in definition.questions:
+        own_rules = replace(question, quorum=None) if quorum else question
+        questions.append(question_fields(own_rules, statements or {}))
+
+    # Likewise, "one vote each" is shown once if every question states it.
+    all_unweighted = all(question.weighted is False for question in definition.questions)
+    if all_unweighted and not definition.weighted:
         filled["weighted"] = ["no"]
-        questions = [{**each, "weighted": ""} for each in questions]
+        for fields in questions:
+            fields["weighted"] = ""
     return with_questions(filled, questions)
+
+
+def _flag_fields(definition: Definition, *, has_trustees: bool) -> FormFields:
+    """Return the boxes that are ticked."""
+    ticked = [flag for flag in FLAGS if getattr(definition, flag)]
+    if has_trustees:
+        ticked += [field for flag, field in TRUSTEES_FIELDS.items() if flag in ticked]
+    return {field: ["yes"] for field in ticked}
+
+
+def _sealed_fields(terms: SealedTerms, definition: Definition) -> FormFields:
+    """Return the fields for the terms of a secret ballot."""
+    fields = dict[str, list[str]]()
+    if terms.key_holder:
+        is_usual = terms.min_class == SealedTerms.held_by_officer().min_class
+        fields["sealed"] = [OFFICER]
+        fields[HELD_MIN_CLASS] = ["" if is_usual else str(terms.min_class)]
+    else:
+        fields["sealed"] = ["yes"]
+        fields["trustees"] = ["\n".join(terms.trustees)]
+        for term in SEALED_NUMBERS:
+            fields[term] = [str(getattr(terms, term))]
+        for term in WAITS:
+            fields[term] = [format_duration(timedelta(seconds=getattr(terms, term)))]
+    if definition.uses_weights:
+        fields["small"] = [terms.small]
+        if terms.small == "accept":  # `read_form` then sets `min_class` to 1: do not keep that
+            fields["min_class"] = [""]
+            fields[HELD_MIN_CLASS] = [""]
+    return fields
 
 
 def _paper_fields(seconds: int) -> FormFields:
     """Return the fields for paper. A file's time that is no whole number of days keeps its unit."""
+    if not seconds:
+        return {}
     days, rest = divmod(seconds, DAY_S)
-    shown = format_duration(timedelta(seconds=seconds)) if rest else str(days)
-    return {"paper": ["yes"], "paper_days": [shown]} if seconds else {}
+    text = format_duration(timedelta(seconds=seconds)) if rest else str(days)
+    return {"paper": ["yes"], "paper_days": [text]}
 
 
 def _time_field(moment_us: int, zone: str) -> str:
@@ -222,21 +255,24 @@ def _time_field(moment_us: int, zone: str) -> str:
 
 def questions_in(filled: FormFields) -> Sequence[Mapping[str, str]]:
     """Return the questions of a form, each with its fields."""
-    found: dict[int, dict[str, str]] = {}
+    questions: dict[int, dict[str, str]] = {}
     for name, values in filled.items():
-        if (match := _QUESTION_FIELD.fullmatch(name)) and values:
-            found.setdefault(int(match[1]), {})[match[2]] = values[0]
-    return [found[number] for number in sorted(found)]
+        match = _QUESTION_FIELD.fullmatch(name)
+        if match and values:
+            number, field = match.groups()
+            questions.setdefault(int(number), {})[field] = values[0]
+    return [questions[number] for number in sorted(questions)]
 
 
 def with_questions(filled: FormFields, questions: Sequence[Mapping[str, str]]) -> FormFields:
     """Return the form with these questions instead."""
-    rest = {name: values for name, values in filled.items() if not _QUESTION_FIELD.fullmatch(name)}
-    return rest | {
-        f"q{number}.{name}": [value]
-        for number, question in enumerate(questions)
-        for name, value in question.items()
+    fields = {
+        name: values for name, values in filled.items() if not _QUESTION_FIELD.fullmatch(name)
     }
+    for number, question in enumerate(questions):
+        for name, value in question.items():
+            fields[f"q{number}.{name}"] = [value]
+    return fields
 
 
 def apply_command(filled: FormFields, command: str) -> tuple[FormFields, str]:
@@ -247,32 +283,32 @@ def apply_command(filled: FormFields, command: str) -> tuple[FormFields, str]:
     """
     questions = list(questions_in(filled))
     focus = ""
-    what, _, which = command.partition("-")
-    number = int(which) if re.fullmatch("[0-9]{1,3}", which) else len(questions)
-    if what == "add" and len(questions) < MAX_QUESTIONS:
+    verb, _, argument = command.partition("-")
+    number = int(argument) if re.fullmatch("[0-9]{1,3}", argument) else len(questions)
+    names_question = number < len(questions)
+    if verb == "add" and len(questions) < MAX_QUESTIONS:
         focus = f"q{len(questions)}.text"
-        questions.append(_new_question(which))
-    if what == "drop" and number < len(questions) > 1:
+        questions.append(_new_question(argument))
+    elif verb == "drop" and names_question and len(questions) > 1:
         del questions[number]
         focus = f"q{max(0, number - 1)}.text"
-    if what == "details" and number < len(questions):
+    elif verb == "details" and names_question:
         questions[number] = with_all_details(questions[number])
-        focus = f"q{number}.{'c0_statement' if details_in(questions[number]) else 'choices'}"
+        field = "c0_statement" if details_in(questions[number]) else "choices"
+        focus = f"q{number}.{field}"
     return with_questions(filled, questions), focus
 
 
 def read_form(filled: FormFields) -> tuple[WrittenElection, Table]:
     """Return the election in the form, and the equivalent file's table. Raises FormError."""
-    table = _table(filled)
-    if errors := list(_inapplicable(filled)):
+    form = DeskForm(filled)
+    table = _election_table(form)
+    if errors := list(_inapplicable_rules(form)):
         raise FormError(*errors)
     try:
         election = parse_draft_table(table)
     except ElectionFileError as error:
-        field = _field(filled, error.place)
-        field = "title" if field == "name" and "sealed" not in table else field
-        field = HELD_MIN_CLASS if field == "min_class" and "key_holder" in table else field
-        field = "paper_days" if field == "paper" else field
+        field = _field_at(form, table, error.place)
         raise FormError(FieldError(field, _error_text(table, error))) from None
     if election.sealed is None or not election.definition.uses_weights:
         return election, table
@@ -283,8 +319,12 @@ def read_form(filled: FormFields) -> tuple[WrittenElection, Table]:
 
 
 def read_rare_weights(filled: FormFields) -> str:
-    """Return `small` as the officer chose it for a weighted secret vote. Raises FormError."""
-    if (small := form_value(filled, "small")) not in SMALL_CLASS_POLICIES:
+    """Return what a weighted secret vote does with rare weights. Raises FormError.
+
+    A weight that few voters have can reveal their votes. The value is the file's key `small`.
+    """
+    small = Form(filled).value("small")
+    if small not in SMALL_CLASS_POLICIES:
         reason = lazy("Choose “Count every ballot” or “Keep rare weights secret”.")
         raise FormError(FieldError("small", reason))
     return small
@@ -292,113 +332,140 @@ def read_rare_weights(filled: FormFields) -> str:
 
 def read_questions(questions: Sequence[Mapping[str, str]]) -> tuple[Question, ...]:
     """Return questions from their fields, apart from any election. Raises FormError."""
-    return read_form(with_questions(_ANY_ELECTION, questions))[0].definition.questions
+    election, _ = read_form(with_questions(_ANY_ELECTION, questions))
+    return election.definition.questions
 
 
-def _inapplicable(filled: FormFields) -> Iterator[FieldError]:
+def _inapplicable_rules(form: Form) -> Iterator[FieldError]:
     """Yield an error for each chosen rule that this kind of election cannot have."""
-    secrecy = form_value(filled, "sealed")
-    for field in ("trustees", *SEALED_NUMBERS, *WAITS) if secrecy != "yes" else ():
-        if form_value(filled, field).strip():
-            reason = lazy(
-                "This is only for a secret ballot with trustees. Choose that, or clear it."
-            )
-            yield FieldError(field, reason)
+    secrecy = form.value("sealed")
+    if secrecy != "yes":
+        reason = lazy("This is only for a secret ballot with trustees. Choose that, or clear it.")
+        for field in ("trustees", *SEALED_NUMBERS, *WAITS):
+            if form.text(field):
+                yield FieldError(field, reason)
     if secrecy == "no":
         return
     for flag, reason in _NOT_WHEN_SEALED.items():
-        if form_value(filled, flag):
+        if form.is_set(flag):
             yield FieldError(flag, reason)
-    if form_value(filled, "turnout") == "everyone":
-        yield FieldError(
-            "turnout", lazy("While a secret ballot is open, only officers see turnout.")
-        )
+    if form.value("turnout") == "everyone":
+        reason = lazy("While a secret ballot is open, only officers see turnout.")
+        yield FieldError("turnout", reason)
 
 
 def _error_text(table: Table, error: ElectionFileError) -> Text:
     """Return the error's text, after the offending entry if the field is a list."""
-    value: object = table
-    if not error.place or not isinstance(error.place[-1], int):
-        return error_text(message_of(error))
+    message = error_text(message_of(error))
+    is_in_list = bool(error.place) and isinstance(error.place[-1], int)
+    if not is_in_list:
+        return message
+    entry: object = table
     for step in error.place:
-        value = cast("Mapping[str | int, object]", value)[step]
-    if not isinstance(value, str):
-        return error_text(message_of(error))
-    return Text("%(text)s: %(error)s", {"text": value, "error": error_text(message_of(error))})
+        entry = cast("Mapping[str | int, object]", entry)[step]
+    if not isinstance(entry, str):
+        return message
+    return Text("%(text)s: %(error)s", {"text": entry, "error": message})
 
 
-def _table(filled: FormFields) -> Table:
+def _election_table(form: DeskForm) -> Table:
     """Convert the form to an election file's table."""
-    if form_value(filled, "sealed") not in {OFFICER, "yes", "no"}:
+    secrecy = form.value("sealed")
+    if secrecy not in {OFFICER, "yes", "no"}:
         raise FormError(FieldError("sealed", lazy("Choose how secret the ballots must be.")))
-    table: Table = {
-        "groups": groups_in(filled),
-        "name": form_value(filled, "name").strip(),
-    }
-    zone = form_value(filled, "zone")
+    table: Table = {"groups": groups_in(form.fields), "name": form.text("name")}
     for name in ("opens", "ends"):
-        if text := form_value(filled, name):
-            table[name] = read_timestamp(name, text, zone)
-    if form_value(filled, "sealed") != "no":
-        table["name"] = form_value(filled, "title").strip() or table["name"]  # it has no other
-        table |= _sealed_table(filled)
+        if text := form.value(name):
+            table[name] = read_timestamp(name, text, form.value("zone"))
+    if secrecy == "no":
+        table["sealed"] = False
+        table["title"] = form.text("title")
+        table["turnout"] = form.value("turnout") or "everyone"
     else:
-        table |= {"sealed": False, "title": form_value(filled, "title").strip()}
-        table["turnout"] = form_value(filled, "turnout") or "everyone"
-    fields = TRUSTEES_FIELDS if "trustees" in table else {}
-    table |= {flag: True for flag in FLAGS if form_value(filled, fields.get(flag, flag))}
-    if text := form_value(filled, "latecomers").strip():
-        table["latecomers"] = read_number("latecomers", text)
-    audience = form_value(filled, "audience")
-    days = form_value(filled, "paper_days").strip()
-    optional = {
-        "codes": form_value(filled, "codes"),
-        "paper": form_value(filled, "paper") and (f"{days}d" if days.isdecimal() else days or True),
-        "audience": "" if audience == PUBLIC else audience,
-        "description": read_paragraphs(form_value(filled, "description")),
-        "quorum": rule_table("quorum", {name: form_value(filled, name) for name in filled}),
-    }
-    table |= {name: value for name, value in optional.items() if value}
-    questions = _question_tables(filled)
-    if form_value(filled, "weighted") == "no":  # only questions can state it in a definition
+        table["name"] = form.text("title") or table["name"]  # a sealed election's name is its title
+        table |= _sealed_table(form)
+
+    renamed_fields = TRUSTEES_FIELDS if secrecy == "yes" else {}
+    for flag in FLAGS:
+        if form.is_set(renamed_fields.get(flag, flag)):
+            table[flag] = True
+    table |= _optional_settings(form)
+
+    questions = _question_tables(form)
+    if form.value("weighted") == "no":  # only questions can state it in a definition
         del table["weighted"]
-        questions = [{"weighted": False, **each} for each in questions]
-    return table | {"questions": questions}
+        questions = [{"weighted": False, **question} for question in questions]
+    table["questions"] = questions
+    return table
 
 
-def _sealed_table(filled: FormFields) -> Table:
+def _optional_settings(form: DeskForm) -> Table:
+    """Convert the settings that a file leaves out unless they are chosen."""
+    table = Table()
+    if form.text("latecomers"):
+        table["latecomers"] = form.number("latecomers")
+    if codes := form.value("codes"):
+        table["codes"] = codes
+    if form.is_set("paper"):
+        period = form.text("paper_days")
+        if period.isdecimal():
+            period += "d"
+        table["paper"] = period or True  # True stands for the usual period
+    audience = form.value("audience")
+    if audience not in {"", PUBLIC}:
+        table["audience"] = audience
+    if description := form.paragraphs("description"):
+        table["description"] = description
+    first_values = {name: form.value(name) for name in form.fields}
+    if quorum := rule_table("quorum", first_values):
+        table["quorum"] = quorum
+    return table
+
+
+def _sealed_table(form: DeskForm) -> Table:
     """Convert the settings of a secret ballot."""
-    if form_value(filled, "sealed") == OFFICER:
-        text = form_value(filled, HELD_MIN_CLASS).strip()
-        least = {"min_class": read_number(HELD_MIN_CLASS, text)} if text else {}
-        return {"key_holder": OFFICER, **least}
-    table: Table = {"trustees": read_lines(form_value(filled, "trustees"))}
+    table = Table()
+    if form.value("sealed") == OFFICER:
+        table["key_holder"] = OFFICER
+        if form.text(HELD_MIN_CLASS):
+            table["min_class"] = form.number(HELD_MIN_CLASS)
+        return table
+    table["trustees"] = form.lines("trustees")
     for name in SEALED_NUMBERS:
-        if text := form_value(filled, name).strip():
-            table[name] = read_number(name, text)
+        if form.text(name):
+            table[name] = form.number(name)
     for name in WAITS:
-        if text := form_value(filled, name).strip():
+        if text := form.text(name):
             table[name] = 0 if text == "0" else text
     return table
 
 
-def _question_tables(filled: FormFields) -> list[Table]:
+def _question_tables(form: Form) -> list[Table]:
     """Convert the questions. One keeps the id that it had, and a new one gets a free one."""
-    tables = [question_table(f"q{n}.", fields) for n, fields in enumerate(questions_in(filled))]
-    taken = {table.get("id") for table in tables}
+    questions = questions_in(form.fields)
+    tables = [question_table(f"q{index}.", fields) for index, fields in enumerate(questions)]
+    taken_ids = {table.get("id") for table in tables}
     for number, table in enumerate(tables, 1):
         if "id" not in table:
-            table["id"] = next(f"q{n}" for n in count(number) if f"q{n}" not in taken)
-            taken.add(table["id"])
+            ids = (f"q{suffix}" for suffix in count(number))
+            table["id"] = next(new_id for new_id in ids if new_id not in taken_ids)
+            taken_ids.add(table["id"])
     return tables
 
 
-def _field(filled: FormFields, place: Sequence[str | int]) -> str:
+def _field_at(form: Form, table: Table, place: Sequence[str | int]) -> str:
     """Return the form field for a path in the table."""
     match place:
-        case ["questions", int() as number, *rest]:
-            return f"q{number}.{field_at(questions_in(filled)[number], rest)}"
-        case [str() as member, *_] if member != "questions":
-            return member
+        case ["questions", int() as index, *rest]:
+            question = questions_in(form.fields)[index]
+            return f"q{index}.{field_at(question, rest)}"
+        case ["name", *_] if "sealed" not in table:  # only a plain election's table has that key
+            return "title"
+        case ["min_class", *_] if "key_holder" in table:
+            return HELD_MIN_CLASS
+        case ["paper", *_]:
+            return "paper_days"
+        case [str() as key, *_] if key != "questions":
+            return key
         case _:
             return "q0.text"

@@ -1,4 +1,8 @@
-"""Freezes of the roll whose setup is not at this desk: listing them, and ending one."""
+"""Desk views for orphaned freezes of the roll.
+
+A sealed election can freeze the roll during its setup. If that setup's files are lost, or are at
+another desk, its own page cannot end the freeze. The member list offers to end it instead.
+"""
 
 from functools import partial
 
@@ -17,9 +21,12 @@ async def orphaned_freezes(ctx: DeskContext) -> list[RollFreeze]:
 
 @desk_page
 async def unfreeze(ctx: DeskContext) -> Response:
-    """Abandon an election that is not announced."""
-    for each in await ctx.client.list_freezes() if confirmed(ctx) else ():
-        if each.election_id.hex() == ctx.form.value("freeze"):
-            act = await ctx.desk.run(partial(freezes.abandon_freeze, election_id=each.election_id))
-            return ctx.after_action(act, lambda: redirect("/roll"))
+    """End a freeze, and so abandon its election, which is not announced yet."""
+    if not confirmed(ctx):
+        return redirect("/roll")
+    for freeze in await ctx.client.list_freezes():
+        if freeze.election_id.hex() == ctx.form.value("freeze"):
+            abandon = partial(freezes.abandon_freeze, election_id=freeze.election_id)
+            result = await ctx.desk.run(abandon)
+            return ctx.after_action(result, lambda: redirect("/roll"))
     return redirect("/roll")

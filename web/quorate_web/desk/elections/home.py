@@ -1,7 +1,11 @@
-"""The desk's first page: troubles, the way to a first election, and each election's next step."""
+"""The desk's first page: current troubles, and each election with its next step.
+
+A new organisation sees the way to its first election instead.
+"""
 
 import asyncio
-from collections.abc import Sequence
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass
 
 from starlette.responses import Response
 
@@ -19,80 +23,134 @@ from quorate_office.elections.restores import open_restores
 from quorate_office.organisation.settings import Organisation
 from quorate_office.sealed.election_files import unannounced_elections
 from quorate_office.sealed.restored import held_elections
-from quorate_proto.v1.election_pb2 import Election
-from quorate_web.desk.continuous_checks import current_troubles, report_of
+from quorate_proto.v1.election_pb2 import Election, Restore
+from quorate_proto.v1.office_pb2 import Draft, RollFreeze
+from quorate_web.desk.continuous_checks import TroubleReport, current_troubles, report_of
 from quorate_web.desk.elections.freezes import orphaned_freezes
 from quorate_web.desk.elections.status import ElectionStatus, read_status
 from quorate_web.desk.paging import PAGE_SIZE
 from quorate_web.desk.refusals import describe_error
 from quorate_web.desk.request import DeskContext, offline_page
 from quorate_web.desk.settings import recovery
-from quorate_web.desk.sign_in.offer import count_attempts
+from quorate_web.desk.sign_in.offer import Waiting, count_attempts
+from quorate_web.server.i18n import Text
 from quorate_web.server.i18n.errors import error_text
+from quorate_web.server.page import Page
 
 MAX_DETAILED = 12
 """Elections that are shown with their next step. Each costs a few calls; the rest are listed."""
 SECOND_CHANCE_S = 2.0
 """How long to wait for the elections when no majority seems to be there."""
-_OF_A_MAJORITY = {Kind.NO_VOTING, Kind.NODE_DOWN}
+_MAJORITY_TROUBLES = {Kind.NO_VOTING, Kind.NODE_DOWN}
 _DISABLING = {Kind.NO_VOTING, Kind.DESK_DISK, Kind.DESK_CERTIFICATE, Kind.CA_CERTIFICATE}
 """The troubles that explain why the elections cannot be shown."""
 _RUNNING = {ElectionState.OPEN, ElectionState.ANNOUNCED}
 
 
+@dataclass(frozen=True, kw_only=True)
+class HomePage(Page):
+    """The desk's first page."""
+
+    template = "desk/elections/home.html"
+
+    detailed: Sequence[ElectionStatus]
+    """The most urgent elections."""
+    others: Sequence[Election]
+    state_names: Mapping[int, str]
+    drafts: Sequence[Draft]
+    setups: Sequence[tuple[str, str]]
+    """The file and the name of each sealed election that is not announced yet."""
+    meetings: Sequence[MeetingSummary]
+    has_members: bool
+    is_nameless: bool
+    """Whether the organisation has not entered its name yet."""
+
+    # The notices above the lists
+    trouble: TroubleReport
+    error_text: Callable[[str], Text]
+    settings_error: Text | None
+    is_recovery_unsaved: bool
+    restores: Sequence[Restore]
+    on_hold: Sequence[str]
+    attempts: Waiting
+    freezes: Sequence[RollFreeze]
+
+
+@dataclass(frozen=True, kw_only=True)
+class TroublesPage(Page):
+    """The first page while the cluster cannot list its elections."""
+
+    template = "desk/unreachable.html"
+
+    trouble: TroubleReport
+    error_text: Callable[[str], Text]
+
+
 @offline_page
 async def home(ctx: DeskContext) -> Response:
-    """Show what is wrong, and then drafts and elections. Without those, show the troubles alone."""
+    """Show troubles, drafts and elections. If the cluster fails, show the troubles alone."""
     troubles = await current_troubles(ctx)
-    is_stopped = any(each.key.kind is Kind.NO_VOTING for each in troubles)
+    seems_stopped = any(trouble.key.kind is Kind.NO_VOTING for trouble in troubles)
     if not ctx.is_unreachable:
         try:
-            async with asyncio.timeout(SECOND_CHANCE_S if is_stopped else None):
+            async with asyncio.timeout(SECOND_CHANCE_S if seems_stopped else None):
                 announced = await _announced(ctx)
-            if is_stopped:  # a majority has answered after all
-                troubles = [each for each in troubles if each.key.kind not in _OF_A_MAJORITY]
-            return await _overview(ctx, announced, troubles)
+            if seems_stopped:  # a majority has answered after all
+                troubles = _without(troubles, _MAJORITY_TROUBLES)
+            return ctx.render_page(await _home_page(ctx, announced, troubles))
         except (QuorateError, TimeoutError):
-            if not any(each.is_urgent and each.key.kind in _DISABLING for each in troubles):
+            is_explained = any(
+                trouble.is_urgent and trouble.key.kind in _DISABLING for trouble in troubles
+            )
+            if not is_explained:
                 raise
-    trouble = await report_of(ctx, troubles)
-    return ctx.render_desk("unreachable.html", 503, error_text=error_text, trouble=trouble)
+    report = await report_of(ctx, troubles)
+    return ctx.render_page(TroublesPage(trouble=report, error_text=error_text), 503)
 
 
-async def _overview(
+def _without(troubles: Sequence[Trouble], kinds: set[Kind]) -> list[Trouble]:
+    return [trouble for trouble in troubles if trouble.key.kind not in kinds]
+
+
+async def _home_page(
     ctx: DeskContext, announced: Sequence[Election], troubles: Sequence[Trouble]
-) -> Response:
+) -> HomePage:
     elections = _by_urgency(ctx, announced)
-    drafts = [each async for each in ctx.client.list_drafts(page_size=PAGE_SIZE)]
-    found = await asyncio.gather(*(_status(ctx, each) for each in elections[:MAX_DETAILED]))
-    detailed = [status for status in found if status is not None]
+    drafts = [draft async for draft in ctx.client.list_drafts(page_size=PAGE_SIZE)]
+    statuses = await asyncio.gather(
+        *(_status(ctx, election) for election in elections[:MAX_DETAILED])
+    )
     has_members = await _has_members(ctx)
     if not has_members:  # there is nothing to lose yet
-        troubles = [each for each in troubles if each.key.kind is not Kind.NO_BACKUP]
-    settings_error = None
+        troubles = _without(troubles, {Kind.NO_BACKUP})
+    settings_error = _settings_error(ctx)
+    announced_names = {election.name for election in announced}
+    return HomePage(
+        detailed=[status for status in statuses if status is not None],
+        others=elections[MAX_DETAILED:],
+        state_names={state.value: state.name for state in ElectionState},
+        drafts=drafts,
+        setups=unannounced_elections(ctx.desk.folder, announced_names),
+        meetings=await _current_meetings(ctx),
+        has_members=has_members,
+        is_nameless=not ctx.desk.organisation.name and not settings_error,
+        trouble=await report_of(ctx, troubles),
+        error_text=error_text,
+        settings_error=settings_error,
+        is_recovery_unsaved=await asyncio.to_thread(recovery.is_unsaved, ctx),
+        restores=await ctx.desk.run(open_restores),
+        on_hold=await ctx.desk.run(held_elections),
+        attempts=await count_attempts(ctx),
+        freezes=await orphaned_freezes(ctx),
+    )
+
+
+def _settings_error(ctx: DeskContext) -> Text | None:
     try:
         Organisation.load(ctx.desk.folder)
     except LocalError as error:
-        settings_error = describe_error(error)
-    return ctx.render_desk(
-        "elections/home.html",
-        attempts=await count_attempts(ctx),
-        detailed=detailed,
-        drafts=drafts,
-        error_text=error_text,
-        freezes=await orphaned_freezes(ctx),
-        has_members=has_members,
-        is_nameless=not ctx.desk.organisation.name and not settings_error,
-        is_recovery_unsaved=await asyncio.to_thread(recovery.is_unsaved, ctx),
-        on_hold=await ctx.desk.run(held_elections),
-        restores=await ctx.desk.run(open_restores),
-        meetings=await _current_meetings(ctx),
-        others=elections[MAX_DETAILED:],
-        setups=unannounced_elections(ctx.desk.folder, {each.name for each in announced}),
-        settings_error=settings_error,
-        state_names={state.value: state.name for state in ElectionState},
-        trouble=await report_of(ctx, troubles),
-    )
+        return describe_error(error)
+    return None
 
 
 async def list_elections(ctx: DeskContext) -> Sequence[Election]:
@@ -104,33 +162,36 @@ async def list_elections(ctx: DeskContext) -> Sequence[Election]:
 
 
 async def _announced(ctx: DeskContext) -> list[Election]:
-    return [each async for each in ctx.client.list_elections(page_size=PAGE_SIZE)]
+    return [election async for election in ctx.client.list_elections(page_size=PAGE_SIZE)]
 
 
 def _by_urgency(ctx: DeskContext, announced: Sequence[Election]) -> Sequence[Election]:
-    def urgency(election: Election) -> tuple[bool, int]:
-        ends = election.end_time.ToMicroseconds()
-        return (
-            (False, ends) if election.state in _RUNNING or election.paper.awaited else (True, -ends)
-        )
+    is_practising = practice.is_running(ctx.desk.folder)
 
-    is_practising = practice.is_running(ctx.desk.folder)  # a confirmed result outlasts it
-    found = [
-        each
-        for each in announced
-        if not each.meeting
-        and not (
-            practice.is_practice(each.groups)
-            and (each.state == ElectionState.ANNULLED or not is_practising)
-        )
-    ]
-    return sorted(found, key=urgency)
+    def is_listed(election: Election) -> bool:
+        if election.meeting:
+            return False
+        if practice.is_practice(election.groups):
+            # A confirmed result cannot be annulled, so it outlasts the practice.
+            return is_practising and election.state != ElectionState.ANNULLED
+        return True
+
+    return sorted(filter(is_listed, announced), key=_urgency)
+
+
+def _urgency(election: Election) -> tuple[int, int]:
+    ends_us = election.end_time.ToMicroseconds()
+    if election.state in _RUNNING or election.paper.awaited:
+        return 0, ends_us
+    return 1, -ends_us
 
 
 async def _current_meetings(ctx: DeskContext) -> list[MeetingSummary]:
-    if not (await ctx.client.get_roll_head()).takes_details:  # older nodes have no meetings
+    roll_head = await ctx.client.get_roll_head()
+    if not roll_head.takes_details:  # older nodes have no meetings
         return []
-    return [each async for each in ctx.client.list_meetings() if each.state != MeetingState.ENDED]
+    meetings = ctx.client.list_meetings()
+    return [meeting async for meeting in meetings if meeting.state != MeetingState.ENDED]
 
 
 async def _status(ctx: DeskContext, election: Election) -> ElectionStatus | None:

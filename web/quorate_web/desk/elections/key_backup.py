@@ -1,4 +1,4 @@
-"""The one way in which the key of an election or a meeting leaves the desk, and comes back.
+"""Downloading the key of an election or a meeting, and uploading it again. No other view does so.
 
 At a hosted desk only the key's maker gets it. Their passkey confirms each download or printed
 sheet, and the account log records it first.
@@ -32,7 +32,9 @@ async def backup_refusal(
     """Return why this officer may not save a key. A meeting's key comes with its `terms`."""
     if not ctx.desk.hosted or key is None or not key.exists:
         return None
-    objection = await ctx.desk.run(lambda it: objection_to_saving(it, ctx.desk.folder, key, terms))
+    objection = await ctx.desk.run(
+        lambda client: objection_to_saving(client, ctx.desk.folder, key, terms)
+    )
     return None if objection is None else error_text(objection)
 
 
@@ -53,22 +55,28 @@ async def send_backup(  # noqa: PLR0913 - the key, and the page that asked for i
         raise DeskError(refusal)
     if ctx.desk.hosted:
         await ctx.request.app.state.confirm_key_download(ctx, title)
-    file = await asyncio.to_thread(read)
+    key_file = await asyncio.to_thread(read)
     if ctx.request.url.path.endswith("/sheet"):
-        if not await asyncio.to_thread(file.has_passphrase):
+        if not await asyncio.to_thread(key_file.has_passphrase):
             raise DeskError(lazy("This key has no passphrase, so it cannot be printed."))
-        shown = terms.title if terms else title
-        return document_response(
-            write_sheet(file, shown, is_meeting=bool(terms), language=ctx.language, back=back)
+        sheet = write_sheet(
+            key_file,
+            terms.title if terms else title,
+            is_meeting=bool(terms),
+            language=ctx.language,
+            back=back,
         )
-    name = quote(file_for(Path(), title).with_suffix(".secret").name)
-    headers = {"Content-Disposition": f"attachment; filename*=UTF-8''{name}"}
-    return Response(file.written, media_type="application/octet-stream", headers=headers)
+        return document_response(sheet)
+    file_name = file_for(Path(), title).with_suffix(".secret").name
+    headers = {"Content-Disposition": f"attachment; filename*=UTF-8''{quote(file_name)}"}
+    return Response(key_file.written, media_type="application/octet-stream", headers=headers)
 
 
 def sent_backup(ctx: DeskContext) -> bytes:
-    """Return the file or else the sheet's text that a form has. Raises DeskError for neither."""
-    file = ctx.files.get("backup")
-    if content := (file and file.content) or ctx.form.text("sheet").encode():
-        return content
+    """Return the uploaded backup, or else the typed lines of its sheet. Raises DeskError."""
+    upload = ctx.files.get("backup")
+    if upload is not None and upload.content:
+        return upload.content
+    if sheet_text := ctx.form.text("sheet"):
+        return sheet_text.encode()
     raise DeskError(lazy("Choose the backup's file, or type the lines of its printed sheet."))

@@ -7,39 +7,101 @@ both the backup and the words on paper.
 
 import asyncio
 from collections.abc import Sequence
+from dataclasses import dataclass
 from functools import partial
 from urllib.parse import urlencode
 
 from starlette.responses import Response
 
-from quorate_client import ActionOutcome, ActionResult, LocalError, SealedElection, SealedStage
+from quorate_client import (
+    ActionOutcome,
+    ActionResult,
+    Client,
+    LocalError,
+    SealedElection,
+    SealedStage,
+    SealedTerms,
+)
 from quorate_common.messages import message_of
+from quorate_counting.definition import Definition
 from quorate_office.capacity import setup_warnings
+from quorate_office.roll.electorates.writing import Progress
 from quorate_office.sealed import announcing, key_holder, setups
 from quorate_office.sealed.election_files import load_setup
 from quorate_office.sealed.election_key import ElectionKey, WantedKey, parse_backup, unlock_file
 from quorate_office.sealed.passphrase import suggest_passphrase
+from quorate_office.sealed.setup_folder import SetupFolder
 from quorate_record.trustees.keystore import KeyFile
 from quorate_web.desk.elections import progress, sealed
-from quorate_web.desk.elections.elections import show_error
+from quorate_web.desk.elections.election_page import show_error
 from quorate_web.desk.elections.key_backup import (
     RIGHT_PASSPHRASE,
     backup_refusal,
     send_backup,
     sent_backup,
 )
-from quorate_web.desk.elections.stated_rules import stated_rules
+from quorate_web.desk.elections.stated_rules import StatedRules, stated_rules
 from quorate_web.desk.fields import FieldError
-from quorate_web.desk.hosting.before_opening import preflight_for
+from quorate_web.desk.hosting.before_opening import Card, preflight_for
 from quorate_web.desk.refusals import ACTION_ERRORS, DeskError, describe_error
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
-from quorate_web.server.i18n import lazy
+from quorate_web.server.form import FormFields
+from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.i18n.errors import error_text
+from quorate_web.server.page import Page
 from quorate_web.server.request import redirect
 
 _UNSAVED = FieldError("backup", lazy("Save the backup first."))
 _KEY_ERRORS = {"key-busy", "key-is-copy", "key-missing", "opening-too-early"}
-"""Reasons not to count that say nothing about the ballots."""
+"""The codes of errors that stop the count, but say nothing about the ballots."""
+
+
+@dataclass(frozen=True, kw_only=True)
+class SecretDraftPage(Page):
+    """A secret ballot's draft: first with the key's passphrase, then with the form that opens."""
+
+    template = "desk/elections/key_holder.html"
+
+    file: str
+    definition: Definition
+    terms: SealedTerms
+    rules: StatedRules
+    voters: int | None
+    warnings: Sequence[Text]
+    preflight: Card | None
+    problem: Text | None
+    """Why the election cannot be opened yet."""
+    seen: str | None
+    """The hash of the election's file as this page shows it."""
+    summary_id: str | None
+    """A text that changes with the file, the number of voters and the number of warnings."""
+    is_checked: bool
+    """Whether the page before had this very summary, so that it is not shown again."""
+    is_frozen: bool
+
+    has_key: bool
+    lacks_key: bool
+    """Whether the key was made, but at another desk."""
+    suggested: str
+    """The passphrase for a new key. Empty once there is a key."""
+    refusal: Text | None
+    """Why this officer may not save the key."""
+
+    filled: FormFields
+    errors: Sequence[FieldError]
+
+
+@dataclass(frozen=True, kw_only=True)
+class KeyPage(Page):
+    """An announced election's key: a test of its passphrase, and its backup."""
+
+    template = "desk/elections/election_key.html"
+
+    name: str
+    has_passphrase: bool
+    refusal: Text | None
+    verdict: Text | None
+    errors: Sequence[FieldError]
 
 
 @desk_page
@@ -54,63 +116,82 @@ async def _show_draft(
     setup, written = load_setup(ctx.desk.folder, file)
     if written.sealed is None or not written.sealed.key_holder:
         return redirect("/sealed", file=file)
-    if page := progress.progress_page(ctx, written.name):
-        return page
-    found = None
-    problem = None
-    try:
-        found = await ctx.desk.run(lambda client: announcing.review(client, setup))
-        limits = await ctx.desk.run(lambda client: setup_warnings(client, setup))
-        found = found._replace(warnings=[*found.warnings, *limits])
-    except LocalError as error:
-        problem = describe_error(error)
-    if found and found.is_done:
-        return redirect("/election", name=found.definition.title)
+    if job_page := progress.progress_page(ctx, written.name):
+        return job_page
+    review, problem = await _review(ctx, setup)
+    if review is not None and review.is_done:
+        return redirect("/election", name=review.definition.title)
+
     key = setups.key_of(setup)
     lacks_key = setups.lacks_key(setup)
-    if ctx.query("saved") and not key and not lacks_key:
+    needs_new_key = key is None and not lacks_key
+    if ctx.query("saved") and needs_new_key:
         errors = [_UNSAVED]
-    voters = sum(each.holders for each in found.definition.classes) if found else None
-    shown = f"{found.seen}-{voters}-{len(found.warnings)}" if found else None
-    is_checked = bool(key) and shown in {ctx.query("saved"), ctx.form.value("saved")}
-    here = f"/secret?{urlencode({'file': file})}"
-    return ctx.render_desk(
-        "elections/key_holder.html",
-        status,
-        definition=written.definition,
-        errors=errors,
+    suggested = ""
+    if needs_new_key and not problem:
+        suggested = suggest_passphrase(ctx.desk.folder, file)
+
+    voters = None
+    summary_id = None
+    warnings = list[Text]()
+    if review is not None:
+        voters = sum(weight_class.holders for weight_class in review.definition.classes)
+        summary_id = f"{review.seen}-{voters}-{len(review.warnings)}"
+        warnings = [error_text(warning) for warning in review.warnings]
+    groups = written.definition.groups
+    page = SecretDraftPage(
         file=file,
-        filled=ctx.filled,
-        has_key=bool(key),
-        lacks_key=lacks_key,
-        is_checked=is_checked,  # the page before had this very summary
-        is_frozen=setup.definition() is not None,
-        preflight=await preflight_for(ctx, written.definition.groups, here, is_secret=True),
-        problem=problem,
-        refusal=await backup_refusal(ctx, key),
-        rules=stated_rules(ctx, written.definition, voters),
-        shown=shown,
-        seen=found and found.seen,
-        suggested="" if key or lacks_key or problem else suggest_passphrase(ctx.desk.folder, file),
+        definition=written.definition,
         terms=written.sealed,
+        rules=stated_rules(ctx, written.definition, voters),
         voters=voters,
-        warnings=list(map(error_text, found.warnings if found else ())),
+        warnings=warnings,
+        preflight=await preflight_for(ctx, groups, _draft_url(file), is_secret=True),
+        problem=problem,
+        seen=None if review is None else review.seen,
+        summary_id=summary_id,
+        is_checked=key is not None and summary_id in {ctx.query("saved"), ctx.form.value("saved")},
+        is_frozen=setup.definition() is not None,
+        has_key=key is not None,
+        lacks_key=lacks_key,
+        suggested=suggested,
+        refusal=await backup_refusal(ctx, key),
+        filled=ctx.filled,
+        errors=errors,
     )
+    return ctx.render_page(page, status)
+
+
+async def _review(
+    ctx: DeskContext, setup: SetupFolder
+) -> tuple[announcing.Review | None, Text | None]:
+    """Return what announcing would do, with warnings about limits, and the error that stops it."""
+    review = None
+    try:
+        review = await ctx.desk.run(lambda client: announcing.review(client, setup))
+        limits = await ctx.desk.run(lambda client: setup_warnings(client, setup))
+    except LocalError as error:
+        return review, describe_error(error)
+    return review._replace(warnings=[*review.warnings, *limits]), None
+
+
+def _draft_url(file: str) -> str:
+    return f"/secret?{urlencode({'file': file})}"
 
 
 @desk_page
 async def save_backup(ctx: DeskContext) -> Response:
     """Send a key's backup. A draft's key is made under the passphrase that its page shows."""
     if name := ctx.form.value("name"):
-        _, held = await _held(ctx, name)
+        _, held_key = await _held(ctx, name)
         back = f"/secret/key?{urlencode({'name': name})}"
-        return await send_backup(ctx, name, held.read, held, back=back)
+        return await send_backup(ctx, name, held_key.read, held_key, back=back)
     file = ctx.form.value("file")
     passphrase = ctx.form.value("suggested")
     setup, written = load_setup(ctx.desk.folder, file)
     key = setups.key_of(setup)
 
-    def read() -> KeyFile:
+    def make_or_read_key() -> KeyFile:
         if passphrase:
             with ctx.desk.connect() as client:
                 return announcing.make_key(client, setup, passphrase)
@@ -118,34 +199,36 @@ async def save_backup(ctx: DeskContext) -> Response:
             raise DeskError(lazy("That file is not there yet."))
         return key.read()
 
-    back = f"/secret?{urlencode({'file': file})}"
-    return await send_backup(ctx, written.name, read, key, back=back)
+    return await send_backup(ctx, written.name, make_or_read_key, key, back=_draft_url(file))
 
 
 @desk_page
 async def announce(ctx: DeskContext) -> Response:
     """Announce the election, or finish an attempt that was interrupted."""
-    file, passphrase, seen = (ctx.form.value(it) for it in ("file", "passphrase", "seen"))
+    file = ctx.form.value("file")
+    passphrase = ctx.form.value("passphrase")
+    seen = ctx.form.value("seen")
     setup, written = load_setup(ctx.desk.folder, file)
     if not confirmed(ctx):
         return await _show_draft(ctx, file, 422)
-    page = f"/secret?{urlencode({'file': file})}"
-    work = partial(announcing.announce, seen=seen)
+
+    def announce_draft(client: Client, report: Progress) -> ActionResult:
+        return announcing.announce(client, setup, passphrase, seen=seen, progress=report).act
+
+    job = progress.Job(written.name, back_url=_draft_url(file), next_url=_draft_url(file))
     try:
-        act = await progress.run(
-            ctx,
-            progress.Announcing(written.name, page, page),
-            lambda client, report: work(client, setup, passphrase, progress=report).act,
-        )
+        result = await progress.run(ctx, job, announce_draft)
     except LocalError as error:
         field = "passphrase" if setups.key_of(setup) else "backup"
         return await _show_draft(ctx, file, 422, [FieldError(field, describe_error(error))])
-    if isinstance(act, Response):
-        return act
-    if act.outcome == ActionOutcome.DRAFT_CHANGED:
-        return await _show_draft(ctx, file, 409, [FieldError("check", ACTION_ERRORS[act.outcome])])
+    if isinstance(result, Response):
+        return result
+    if result.outcome == ActionOutcome.DRAFT_CHANGED:
+        changed = FieldError("check", ACTION_ERRORS[result.outcome])
+        return await _show_draft(ctx, file, 409, [changed])
+    next_step = ctx.form.value("then")
     return ctx.after_action(
-        act, lambda: redirect("/election", name=written.name, then=ctx.form.value("then"))
+        result, lambda: redirect("/election", name=written.name, then=next_step)
     )
 
 
@@ -156,10 +239,9 @@ async def start_again(ctx: DeskContext) -> Response:
     discard = ctx.form.is_set("discard")
     setup, _ = load_setup(ctx.desk.folder, file)
     sealed.check_confirmed(ctx)
-    act = await ctx.desk.run(lambda client: setups.thaw(client, setup, discard=discard))
-    return ctx.after_action(
-        act, lambda: redirect("/") if discard else redirect("/secret", file=file)
-    )
+    result = await ctx.desk.run(lambda client: setups.thaw(client, setup, discard=discard))
+    next_page = redirect("/") if discard else redirect("/secret", file=file)
+    return ctx.after_action(result, lambda: next_page)
 
 
 async def _held(ctx: DeskContext, name: str) -> tuple[SealedElection, ElectionKey]:
@@ -181,24 +263,23 @@ async def key_page(ctx: DeskContext) -> Response:
     """Offer an announced election's backup, and test the passphrase if one is sent."""
     name = ctx.form.value("name") or ctx.query("name")
     _, key = await _held(ctx, name)
-    file = key.read()
+    key_file = key.read()
     verdict = None
     errors = list[FieldError]()
     if ctx.request.method == "POST":
         try:
-            await asyncio.to_thread(unlock_file, file, ctx.form.value("passphrase"))
+            await asyncio.to_thread(unlock_file, key_file, ctx.form.value("passphrase"))
             verdict = RIGHT_PASSPHRASE
         except LocalError as error:
             errors = [FieldError("passphrase", describe_error(error))]
-    return ctx.render_desk(
-        "elections/election_key.html",
-        422 if errors else 200,
-        errors=errors,
-        has_passphrase=await asyncio.to_thread(file.has_passphrase),
+    page = KeyPage(
         name=name,
+        has_passphrase=await asyncio.to_thread(key_file.has_passphrase),
         refusal=await backup_refusal(ctx, key),
         verdict=verdict,
+        errors=errors,
     )
+    return ctx.render_page(page, 422 if errors else 200)
 
 
 @desk_page
@@ -217,7 +298,7 @@ async def restore(ctx: DeskContext) -> Response:
 
 @desk_page
 async def restore_for_draft(ctx: DeskContext) -> Response:
-    """Put the key that another desk has made for a draft here, from its backup."""
+    """Restore a draft's key, which another desk has made, from its backup."""
     file = ctx.form.value("file")
     passphrase = ctx.form.value("passphrase")
     setup, _ = load_setup(ctx.desk.folder, file)
@@ -234,29 +315,37 @@ async def open_ballots(ctx: DeskContext) -> Response:
     """Open the ballots, check the count and publish it, or finish an interrupted attempt."""
     name = ctx.form.value("name")
     passphrase = ctx.form.value("passphrase")
-    here = f"/election?{urlencode({'name': name})}"
-    work = partial(key_holder.open_and_publish, never_opened=confirmed(ctx))
+    page_url = f"/election?{urlencode({'name': name})}"
     respond = partial(_after_count, name)
+
+    def count(client: Client, report: Progress) -> ActionResult:
+        return key_holder.open_and_publish(
+            client, ctx.desk.folder, name, passphrase, never_opened=confirmed(ctx), progress=report
+        )
+
     try:
         election, key = await _held(ctx, name)
         if election.response.waits_for or election.stage == SealedStage.CLOSED:
             await asyncio.to_thread(unlock_file, key.read(), passphrase)  # a typo starts no job
-        voters = sum(each.holders for each in election.definition.classes)
-        act = await progress.run(
-            ctx,
-            progress.Counting(name, here, here, voters=voters, respond=respond),
-            lambda client, report: work(client, ctx.desk.folder, name, passphrase, progress=report),
+        voters = sum(weight_class.holders for weight_class in election.definition.classes)
+        job = progress.CountingJob(
+            name, back_url=page_url, next_url=page_url, voters=voters, respond=respond
         )
+        result = await progress.run(ctx, job, count)
     except LocalError as error:
         return await respond(ctx, error)
-    return act if isinstance(act, Response) else await respond(ctx, act)
+    if isinstance(result, Response):
+        return result
+    return await respond(ctx, result)
 
 
 async def _after_count(name: str, ctx: DeskContext, result: ActionResult | LocalError) -> Response:
+    """Show the election after an attempt to count it, with the error if that failed."""
     if isinstance(result, ActionResult):
-        page = redirect("/election", name=name)  # it says what the election waits for
-        is_open = result.outcome == ActionOutcome.ELECTION_OPEN
-        return page if is_open else ctx.after_action(result, lambda: page)
+        election_page = redirect("/election", name=name)
+        if result.outcome == ActionOutcome.ELECTION_OPEN:  # the page says what it waits for
+            return election_page
+        return ctx.after_action(result, lambda: election_page)
     code = getattr(message_of(result), "code", "")
     reason = describe_error(result)
     if code == "passphrase-wrong":

@@ -5,9 +5,11 @@ The job goes on without that page. If the desk stops, the officer presses the bu
 """
 
 import asyncio
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import dataclass, field
 from threading import Event
+from typing import Self
+from urllib.parse import urlencode
 
 from starlette.responses import JSONResponse, RedirectResponse, Response
 
@@ -17,29 +19,45 @@ from quorate_web.desk.refusals import action_error, describe_error
 from quorate_web.desk.request import DeskContext, desk_page
 from quorate_web.desk.state import keep_recent
 from quorate_web.server.i18n import Text, lazy
+from quorate_web.server.page import Page
 from quorate_web.server.request import redirect
 
 MAX_AWAITED_VOTERS = 1000
+"""Up to this size, a request waits for its job however long that takes."""
 AWAIT_S = 2.0
+"""How long the request for a larger election waits, before it shows the progress page."""
 _POLL_S = 0.02
+
+Work = Callable[[Client, Progress], ActionResult]
 
 
 @dataclass(slots=True)
-class Announcing:
-    """A job that announces. `back` is its draft's address, and `then` the one to go on to."""
+class Job:
+    """The state of the work on one election. Its thread writes it, and requests read it."""
 
     title: str
-    back: str
-    then: str
+    back_url: str
+    """The page to go back to after a failure."""
+    next_url: str
+    """The page to go on to after success."""
     done: int = 0
     total: int = 0
     outcome: ActionResult | Exception | None = None
+    """None while the job runs."""
     voters: int = 0
+    """The election's size, if `total` counts something other than voters."""
     is_reported: bool = False
+    """Whether an officer has seen the outcome."""
+
+    @classmethod
+    def for_draft(cls, name: str) -> Self:
+        """Return the job that announces a plain election."""
+        query = urlencode({"name": name})
+        return cls(name, back_url=f"/draft?{query}", next_url=f"/election?{query}")
 
 
 @dataclass(slots=True, kw_only=True)
-class Counting(Announcing):
+class CountingJob(Job):
     """A job that counts, in steps. `respond` shows its outcome, and what can be done next."""
 
     respond: Callable[[DeskContext, ActionResult | LocalError], Awaitable[Response]]
@@ -47,32 +65,52 @@ class Counting(Announcing):
 
 @dataclass(slots=True)
 class _Jobs:
-    by_title: dict[str, Announcing] = field(default_factory=dict[str, Announcing])
+    by_title: dict[str, Job] = field(default_factory=dict[str, Job])
+
+
+@dataclass(frozen=True, kw_only=True)
+class JobPage(Page):
+    """A job's progress, or the reasons why it failed."""
+
+    template = "desk/elections/announcing.html"
+
+    job: Job
+    is_counting: bool
+    problems: Sequence[Text]
+
+
+def _jobs(ctx: DeskContext) -> dict[str, Job]:
+    return ctx.desk.state.of(_Jobs).by_title
 
 
 def progress_page(ctx: DeskContext, title: str) -> Response | None:
-    """Return the way to an election's job while it runs, or until somebody has seen it fail."""
-    job = ctx.desk.state.of(_Jobs).by_title.get(title)
+    """Redirect to an election's job while it runs, or until somebody has seen it fail."""
+    job = _jobs(ctx).get(title)
     if job is None or job.is_reported:
         return None
-    is_done = isinstance(job.outcome, ActionResult) and job.outcome.outcome == ActionOutcome.DONE
-    return None if is_done else redirect("/announcing", name=title)
+    if isinstance(job.outcome, ActionResult) and job.outcome.outcome == ActionOutcome.DONE:
+        return None
+    return redirect("/announcing", name=title)
 
 
-async def run(
-    ctx: DeskContext, job: Announcing, work: Callable[[Client, Progress], ActionResult]
-) -> ActionResult | Response:
-    """Return the outcome of `work` or raise its error; for a large election, its progress page."""
-    jobs = ctx.desk.state.of(_Jobs).by_title
-    if (running := jobs.get(job.title)) and running.outcome is None:  # a second click
-        job = running
+async def run(ctx: DeskContext, job: Job, work: Work) -> ActionResult | Response:
+    """Start `work` as a job, and return its result or raise its error.
+
+    If a large election takes too long, return a redirect to its progress page instead.
+    """
+    jobs = _jobs(ctx)
+    earlier_job = jobs.get(job.title)
+    if earlier_job is not None and earlier_job.outcome is None:  # a second click
+        job = earlier_job
     else:
         keep_recent(jobs, job.title, job)
         ctx.desk.state.jobs.start(f"announce:{id(job)}", lambda stop: _work(ctx, job, work, stop))
-    until = asyncio.get_running_loop().time() + AWAIT_S
+
+    loop = asyncio.get_running_loop()
+    deadline = loop.time() + AWAIT_S
     while job.outcome is None:
         is_large = (job.voters or job.total) > MAX_AWAITED_VOTERS
-        if is_large and asyncio.get_running_loop().time() > until:
+        if is_large and loop.time() > deadline:
             return redirect("/announcing", name=job.title)
         await asyncio.sleep(_POLL_S)
     job.is_reported = True
@@ -81,9 +119,9 @@ async def run(
     return job.outcome
 
 
-def _work(
-    ctx: DeskContext, job: Announcing, work: Callable[[Client, Progress], ActionResult], stop: Event
-) -> None:
+def _work(ctx: DeskContext, job: Job, work: Work, stop: Event) -> None:
+    """Run in the job's thread, and leave the result or the error in `job.outcome`."""
+
     def report(done: int, total: int) -> None:
         job.done = done
         job.total = total
@@ -99,8 +137,8 @@ def _work(
 
 @desk_page
 async def show(ctx: DeskContext) -> Response:
-    """Show the progress, or what has come of it."""
-    job = ctx.desk.state.of(_Jobs).by_title.get(ctx.query("name"))
+    """Show a job's progress, or its outcome."""
+    job = _jobs(ctx).get(ctx.query("name"))
     if job is None:  # the desk has restarted, or another one has the job
         return ctx.show_message(
             lazy("The work may have been interrupted"),
@@ -112,31 +150,25 @@ async def show(ctx: DeskContext) -> Response:
     match outcome:
         case None:
             problems = ()
-        case ActionResult() | LocalError() if isinstance(job, Counting):
+        case ActionResult() | LocalError() if isinstance(job, CountingJob):
             return await job.respond(ctx, outcome)
         case ActionResult(outcome=ActionOutcome.DONE):
-            return RedirectResponse(job.then, 303)
-        case ActionResult() as act:
-            problems = action_error(act)[1:]
+            return RedirectResponse(job.next_url, 303)
+        case ActionResult() as refusal:
+            problems = action_error(refusal)[1:]  # without the heading: the page has its own
         case QuorateError() as error:
             problems = (describe_error(error),)
         case error:
             raise error
-    status = 409 if problems else 200
-    return ctx.render_desk(
-        "elections/announcing.html",
-        status,
-        job=job,
-        counts=isinstance(job, Counting),
-        problems=problems,
-    )
+    page = JobPage(job=job, is_counting=isinstance(job, CountingJob), problems=problems)
+    return ctx.render_page(page, 409 if problems else 200)
 
 
 @desk_page
-async def now(ctx: DeskContext) -> Response:
-    """Return the progress as JSON."""
-    job = ctx.desk.state.of(_Jobs).by_title.get(ctx.query("name"))
+async def poll(ctx: DeskContext) -> Response:
+    """Return a job's progress as JSON, for the page's script."""
+    job = _jobs(ctx).get(ctx.query("name"))
     done = job.done if job else 0
-    shown = ctx.site.renderer.localizers[ctx.language].format_number(done)
+    done_text = ctx.site.renderer.localizers[ctx.language].format_number(done)
     is_over = job is None or job.outcome is not None
-    return JSONResponse({"over": is_over, "texts": {"done": shown}, "values": {"bar": done}})
+    return JSONResponse({"over": is_over, "texts": {"done": done_text}, "values": {"bar": done}})

@@ -27,6 +27,7 @@ NUMBERS = ("seats", "min", "max", "top", "runoff", "option_quorum")
 FLAGS = ("casting_vote", "no_opinion", "shuffle")
 NO_QUORUM = "0"
 _BASE_KEYS = {"quorum": "by", "majority": "of", "heads_majority": "of", "threshold": ""}
+"""For each rule, the key of its table that says what the amount is a share of."""
 _DETAILS = ("statement", "link", "photo")
 _DETAILS_FIELD = re.compile(r"c([0-9]{1,3})_([a-z]+)")
 
@@ -44,27 +45,19 @@ def question_table(prefix: str, fields: Fields) -> Table:
         "method": fields.get("method") or PLURALITY.name,
         "blank": bool(fields.get("blank")),
     }
-    if (choices := read_lines(fields.get("choices", ""))) or not method.is_motion:
+    choices = read_lines(fields.get("choices", ""))
+    if choices or not method.is_motion:
         table["choices"] = choices
     for name in NUMBERS:
-        if (text := fields.get(name, "").strip()) and (name != "top" or method.scale == "top"):
+        text = fields.get(name, "").strip()
+        is_unused = name == "top" and method.scale != "top"
+        if text and not is_unused:
             table[name] = read_number(prefix + name, text)
     grades = read_lines(fields.get("grades", ""))
     if method.scale == "grades" and (grades or not method.yes_or_no):
         table["grades"] = grades
-    sizes = fields.get("list_sizes", "").replace(",", " ").split()
-    none = fields.get("none_of_the_above") and (fields.get("none_name", "").strip() or True)
-    optional = {
-        **{name: bool(fields.get(name)) for name in FLAGS},
-        **{name: rule_table(name, fields) for name in _BASE_KEYS},
-        **{name: fields.get(name, "").strip() for name in ("id", "ties", "default_option")},
-        "description": read_paragraphs(fields.get("description", "")),
-        "none_of_the_above": none,
-        "list_sizes": [read_number(f"{prefix}list_sizes", size) for size in sizes],
-        "ratios": _ratios(f"{prefix}ratios", fields.get("ratios", ""), choices),
-        "details": _details(prefix, fields),
-    }
-    table |= {name: value for name, value in optional.items() if value}
+    table |= _optional_settings(prefix, fields, choices)
+
     if fields.get("heads"):
         table["heads_majority"] = table.get("heads_majority") or table.get("majority", {})
     elif "heads_majority" in table:
@@ -75,6 +68,26 @@ def question_table(prefix: str, fields: Fields) -> Table:
     if weighted := fields.get("weighted"):
         table["weighted"] = weighted == "yes"
     return table
+
+
+def _optional_settings(prefix: str, fields: Fields, choices: Sequence[str]) -> Table:
+    """Convert the settings that a file leaves out unless they are chosen."""
+    settings = Table()
+    for name in FLAGS:
+        settings[name] = bool(fields.get(name))
+    for name in _BASE_KEYS:
+        settings[name] = rule_table(name, fields)
+    for name in ("id", "ties", "default_option"):
+        settings[name] = fields.get(name, "").strip()
+    settings["description"] = read_paragraphs(fields.get("description", ""))
+    if fields.get("none_of_the_above"):
+        # True stands for the usual name of that choice.
+        settings["none_of_the_above"] = fields.get("none_name", "").strip() or True
+    sizes = fields.get("list_sizes", "").replace(",", " ").split()
+    settings["list_sizes"] = [read_number(f"{prefix}list_sizes", size) for size in sizes]
+    settings["ratios"] = _ratios(f"{prefix}ratios", fields.get("ratios", ""), choices)
+    settings["details"] = _details(prefix, fields)
+    return {name: value for name, value in settings.items() if value}
 
 
 def rule_table(name: str, fields: Fields) -> Table:
@@ -101,6 +114,7 @@ def rule_fields(name: str, rule: Mapping[str, object]) -> dict[str, str]:
 
 
 def _ratios(field: str, text: str, choices: Sequence[str]) -> Table:
+    """Convert lines such as `Option A = 3:1`. Raises FormError."""
     ratios = Table()
     for line in read_lines(text):
         name, _, ratio = (part.strip() for part in line.rpartition("="))
@@ -113,11 +127,17 @@ def _ratios(field: str, text: str, choices: Sequence[str]) -> Table:
 
 def details_in(fields: Fields) -> dict[int, Fields]:
     """Return the fields of each choice's details, by their number in the form."""
-    found: dict[int, dict[str, str]] = {}
+    rows: dict[int, dict[str, str]] = {}
     for name, value in fields.items():
         if match := _DETAILS_FIELD.fullmatch(name):
-            found.setdefault(int(match[1]), {})[match[2]] = value
-    return dict(sorted(found.items()))
+            number, detail = match.groups()
+            rows.setdefault(int(number), {})[detail] = value
+    return dict(sorted(rows.items()))
+
+
+def _choice_of(row: Fields) -> str:
+    """Return the choice that a row of details belongs to."""
+    return row.get("choice", "").strip()
 
 
 def _choices(fields: Fields) -> Sequence[str]:
@@ -125,9 +145,12 @@ def _choices(fields: Fields) -> Sequence[str]:
     listed = read_lines(fields.get("choices", ""))
     if method_of(fields).is_motion:
         return listed or MOTION_CHOICES
-    none = fields.get("none_name", "").strip() or NONE_OF_THE_ABOVE
-    added = (fields.get("none_of_the_above") and none, fields.get("default_option", "").strip())
-    return [*listed, *(name for name in added if name and name not in listed)]
+    added = list[str]()
+    if fields.get("none_of_the_above"):
+        added.append(fields.get("none_name", "").strip() or NONE_OF_THE_ABOVE)
+    if default_option := fields.get("default_option", "").strip():
+        added.append(default_option)
+    return listed + [name for name in added if name not in listed]
 
 
 def _details_table(row: Fields) -> Table:
@@ -136,11 +159,13 @@ def _details_table(row: Fields) -> Table:
 
 
 def _details(prefix: str, fields: Fields) -> Table:
+    """Convert the choices' details, by the choice's name. Raises FormError."""
     details = Table()
     for number, row in details_in(fields).items():
         field = f"{prefix}c{number}_choice"
-        name = row.get("choice", "").strip()
-        if not (table := _details_table(row)):
+        name = _choice_of(row)
+        table = _details_table(row)
+        if not table:
             continue
         if name in details:
             raise FormError(FieldError(field, lazy("This appears twice.")))
@@ -154,10 +179,11 @@ def _details(prefix: str, fields: Fields) -> Table:
 def with_all_details(fields: Fields) -> Fields:
     """Return the question with details for every choice. Those that are filled in stay."""
     rows = [row for row in details_in(fields).values() if _details_table(row)]
-    named = {row.get("choice", "").strip() for row in rows}
-    order = {name: at for at, name in enumerate(_choices(fields)[: MAX_CHOICES["choosing"]])}
-    rows += [{"choice": name} for name in order if name not in named]
-    rows.sort(key=lambda row: order.get(row.get("choice", "").strip(), -1))
+    with_details = {_choice_of(row) for row in rows}
+    choices = _choices(fields)[: MAX_CHOICES["choosing"]]
+    positions = {choice: position for position, choice in enumerate(choices)}
+    rows += [{"choice": choice} for choice in positions if choice not in with_details]
+    rows.sort(key=lambda row: positions.get(_choice_of(row), -1))  # unknown choices come first
     return {**without_details(fields), **_numbered(rows)}
 
 
@@ -167,7 +193,12 @@ def without_details(fields: Fields) -> Fields:
 
 
 def _numbered(rows: Sequence[Fields]) -> dict[str, str]:
-    return {f"c{at}_{name}": value for at, row in enumerate(rows) for name, value in row.items()}
+    """Return rows of details as fields with the prefixes `c0_`, `c1_`, and so on."""
+    fields = dict[str, str]()
+    for number, row in enumerate(rows):
+        for name, value in row.items():
+            fields[f"c{number}_{name}"] = value
+    return fields
 
 
 def field_at(fields: Fields, place: Sequence[str | int]) -> str:
@@ -175,8 +206,9 @@ def field_at(fields: Fields, place: Sequence[str | int]) -> str:
     match place:
         case ["details", choice, key]:
             rows = details_in(fields).items()
-            number = next(at for at, row in rows if row.get("choice", "").strip() == choice)
-            return f"c{number}_{'upload' if key == 'photo' else key}"
+            number = next(number for number, row in rows if _choice_of(row) == choice)
+            detail = "upload" if key == "photo" else key
+            return f"c{number}_{detail}"
         case [str() as key, *_]:
             return key
         case _:
@@ -185,42 +217,43 @@ def field_at(fields: Fields, place: Sequence[str | int]) -> str:
 
 def question_fields(question: Question, statements: Mapping[str, str]) -> dict[str, str]:
     """Return a question's fields. `statements` has the text of each long statement, by hash."""
-    members = question_settings(question)
-    fields = {name: str(members[name]) for name in NUMBERS if name in members}
+    settings = question_settings(question)
+    fields = {name: str(settings[name]) for name in NUMBERS if name in settings}
     if question.heads_majority == question.required_majority:
-        members.pop("heads_majority", None)  # so it follows when the other one is edited
+        settings.pop("heads_majority", None)  # so it follows when the other one is edited
     for name in _BASE_KEYS:
-        fields |= rule_fields(name, cast("Table", members.get(name, {})))
+        fields |= rule_fields(name, cast("Table", settings.get(name, {})))
     if question.details:
         rows = [
             {
                 "choice": choice,
-                "statement": each.statement or statements.get(each.statement_file, ""),
-                "link": each.link,
-                "photo": each.photo,
+                "statement": details.statement or statements.get(details.statement_file, ""),
+                "link": details.link,
+                "photo": details.photo,
             }
-            for choice, each in zip(question.choices, question.details, strict=True)
+            for choice, details in zip(question.choices, question.details, strict=True)
         ]
         fields |= _numbered(rows)
     choices = question.choices
-    none = question.none_of_the_above
-    if "choices" not in members:
+    none_name = question.none_of_the_above
+    if "choices" not in settings:
         choices = ()
-    elif choices[-1] in (none, question.default_option):  # its option adds it again
+    elif choices[-1] in (none_name, question.default_option):  # its option adds it again
         choices = choices[:-1]
+    for name in ("blank", *FLAGS):
+        fields[name] = "yes" if getattr(question, name) else ""
     return fields | {
-        **{name: "yes" if getattr(question, name) else "" for name in ("blank", *FLAGS)},
         "heads": "yes" if question.heads_majority else "",
         "id": question.id,
         "text": question.text,
         "description": question.description,
         "choices": "\n".join(choices),
         "method": question.counting_method.short_name,
-        "grades": "\n".join(question.grades) if "grades" in members else "",
+        "grades": "\n".join(question.grades) if "grades" in settings else "",
         "ties": question.ties,
         "weighted": {None: "", True: "yes", False: "no"}[question.weighted],
-        "none_of_the_above": "yes" if none else "",
-        "none_name": "" if none == NONE_OF_THE_ABOVE else none,
+        "none_of_the_above": "yes" if none_name else "",
+        "none_name": "" if none_name == NONE_OF_THE_ABOVE else none_name,
         "default_option": question.default_option,
         "ratios": "\n".join(f"{name} = {pro}:{con}" for name, (pro, con) in question.ratios),
         "list_sizes": ", ".join(map(str, question.list_sizes)),
@@ -234,4 +267,4 @@ def shown_fields(method: CountingMethod) -> list[str]:
         "top": method.scale == "top",
         "grades": method.scale == "grades",
     }
-    return sorted(method.options | {name for name, has in parts.items() if has})
+    return sorted(method.options | {name for name, is_used in parts.items() if is_used})

@@ -1,4 +1,8 @@
-"""The trustees' progress for the desk's pages, and the start of their relays' job."""
+"""The state of the trustees' relay, for the desk's pages.
+
+Trustees who have links do their steps in a browser. The relay carries their files between those
+pages and the officer's folder.
+"""
 
 from functools import cache
 
@@ -13,7 +17,9 @@ from quorate_web.desk.state import DeskSite
 
 async def progress_of(desk: DeskSite, relay: TrusteeRelay | None) -> Progress | None:
     """Return the trustees' progress, or None if they have no links."""
-    return await desk.run(relay.progress) if relay is not None and relay.is_used else None
+    if relay is None or not relay.is_used:
+        return None
+    return await desk.run(relay.progress)
 
 
 @cache

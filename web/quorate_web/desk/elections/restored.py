@@ -1,29 +1,51 @@
-"""The desk's page after a restore: what it has affected, and the step for each."""
+"""The desk's page after the cluster was restored from a backup.
+
+Everything after the backup is lost. The page lists the elections that may have lost ballots, each
+with its next step, and resumes the sealed elections that the restore has put on hold.
+"""
 
 import asyncio
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from contextlib import suppress
+from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta
 from functools import partial
 
 from starlette.responses import Response
 
-from quorate_client import Client, MeetingState
+from quorate_client import MeetingState, MeetingSummary
 from quorate_office.elections import repeating, restores
 from quorate_office.sealed import restored
 from quorate_web.desk.fields import FieldError, written
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
+from quorate_web.server.form import FormFields
 from quorate_web.server.i18n import lazy
+from quorate_web.server.page import Page
 from quorate_web.server.request import redirect
 
 MAX_SHOWN = 50
 """Elections that are shown with their step. Each costs a few calls."""
 
 
+@dataclass(frozen=True, kw_only=True)
+class RestoredPage(Page):
+    """The steps after a restore."""
+
+    template = "desk/elections/restored.html"
+
+    aftermath: restores.Aftermath
+    meetings: Sequence[MeetingSummary]
+    """The meetings that have not ended."""
+    suggested_end: Callable[[restores.Affected], str]
+    zone: str
+    filled: FormFields
+    errors: Sequence[FieldError]
+
+
 @desk_page
 async def show(ctx: DeskContext) -> Response:
     """List what the restore has affected."""
-    return await _form(ctx)
+    return await _show_page(ctx)
 
 
 @desk_page
@@ -31,67 +53,61 @@ async def hold_again(ctx: DeskContext) -> Response:
     """Draft the repeat of an election, and go to the page that opens it."""
     name = ctx.form.value("name")
     repeat = await ctx.desk.run(lambda client: repeating.hold_again(client, ctx.desk.folder, name))
-    if repeat.file and not repeat.is_announced:
+    if repeat.is_announced:
+        return redirect("/election", name=repeat.name)
+    if repeat.file:
         return redirect("/sealed", file=repeat.file)
-    return redirect("/election" if repeat.is_announced else "/draft", name=repeat.name)
+    return redirect("/draft", name=repeat.name)
 
 
 @desk_page
 async def settle(ctx: DeskContext) -> Response:
     """State that the restore which the page showed is dealt with."""
-    found = await ctx.desk.run(restores.open_restores)
-    times = (each.restore_time.ToMicroseconds() for each in found)
-    seen = next((each for each in times if str(each) == ctx.form.value("restored")), None)
-    if seen is None:  # another officer was first
-        return redirect("/")
-    act = await ctx.desk.run(lambda client: restores.settle(client, seen, act_id=ctx.action_id))
-    return ctx.after_action(act, lambda: redirect("/"))
+    for restore in await ctx.desk.run(restores.open_restores):
+        restored_us = restore.restore_time.ToMicroseconds()
+        if str(restored_us) == ctx.form.value("restored"):
+            settle_restore = partial(restores.settle, restored_us=restored_us, act_id=ctx.action_id)
+            result = await ctx.desk.run(settle_restore)
+            return ctx.after_action(result, lambda: redirect("/"))
+    return redirect("/")  # another officer was first
 
 
 @desk_page
 async def resume(ctx: DeskContext) -> Response:
     """Resume the elections that the form showed, with the records that came with it."""
-    held = await ctx.desk.run(restored.held_elections)
-    names = [name for name in held if name in ctx.filled.get("name", ())]
-    sent = (each for each in ctx.files.values() if each.name)
-    files = [(each.name, each.content) for each in sent] if names else []
+    on_hold = await ctx.desk.run(restored.held_elections)
+    names = [name for name in on_hold if name in ctx.form.values("name")]
+    files = list[tuple[str, bytes]]()
+    if names:
+        files = [(upload.name, upload.content) for upload in ctx.files.values() if upload.name]
     records = await asyncio.to_thread(restored.records_by_election, files, names)
-    if len(records) < len(names) and not ctx.form.value("no_record"):
+    if len(records) < len(names) and not ctx.form.is_set("no_record"):
         error = lazy("Choose a record for each election, or state that there is no newer one.")
-        return await _form(ctx, [FieldError("no_record", error)])
+        return await _show_page(ctx, [FieldError("no_record", error)])
     if not confirmed(ctx):
         error = lazy("Confirm that the old servers are gone for good.")
-        return await _form(ctx, [FieldError("sure", error)])
-    act = await ctx.desk.run(lambda client: restored.resume(client, names, records))
-    page = redirect("/election", name=names[0]) if len(names) == 1 else redirect("/")
-    return ctx.after_action(act, lambda: page)
+        return await _show_page(ctx, [FieldError("sure", error)])
+    result = await ctx.desk.run(lambda client: restored.resume(client, names, records))
+    next_page = redirect("/election", name=names[0]) if len(names) == 1 else redirect("/")
+    return ctx.after_action(result, lambda: next_page)
 
 
-async def _form(ctx: DeskContext, errors: Sequence[FieldError] = ()) -> Response:
-    names = await ctx.desk.run(restored.held_elections)
-    found = await ctx.desk.run(restores.open_restores)
-    if not names and not found:
+async def _show_page(ctx: DeskContext, errors: Sequence[FieldError] = ()) -> Response:
+    aftermath = await ctx.desk.run(
+        lambda client: restores.read_aftermath(client, ctx.desk.folder, limit=MAX_SHOWN)
+    )
+    if aftermath is None:
         return redirect("/")
-
-    def describe(client: Client) -> tuple[list[restores.Affected], int]:
-        hit = restores.affected_by(client, found)
-        shown = [restores.describe(client, ctx.desk.folder, each) for each in hit[:MAX_SHOWN]]
-        return shown, len(hit) - len(shown)
-
-    affected, more = await ctx.desk.run(describe)
-    return ctx.render_desk(
-        "elections/restored.html",
-        422 if errors else 200,
-        affected=affected,
-        errors=errors,
-        filled=ctx.filled,
-        meetings=[it async for it in ctx.client.list_meetings() if it.state != MeetingState.ENDED],
-        more=more,
-        names=names,
-        restores=found,
+    meetings = ctx.client.list_meetings()
+    page = RestoredPage(
+        aftermath=aftermath,
+        meetings=[meeting async for meeting in meetings if meeting.state != MeetingState.ENDED],
         suggested_end=partial(_suggested_end, await ctx.client.cluster_clock(), ctx.zone),
         zone=ctx.zone,
+        filled=ctx.filled,
+        errors=errors,
     )
+    return ctx.render_page(page, 422 if errors else 200)
 
 
 def _suggested_end(now: datetime, zone: str, affected: restores.Affected) -> str:

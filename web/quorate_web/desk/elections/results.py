@@ -1,17 +1,45 @@
 """Desk views of a published result: in full, and as a certificate."""
 
+from collections.abc import Sequence
+from dataclasses import dataclass
 from functools import partial
 
 from starlette.responses import Response
 
 from quorate_client.validation import from_microseconds
-from quorate_counting.publishing.certificate import MAX_ORGANISATION_LENGTH
+from quorate_counting.publishing.certificate import MAX_ORGANISATION_LENGTH, Certificate
 from quorate_counting.publishing.certificate import certificate as word_certificate
 from quorate_counting.publishing.publication import Publication
-from quorate_counting.publishing.sections import sections
+from quorate_counting.publishing.sections import Section, sections
 from quorate_office.publishing import find_publication, with_tellers
 from quorate_web.desk.request import DeskContext, desk_page
+from quorate_web.server.page import Page
 from quorate_web.server.request import redirect
+
+
+@dataclass(frozen=True, kw_only=True)
+class ResultPage(Page):
+    """A result with every round of its count."""
+
+    template = "desk/elections/result.html"
+
+    name: str
+    publication: Publication
+    questions: Sequence[Section]
+
+
+@dataclass(frozen=True, kw_only=True)
+class CertificatePage(Page):
+    """A result's certificate, to print."""
+
+    template = "desk/elections/certificate.html"
+
+    name: str
+    certificate: Certificate
+    written_in: str
+    """The certificate's language. The page around it is in the officer's."""
+    organisation: str
+    max_length: int = MAX_ORGANISATION_LENGTH
 
 
 @desk_page
@@ -22,7 +50,7 @@ async def result(ctx: DeskContext) -> Response:
     if publication is None:
         return redirect("/election", name=name)
     questions = sections(publication, ctx.gettext)
-    return ctx.render_desk("elections/result.html", it=publication, name=name, questions=questions)
+    return ctx.render_page(ResultPage(name=name, publication=publication, questions=questions))
 
 
 @desk_page
@@ -34,20 +62,21 @@ async def certificate(ctx: DeskContext) -> Response:
         return redirect("/election", name=name)
     organisation = ctx.query("organisation")[:MAX_ORGANISATION_LENGTH] or ctx.desk.organisation.name
     localizer = ctx.site.renderer.localizers[ctx.document_language]
-    words = word_certificate(
-        await ctx.desk.run(partial(with_tellers, folder=ctx.desk.folder, publication=publication)),
-        organisation,
-        lambda microseconds: localizer.format_timestamp(from_microseconds(microseconds)),
-        localizer.catalogue.gettext,
+    with_names = await ctx.desk.run(
+        partial(with_tellers, folder=ctx.desk.folder, publication=publication)
     )
-    return ctx.render_desk(
-        "elections/certificate.html",
-        it=words,
-        max_length=MAX_ORGANISATION_LENGTH,
+
+    def format_time(microseconds: int) -> str:
+        return localizer.format_timestamp(from_microseconds(microseconds))
+
+    gettext = localizer.catalogue.gettext
+    page = CertificatePage(
         name=name,
-        organisation=organisation,
+        certificate=word_certificate(with_names, organisation, format_time, gettext),
         written_in=localizer.language,
+        organisation=organisation,
     )
+    return ctx.render_page(page)
 
 
 async def _publication(ctx: DeskContext, name: str, language: str) -> Publication | None:

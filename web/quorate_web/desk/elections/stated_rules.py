@@ -28,31 +28,43 @@ class StatedRules(NamedTuple):
 
 def stated_rules(ctx: DeskContext, definition: Definition, voters: int | None) -> StatedRules:
     """Return the methods and rules in the officer's language, each of them once."""
-    gettext = ctx.gettext
-    unit = definition.weight_unit
-    localizer = ctx.site.renderer.localizers[ctx.language]
-    stated = StatedRules([], [])
+    common_sentences = list[str]()
     quorum = common_quorum(definition.questions)
     if quorum:
-        entitled = Headcount(voters, voters) if voters and quorum.by == "heads" else None
-        stated.common.extend(describe_quorum(quorum, entitled, gettext, unit))
-    elif not any(each.quorum for each in definition.questions):
-        stated.common.append(gettext("No quorum is required."))
+        entitled = None
+        if voters and quorum.by == "heads":
+            entitled = Headcount(voters, voters)
+        common_sentences += describe_quorum(quorum, entitled, ctx.gettext, definition.weight_unit)
+    elif not any(question.quorum for question in definition.questions):
+        common_sentences.append(ctx.gettext("No quorum is required."))
+
+    questions = list[tuple[Question, list[str]]]()
     for question in definition.questions:
-        method = question.counting_method
-        sentences = list[str]()
-        if not method.is_motion:
-            if not (method is PLURALITY and question.majority):  # most votes may not be enough
-                sentences.append(f"{gettext(method.summary)}.")
-            sentences.append(gettext("Seats: {}.").format(question.seats))
-            sentences += map(localizer.render, instructions(question))
-        sentences += describe_reading(question, gettext, isolated)
+        sentences = _describe_method(ctx, question)
+        sentences += describe_reading(question, ctx.gettext, isolated)
         sentences += describe_rules(
-            replace(question, quorum=None) if quorum else question,
+            replace(question, quorum=None) if quorum else question,  # a common one is stated once
             weighted=definition.is_weighted(question),
-            gettext=gettext,
-            names=list(map(isolated, question.choices)),
-            weight_unit=unit,
+            gettext=ctx.gettext,
+            names=[isolated(choice) for choice in question.choices],
+            weight_unit=definition.weight_unit,
         )
-        stated.questions.append((question, sentences + describe_tie_rule(question, gettext)))
-    return stated
+        sentences += describe_tie_rule(question, ctx.gettext)
+        questions.append((question, sentences))
+    return StatedRules(questions, common_sentences)
+
+
+def _describe_method(ctx: DeskContext, question: Question) -> list[str]:
+    """Return how a question is counted and filled in. A motion needs no explanation."""
+    method = question.counting_method
+    if method.is_motion:
+        return []
+    gettext = ctx.gettext
+    sentences = list[str]()
+    # Plurality's summary says that the most votes win, which is wrong if a majority is required.
+    if method is not PLURALITY or not question.majority:
+        sentences.append(f"{gettext(method.summary)}.")
+    sentences.append(gettext("Seats: {}.").format(question.seats))
+    localizer = ctx.site.renderer.localizers[ctx.language]
+    sentences += [localizer.render(instruction) for instruction in instructions(question)]
+    return sentences

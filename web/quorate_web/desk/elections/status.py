@@ -43,6 +43,7 @@ NextStep = Literal[
     "certificate",
     "none",
 ]
+"""The steps that a page can offer. `desk/status.html` has the heading and the text of each."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -64,15 +65,18 @@ class ElectionStatus(AnnouncedElection):
 
     @property
     def is_invited(self) -> bool:
-        """Whether all have a mail or a letter. With no record of either, a ballot shows it."""
+        """Whether every voter has been sent a mail or a letter."""
         election = self.details.election
-        if election.meeting:  # it needs none
+        if election.meeting:  # a meeting's vote needs no invitation
             return True
         if 0 < election.turnout.eligible <= self.mail.letters_printed:
             return True
         if self.mail.batches:
             return self.mail.invited and not self.mail.letters_due
-        return election.turnout.voted > 0 and (self.signs_in or not self.mail.letters_printed)
+        # The desk has sent no mail. A ballot then shows that voters were reached in another way.
+        if election.turnout.voted == 0:
+            return False
+        return self.signs_in or not self.mail.letters_printed
 
     @property
     def is_practice(self) -> bool:
@@ -101,11 +105,12 @@ class ElectionStatus(AnnouncedElection):
         return self.publication is not None and bool(swayed_by_disputes(self.publication))
 
     @property
-    def has_cures(self) -> bool:
-        """Whether it is running, and takes corrections. A meeting's are on the meeting's pages."""
+    def takes_corrections(self) -> bool:
+        """Whether its page offers corrections. Those of a meeting are on the meeting's pages."""
         election = self.details.election
-        takes_them = bool(election.electorate or election.members_only) and not election.meeting
-        return takes_them and "extend" in self.allowed
+        if election.meeting or "extend" not in self.allowed:
+            return False
+        return bool(election.electorate or election.members_only)
 
     @property
     def may_dispute(self) -> bool:
@@ -114,7 +119,7 @@ class ElectionStatus(AnnouncedElection):
 
     @property
     def next_step(self) -> NextStep:
-        """The most urgent step."""
+        """The most urgent step: the first of this list that applies."""
         is_running = self.state in {"ANNOUNCED", "OPEN"}
         applies: dict[NextStep, bool] = {
             "none": self.state == "ANNULLED",
@@ -134,7 +139,10 @@ class ElectionStatus(AnnouncedElection):
             "confirm": self.stage == "PROVISIONAL",
             "runoff": self.needs_runoff and not self.has_runoff,
         }
-        return next((step for step in applies if applies[step]), "certificate")
+        for step, is_due in applies.items():
+            if is_due:
+                return step
+        return "certificate"
 
 
 async def read_status(ctx: DeskContext, name: str) -> ElectionStatus:
@@ -145,8 +153,9 @@ async def read_status(ctx: DeskContext, name: str) -> ElectionStatus:
     if election.sealed:
         sealed = await ctx.client.get_sealed_election(name, e=election.sealed)
     state, publication = await _state(ctx, details, sealed)
-    wants_runoff = publication is not None and needs_runoff(publication)
-    runoff = await _find_runoff(ctx, name, is_sealed=bool(sealed)) if wants_runoff else ""
+    runoff = ""
+    if publication is not None and needs_runoff(publication):
+        runoff = await _find_runoff(ctx, name, is_sealed=bool(sealed))
     return ElectionStatus(
         details=details,
         sealed=sealed,
@@ -160,16 +169,22 @@ async def read_status(ctx: DeskContext, name: str) -> ElectionStatus:
     )
 
 
-async def _find_runoff(ctx: DeskContext, first: str, *, is_sealed: bool) -> str:
-    own = default_name(first, ctx.desk.organisation.document_language(), is_sealed=is_sealed)
-    for name in dict.fromkeys((own, default_name(first))):
+async def _find_runoff(ctx: DeskContext, first_round: str, *, is_sealed: bool) -> str:
+    """Return the name of the run-off, or "". It is recognised only by its suggested name."""
+    language = ctx.desk.organisation.document_language()
+    names = [default_name(first_round, language, is_sealed=is_sealed)]
+    english_name = default_name(first_round)
+    if english_name not in names:
+        names.append(english_name)
+    for name in names:
         if await find_election(ctx, name) is not None:
             return name
     return ""
 
 
 async def _has_page_changed(ctx: DeskContext, sealed: SealedElection | None) -> bool:
-    if sealed is None or ctx.is_refresh:  # this reads the whole audit log
+    """Return whether the voting page that is served differs from the one that was signed."""
+    if sealed is None or ctx.is_refresh:  # the check reads the whole audit log
         return False
     signed = await ctx.desk.run(lambda client: signed_pages(client, sealed.definition))
     served = hash_of(static_files()[f"/{PATH}{MANIFEST}"].content)
@@ -179,7 +194,7 @@ async def _has_page_changed(ctx: DeskContext, sealed: SealedElection | None) -> 
 async def _state(
     ctx: DeskContext, details: ElectionDetails, sealed: SealedElection | None
 ) -> tuple[str, Publication | None]:
-    """Return the state's name, or COUNTING; once published, the result."""
+    """Return the name of the election's state, or COUNTING, and its result if that is published."""
     name = details.election.name
     state = ElectionState(details.election.state)
     if state not in {ElectionState.CLOSED, ElectionState.PUBLISHED}:
@@ -187,8 +202,10 @@ async def _state(
     if details.election.paper.awaited or (sealed is not None and state == ElectionState.CLOSED):
         return state.name, None
     results = await ctx.client.get_results(name)
+    if results.outcome == GetResultsOutcome.COUNTING:
+        return "COUNTING", None
     if results.outcome != GetResultsOutcome.AVAILABLE:
-        return "COUNTING" if results.outcome == GetResultsOutcome.COUNTING else state.name, None
+        return state.name, None
     return "PUBLISHED", read_publication(name, results, details, sealed=sealed)
 
 

@@ -1,6 +1,7 @@
 """The turnout of all open elections: its page, and the task that samples it for the charts."""
 
 from collections.abc import Sequence
+from dataclasses import dataclass
 from datetime import datetime
 from typing import NamedTuple
 
@@ -12,6 +13,7 @@ from quorate_proto.v1.election_pb2 import Turnout
 from quorate_web.desk.paging import PAGE_SIZE
 from quorate_web.desk.request import DeskContext, desk_page
 from quorate_web.desk.state import DeskSite
+from quorate_web.server.page import Page
 
 
 class TurnoutRow(NamedTuple):
@@ -24,18 +26,27 @@ class TurnoutRow(NamedTuple):
     turnout: Turnout
 
 
+@dataclass(frozen=True, kw_only=True)
+class TurnoutPage(Page):
+    """The turnout of every open election, at the time `clock`."""
+
+    template = "desk/elections/turnout.html"
+
+    clock: datetime
+    rows: Sequence[TurnoutRow]
+
+
 @desk_page
 async def turnout(ctx: DeskContext) -> Response:
     """Show the turnout of every open election."""
     clock = await ctx.client.cluster_clock()
-    return ctx.render_desk(
-        "elections/turnout.html", clock=clock, rows=await _turnout_rows(ctx, clock)
-    )
+    rows = await _turnout_rows(ctx, clock)
+    return ctx.render_page(TurnoutPage(clock=clock, rows=rows))
 
 
 @desk_page
 async def turnout_now(ctx: DeskContext) -> Response:
-    """Return the turnout as JSON."""
+    """Return the turnout as JSON, keyed by the ids of the page's elements."""
     clock = await ctx.client.cluster_clock()
     rows = await _turnout_rows(ctx, clock)
     localizer = ctx.site.renderer.localizers[ctx.language]
@@ -45,20 +56,21 @@ async def turnout_now(ctx: DeskContext) -> Response:
         texts[f"eligible-{number}"] = localizer.format_number(row.turnout.eligible)
         texts[f"left-{number}"] = localizer.format_duration(row.left_s)
     values = {f"bar-{number}": row.turnout.voted for number, row in enumerate(rows)}
-    seen = [row.name for row in rows]
-    over = ctx.request.query_params.getlist("name") != seen
-    return JSONResponse({"over": over, "texts": texts, "values": values})
+    # The page has a row for each election that it names. It reloads when those change.
+    has_changed = ctx.request.query_params.getlist("name") != [row.name for row in rows]
+    return JSONResponse({"over": has_changed, "texts": texts, "values": values})
 
 
 async def _turnout_rows(ctx: DeskContext, clock: datetime) -> Sequence[TurnoutRow]:
-    found = list[TurnoutRow]()
-    listed = [each async for each in ctx.client.list_elections(page_size=PAGE_SIZE)]
-    for name in sampling.followed(listed):
-        now = await ctx.client.get_election_details(name, as_officer=True)
-        ends = from_microseconds(now.election.end_time.ToMicroseconds())
+    elections = [election async for election in ctx.client.list_elections(page_size=PAGE_SIZE)]
+    rows = list[TurnoutRow]()
+    for name in sampling.followed(elections):
+        details = await ctx.client.get_election_details(name, as_officer=True)
+        election = details.election
+        ends = from_microseconds(election.end_time.ToMicroseconds())
         left_s = max(0, int((ends - clock).total_seconds()))
-        found.append(TurnoutRow(name, now.definition.title, ends, left_s, now.election.turnout))
-    return found
+        rows.append(TurnoutRow(name, details.definition.title, ends, left_s, election.turnout))
+    return rows
 
 
 def schedule(desk: DeskSite) -> None:

@@ -8,11 +8,15 @@ from quorate_client import ElectionDetails
 from quorate_client.validation import from_microseconds
 from quorate_office.jobs.turnout import Sample
 
+_GRID = 100
+_US_PER_S = 1_000_000
+
 
 class TurnoutChart(NamedTuple):
     """A chart on a grid of 100 by 100, with the origin at the top left.
 
-    `points` is the line. `quorums` has each number of ballots that is needed, with its height.
+    `points` is the line. `quorums` has each number of ballots that is needed, with its y.
+    `top` is the number of ballots at the upper edge.
     """
 
     points: Sequence[tuple[float, float]]
@@ -24,24 +28,37 @@ class TurnoutChart(NamedTuple):
 
 def turnout_chart(samples: Sequence[Sample], details: ElectionDetails) -> TurnoutChart:
     """Lay out the samples, of which there is at least one, with the election's quorums."""
-    questions = details.definition.questions
-    of_ballots = {each.id for each in questions if each.quorum and each.quorum.counts == "ballots"}
-    checks = [check for question_id, check in details.quorums.items() if question_id in of_ballots]
-    needed = sorted({check.heads.needed for check in checks if check.heads})
-    top = max(1, details.election.turnout.eligible, samples[-1].voted, *needed)
-    first = samples[0].at_s
-    last = samples[-1].at_s
+    quorums = _ballots_needed(details)
+    first = samples[0]
+    last = samples[-1]
+    top = max(1, details.election.turnout.eligible, last.voted, *quorums)
+    duration_s = last.at_s - first.at_s
 
-    def height(voted: int) -> float:
-        return round(100 - 100 * voted / top, 1)
+    def y_of(ballots: int) -> float:
+        return round(_GRID - _GRID * ballots / top, 1)
 
-    points = [(0.0, height(samples[0].voted))]
-    if last > first:
-        points += [(round(100 * (at - first) / (last - first), 1), height(n)) for at, n in samples]
+    points = [(0.0, y_of(first.voted))]
+    if duration_s > 0:
+        for sample in samples:
+            x = round(_GRID * (sample.at_s - first.at_s) / duration_s, 1)
+            points.append((x, y_of(sample.voted)))
+    points.append((float(_GRID), y_of(last.voted)))
     return TurnoutChart(
-        [*points, (100.0, height(samples[-1].voted))],
-        [(each, height(each)) for each in needed],
-        top,
-        from_microseconds(first * 1_000_000),
-        from_microseconds(last * 1_000_000),
+        points=points,
+        quorums=[(ballots, y_of(ballots)) for ballots in quorums],
+        top=top,
+        begins=from_microseconds(first.at_s * _US_PER_S),
+        ends=from_microseconds(last.at_s * _US_PER_S),
     )
+
+
+def _ballots_needed(details: ElectionDetails) -> list[int]:
+    """Return the quorums that are a number of ballots. Those of weight or presence do not fit."""
+    checks = details.quorums
+    needed = set[int]()
+    for question in details.definition.questions:
+        if question.quorum and question.quorum.counts == "ballots":
+            check = checks.get(question.id)
+            if check is not None and check.heads:
+                needed.add(check.heads.needed)
+    return sorted(needed)

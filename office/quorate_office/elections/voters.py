@@ -1,0 +1,134 @@
+"""The voters of one announced election, as its officers see them.
+
+An election's electorate is its own list of voters, fixed when it was announced. The member list
+can change afterwards. This module joins the two, so it also finds the members whom the electorate
+lacks, and the voters who have left the member list.
+"""
+
+from collections.abc import Sequence
+from dataclasses import dataclass, replace
+from typing import Literal
+
+from quorate_client import Client
+from quorate_office.elections.corrections import require_electorate
+from quorate_office.roll.credentials import CodeList
+from quorate_office.roll.directory import Directory, Member
+from quorate_office.roll.electorates.announced import Electorate
+from quorate_proto.signing.electorate import OWN_KEYS
+from quorate_proto.v1.roll_pb2 import Voter
+
+
+@dataclass(frozen=True, slots=True)
+class Person:
+    """A voter of an election, or a member of its groups who is missing from its electorate.
+
+    Attributes:
+        is_member: whether they are on the member list now.
+        entry: their entry in the electorate. None if they are missing from it.
+        has_voted: None if officers may not see that. A mark for a paper ballot counts as a vote.
+    """
+
+    login_id: str
+    display_name: str
+    email: str
+    is_member: bool
+    entry: Voter | None = None
+    has_voted: bool | None = None
+    on_paper: bool = False
+
+    @property
+    def has_own_keys(self) -> bool:
+        """Whether they vote with keys of their own, and so without a code."""
+        return self.entry is not None and self.entry.group == OWN_KEYS
+
+    @property
+    def status(self) -> Literal["missing", "voted", "waiting", ""]:
+        """The tab of the voter list that shows them. Empty if officers may not see who voted."""
+        if self.entry is None:
+            return "missing"
+        if self.has_voted is None:
+            return ""
+        return "voted" if self.has_voted else "waiting"
+
+
+def search_people(client: Client, codes: CodeList, election: str, text: str = "") -> list[Person]:
+    """Return the voters and the missing members who match `text`, or all of them."""
+    electorate = require_electorate(client, codes, election)
+    directory = Directory(client, codes)
+    members = directory.search(text).members
+    people = _current_members(members) | _former_members(directory, text)
+    logins = list(people) if text else None
+    return _join_electorate(electorate, people, members, logins)
+
+
+def find_person(client: Client, codes: CodeList, election: str, login: str) -> Person | None:
+    """Return the voter or the missing member who has this login id."""
+    electorate = require_electorate(client, codes, election)
+    directory = Directory(client, codes)
+    member = directory.get(login)
+    members = [member] if member else []
+    people = _current_members(members)
+    former_members = _former_members(directory, "")
+    if login in former_members:
+        people[login] = former_members[login]
+    matches = _join_electorate(electorate, people, members, [login])
+    return matches[0] if matches else None
+
+
+def missing_members(client: Client, codes: CodeList, election: str) -> list[Member]:
+    """Return the members of an election's groups who are not in its electorate."""
+    electorate = Electorate.of(client, codes, election)
+    return electorate.missing() if electorate else []
+
+
+def _current_members(members: Sequence[Member]) -> dict[str, Person]:
+    return {
+        member.login_id: Person(member.login_id, member.display_name, member.email, is_member=True)
+        for member in members
+    }
+
+
+def _former_members(directory: Directory, text: str) -> dict[str, Person]:
+    return {
+        letter.name: Person(letter.name, letter.display_name, letter.email, is_member=False)
+        for letter in directory.former(text)
+    }
+
+
+def _join_electorate(
+    electorate: Electorate,
+    people: dict[str, Person],
+    members: Sequence[Member],
+    logins: list[str] | None,
+) -> list[Person]:
+    """Add the entries of `logins` (None: all), and drop those who neither vote nor should."""
+    entries = {entry.name: entry for entry in electorate.entries(logins) if entry.salt}
+    people = dict(people)
+    for login in entries.keys() - people.keys():
+        display_name = entries[login].display_name or login
+        people[login] = Person(login, display_name, email="", is_member=False)
+
+    groups = electorate.rules.groups
+    in_groups = {member.login_id for member in members if member.group in groups}
+    voted_online = electorate.voted()
+    marked_numbers = _marked_for_paper(electorate)
+
+    joined = list[Person]()
+    for login, person in people.items():
+        entry = entries.get(login)
+        if entry is None and login not in in_groups:
+            continue
+        on_paper = entry is not None and entry.number in marked_numbers
+        has_voted = None
+        if voted_online is not None:
+            has_voted = login in voted_online or on_paper
+        joined.append(replace(person, entry=entry, has_voted=has_voted, on_paper=on_paper))
+    return joined
+
+
+def _marked_for_paper(electorate: Electorate) -> set[int]:
+    """Return the numbers of the entries that are marked for a paper ballot."""
+    client = electorate.client
+    if electorate.is_meeting or not client.get_election(electorate.name).HasField("paper"):
+        return set()
+    return {mark.number for mark in client.list_paper_marks(electorate.name)}

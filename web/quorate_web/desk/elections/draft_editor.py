@@ -1,0 +1,320 @@
+"""Desk views that show the election form and save it.
+
+The form starts from a template, from a copy of an earlier election, or from a draft. The draft of
+a plain election is saved in the cluster. That of a secret ballot is a file in the officer's folder.
+`election_form.py` converts the fields.
+"""
+
+from collections.abc import Callable, Mapping, Sequence
+from contextlib import suppress
+from dataclasses import dataclass, replace
+from pathlib import Path
+from urllib.parse import urlencode
+
+from starlette.responses import Response
+
+from quorate_client import ActionOutcome, LocalError, QuorateError, WrittenElection
+from quorate_common.data_format import DataFormat
+from quorate_office.election_toml import USUAL_PAPER_DAYS, Table, write_attachments
+from quorate_office.elections import drafting
+from quorate_office.elections.refusals import EndPassedError, Refused
+from quorate_office.elections.runoff import questions_to_repeat, sealed_terms
+from quorate_office.roll.shares.units import UnitError
+from quorate_office.sealed.election_files import load_setup
+from quorate_proto.signing.encoding import to_base64
+from quorate_proto.v1.election_pb2 import Election
+from quorate_web.desk.elections.attachments import long_statements, take_photos
+from quorate_web.desk.elections.ballot_preview import BallotPreview, preview_ballot
+from quorate_web.desk.elections.drafts import count_groups, read_seen_hash
+from quorate_web.desk.elections.election_form import (
+    METHOD_FIELDS,
+    METHOD_NAMES,
+    USUAL_METHODS,
+    apply_command,
+    fields_of,
+    groups_in,
+    names_for,
+    new_election,
+    questions_in,
+    read_form,
+    with_usual_access,
+)
+from quorate_web.desk.elections.home import list_elections
+from quorate_web.desk.elections.question_form import Fields, details_in
+from quorate_web.desk.elections.status import read_status
+from quorate_web.desk.fields import LABELS, FieldError, FormError
+from quorate_web.desk.mail.mail_state import uses_lasting_codes
+from quorate_web.desk.paging import PAGE_SIZE
+from quorate_web.desk.refusals import action_error, describe_error
+from quorate_web.desk.request import DeskContext, desk_page
+from quorate_web.desk.settings.organisation import zone_options
+from quorate_web.server.form import Form, FormFields
+from quorate_web.server.i18n import Text, lazy
+from quorate_web.server.page import Page
+from quorate_web.server.request import RequestContext, redirect
+
+_DRAFT_EXISTS = lazy(
+    "There is a draft of that name already: you have saved it before, or somebody has changed it."
+    " Look at it first. If you save now, yours takes its place."
+)
+
+
+@dataclass(frozen=True, kw_only=True)
+class TemplatesPage(Page):
+    """The choice of a template, or of an earlier election to copy."""
+
+    template = "desk/elections/templates.html"
+
+    earlier: Sequence[Election]
+
+
+@dataclass(frozen=True, kw_only=True)
+class BallotPreviewPart(Page):
+    """The preview beside the form. The form's script fetches it while the officer types."""
+
+    template = "desk/elections/ballot_preview.html"
+
+    preview: BallotPreview
+
+
+@dataclass(frozen=True, kw_only=True)
+class ElectionFormPage(Page):
+    """The election form."""
+
+    template = "desk/elections/election_form.html"
+
+    filled: FormFields
+    errors: Sequence[FieldError]
+    questions: Sequence[Fields]
+    preview: BallotPreview
+    focus: str
+    """The field that gets the focus, if any."""
+    existing_draft_url: str
+    """The page of the draft that saving again would replace, if any."""
+    groups: Mapping[str, int | None]
+    """The size of each group. None for a chosen group that has no members yet."""
+    asks_weighting: bool
+    has_lasting_codes: bool
+    zones: Sequence[tuple[str, str]]
+    labels: Mapping[str, Text]
+    methods: Mapping[str, Text]
+    method_fields: Mapping[str, Sequence[str]]
+    details_in: Callable[[Fields], Mapping[int, Fields]]
+    usual_methods: Sequence[str] = USUAL_METHODS
+    usual_paper_days: int = USUAL_PAPER_DAYS
+
+
+@desk_page
+async def templates(ctx: DeskContext) -> Response:
+    """Offer the templates, and earlier elections to copy."""
+    return ctx.render_page(TemplatesPage(earlier=await list_elections(ctx)))
+
+
+@desk_page
+async def new(ctx: DeskContext) -> Response:
+    """Show the form for a new election: from a template, or as a copy with new dates."""
+    now = await ctx.client.cluster_clock()
+    filled = new_election(ctx.query("template"), now, ctx.zone)
+    group_sizes = await count_groups(ctx)
+    original = ctx.query("copy")
+    is_repeat = bool(ctx.query("repeat"))
+    if original:
+        read_fields = _fields_of_repeat if is_repeat else _fields_of_election
+        copied = await read_fields(ctx, original)
+        # The officer chooses again what happens to rare weights, which is the field `small`.
+        filled = {**copied, "name": [""], "opens": [""], "ends": filled["ends"], "small": [""]}
+    else:
+        filled = {**filled, "groups": list(group_sizes)}
+
+    roll_head = await ctx.client.get_roll_head()
+    if roll_head.data_format >= DataFormat.V6 and not is_repeat:
+        members = sum(group_sizes.get(group, 0) for group in groups_in(filled))
+        filled = with_usual_access(filled, members)
+    return await _show_form(ctx, filled)
+
+
+async def _fields_of_election(ctx: DeskContext, name: str) -> FormFields:
+    details = await ctx.client.get_election_details(name)
+    terms = None
+    if election_hash := details.election.sealed:
+        sealed = await ctx.client.get_sealed_election(name, e=election_hash)
+        terms = sealed_terms(sealed.definition)
+    statements = await long_statements(ctx, details.definition)
+    return fields_of(name, details.definition, ctx.zone, terms, statements)
+
+
+async def _fields_of_repeat(ctx: DeskContext, name: str) -> FormFields:
+    """Return an election's fields, with only its undecided questions if it has any."""
+    first = await read_status(ctx, name)
+    if first.publication is None or not first.publication.undecided:
+        return await _fields_of_election(ctx, name)
+    definition = replace(
+        first.details.definition,
+        title=ctx.for_members("Repeat: %(title)s") % {"title": first.publication.title},
+        questions=questions_to_repeat(first.publication),
+    )
+    statements = await long_statements(ctx, definition)
+    terms = sealed_terms(first.sealed.definition) if first.sealed else None
+    return fields_of(name, definition, ctx.zone, terms, statements)
+
+
+@desk_page
+async def edit(ctx: DeskContext) -> Response:
+    """Show a plain election's draft as a form."""
+    draft = await ctx.client.get_draft(ctx.query("name"))
+    definition = drafting.definition_of(draft)
+    statements = await long_statements(ctx, definition)
+    filled = fields_of(draft.name, definition, ctx.zone, statements=statements)
+    return await _show_form(ctx, {**filled, "replaces": [to_base64(draft.definition_hash)]})
+
+
+@desk_page
+async def edit_sealed(ctx: DeskContext) -> Response:
+    """Show a sealed election's file as a form."""
+    file = ctx.query("file")
+    _, written = load_setup(ctx.desk.folder, file)
+    write_attachments(ctx.desk.folder, written.attachments)  # the form names them by hash
+    statements = await long_statements(ctx, written.definition)
+    filled = dict(fields_of(written.name, written.definition, ctx.zone, written.sealed, statements))
+    if written.ignores_weights:
+        filled["weighted"] = ["no"]
+    filled["file"] = [file]
+    return await _show_form(ctx, filled)
+
+
+@desk_page
+async def preview(ctx: DeskContext) -> Response:
+    """Return the ballot beside the form, as the form is filled in now. Nothing is stored."""
+    part = BallotPreviewPart(preview=preview_ballot(ctx.form))
+    return RequestContext.render_page(ctx, part)  # at once: the desk would redirect a POST
+
+
+@desk_page
+async def write(ctx: DeskContext) -> Response:
+    """Handle the form: add or remove a question, or save the draft."""
+    if photo_errors := await take_photos(ctx):
+        return await _show_form(ctx, ctx.filled, 422, errors=photo_errors)
+    command = ctx.form.value("do")
+    if command != "save":
+        filled, focus = apply_command(ctx.filled, command)
+        return await _show_form(ctx, filled, focus=focus)
+    try:
+        return await _save(ctx)
+    except FormError as invalid:
+        return await _show_form(ctx, ctx.filled, 422, errors=invalid.errors)
+    except Refused as name_taken:
+        return await _show_refusal(ctx, 409, "title", describe_error(name_taken))
+    except EndPassedError as error:
+        return await _show_refusal(ctx, 422, "ends", describe_error(error))
+    except UnitError as error:
+        return await _show_refusal(ctx, 422, "quorum", describe_error(error))
+
+
+async def _save(ctx: DeskContext) -> Response:
+    election, table = read_form(await _with_short_name(ctx))
+    if election.sealed:
+        return await _save_sealed(ctx, election, table)
+    return await _save_draft(ctx, election)
+
+
+async def _with_short_name(ctx: DeskContext) -> FormFields:
+    """Return the form with a short name. Unless one was entered, it comes from the title."""
+    if ctx.form.text("name"):
+        return ctx.filled
+    title = ctx.form.text("title")
+    if not title:
+        raise FormError(FieldError("title", lazy("Fill in this field.")))
+    taken = {election.name async for election in ctx.client.list_elections(page_size=PAGE_SIZE)}
+    free_name = next(name for name in names_for(title) if name not in taken)
+    return {**ctx.filled, "name": [free_name]}
+
+
+async def _save_draft(ctx: DeskContext, election: WrittenElection) -> Response:
+    """Save the draft, unless that would replace one that the officer has not seen."""
+    seen_hash = read_seen_hash(ctx.form, "replaces")
+    saved = await ctx.desk.run(
+        lambda client: drafting.save_draft(client, ctx.desk.folder, election, replaces=seen_hash)
+    )
+    if saved.act.outcome == ActionOutcome.DONE:
+        return redirect("/draft", name=election.name)
+    if saved.act.outcome != ActionOutcome.DRAFT_CHANGED:
+        return await _show_refusal(ctx, 409, "name", action_error(saved.act)[1])
+    # The form now carries the other draft's hash, so saving it again replaces that draft.
+    filled = {**ctx.filled, "replaces": [to_base64(saved.draft.definition_hash)]}
+    error = FieldError("name" if ctx.form.text("name") else "title", _DRAFT_EXISTS)
+    draft_url = f"/draft?{urlencode({'name': election.name})}"
+    return await _show_form(ctx, filled, 409, errors=[error], existing_draft_url=draft_url)
+
+
+async def _save_sealed(ctx: DeskContext, election: WrittenElection, table: Table) -> Response:
+    """Write a sealed election into the officer's folder, where the trustees' files go too."""
+    folder = ctx.desk.folder
+    file = ctx.form.value("file")
+    try:
+        path = await ctx.desk.run(
+            lambda client: drafting.save_sealed(client, folder, election, table, file=file)
+        )
+    except FileExistsError as error:
+        return await _show_conflict(ctx, error.args[0])
+    return redirect("/sealed", file=path.name)
+
+
+async def _show_conflict(ctx: DeskContext, existing: Path) -> Response:
+    """Report that the file exists. If it is a draft, the next submission replaces it."""
+    try:
+        setup, _ = load_setup(ctx.desk.folder, existing.name)
+        is_draft = setup.definition() is None
+    except LocalError:
+        is_draft = False
+    if not is_draft:
+        message = lazy(
+            "This name is taken by the file %(file)s. Choose another one.", file=str(existing)
+        )
+        return await _show_refusal(ctx, 409, "title", message)
+    filled = {**ctx.filled, "file": [existing.name]}
+    error = FieldError("title", _DRAFT_EXISTS)
+    draft_url = f"/sealed?{urlencode({'file': existing.name})}"
+    return await _show_form(ctx, filled, 409, errors=[error], existing_draft_url=draft_url)
+
+
+async def _show_refusal(ctx: DeskContext, status: int, field: str, message: Text) -> Response:
+    """Show the form as it was sent, with one error."""
+    return await _show_form(ctx, ctx.filled, status, errors=[FieldError(field, message)])
+
+
+async def _show_form(  # noqa: PLR0913 - the form, and what to point out in it
+    ctx: DeskContext,
+    filled: FormFields,
+    status: int = 200,
+    *,
+    errors: Sequence[FieldError] = (),
+    focus: str = "",
+    existing_draft_url: str = "",
+) -> Response:
+    group_sizes = dict[str, int]()
+    has_weights = False
+    has_lasting_codes = False
+    with suppress(QuorateError):  # an error page would lose what the officer has typed
+        group_sizes = await count_groups(ctx)
+        counts = await ctx.desk.members(lambda directory: directory.counts(group_sizes))
+        has_weights = counts.is_weighted
+        has_lasting_codes = await uses_lasting_codes(ctx)
+    form = Form(filled)
+    chosen_groups = groups_in(filled)
+    page = ElectionFormPage(
+        filled={**filled, "groups": chosen_groups or [""]},
+        errors=errors,
+        questions=questions_in(filled),
+        preview=preview_ballot(form),
+        focus=focus,
+        existing_draft_url=existing_draft_url,
+        groups=group_sizes | {group: group_sizes.get(group) for group in chosen_groups},
+        asks_weighting=has_weights or form.value("weighted") == "no",
+        has_lasting_codes=has_lasting_codes,
+        zones=zone_options(form.value("zone")),
+        labels=LABELS,
+        methods=METHOD_NAMES,
+        method_fields=METHOD_FIELDS,
+        details_in=details_in,
+    )
+    return ctx.render_page(page, status)

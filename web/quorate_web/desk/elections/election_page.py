@@ -1,0 +1,336 @@
+"""The page of an announced election: its state, its next step, and what officers can do with it.
+
+Most forms of the page are handled in other modules. They all come back here with `show_error`.
+"""
+
+import asyncio
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass
+from datetime import datetime
+from pathlib import Path
+from urllib.parse import urlencode
+
+from starlette.responses import JSONResponse, Response
+
+from quorate_client import ElectionDetails, GetResultsOutcome, LocalError
+from quorate_client.validation import from_microseconds
+from quorate_counting.decision import runoff_candidates, runoff_question
+from quorate_counting.publishing.percentages import percentage
+from quorate_counting.publishing.rule_wording import describe_withdrawal
+from quorate_counting.publishing.sections import Section, sections
+from quorate_counting.questions import Question
+from quorate_counting.result import QuorumCheck
+from quorate_office.elections import restores
+from quorate_office.elections.closing import closing_warnings, paper_deadline_after_closing
+from quorate_office.elections.decisions import standing
+from quorate_office.elections.runoff import default_name
+from quorate_office.elections.voters import missing_members
+from quorate_office.jobs.turnout import history
+from quorate_office.letters.wording import Wording
+from quorate_office.relay.officer import Progress
+from quorate_office.roll.directory import Member
+from quorate_office.roll.shares.units import weight_unit
+from quorate_office.sealed.election_key import ElectionKey
+from quorate_proto.signing.encoding import to_base64
+from quorate_web.desk.elections.election_form import usual_end
+from quorate_web.desk.elections.progress import progress_page
+from quorate_web.desk.elections.relay_state import progress_of, relay_of, trustee_page_hash
+from quorate_web.desk.elections.status import ElectionStatus, read_status
+from quorate_web.desk.elections.turnout_chart import TurnoutChart, turnout_chart
+from quorate_web.desk.fields import FieldError, written
+from quorate_web.desk.hosting.before_opening import Card, preflight_for
+from quorate_web.desk.mail.mail_state import site_for
+from quorate_web.desk.request import DeskContext, desk_page
+from quorate_web.desk.sign_in.offer import PublicLink, Waiting, count_attempts, public_link
+from quorate_web.server.form import FormFields
+from quorate_web.server.i18n import Text
+from quorate_web.server.i18n.errors import error_text
+from quorate_web.server.page import Page
+from quorate_web.server.request import redirect
+
+
+@dataclass(frozen=True)
+class KeyState:
+    """The state of the key that the officer holds. It decides what the opening form asks for."""
+
+    is_missing: bool = False
+    has_passphrase: bool = True
+    is_copy: bool = False
+
+
+@dataclass(frozen=True)
+class RunoffOffer:
+    """The suggestions in the form for a run-off."""
+
+    name: str
+    title: str
+    ends: str
+    most_votes_win: bool
+
+
+@dataclass(frozen=True)
+class WithdrawalOffer:
+    """The candidates of one question who can still withdraw."""
+
+    question: Question
+    candidates: Mapping[str, str]
+    """Their names, by their value in the form: the question's index, a dot, the choice's index."""
+    effects: Sequence[str]
+    """Sentences on what a withdrawal does to the count."""
+
+
+@dataclass(frozen=True, kw_only=True)
+class ElectionPage(Page):
+    """An announced election. A part that does not apply in its state is None or empty."""
+
+    template = "desk/elections/election.html"
+
+    election_status: ElectionStatus
+    title: str
+    voting_site: str
+    auditors_link: str
+    public_link: PublicLink | None
+    attempts: Waiting
+    """The sign-ins that wait for an officer."""
+    affected: restores.Affected | None
+    """Set if a restore may have lost ballots."""
+
+    # The form that was just sent
+    done: str
+    """The change to confirm: "notice", "extended", or "told" (extended, with mail)."""
+    error: Text | None
+    errors: Sequence[FieldError]
+    filled: FormFields
+
+    # While voting is open
+    share: str
+    """The turnout as a percentage."""
+    chart: TurnoutChart | None
+    quorums: Mapping[QuorumCheck, Sequence[int]]
+    unit: str
+    """The unit of this election's weights."""
+    list_unit: str
+    """The unit in which a forgotten member's weight is typed."""
+    missing: Sequence[Member]
+    withdrawals: Sequence[WithdrawalOffer]
+    ends: str
+    zone: str
+    closing_warnings: Sequence[Text]
+    early_deadline: datetime | None
+    """The deadline for paper ballots if voting ended now."""
+
+    # While a secret ballot is opened
+    key: KeyState | None
+    progress: Progress | None
+    """The progress of trustees who have links."""
+    setup_file: str
+    has_mail_account: bool
+    trustee_page_hash: Callable[[], str]
+    is_stuck: bool
+
+    # After the count
+    outcomes: Sequence[Section]
+    runoff: RunoffOffer | None
+    preflight: Card | None
+    """The checks before the run-off opens."""
+
+
+@desk_page
+async def election(ctx: DeskContext) -> Response:
+    """Show an election, or the progress of the job that announces or counts it."""
+    name = ctx.query("name")
+    if not ctx.is_refresh and (job_page := progress_page(ctx, name)):
+        return job_page
+    return await _show(ctx, name)
+
+
+@desk_page
+async def counted(ctx: DeskContext) -> Response:
+    """Report to the "Counting" page whether to reload."""
+    results = await ctx.client.get_results(ctx.query("name"))
+    is_over = results.outcome != GetResultsOutcome.COUNTING
+    return JSONResponse({"over": is_over, "texts": {}, "values": {}})
+
+
+async def show_error(
+    ctx: DeskContext, error: Text | FieldError, *, is_stuck: bool = False
+) -> Response:
+    """Show the election that a form names, with the form's error.
+
+    `is_stuck` offers to continue the count despite evidence.
+    """
+    name = ctx.form.value("name") or ctx.query("name")
+    return await _show(ctx, name, error, is_stuck=is_stuck)
+
+
+async def _show(
+    ctx: DeskContext, name: str, error: Text | FieldError | None = None, *, is_stuck: bool = False
+) -> Response:
+    status = await read_status(ctx, name)
+    is_just_announced = ctx.query("then") == "invite"
+    if is_just_announced and status.next_step == "invite" and not ctx.desk.sign_in_with:
+        return redirect("/mail", election=name, opened=status.state)
+
+    details = status.details
+    election = details.election
+    publication = status.publication
+    relay = relay_of(ctx.desk, status.sealed) if status.next_step == "trustees" else None
+    site = site_for(ctx.desk, ctx.desk.organisation, election.groups).rstrip("/")
+    has_public_link = "extend" in status.allowed and not election.meeting
+    page = ElectionPage(
+        election_status=status,
+        title=await _title(ctx, details),
+        voting_site=site,
+        auditors_link=await _auditors_link(ctx, status, site),
+        public_link=public_link(ctx.desk, name, election.groups) if has_public_link else None,
+        attempts=await count_attempts(ctx),
+        affected=await _affected_by_restore(ctx, status),
+        done=ctx.query("done"),
+        error=None if isinstance(error, FieldError) else error,
+        errors=[error] if isinstance(error, FieldError) else [],
+        filled=ctx.filled,
+        share=percentage(election.turnout.voted, election.turnout.eligible, gettext=ctx.gettext),
+        chart=await _chart(ctx, status),
+        quorums=_quorums(details),
+        unit=details.definition.weight_unit,
+        list_unit=await _list_unit(ctx, status),
+        missing=await _missing_members(ctx, status),
+        withdrawals=_withdrawal_offers(ctx, details),
+        ends=written(from_microseconds(election.end_time.ToMicroseconds()), ctx.zone),
+        zone=ctx.form.value("zone") or ctx.zone,
+        closing_warnings=[error_text(warning) for warning in closing_warnings(election)],
+        early_deadline=paper_deadline_after_closing(details),
+        key=await asyncio.to_thread(_key_state, ctx.desk.folder, status),
+        progress=await progress_of(ctx.desk, relay),
+        setup_file=relay.setup.file.name if relay else "",
+        has_mail_account=ctx.desk.organisation.mail.is_set_up,
+        trustee_page_hash=trustee_page_hash,
+        is_stuck=is_stuck,
+        outcomes=sections(publication, ctx.gettext) if publication else [],
+        runoff=await _runoff_offer(ctx, status),
+        preflight=await _runoff_preflight(ctx, status, name),
+    )
+    return ctx.render_page(page, 200 if error is None else 422)
+
+
+async def _title(ctx: DeskContext, details: ElectionDetails) -> str:
+    """Return the title that members see. A meeting's secret vote has it only in the meeting."""
+    election = details.election
+    if election.meeting and election.sealed:
+        meeting = await ctx.client.get_meeting(election.meeting)
+        if vote := meeting.vote(election.name):
+            return vote.draft.title
+    return election.title or details.definition.title
+
+
+async def _auditors_link(ctx: DeskContext, status: ElectionStatus, site: str) -> str:
+    """Return the link with which outsiders can read an election for members only, or ""."""
+    election = status.details.election
+    if not election.members_only or not site or election.meeting or ctx.is_refresh:
+        return ""
+    token = to_base64(await ctx.client.get_read_token(election.name))
+    return f"{site}/result?{urlencode({'name': election.name})}#t={token}"
+
+
+async def _affected_by_restore(
+    ctx: DeskContext, status: ElectionStatus
+) -> restores.Affected | None:
+    """Return what a restore means for the election, if it may have lost ballots."""
+    election = status.details.election
+    if not election.HasField("restore") or election.meeting:
+        return None
+    return await ctx.desk.run(lambda client: restores.describe(client, ctx.desk.folder, election))
+
+
+async def _chart(ctx: DeskContext, status: ElectionStatus) -> TurnoutChart | None:
+    if status.state != "OPEN":
+        return None
+    samples = await asyncio.to_thread(history, ctx.desk.folder, status.details)
+    return turnout_chart(samples, status.details) if samples else None
+
+
+def _quorums(details: ElectionDetails) -> dict[QuorumCheck, list[int]]:
+    """Return the turnout against each quorum, with the numbers of the questions that have it."""
+    checks = details.quorums
+    question_numbers = dict[QuorumCheck, list[int]]()
+    for number, question in enumerate(details.definition.questions, 1):
+        if question.id in checks:
+            question_numbers.setdefault(checks[question.id], []).append(number)
+    return question_numbers
+
+
+async def _list_unit(ctx: DeskContext, status: ElectionStatus) -> str:
+    if not status.takes_corrections or ctx.is_refresh:
+        return ""
+    try:
+        unit = await asyncio.to_thread(lambda: weight_unit(ctx.desk.codes()))
+    except LocalError:  # the members' pages report a damaged code list
+        return ""
+    return unit.text
+
+
+async def _missing_members(ctx: DeskContext, status: ElectionStatus) -> list[Member]:
+    if not status.takes_corrections or ctx.is_refresh:
+        return []
+    name = status.details.election.name
+    try:
+        return await ctx.desk.run(lambda client: missing_members(client, ctx.desk.codes(), name))
+    except LocalError:  # the members' pages report a damaged code list
+        return []
+
+
+def _withdrawal_offers(ctx: DeskContext, details: ElectionDetails) -> list[WithdrawalOffer]:
+    offers = list[WithdrawalOffer]()
+    for index, question in enumerate(details.definition.questions):
+        choices = standing(details, question)
+        if not choices:
+            continue
+        candidates = {f"{index}.{choice}": question.choices[choice] for choice in choices}
+        effects = describe_withdrawal(question, ctx.gettext)
+        offers.append(WithdrawalOffer(question, candidates, effects))
+    return offers
+
+
+def _key_state(folder: Path, status: ElectionStatus) -> KeyState | None:
+    """Return the state of the officer's key, while the election needs it."""
+    sealed = status.sealed
+    if sealed is None or not status.is_held:
+        return None
+    is_opening_due = bool(sealed.response.waits_for)
+    if not is_opening_due and "extend" not in status.allowed:
+        return None
+    key = ElectionKey.find(folder, sealed.definition.election_id)
+    try:
+        key_file = key.read()
+    except LocalError:
+        return KeyState(is_missing=True)
+    if not is_opening_due:  # the page refreshes itself, and testing a passphrase is slow
+        return KeyState()
+    return KeyState(has_passphrase=key_file.has_passphrase(), is_copy=key.is_copy)
+
+
+async def _runoff_offer(ctx: DeskContext, status: ElectionStatus) -> RunoffOffer | None:
+    first_round = status.publication
+    if first_round is None or not status.needs_runoff:
+        return None
+    questions = [
+        runoff_question(question, result)
+        for question, result in first_round.counted
+        if runoff_candidates(question, result)
+    ]
+    language = ctx.desk.organisation.document_language()
+    first_title = status.details.definition.title
+    return RunoffOffer(
+        name=default_name(first_round.name, language, is_sealed=bool(status.sealed)),
+        title=Wording(ctx.title_language).plain("runoff.title", title=first_title),
+        ends=usual_end(await ctx.client.cluster_clock(), ctx.zone),
+        most_votes_win=all(question.counting_method.most_votes_win for question in questions),
+    )
+
+
+async def _runoff_preflight(ctx: DeskContext, status: ElectionStatus, name: str) -> Card | None:
+    """Return the checks for a run-off that opens from this page. A sealed one has a setup page."""
+    if not status.needs_runoff or status.sealed or status.has_runoff:
+        return None
+    page_url = f"/election?{urlencode({'name': name})}"
+    return await preflight_for(ctx, status.details.election.groups, page_url)

@@ -1,0 +1,140 @@
+"""The ballot as voters will see it, for the officer to try out.
+
+These views use the voters' own templates and paths. The ballot can be filled in and reviewed, but
+nothing is cast.
+"""
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+from urllib.parse import urlencode
+
+from starlette.responses import Response
+
+from quorate_client import NotFound
+from quorate_counting.definition import Definition
+from quorate_office.election_toml import write_attachments
+from quorate_office.elections.drafting import definition_of
+from quorate_office.i18n import LANGUAGES
+from quorate_office.sealed.election_files import FILE_SUFFIX, load_setup
+from quorate_proto.v1.election_pb2 import Election
+from quorate_web.desk.elections.attachments import long_statements
+from quorate_web.desk.request import DeskContext, desk_page
+from quorate_web.server.ballot_form import (
+    AnswerError,
+    AnswerSummary,
+    BallotQuestion,
+    carried,
+    lay_out,
+    read_ballot,
+    summarize_answer,
+)
+from quorate_web.server.form import FormFields
+from quorate_web.server.i18n import lazy
+from quorate_web.server.page import Page
+from quorate_web.server.request import RequestContext
+
+
+@dataclass(frozen=True)
+class TrialElection:
+    """The parts of an election's details that the ballot reads. A draft has no others."""
+
+    definition: Definition
+    election: Election
+
+
+@dataclass(frozen=True, kw_only=True)
+class TrialBallotPage(Page):
+    """The voters' ballot."""
+
+    template = "ballot.html"
+
+    name: str
+    now: TrialElection
+    asked: Sequence[BallotQuestion]
+    statements: Mapping[str, str]
+    filled: FormFields
+    errors: Sequence[AnswerError]
+    preview: str
+    """The address of the desk page to go back to. It also marks the ballot as a preview."""
+    voted: bool = False
+
+
+@dataclass(frozen=True, kw_only=True)
+class TrialReviewPage(Page):
+    """The page on which voters check their answers."""
+
+    template = "review.html"
+
+    answers: Sequence[AnswerSummary]
+    carried: FormFields
+    preview: str
+
+
+@desk_page
+async def ballot(ctx: DeskContext) -> Response:
+    """Show the ballot: empty, or with the answers that come back from the review."""
+    return await _show_ballot(ctx, ctx.form.value("election") or ctx.query("name"))
+
+
+@desk_page
+async def review(ctx: DeskContext) -> Response:
+    """Show the answers for review, or the ballot again with its errors."""
+    name = ctx.form.value("election")
+    definition, desk_url = await _find_definition(ctx, name)
+    answers, errors = read_ballot(definition.questions, ctx.filled)
+    if errors:
+        return await _show_ballot(ctx, name, errors)
+    page = TrialReviewPage(
+        answers=list(map(summarize_answer, definition.questions, answers)),
+        carried=carried(ctx.filled),
+        preview=desk_url,
+    )
+    return _render_as_for_voters(ctx, page)
+
+
+@desk_page
+async def cast(ctx: DeskContext) -> Response:
+    """End the trial, at the point where a voter's ballot would be cast."""
+    return ctx.show_message(
+        lazy("That was a preview: nothing was cast"), lazy("A voter would now see their receipt.")
+    )
+
+
+async def _show_ballot(ctx: DeskContext, name: str, errors: Sequence[AnswerError] = ()) -> Response:
+    definition, desk_url = await _find_definition(ctx, name)
+    election = Election(name=name)
+    election.end_time.FromMicroseconds(definition.ends_us)
+    page = TrialBallotPage(
+        name=name,
+        now=TrialElection(definition, election),
+        asked=lay_out(definition, name),
+        statements=await long_statements(ctx, definition),
+        filled=ctx.filled,
+        errors=errors,
+        preview=desk_url,
+    )
+    return _render_as_for_voters(ctx, page, 422 if errors else 200)
+
+
+def _render_as_for_voters(ctx: DeskContext, page: Page, status: int = 200) -> Response:
+    """Render a page without the desk's layout, and offer all languages that voters have."""
+    ctx.offer_languages(LANGUAGES)
+    return RequestContext.render_page(ctx, page, status)
+
+
+async def _find_definition(ctx: DeskContext, name: str) -> tuple[Definition, str]:
+    """Return the definition of a file, draft or election, and the address of its desk page.
+
+    Raises NotFound or LocalError.
+    """
+    if name.endswith(FILE_SUFFIX):
+        _, written = load_setup(ctx.desk.folder, name)
+        write_attachments(ctx.desk.folder, written.attachments)  # no node has them yet
+        return written.definition, f"/sealed?{urlencode({'file': name})}"
+    query = urlencode({"name": name})
+    try:
+        draft = await ctx.client.get_draft(name)
+    except NotFound:
+        details = await ctx.client.get_election_details(name)
+        return details.definition, f"/election?{query}"
+    return definition_of(draft), f"/draft?{query}"
