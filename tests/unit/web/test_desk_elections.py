@@ -68,7 +68,7 @@ def enrol(cluster, *groups):
 
 def next_task(desk):
     """Return where the first page's form, template or election leads."""
-    leads = r'class="card" method="post" action|<h2><a href|</div>\n<a class="button[^>]* href'
+    leads = r'class="card" method="post" action|<h2><a href|</div>\n *<a class="button[^>]* href'
     return re.findall(f'(?:{leads})="(.*?)"', desk.get("/").text)[0]
 
 
