@@ -1,4 +1,9 @@
-"""Members sign in with the organisation's account, and get the link that mail would bring them."""
+"""Members sign in with the organisation's account, and get the link that mail would bring them.
+
+`flow` sends the browser to the provider, and `oidc` or `github` turns its return into an
+`identity`. `pins` matches that with a member, and `delivery` hands out the member's link. Those who
+get none are listed in `attempts`, for an officer to decide.
+"""
 
 from quorate_office.sign_in.attempts import (
     MAX_ATTEMPTS,

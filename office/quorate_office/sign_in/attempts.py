@@ -1,4 +1,4 @@
-"""Sign-ins that led to no ballot, for the officer to deal with. All raises LocalError.
+"""Attempts: sign-ins that led to no ballot, for an officer to decide. Everything raises LocalError.
 
 Anybody with an account can cause one. So each account has one row, the oldest rows make room, and
 backups have none. Every erasure deletes them all, since a row need not name its member.
@@ -32,7 +32,7 @@ _CURRENT = "FROM sign_in_attempts WHERE issuer = ? AND at > ?"
 
 
 class Attempt(NamedTuple):
-    """An account's last failed sign-in. `account`, `address` and `name` are a stranger's text.
+    """An account's last failed sign-in. `account`, `address` and `name` are untrusted text.
 
     `login` is the member whom it has matched, if any. `election` is empty for an unknown one.
     """
@@ -51,18 +51,29 @@ class Attempt(NamedTuple):
 
 
 def note_attempt(store: Store, identity: Identity, refused: Match, election: str) -> None:
-    """Record a refusal."""
+    """Record a refused sign-in. `refused` has the reason, and any member that it has matched."""
     now = time.time()
-    address = "".join(identity.addresses[:1])
-    who = identity.shown, address, identity.is_verified, identity.name
-    row = identity.id, now, refused.refusal, *who, election, refused.login, *identity[:2]
-    sql = "SELECT * FROM sign_in_attempts WHERE id = ? AND at > ?"
-    if [it[2:] for it in store.query(sql, (identity.id, now - _REPEAT_S))] == [row[2:]]:
-        return
+    details = (
+        refused.refusal,
+        identity.shown,
+        identity.addresses[0] if identity.addresses else "",
+        identity.is_verified,
+        identity.name,
+        election,
+        refused.login,
+        identity.issuer,
+        identity.subject,
+    )
+    recent = "SELECT * FROM sign_in_attempts WHERE id = ? AND at > ?"
+    for _id, _at, *recorded in store.query(recent, (identity.id, now - _REPEAT_S)):
+        if tuple(recorded) == details:
+            return
+    row = (identity.id, now, *details)
+    placeholders = ", ".join("?" * len(row))
 
     def note() -> None:
         with store.transaction() as database:
-            database.execute(f"REPLACE INTO sign_in_attempts VALUES (?{', ?' * 10})", row)
+            database.execute(f"REPLACE INTO sign_in_attempts VALUES ({placeholders})", row)
             database.execute(
                 """DELETE FROM sign_in_attempts WHERE id IN
                 (SELECT id FROM sign_in_attempts ORDER BY at DESC LIMIT -1 OFFSET ?)""",
@@ -73,9 +84,12 @@ def note_attempt(store: Store, identity: Identity, refused: Match, election: str
 
 
 def settle_attempt(store: Store, identity: Identity, election: str) -> None:
-    """Drop the attempt of an account that has now got its ballot."""
+    """Drop the attempt of an account that has now got its ballot.
+
+    An attempt that was refused only for one election stays until that election gives a ballot.
+    """
     rows = "FROM sign_in_attempts WHERE id = ? AND (reason != ? OR election = ?)"
-    values = identity.id, Reason.NOT_ENTITLED, election
+    values = (identity.id, Reason.NOT_ENTITLED, election)
     if store.query(f"SELECT 1 {rows}", values):
         retrying(lambda: store.query(f"DELETE {rows}", values))
 
@@ -91,33 +105,38 @@ def forget_old_attempts(folder: Path) -> None:
 
 def list_attempts(codes: CodeList) -> list[Attempt]:
     """Return the attempts at the current provider, newest first."""
-    rows = codes.store.query(f"SELECT * {_CURRENT} ORDER BY at DESC", _current(codes))
-    return [
-        each._replace(reason=Reason(each.reason), is_verified=bool(each.is_verified))
-        for each in map(Attempt._make, rows)
-    ]
+    rows = codes.store.query(f"SELECT * {_CURRENT} ORDER BY at DESC", _current_values(codes))
+    return [_parse_row(row) for row in rows]
+
+
+def _parse_row(row: Iterable[object]) -> Attempt:
+    attempt = Attempt._make(row)
+    return attempt._replace(reason=Reason(attempt.reason), is_verified=bool(attempt.is_verified))
 
 
 def count_attempts(codes: CodeList) -> int:
-    """Count what `list_attempts` returns."""
-    return int(codes.store.query(f"SELECT count(*) {_CURRENT}", _current(codes))[0][0])
+    """Count the attempts at the current provider."""
+    [(count,)] = codes.store.query(f"SELECT count(*) {_CURRENT}", _current_values(codes))
+    return int(count)
 
 
-def _current(codes: CodeList) -> tuple[str, float]:
+def _current_values(codes: CodeList) -> tuple[str, float]:
+    """Return the values for the placeholders of _CURRENT."""
     return pins.current_issuer(codes), time.time() - KEPT_S
 
 
 def get_attempt(codes: CodeList, attempt_id: str) -> Attempt:
     """Return one attempt. Raises NotFound."""
-    for each in list_attempts(codes):
-        if each.id == attempt_id:
-            return each
+    for attempt in list_attempts(codes):
+        if attempt.id == attempt_id:
+            return attempt
     raise NotFound("this sign-in is already dealt with")
 
 
 def dismiss_attempts(codes: CodeList, ids: Iterable[str] | None = None) -> None:
     """Delete these attempts, or all."""
-    rows = [(None,)] if ids is None else [(each,) for each in ids]
+    # In the statement, NULL matches every row.
+    rows = [(None,)] if ids is None else [(attempt_id,) for attempt_id in ids]
 
     def delete() -> None:
         with codes.store.transaction() as database:
@@ -130,16 +149,26 @@ def suggestions(directory: Directory, attempt: Attempt) -> list[Member]:
     """Return the members whose account this may be, the likeliest first."""
     logins = [attempt.login, *logins_with(directory.codes, attempt.account, attempt.address)]
     similar = directory.similar(attempt.name or attempt.account, attempt.address, attempt.account)
-    logins += [each.login_id for each in similar]
-    found = {login: member for login in logins if (member := directory.get(login))}
-    user_names = (
-        it.partition("@")[0].replace(".", " ") for it in (attempt.address, attempt.account)
-    )
-    for text in dict.fromkeys((attempt.name, *user_names, *attempt.name.split()[-1:])):
-        if len(found) < MAX_SUGGESTIONS and any(map(str.isalnum, text)):
-            for member in directory.search(text, limit=MAX_SUGGESTIONS).members:
-                found.setdefault(member.login_id, member)
-    return [*found.values()][:MAX_SUGGESTIONS]
+    logins += [member.login_id for member in similar]
+    members: dict[str, Member] = {}
+    for login in logins:
+        if member := directory.get(login):
+            members[login] = member
+    for term in _search_terms(attempt):
+        if len(members) < MAX_SUGGESTIONS:
+            for member in directory.search(term, limit=MAX_SUGGESTIONS).members:
+                members.setdefault(member.login_id, member)
+    return list(members.values())[:MAX_SUGGESTIONS]
+
+
+def _search_terms(attempt: Attempt) -> list[str]:
+    """Return the person's name, the names in `ada.byron@example.org`, and their surname."""
+    terms = [attempt.name]
+    for address in (attempt.address, attempt.account):
+        local_part = address.partition("@")[0]
+        terms.append(local_part.replace(".", " "))
+    terms += attempt.name.split()[-1:]
+    return [term for term in dict.fromkeys(terms) if any(map(str.isalnum, term))]
 
 
 def link_attempt(client: Client, codes: CodeList, attempt_id: str, login: str) -> Renewals:
@@ -151,11 +180,10 @@ def link_attempt(client: Client, codes: CodeList, attempt_id: str, login: str) -
     if codes.get(login) is None and Directory(client, codes).get(login) is None:
         raise NotFound(f"the member list has no {quoted(login)}")
     identity = Identity(attempt.issuer, attempt.subject, (attempt.account,))
-    own = pins.pin_of_subject(codes, attempt.issuer, attempt.subject)
-    other = pins.pin_of_login(codes, attempt.issuer, login)
-    outdated = [each for each in (own, other) if each and own != other]
+    account_pin = pins.pin_of_subject(codes, attempt.issuer, attempt.subject)
+    member_pin = pins.pin_of_login(codes, attempt.issuer, login)
     renewals = Renewals()
-    for pin in outdated:
+    for pin in pins.conflicting_pins(account_pin, member_pin):
         renewals.merge(pins.remove_pin(client, codes, pin))
 
     def link() -> None:

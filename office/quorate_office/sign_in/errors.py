@@ -1,4 +1,4 @@
-"""Why a sign-in has failed. A message quotes nothing of a token, and may be logged."""
+"""The errors of a sign-in. Their messages quote nothing of a token, so they may be logged."""
 
 import re
 from enum import StrEnum, auto
@@ -6,9 +6,12 @@ from enum import StrEnum, auto
 from quorate_client import LocalError
 from quorate_common.messages import Message
 
+NO_CODE = "?"
+"""Stands for an OAuth error code that is missing or malformed."""
+
 
 class Cause(StrEnum):
-    """What has to change."""
+    """The part of the sign-in that has failed."""
 
     DOWN = auto()
     TLS = auto()
@@ -174,5 +177,7 @@ def stale_login() -> SignInError:
 
 
 def error_word(error: object) -> str:
-    """Return an OAuth error code, if it is one."""
-    return error if isinstance(error, str) and re.fullmatch("[a-z_]{1,40}", error) else "?"
+    """Return an OAuth error code. Anything else becomes NO_CODE, so that it is never quoted."""
+    if isinstance(error, str) and re.fullmatch("[a-z_]{1,40}", error):
+        return error
+    return NO_CODE

@@ -19,8 +19,10 @@ PAGE_PATH = "/sign-in"
 START_PATH = "/sign-in/start"
 CALLBACK_PATH = "/sign-in/callback"
 FLOW_S = 900
+"""How long a member has to sign in at the provider."""
 MAX_TARGET_BYTES = 256
 ID_CHARS = 22
+"""The length of a flow's id: 16 random bytes in base64."""
 ALL = "*"
 """The target of a sign-in that leads to the member's list of elections."""
 MAX_BALLOTS = 20
@@ -38,7 +40,16 @@ def public_link(portal: str, name: str) -> str:
 
 
 class Flow(NamedTuple):
-    """One browser's way to the provider and back. `target` is empty in an officer's test."""
+    """One browser's way to the provider and back.
+
+    Attributes:
+        id: ties the provider's answer to this browser's cookie.
+        nonce: ties the ID token to this flow.
+        verifier: PKCE's secret, without which the authorization code is useless.
+        started: the Unix time.
+        target: the election or meeting. It is empty in an officer's test.
+        language: the language of the member's pages.
+    """
 
     id: str
     nonce: str
@@ -50,27 +61,34 @@ class Flow(NamedTuple):
     @classmethod
     def begin(cls, target: str, language: str) -> Self:
         """Return a new flow to the election or meeting `target`."""
-        secrets = token_urlsafe(16), token_urlsafe(24), token_urlsafe(48)
-        return cls(*secrets, time.time(), target, language)
+        return cls(
+            id=token_urlsafe(16),
+            nonce=token_urlsafe(24),
+            verifier=token_urlsafe(48),
+            started=time.time(),
+            target=target,
+            language=language,
+        )
 
     @classmethod
     def open(cls, key: str, sealed: str, state: str) -> Self | None:
         """Return the flow in a cookie, if it is authentic, is that of `state`, and is not over."""
+        padding = "=" * (-len(sealed) % 4)
         with suppress(InvalidToken, ValueError, TypeError):
-            flow = cls(*json.loads(Fernet(key).decrypt(sealed + "=" * (-len(sealed) % 4))))
+            fields = json.loads(Fernet(key).decrypt(sealed + padding))
+            flow = cls(*fields)
             if flow.state == state and time.time() < flow.started + FLOW_S:
                 return flow
         return None
 
     def seal(self, key: str) -> str:
         """Return the cookie's value."""
-        return (
-            Fernet(key).encrypt(json.dumps(self, ensure_ascii=False).encode()).decode().rstrip("=")
-        )
+        fields = json.dumps(self, ensure_ascii=False).encode()
+        return Fernet(key).encrypt(fields).decode().rstrip("=")
 
     @property
     def state(self) -> str:
-        """What the provider hands back. It names the target, to start again without the cookie."""
+        """OAuth's `state`. It names the target, so that a flow without its cookie can restart."""
         return self.id + _base64(self.target.encode())
 
     @property
@@ -86,8 +104,12 @@ def is_flow_id(text: str) -> bool:
 
 def parse_target(text: str) -> str:
     """Return a text if it can be an election's or a meeting's name, and otherwise ""."""
-    is_plain = not any(each < " " or "\ud800" <= each <= "\udfff" for each in text)
-    return text if is_plain and len(text.encode()) <= MAX_TARGET_BYTES else ""
+    for character in text:
+        is_control = character < " "
+        is_surrogate = "\ud800" <= character <= "\udfff"  # UTF-8 cannot encode it
+        if is_control or is_surrogate:
+            return ""
+    return text if len(text.encode()) <= MAX_TARGET_BYTES else ""
 
 
 def target_of(state: str) -> str:

@@ -1,4 +1,4 @@
-"""Who has signed in, as the provider has stated it."""
+"""The account that has signed in, as the provider has described it."""
 
 from hashlib import sha256
 from typing import NamedTuple
@@ -10,10 +10,14 @@ class Identity(NamedTuple):
     """An account. Only `issuer` and `subject` never pass to somebody else.
 
     Attributes:
-        accounts: what the member list's column of accounts may have for it.
+        issuer: the provider's address.
+        subject: the provider's permanent id of the account.
+        accounts: the user names by which the member list's column of accounts may name it.
+        addresses: its e-mail addresses.
         is_verified: whether `addresses` may be matched.
-        claims: the names of the claims that an officer could choose instead.
-        hides_addresses: the provider has refused to list them.
+        name: the person's name, which they can often choose themselves.
+        claims: the names of the claims that an officer could choose for `accounts` instead.
+        hides_addresses: the provider has refused to list the addresses.
     """
 
     issuer: str
@@ -27,8 +31,9 @@ class Identity(NamedTuple):
 
     @property
     def shown(self) -> str:
-        """The account as people know it."""
-        return next(filter(None, (*self.accounts, *self.addresses, self.name, self.subject)))
+        """The first of the account's names that is not empty, for pages."""
+        names = (*self.accounts, *self.addresses, self.name, self.subject)
+        return next(name for name in names if name)
 
     @property
     def id(self) -> str:

@@ -30,10 +30,13 @@ from quorate_office.sign_in.settings import DISCOVERY_PATH, Provider, is_safe_ur
 from quorate_office.sign_in.transport import Answer, request
 
 ALGORITHMS = (
-    *(f"{family}{bits}" for family in ("RS", "PS", "ES") for bits in (256, 384, 512)),
+    *("RS256", "RS384", "RS512"),
+    *("PS256", "PS384", "PS512"),
+    *("ES256", "ES384", "ES512"),
     *("EdDSA", "Ed25519"),
 )
 LEEWAY_S = 60
+"""By this much, the provider's clock may differ from ours."""
 KEYS_S = 600
 """A key that the provider withdraws is accepted for this long."""
 REFETCHES_PER_MINUTE = 5
@@ -42,22 +45,25 @@ MAX_HEADER_BYTES = 16 << 10  # it may have a certificate chain
 _BACKDATED_S = 300  # Entra's `iat` is five minutes early
 _ROUNDING_S = 2
 _SCOPES = ("openid", "email", "profile")
-_ENDPOINTS = ("authorization_endpoint", "token_endpoint", "jwks_uri", "userinfo_endpoint")
+_PUBLIC_KEY_TYPES = {"RSA", "EC", "OKP"}
 _PROTOCOL_CLAIMS = {
     *("iss", "aud", "azp", "exp", "iat", "nbf", "nonce", "auth_time", "at_hash", "c_hash"),
     *("s_hash", "jti", "sid", "acr", "amr", "typ", "ver", "rh", "uti", "aio", "session_state"),
 }
+"""These claims describe the token and not the person, so officers are not offered them."""
 _MAX_CLAIM_NAMES = 30
 
 Claims = dict[str, Any]
 
 
 class _Metadata(NamedTuple):
+    """The contents of a provider's discovery document. Only `userinfo_url` may be empty."""
+
     issuer: str
-    authorization: str
-    token: str
-    keys: str
-    userinfo: str
+    authorization_url: str
+    token_url: str
+    keys_url: str
+    userinfo_url: str
     scope: str
     takes_pkce: bool
     takes_claims: bool
@@ -69,9 +75,10 @@ class OpenIdConnect(RelyingParty):
 
     def __init__(self, provider: Provider, redirect: str) -> None:
         super().__init__(provider, redirect)
-        self._metadata, self._keys = Cached(self._discover), Cached(self._fetch_keys)
-        self._refetched = deque[float](maxlen=REFETCHES_PER_MINUTE)
-        self._posts_secret = False
+        self._metadata = Cached(self._discover)
+        self._keys = Cached(self._fetch_keys)
+        self._refetch_times = deque[float](maxlen=REFETCHES_PER_MINUTE)
+        self._sends_secret_in_form = False  # the way that has worked last
         self._registry = jws.JWSRegistry(algorithms=ALGORITHMS, strict_check_header=False)
         self._registry.max_header_length = MAX_HEADER_BYTES
         self._registry.max_signature_length = 2048
@@ -88,36 +95,40 @@ class OpenIdConnect(RelyingParty):
         elif self.provider.fresh_login:
             # `max_age` asks for `auth_time`. With 0, some providers refuse, loop or expire at once.
             more |= {"prompt": "login", "max_age": str(FLOW_S)}
-        return self._url(metadata.authorization, flow, **more)
+        return self._authorization_request(metadata.authorization_url, flow, **more)
 
     def check(self) -> None:
         """Check the issuer, the keys, the clock and the secret."""
         ahead_s = self._metadata.get(0).clock_ahead_s
         self._keys.get(0)
-        answer = self._redeem(Flow.begin("", ""), token_urlsafe(24))  # no cache answers this
-        if (off_s := max(abs(ahead_s), abs(answer.clock_ahead_s))) > LEEWAY_S:
+        # A code that is made up tests the secret. No cache answers it, so its date is fresh.
+        answer = self._redeem(Flow.begin("", ""), token_urlsafe(24))
+        off_s = max(abs(ahead_s), abs(answer.clock_ahead_s))
+        if off_s > LEEWAY_S:
             raise errors.clocks_differ(seconds=round(off_s))
         if refuses_client(answer):
             raise errors.wrong_secret()
 
     def _takes_pkce(self) -> bool:
-        """Glewlwyd refuses it while it is off. Entra takes it, but does not say so."""
+        # Glewlwyd refuses PKCE while it is off. Entra takes it, but does not say so.
         return self.provider.is_entra or self._metadata.get(KEYS_S).takes_pkce
 
     def _identify(self, flow: Flow, query: Mapping[str, str]) -> Identity:
         self._check_issuer(query.get("iss", self._metadata.get(KEYS_S).issuer))  # RFC 9207
         answer = self._redeem(flow, query["code"])
         self._require_tokens(answer)
-        claims = self._verified(answer.fields.get("id_token"))
+        claims = self._verify_signature(answer.fields.get("id_token"))
         self._check_claims(claims, flow)
         self._check_times(claims, flow)
         if self.provider.is_entra or {"tid", "oid"} <= claims.keys():
             return self._entra_identity(claims)
         claim = self.provider.account_claim
-        if not {claim, "email"} <= claims.keys() or not self._is_verified(claims):
-            claims = _merged(claims, self._userinfo(claims["sub"], bearer(answer)))
+        is_complete = claim in claims and "email" in claims and self._is_verified(claims)
+        if not is_complete:
+            claims = _merge_claims(claims, self._fetch_userinfo(claims["sub"], bearer(answer)))
         is_verified = self._is_verified(claims)
-        account = claim_text(claims.get(claim)) if is_verified or claim != "email" else ""
+        is_unverified_address = claim == "email" and not is_verified
+        account = "" if is_unverified_address else claim_text(claims.get(claim))
         return self._identity(claims["sub"], account, claims)._replace(is_verified=is_verified)
 
     def _entra_identity(self, claims: Claims) -> Identity:
@@ -130,11 +141,12 @@ class OpenIdConnect(RelyingParty):
         return identity._replace(claims=_claim_names(usable))
 
     def _identity(self, subject: str, account: str, claims: Claims) -> Identity:
+        address = claim_text(claims.get("email"))
         return Identity(
             issuer=self.provider.base,
             subject=subject,
-            accounts=tuple(filter(None, [account])),
-            addresses=tuple(filter(None, [claim_text(claims.get("email"))])),
+            accounts=(account,) if account else (),
+            addresses=(address,) if address else (),
             name=claim_text(claims.get("name")),
             claims=_claim_names(claims),
         )
@@ -148,85 +160,94 @@ class OpenIdConnect(RelyingParty):
     def _discover(self) -> _Metadata:
         address = self.provider.base + DISCOVERY_PATH
         answer = request(address, self.provider.ca)
-        found = answer.fields if answer.is_ok else {}
-        if not (issuer := claim_text(found.get("issuer"))):
+        document = answer.fields if answer.is_ok else {}
+        issuer = claim_text(document.get("issuer"))
+        if not issuer:
             raise errors.no_configuration(address=address)
         if "{tenantid}" in issuer:
             raise errors.no_tenant()
         if issuer.rstrip("/") != self.provider.base and self.provider.issuer != address:
             raise errors.issuer_differs(issuer=issuer, address=address)
-        urls = [str(found.get(name) or "") for name in _ENDPOINTS]
-        needed = urls if urls[-1] else urls[:-1]
-        if not all(is_safe_url(each, may_be_local=is_local_url(address)) for each in needed):
-            raise errors.no_configuration(address=address)
-        offered = each if isinstance(each := found.get("scopes_supported"), list) else _SCOPES
-        scope = " ".join(name for name in _SCOPES if name in offered or name == "openid")
-        authorization, token, keys, userinfo = urls
-        return _Metadata(
-            *(issuer, authorization, token, keys, userinfo, scope),
-            takes_pkce="S256" in str(found.get("code_challenge_methods_supported")),
-            takes_claims=found.get("claims_parameter_supported") is True,
+        metadata = _Metadata(
+            issuer=issuer,
+            authorization_url=str(document.get("authorization_endpoint") or ""),
+            token_url=str(document.get("token_endpoint") or ""),
+            keys_url=str(document.get("jwks_uri") or ""),
+            userinfo_url=str(document.get("userinfo_endpoint") or ""),
+            scope=_choose_scope(document.get("scopes_supported")),
+            takes_pkce="S256" in str(document.get("code_challenge_methods_supported")),
+            takes_claims=document.get("claims_parameter_supported") is True,
             clock_ahead_s=answer.clock_ahead_s,
         )
+        urls = [metadata.authorization_url, metadata.token_url, metadata.keys_url]
+        if metadata.userinfo_url:
+            urls.append(metadata.userinfo_url)
+        if not all(is_safe_url(url, may_be_local=is_local_url(address)) for url in urls):
+            raise errors.no_configuration(address=address)
+        return metadata
 
     def _fetch_keys(self) -> list[jwk.Key]:
-        address = self._metadata.get(KEYS_S).keys
-        keys = list[jwk.Key]()
-        listed = request(address, self.provider.ca).fields.get("keys")
-        for each in listed[:MAX_KEYS] if isinstance(listed, list) else ():
+        url = self._metadata.get(KEYS_S).keys_url
+        published = request(url, self.provider.ca).fields.get("keys")
+        if not isinstance(published, list):
+            published = []
+        keys: list[jwk.Key] = []
+        for entry in published[:MAX_KEYS]:
             with suppress(JoseError, ValueError, TypeError, LookupError):  # others may still serve
-                if each["kty"] in {"RSA", "EC", "OKP"}:
-                    keys.append(jwk.import_key(each))
+                if entry["kty"] in _PUBLIC_KEY_TYPES:
+                    keys.append(jwk.import_key(entry))
         if not keys:
             raise errors.invalid_token(reason="no public key")
         return keys
 
     def _redeem(self, flow: Flow, code: str) -> Answer:
-        """Send the secret in a header, or else in the form: a client may be set up for either."""
+        """Redeem a code. A client may be set up to send its secret in a header, or in the form."""
+        url = self._metadata.get(KEYS_S).token_url
+        form = self._token_request(flow, code)
+        in_form = self._sends_secret_in_form
+        first = self._post_with_secret(url, form, in_form=in_form)
+        if not _may_refuse_secret(first):
+            return first
+        second = self._post_with_secret(url, form, in_form=not in_form)
+        if not _may_refuse_secret(second):
+            self._sends_secret_in_form = not in_form
+            return second
+        # A provider that first minded something else than the client does not refuse the secret.
+        is_about_client = refuses_client(first) or "client" in str(first.content).lower()
+        return second if is_about_client else first
+
+    def _post_with_secret(self, url: str, form: dict[str, str], *, in_form: bool) -> Answer:
         provider = self.provider
-        url = self._metadata.get(KEYS_S).token
+        if in_form:
+            return request(url, provider.ca, form=form | {"client_secret": provider.client_secret})
         pair = f"{quote(provider.client_id, safe='')}:{quote(provider.client_secret, safe='')}"
-        form = self._grant(flow, code)
         basic = f"Basic {b64encode(pair.encode()).decode()}"
+        # Okta refuses a client id that is in both the header and the form.
+        without_client = {name: value for name, value in form.items() if name != "client_id"}
+        return request(url, provider.ca, form=without_client, authorization=basic)
 
-        def send(*, posts: bool) -> Answer:
-            if posts:
-                return request(
-                    url, provider.ca, form=form | {"client_secret": provider.client_secret}
-                )
-            rest = {name: it for name, it in form.items() if name != "client_id"}  # Okta refuses it
-            return request(url, provider.ca, form=rest, authorization=basic)
-
-        def is_refused(answer: Answer) -> bool:
-            return refuses_client(answer) or answer.fields.get("error") == "invalid_request"
-
-        posts = self._posts_secret
-        if is_refused(answer := send(posts=posts)):
-            other = send(posts=not posts)
-            self._posts_secret = posts if is_refused(other) else not posts
-            # A provider that minds something else than the client does not refuse the secret.
-            is_about_client = refuses_client(answer) or "client" in str(answer.content).lower()
-            answer = other if is_about_client or not is_refused(other) else answer
-        return answer
-
-    def _userinfo(self, subject: str, authorization: str) -> Claims:
-        if not (authorization and (url := self._metadata.get(KEYS_S).userinfo)):
+    def _fetch_userinfo(self, subject: str, authorization: str) -> Claims:
+        if not authorization:
+            return {}
+        url = self._metadata.get(KEYS_S).userinfo_url
+        if not url:
             return {}
         answer = request(url, self.provider.ca, authorization=authorization)
-        found = answer.fields if answer.is_ok else {}
-        if found and found.get("sub") != subject:
+        userinfo = answer.fields if answer.is_ok else {}
+        if userinfo and userinfo.get("sub") != subject:
             raise errors.invalid_token(reason="userinfo")
-        return found
+        return userinfo
 
     # ------------------------------------------------------------------ the ID token
 
-    def _verified(self, token: object) -> Claims:
-        """Return the claims of a token with a valid signature."""
+    def _verify_signature(self, token: object) -> Claims:
+        """Return the claims of a token with a valid signature (rules 1 and 2)."""
+        if not isinstance(token, str):
+            raise errors.invalid_token(reason="id_token")
         try:
-            if not isinstance(token, str):
-                raise TypeError  # noqa: TRY301
             header = jws.extract_compact(token.encode(), registry=self._registry).headers()
-            algorithm, key_id = header["alg"], header.get("kid")
+            algorithm = header["alg"]
+            key_id = header.get("kid")
         except (JoseError, ValueError, TypeError, LookupError, RecursionError):
             raise errors.invalid_token(reason="id_token") from None
         if algorithm not in ALGORITHMS:
@@ -249,9 +270,10 @@ class OpenIdConnect(RelyingParty):
 
     def _may_refetch(self) -> bool:
         now = time.monotonic()
-        if len(self._refetched) == REFETCHES_PER_MINUTE and now < self._refetched[0] + 60:
+        is_at_limit = len(self._refetch_times) == REFETCHES_PER_MINUTE
+        if is_at_limit and now < self._refetch_times[0] + 60:
             return False
-        self._refetched.append(now)
+        self._refetch_times.append(now)
         return True
 
     def _check_issuer(self, stated: object) -> None:
@@ -264,9 +286,11 @@ class OpenIdConnect(RelyingParty):
         client = self.provider.client_id
         audience = claims.get("aud")
         audiences = audience if isinstance(audience, list) else [audience]
+        # `azp` names the client that a token is for. Without it, we must be the only audience.
+        is_for_us = claims["azp"] == client if "azp" in claims else audiences == [client]
         checks = {
             "aud": client in audiences,
-            "azp": claims.get("azp", audiences == [client] and client) == client,
+            "azp": is_for_us,
             "nonce": claims.get("nonce") == flow.nonce,
             "sub": isinstance(claims.get("sub"), str) and claim_text(claims["sub"]),
             "exp": _is_time(claims.get("exp")),
@@ -283,29 +307,43 @@ class OpenIdConnect(RelyingParty):
         issued = claims["iat"]
         early_s = max(issued, claims.get("nbf", 0)) - now
         late_s = max(now - claims["exp"], flow.started - _BACKDATED_S - issued)
-        if (off_s := max(early_s, late_s)) > LEEWAY_S:
+        off_s = max(early_s, late_s)
+        if off_s > LEEWAY_S:
             raise errors.out_of_time(seconds=round(off_s))
+        # Rule 3. Two spans are compared, so that each is measured on one clock.
         login_age_s = issued - (claims.get("auth_time") or issued)  # Glewlwyd sends 0
-        is_asked = self.provider.fresh_login and not self.provider.is_google
-        if is_asked and login_age_s > now - flow.started + _ROUNDING_S:
+        flow_age_s = now - flow.started
+        needs_fresh_login = self.provider.fresh_login and not self.provider.is_google
+        if needs_fresh_login and login_age_s > flow_age_s + _ROUNDING_S:
             raise errors.stale_login()
 
 
-def _merged(token: Claims, userinfo: Claims) -> Claims:
+def _choose_scope(supported: object) -> str:
+    """Return those of our scopes that a provider supports. If it does not say, ask for all."""
+    if not isinstance(supported, list):
+        return " ".join(_SCOPES)
+    return " ".join(name for name in _SCOPES if name in supported or name == "openid")
+
+
+def _may_refuse_secret(answer: Answer) -> bool:
+    return refuses_client(answer) or answer.fields.get("error") == "invalid_request"
+
+
+def _merge_claims(token: Claims, userinfo: Claims) -> Claims:
     """Return the token's claims, completed. `email_verified` stays with its own address."""
     merged = userinfo | token
-    sources = [each for each in (token, userinfo) if each.get("email") == merged.get("email")]
     merged.pop("email_verified", None)
-    for each in reversed(sources):
-        if "email_verified" in each:
-            merged["email_verified"] = each["email_verified"]
+    for source in (token, userinfo):
+        if "email_verified" in source and source.get("email") == merged.get("email"):
+            merged["email_verified"] = source["email_verified"]
+            break
     return merged
 
 
 def _claim_names(claims: Claims) -> tuple[str, ...]:
-    names = (
-        it for it in claims.keys() - _PROTOCOL_CLAIMS if claim_text(it) and claim_text(claims[it])
-    )
+    """Return the names of the claims that could identify a member."""
+    candidates = claims.keys() - _PROTOCOL_CLAIMS
+    names = [name for name in candidates if claim_text(name) and claim_text(claims[name])]
     return tuple(sorted(names)[:_MAX_CLAIM_NAMES])
 
 

@@ -1,7 +1,9 @@
-"""Finds the member who has an account, and pins the account to them. All raises LocalError.
+"""Finds the member who has an account, and pins the account to them. Everything raises LocalError.
+
+A *pin* is the stored link between a member and an account. The desk's pages call it "linked".
 
 Rule 1. The member list decides. It names an account, or else an address, which must be verified.
-Rule 2. What several members share matches nobody.
+Rule 2. An account or address that several members share matches nobody.
 Rule 3. The first match pins issuer and subject. From then on only they count, so a user name or
         an address that changes hands takes no ballot along.
 Rule 4. A member has one account, and an account one member, also when two desks race.
@@ -29,6 +31,10 @@ from quorate_office.sign_in.identity import Identity
 from quorate_office.sign_in.settings import read_settings
 from quorate_office.store.locks import retrying
 
+_NAME_SEPARATOR = "\n"
+"""In `StoredPin.account`. The statements below write it as `char(10)`."""
+_GUARD_HEX_DIGITS = 3
+
 
 class Reason(StrEnum):
     """Why an account gets no ballot."""
@@ -40,7 +46,7 @@ class Reason(StrEnum):
     TAKEN = auto()
     """The matching member has another account, or the account another member."""
     NOT_ENTITLED = auto()
-    """It is a member's, who is not among this election's voters."""
+    """The account is a member's, but they are not among this election's voters."""
 
 
 class Pin(NamedTuple):
@@ -52,11 +58,17 @@ class Pin(NamedTuple):
     by_officer: bool
     is_valid: bool = True
     other_name: str = ""
-    """By rule 7. It is a stranger's text."""
+    """The provider's name for the person, by rule 7. It is untrusted text."""
 
 
 class StoredPin(NamedTuple):
-    """A row of `sign_in_pins`. A second line of `account` is the name of rule 7."""
+    """A row of `sign_in_pins`.
+
+    Attributes:
+        account: the account's name. A second line has the person's other name (rule 7).
+        listed: the member list's account or address that has matched. None if an officer chose.
+        got_lasting: the account was given the member's lasting code.
+    """
 
     login: str
     issuer: str
@@ -81,60 +93,94 @@ class Match(NamedTuple):
     outdated: tuple[StoredPin, ...] = ()
 
 
-def find_member(codes: CodeList, identity: Identity, counts: Callable[[str], bool]) -> Match:
-    """Apply rules 1 to 5. A login id for which `counts` is false is as good as unlisted."""
-    own = pin_of_subject(codes, identity.issuer, identity.subject)
-    if own and counts(own.login) and _is_valid(codes, own):
-        return Match(own.login, pin=own)
-    logins = _listed(codes, identity, counts)
-    if len(logins) != 1:
-        unmatched = Reason.NO_ADDRESSES if identity.hides_addresses else Reason.UNLISTED
-        return Match(own.login if own else "", Reason.SHARED if logins else unmatched)
-    login = logins[0]
-    other = pin_of_login(codes, identity.issuer, login)
-    if other and other != own and _is_valid(codes, other):
-        return Match(login, Reason.TAKEN)
-    if own and own != other and counts(own.login):  # it may have voted as that member
-        return Match(login, Reason.TAKEN)
-    return Match(login, outdated=tuple(it for it in (own, other) if it and own != other))
+def find_member(codes: CodeList, identity: Identity, is_member: Callable[[str], bool]) -> Match:
+    """Return an account's member (rules 1 to 5). Logins that fail `is_member` are not listed."""
+    account_pin = pin_of_subject(codes, identity.issuer, identity.subject)
+    if account_pin and is_member(account_pin.login) and _is_valid(codes, account_pin):
+        return Match(account_pin.login, pin=account_pin)
+
+    logins = _listed_logins(codes, identity, is_member)
+    former_login = account_pin.login if account_pin else ""
+    if len(logins) > 1:
+        return Match(former_login, Reason.SHARED)
+    if not logins:
+        reason = Reason.NO_ADDRESSES if identity.hides_addresses else Reason.UNLISTED
+        return Match(former_login, reason)
+
+    [login] = logins
+    member_pin = pin_of_login(codes, identity.issuer, login)
+    if member_pin != account_pin:
+        if member_pin and _is_valid(codes, member_pin):
+            return Match(login, Reason.TAKEN)
+        if account_pin and is_member(account_pin.login):  # it may have voted as that member
+            return Match(login, Reason.TAKEN)
+    return Match(login, outdated=conflicting_pins(account_pin, member_pin))
 
 
-def _listed(codes: CodeList, identity: Identity, counts: Callable[[str], bool]) -> list[str]:
-    # The list forgives spellings that a provider may keep apart, such as "@ada" and "ada".
-    accounts = [
-        each
-        for each in identity.accounts
-        if account_key(each) == each.lower() and unicodedata.is_normalized("NFKC", each)
-    ]
-    if logins := [*filter(counts, logins_with(codes, *accounts))]:
-        return logins
+def conflicting_pins(
+    account_pin: StoredPin | None, member_pin: StoredPin | None
+) -> tuple[StoredPin, ...]:
+    """Return the pins that must go before an account is pinned to a member (rule 4)."""
+    if account_pin == member_pin:
+        return ()
+    return tuple(pin for pin in (account_pin, member_pin) if pin)
+
+
+def _listed_logins(
+    codes: CodeList, identity: Identity, is_member: Callable[[str], bool]
+) -> list[str]:
+    """Return the members whom the list gives this account, or else one of its addresses."""
+    accounts = [account for account in identity.accounts if _is_canonical(account)]
+    by_account = [login for login in logins_with(codes, *accounts) if is_member(login)]
+    if by_account or not identity.is_verified:
+        return by_account
+
+    # The + keeps SQLite from using the index on `list` in place of that on `email`.
     sql = "SELECT login FROM codes WHERE email = ? COLLATE NOCASE AND +list = ?"
-    addresses = identity.addresses if identity.is_verified else ()
-    rows = {row[0] for it in addresses for row in codes.store.query(sql, (it, codes.rows.name))}
-    logins = sorted(filter(counts, rows))
-    return logins if any(not account_of(codes, each) for each in logins) else []
+    with_address: set[str] = set()
+    for address in identity.addresses:
+        with_address.update(
+            login for (login,) in codes.store.query(sql, (address, codes.rows.name))
+        )
+    by_address = sorted(login for login in with_address if is_member(login))
+    if all(account_of(codes, login) for login in by_address):  # then only their accounts count
+        return []
+    return by_address
 
 
-def _list_value(codes: CodeList, login: str) -> str:
+def _is_canonical(account: str) -> bool:
+    """Return whether an account's name is spelled as the member list compares it.
+
+    The list forgives spellings that a provider may keep apart, such as "@ada" and "ada".
+    """
+    return account_key(account) == account.lower() and unicodedata.is_normalized("NFKC", account)
+
+
+def _listed_value(codes: CodeList, login: str) -> str:
+    """Return the account, or else the address, by which the list now identifies a member."""
     if account := account_of(codes, login):
         return account_key(account)
-    return letter.email.lower() if (letter := codes.get(login)) else ""
+    letter = codes.get(login)
+    return letter.email.lower() if letter else ""
 
 
 def _is_valid(codes: CodeList, pin: StoredPin) -> bool:
-    return pin.listed is None or pin.listed == _list_value(codes, pin.login)
+    """Return whether a pin still counts (rule 5)."""
+    return pin.listed is None or pin.listed == _listed_value(codes, pin.login)
 
 
 def pin_of_subject(codes: CodeList, issuer: str, subject: str) -> StoredPin | None:
     """Return an account's pin, valid or not."""
     sql = "SELECT * FROM sign_in_pins WHERE subject = ? AND issuer = ?"
-    return next(map(StoredPin._make, codes.store.query(sql, (subject, issuer))), None)
+    rows = codes.store.query(sql, (subject, issuer))
+    return StoredPin(*rows[0]) if rows else None
 
 
 def pin_of_login(codes: CodeList, issuer: str, login: str) -> StoredPin | None:
     """Return a member's pin, valid or not."""
     sql = "SELECT * FROM sign_in_pins WHERE login = ? AND issuer = ?"
-    return next(map(StoredPin._make, codes.store.query(sql, (login, issuer))), None)
+    rows = codes.store.query(sql, (login, issuer))
+    return StoredPin(*rows[0]) if rows else None
 
 
 def put_pin(
@@ -144,56 +190,82 @@ def put_pin(
 
     `lasting` says that the account is about to get the member's lasting code.
     """
-    issuer = identity.issuer
-    subject = identity.subject
-    if (own := pin_of_subject(codes, issuer, subject)) != pin_of_login(codes, issuer, login):
+    existing = pin_of_subject(codes, identity.issuer, identity.subject)
+    if existing != pin_of_login(codes, identity.issuer, login):
         return False
-    is_chosen = by_officer or (own is not None and own.listed is None)
-    listed = None if is_chosen else _list_value(codes, login)
-    lasting |= bool(own and own.got_lasting)
-    other_name = own.account.partition("\n")[2] if own else _other_name(codes, identity, login)
-    shown = f"{identity.shown}\n{other_name}" if other_name and not is_chosen else identity.shown
-    row = login, issuer, subject, shown, listed, lasting, int(time.time())
-    codes.store.query("REPLACE INTO sign_in_pins VALUES (?, ?, ?, ?, ?, ?, ?)", row)
-    guard = int(identity.id[:3], 16), token_bytes(8)
-    codes.store.query("REPLACE INTO sign_in_guards VALUES (?, ?)", guard)
+    if existing:
+        by_officer = by_officer or existing.listed is None
+        lasting = lasting or bool(existing.got_lasting)
+        _, _, other_name = existing.account.partition(_NAME_SEPARATOR)
+    else:
+        other_name = _other_name(codes, identity, login)
+    account = identity.shown
+    if other_name and not by_officer:
+        account += _NAME_SEPARATOR + other_name
+    pin = StoredPin(
+        login=login,
+        issuer=identity.issuer,
+        subject=identity.subject,
+        account=account,
+        listed=None if by_officer else _listed_value(codes, login),
+        got_lasting=lasting,
+        at=int(time.time()),
+    )
+    codes.store.query("REPLACE INTO sign_in_pins VALUES (?, ?, ?, ?, ?, ?, ?)", pin)
+    # Desks conflict only over the same row, and pins are keyed by member. This row is keyed by
+    # account, so that two desks cannot pin one account to two members (rule 4).
+    bucket = int(identity.id[:_GUARD_HEX_DIGITS], 16)
+    codes.store.query("REPLACE INTO sign_in_guards VALUES (?, ?)", (bucket, token_bytes(8)))
     return True
 
 
 def _other_name(codes: CodeList, identity: Identity, login: str) -> str:
-    """Return the provider's name for a person, if it differs. A handle is no name to compare."""
-    member = letter.display_name if (letter := codes.get(login)) else login
-    is_handle = account_key(member) in map(account_key, identity.accounts)
-    return "" if is_handle or is_same_name(identity.name, member) else identity.name
+    """Return the provider's name for a person if it is not the member's, and otherwise ""."""
+    letter = codes.get(login)
+    member_name = letter.display_name if letter else login
+    # A member who is listed only by their user name has no name to compare.
+    is_user_name = account_key(member_name) in map(account_key, identity.accounts)
+    if is_user_name or is_same_name(identity.name, member_name):
+        return ""
+    return identity.name
 
 
 def remove_pin(client: Client, codes: CodeList, pin: StoredPin) -> Renewals:
-    """Apply rule 6."""
+    """Delete a pin, and replace the codes that its account could have got (rule 6)."""
     login = pin.login
     sql = "DELETE FROM sign_in_pins WHERE (login, issuer, subject) = (?, ?, ?)"
     with intents.changing(client, codes):
-        now = pin_of_login(codes, pin.issuer, login)
-        if now is None or now.subject != pin.subject:
+        current = pin_of_login(codes, pin.issuer, login)
+        if current is None or current.subject != pin.subject:  # another desk was quicker
             return Renewals()
-        with replacing_codes(client, codes, [login], lasting_too=[login] * now.got_lasting) as done:
-            retrying(lambda: codes.store.query(sql, pin[:3]))
-    return done
+        lasting_too = [login] if current.got_lasting else []
+        with replacing_codes(client, codes, [login], lasting_too=lasting_too) as renewals:
+            retrying(lambda: codes.store.query(sql, (login, pin.issuer, pin.subject)))
+    return renewals
 
 
 def current_issuer(codes: CodeList) -> str:
     """Return the issuer of the pins that count, or "" if sign-in is off."""
-    return settings.provider.base if (settings := read_settings(codes.store)) else ""
+    settings = read_settings(codes.store)
+    return settings.provider.base if settings else ""
 
 
 def pin_of(codes: CodeList, login: str) -> Pin | None:
     """Return the account that a member has signed in with, or that an officer has chosen."""
-    pin = pin_of_login(codes, current_issuer(codes), login)
-    return pin and _shown(codes, pin)
+    stored = pin_of_login(codes, current_issuer(codes), login)
+    return None if stored is None else _describe(codes, stored)
 
 
-def _shown(codes: CodeList, pin: StoredPin) -> Pin:
-    account, _, name = pin.account.partition("\n")
-    return Pin(pin.login, account, pin.at, pin.listed is None, _is_valid(codes, pin), name)
+def _describe(codes: CodeList, stored: StoredPin) -> Pin:
+    account, _, other_name = stored.account.partition(_NAME_SEPARATOR)
+    return Pin(
+        login=stored.login,
+        account=account,
+        at=stored.at,
+        by_officer=stored.listed is None,
+        is_valid=_is_valid(codes, stored),
+        other_name=other_name,
+    )
 
 
 def list_other_names(codes: CodeList) -> list[Pin]:
@@ -202,13 +274,14 @@ def list_other_names(codes: CodeList) -> list[Pin]:
         "SELECT * FROM sign_in_pins WHERE issuer = ? AND instr(account, char(10)) ORDER BY at DESC"
     )
     rows = codes.store.query(sql, (current_issuer(codes),))
-    return [_shown(codes, StoredPin._make(row)) for row in rows]
+    return [_describe(codes, StoredPin(*row)) for row in rows]
 
 
 def count_other_names(codes: CodeList) -> int:
-    """Count what `list_other_names` returns."""
+    """Count the pins whose name no officer has checked."""
     sql = "SELECT count(*) FROM sign_in_pins WHERE issuer = ? AND instr(account, char(10))"
-    return int(codes.store.query(sql, (current_issuer(codes),))[0][0])
+    [(count,)] = codes.store.query(sql, (current_issuer(codes),))
+    return int(count)
 
 
 def accept_name(codes: CodeList, login: str) -> None:
@@ -221,7 +294,8 @@ def accept_name(codes: CodeList, login: str) -> None:
 def count_pins(codes: CodeList) -> int:
     """Count the members who have a pin."""
     sql = "SELECT count(*) FROM sign_in_pins WHERE issuer = ?"
-    return int(codes.store.query(sql, (current_issuer(codes),))[0][0])
+    [(count,)] = codes.store.query(sql, (current_issuer(codes),))
+    return int(count)
 
 
 def unpin(client: Client, codes: CodeList, login: str) -> Renewals:

@@ -10,8 +10,9 @@ def relying_party(provider: Provider, redirect: str) -> RelyingParty:
     """Return our side of a provider, which sends browsers back to `redirect`."""
     from quorate_office.sign_in import github, oidc  # noqa: PLC0415 - joserfc is slow to import
 
-    kind = github.GitHub if provider.kind == Kind.GITHUB else oidc.OpenIdConnect
-    return kind(provider, redirect)
+    if provider.kind == Kind.GITHUB:
+        return github.GitHub(provider, redirect)
+    return oidc.OpenIdConnect(provider, redirect)
 
 
 def check_provider(provider: Provider, redirect: str = _NO_PORTAL) -> None:

@@ -32,13 +32,18 @@ DISCOVERY_PATH = "/.well-known/openid-configuration"
 GITHUB = "https://github.com"
 GOOGLE = "https://accounts.google.com"
 _ENTRA_HOSTS = {
-    *("login.microsoftonline.com", "login.microsoftonline.us", "sts.windows.net"),
-    *("login.partner.microsoftonline.cn", "login.chinacloudapi.cn"),
+    "login.microsoftonline.com",
+    "login.microsoftonline.us",
+    "sts.windows.net",
+    "login.partner.microsoftonline.cn",
+    "login.chinacloudapi.cn",
 }
+_PLAIN_URL = re.compile(r"[!$-\[\]-~]+")
+"""Printable ASCII without a space, a quotation mark, `#` or a backslash."""
 
 
 class Kind(StrEnum):
-    """The protocol."""
+    """The protocol that a provider speaks."""
 
     OIDC = auto()
     GITHUB = auto()
@@ -49,13 +54,13 @@ class Provider:
     """A provider, and this organisation's client there.
 
     Attributes:
-        name: as members know it.
-        issuer: or the address of the discovery document, which may then name any issuer. For
+        name: the provider's name, as members know it.
+        issuer: its address, or that of its discovery document, which may then name any issuer. For
             GitHub, it is empty or the address of an Enterprise Server.
-        claim: what the member list's accounts are. Empty for the provider's usual one.
+        claim: the claim that the member list's accounts are. Empty for the provider's usual one.
         ca: the PEM certificate of a private CA, which then replaces the system's.
         trusts_addresses: an address counts as verified if the provider does not say.
-        trusts_unverified: every address does, even if the provider says that it is not.
+        trusts_unverified: every address counts as verified, whatever the provider says.
         fresh_login: the provider must ask for the password again.
     """
 
@@ -88,7 +93,9 @@ class Provider:
     @property
     def account_claim(self) -> str:
         """The claim that is compared with the member list's accounts."""
-        return self.claim or ("email" if self.is_google else "preferred_username")
+        if self.claim:
+            return self.claim
+        return "email" if self.is_google else "preferred_username"
 
 
 @dataclass(frozen=True, slots=True)
@@ -129,7 +136,8 @@ class SettingsReader:
 def load_provider(folder: Path) -> Provider | None:
     """Return a folder's provider, if sign-in is on."""
     with Store(folder, create=False) as store:
-        return settings.provider if (settings := read_settings(store)) else None
+        settings = read_settings(store)
+    return settings.provider if settings else None
 
 
 def save_provider(folder: Path, provider: Provider) -> Provider:
@@ -137,7 +145,7 @@ def save_provider(folder: Path, provider: Provider) -> Provider:
 
     An empty secret keeps the saved one, unless the kind, the issuer or the client has changed.
     """
-    typed = _checked(provider)
+    typed = _validate(provider)
     Organisation.load(folder)  # damaged settings would leave the ballots without the notice
 
     def save() -> Provider:
@@ -145,7 +153,8 @@ def save_provider(folder: Path, provider: Provider) -> Provider:
             secret = typed.client_secret
             key = Fernet.generate_key().decode()
             with suppress(LocalError):  # damaged settings are replaced
-                if (old := read_settings(store)) and _client_of(old.provider) == _client_of(typed):
+                old = read_settings(store)
+                if old and _client_of(old.provider) == _client_of(typed):
                     secret = secret or old.provider.client_secret
                     key = old.key
             if not secret:
@@ -178,7 +187,7 @@ def is_safe_url(url: str, *, may_be_local: bool = True) -> bool:
     with suppress(ValueError):
         parts = urlsplit(url)
         address = format_address(parts.hostname or "", parts.port or 443)
-        is_plain = re.fullmatch(r"[!$-\[\]-~]+", url) and "@" not in parts.netloc
+        is_plain = _PLAIN_URL.fullmatch(url) is not None and "@" not in parts.netloc
         is_local = may_be_local and parts.scheme == "http" and is_local_url(url)
         if is_plain and len(url) <= MAX_SETTING_CHARS and not address_problem(address):
             return parts.scheme == "https" or is_local
@@ -189,7 +198,8 @@ def _client_of(provider: Provider) -> tuple[Kind, str, str]:
     return provider.kind, provider.base, provider.client_id
 
 
-def _checked(typed: Provider) -> Provider:
+def _validate(typed: Provider) -> Provider:
+    """Return a provider without the spaces around its values. Raises SettingError."""
     is_oidc = typed.kind == Kind.OIDC
     provider = replace(
         typed,
@@ -203,7 +213,8 @@ def _checked(typed: Provider) -> Provider:
     check_line("name", provider.name, MAX_NAME_CHARS)
     for name in ("issuer", "client_id", "client_secret", "claim"):
         check_line(name, getattr(provider, name), MAX_SETTING_CHARS)
-    for name in ("name", *["issuer"] * is_oidc, "client_id"):
+    required = ("name", "issuer", "client_id") if is_oidc else ("name", "client_id")
+    for name in required:
         if not getattr(provider, name):
             raise _missing(name)
     if provider.issuer and (not is_safe_url(provider.issuer) or "?" in provider.issuer):
@@ -219,10 +230,13 @@ def _checked(typed: Provider) -> Provider:
 
 
 def _is_ca(text: str) -> bool:
-    with suppress(ssl.SSLError, TypeError, ValueError):
-        if len(text) <= MAX_CA_CHARS and "PRIVATE KEY" not in text:
-            return bool(ssl.create_default_context(cadata=text))
-    return False
+    if len(text) > MAX_CA_CHARS or "PRIVATE KEY" in text:
+        return False
+    try:
+        ssl.create_default_context(cadata=text)
+    except (ssl.SSLError, TypeError, ValueError):
+        return False
+    return True
 
 
 def _missing(name: str) -> SettingError:

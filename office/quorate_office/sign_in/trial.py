@@ -5,6 +5,7 @@ Its result says who is on the member list, so it begins only with a ticket from 
 
 import json
 from contextlib import suppress
+from dataclasses import dataclass
 from pathlib import Path
 from typing import NamedTuple
 
@@ -13,9 +14,9 @@ from cryptography.fernet import Fernet, InvalidToken
 from quorate_client.errors import local_error
 from quorate_common.messages import Message, message_of
 from quorate_office.sign_in import errors
-from quorate_office.sign_in.flow import START_PATH
+from quorate_office.sign_in.flow import START_PATH, redirect_address
 from quorate_office.sign_in.identity import Identity
-from quorate_office.sign_in.settings import Provider, Settings, read_settings
+from quorate_office.sign_in.settings import Provider, Settings, load_provider, read_settings
 from quorate_office.store.database import Store
 from quorate_office.store.locks import retrying
 
@@ -35,8 +36,9 @@ class Tested(NamedTuple):
 def test_link(folder: Path, portal: str) -> str:
     """Return the link that begins a test. Raises LocalError."""
     with Store(folder, create=False) as store:
-        if (settings := read_settings(store)) is None:
-            raise local_error("signing in with an account is not set up", code="sign-in-off")
+        settings = read_settings(store)
+    if settings is None:
+        raise local_error("signing in with an account is not set up", code="sign-in-off")
     ticket = Fernet(settings.key).encrypt(_TICKET).decode().replace("=", "%3D")
     return f"{portal.rstrip('/')}{START_PATH}?test={ticket}"
 
@@ -50,20 +52,21 @@ def is_ticket(settings: Settings, ticket: str) -> bool:
 
 def claim_problem(provider: Provider, identity: Identity) -> str:
     """Return why members could not be matched by what the provider has sent, or ""."""
-    claim = provider.account_claim
-    has_address = bool(identity.addresses)
     if identity.hides_addresses:
         return message_of(errors.addresses_hidden())
-    if identity.accounts or (has_address and identity.is_verified and not provider.claim):
+    has_address = bool(identity.addresses)
+    matches_by_address = has_address and identity.is_verified and not provider.claim
+    if identity.accounts or matches_by_address:
         return ""
     if has_address and not identity.is_verified and provider.claim in {"", "email"}:
         return message_of(errors.unverified())
-    return message_of(errors.no_claim(claim=claim, claims=", ".join(identity.claims)))
+    offered = ", ".join(identity.claims)
+    return message_of(errors.no_claim(claim=provider.account_claim, claims=offered))
 
 
 def save_test(store: Store, tested: Tested) -> None:
     """Keep a result for the desk's page. Raises LocalError."""
-    text = tested.problem
+    text = tested.problem  # stored with its code and parameters, for the officer's language
     problem = json.dumps([text, getattr(text, "code", ""), getattr(text, "params", {})])
     row = tested._replace(problem=problem)
     retrying(lambda: store.query("REPLACE INTO sign_in_tests VALUES (1, ?, ?, ?, ?)", row))
@@ -72,9 +75,39 @@ def save_test(store: Store, tested: Tested) -> None:
 def last_test(folder: Path) -> Tested | None:
     """Return the last result since the settings were saved. Raises LocalError."""
     with Store(folder, create=False) as store:
-        for at, problem, *who in store.query(
-            "SELECT at, problem, account, member FROM sign_in_tests"
-        ):
-            text, code, params = json.loads(problem)
-            return Tested(at, text and Message(text, code, **params), *who)
-    return None
+        rows = store.query("SELECT at, problem, account, member FROM sign_in_tests")
+    if not rows:
+        return None
+    tested_at, stored_problem, account, login = rows[0]
+    text, code, params = json.loads(stored_problem)
+    problem = Message(text, code, **params) if text else ""
+    return Tested(tested_at, problem, account, login)
+
+
+@dataclass(frozen=True, slots=True)
+class SetupStatus:
+    """How far sign-in is set up. Each text is empty until it applies.
+
+    Attributes:
+        provider_name: the saved provider's name.
+        redirect_address: the address to register with the provider. It needs a portal.
+        test_link: the link that begins a test. It needs a provider and a portal.
+        last_test: the result of the last test.
+    """
+
+    provider_name: str
+    redirect_address: str
+    test_link: str
+    last_test: Tested | None
+
+
+def setup_status(folder: Path, portal: str) -> SetupStatus:
+    """Return the state of a folder's sign-in. `portal` is empty if there is none."""
+    provider = load_provider(folder)
+    is_on = provider is not None and bool(portal)
+    return SetupStatus(
+        provider_name=provider.name if provider else "",
+        redirect_address=redirect_address(portal) if portal else "",
+        test_link=test_link(folder, portal) if is_on else "",
+        last_test=last_test(folder) if is_on else None,
+    )

@@ -1,4 +1,4 @@
-"""What other desk pages show of signing in: the public link, and the attempts that wait."""
+"""The parts of other desk pages about signing in: the public link, and the attempts that wait."""
 
 import asyncio
 from collections.abc import Sequence
@@ -11,7 +11,7 @@ from quorate_office.qr_code import qr_svg
 from quorate_web.desk.request import DeskContext
 from quorate_web.desk.state import DeskSite
 
-_picture_of = lru_cache(16)(qr_svg)  # a projector asks several times a second
+_cached_qr_svg = lru_cache(16)(qr_svg)  # a projector asks several times a second
 
 
 class PublicLink(NamedTuple):
@@ -26,7 +26,7 @@ def public_link(desk: DeskSite, name: str, groups: Sequence[str]) -> PublicLink 
     if not desk.sign_in_with or practice.is_practice(groups):
         return None
     url = sign_in.public_link(desk.portal_url, name)
-    return PublicLink(url, _picture_of(url))
+    return PublicLink(url, _cached_qr_svg(url))
 
 
 class Waiting(NamedTuple):
@@ -38,9 +38,11 @@ class Waiting(NamedTuple):
 
 async def count_attempts(ctx: DeskContext) -> Waiting:
     """Count the sign-ins that an officer should look at."""
+    if not ctx.desk.organisation.sign_in:
+        return Waiting()
 
     def count() -> Waiting:
         codes = ctx.desk.codes()
         return Waiting(sign_in.count_attempts(codes), sign_in.count_other_names(codes))
 
-    return await asyncio.to_thread(count) if ctx.desk.organisation.sign_in else Waiting()
+    return await asyncio.to_thread(count)
