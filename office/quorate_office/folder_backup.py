@@ -1,4 +1,4 @@
-"""What a backup has of an officer's folder. It follows from the schema.
+"""Collects an officer's folder for a backup. The store's schema decides which data goes in.
 
 Rule 1. A backup has the store, the carried documents, `letters.csv` and any office key, by their
         paths in the folder. A restore writes those, or an earlier release's loose files.
@@ -24,29 +24,27 @@ from quorate_office.store.released import Documents, is_sealed
 from quorate_office.store.replication.office_key import KEY_FILE
 from quorate_office.store.schema import TABLES
 from quorate_office.store.schema.documents import ACCOUNTS, ELECTION_FILES, SETTINGS
+from quorate_office.store.schema.mail import RELEASED_QUEUE
 from quorate_office.store.schema.table import Holds, is_document
 
 _MAX_CODES_BYTES = 256 * MIB
-_OTHER_FILES = (
-    STORE_FILE,
-    CODES_FILE,
-    KEY_FILE,
-    "mail/queue.sqlite",
-)  # the last is of earlier releases
+_OTHER_FILES = (STORE_FILE, CODES_FILE, KEY_FILE, RELEASED_QUEUE)
+"""The files besides documents that a restore may write."""
 
 
 def backup_files(folder: Path) -> Iterator[tuple[str, bytes]]:
-    """Yield a folder's backup. It changes nothing there. Raises LocalError."""
+    """Yield the name and content of each file to back up. It changes nothing. Raises LocalError."""
     folder = folder.resolve()
     with Store(folder, copy=True) as copy:
         yield from _take_up_documents(copy).items()
         if codes := _take_up_codes(copy):
             yield CODES_FILE, codes
-        _leave_out(copy)
+        _strip_copy(copy)
         if any(copy.query(f"SELECT 1 FROM {table.name} LIMIT 1") for table in TABLES):  # noqa: S608
             yield STORE_FILE, copy.content()
-    if (key := folder / KEY_FILE).exists():
-        yield KEY_FILE, read_file(key)
+    key_file = folder / KEY_FILE
+    if key_file.exists():
+        yield KEY_FILE, read_file(key_file)
 
 
 def is_backed_up(name: str) -> bool:
@@ -59,22 +57,26 @@ def store_in_the_way(folder: Path, restored: Collection[Path]) -> Path | None:
     if all(path.exists() for path in restored):
         return None
     store = folder / STORE_FILE
-    others = (store, folder / f"{STORE_FILE}-wal")
     if store in restored and store.exists():  # an interrupted restore has written it
         return None
-    return next((path for path in others if path.exists()), None)
+    store_files = (store, folder / f"{STORE_FILE}-wal")
+    return next((path for path in store_files if path.exists()), None)
 
 
 def _take_up_documents(copy: Store) -> dict[str, bytes]:
     """Take up the documents' files, and return the carried ones, which a backup has as files."""
     carried = dict[str, bytes]()
     for table in TABLES:
+        if not table.files:
+            continue
         documents = Documents(copy, table)
-        for name in documents.names() if table.files else ():
+        for name in documents.names():
             content = _take_up(documents, name)
             if content is None or not table.is_carried:
                 continue
-            if table != ELECTION_FILES or is_document(SETTINGS, name) or _may_be_sealed(content):
+            # The settings also match the pattern of election files.
+            is_election_file = table == ELECTION_FILES and not is_document(SETTINGS, name)
+            if not is_election_file or _may_be_sealed(content):
                 carried[name] = content
     return carried
 
@@ -95,13 +97,14 @@ def _take_up_codes(copy: Store) -> bytes:
     if _is_linked(path):
         return b""
     with suppress(LocalError):  # a spoilt file is saved as it is, beside the store's entries
-        if (letters := CodeList(path, live=True, store=copy)).rows.has_rows():
-            return letters.content()
+        codes = CodeList(path, live=True, store=copy)
+        if codes.rows.has_rows():
+            return codes.content()
     return read_file(path, limit=_MAX_CODES_BYTES) if path.exists() else b""
 
 
-def _leave_out(copy: Store) -> None:
-    """Apply rule 3."""
+def _strip_copy(copy: Store) -> None:
+    """Delete the rows that a backup must not have (rule 3), or has as files."""
     with copy.transaction() as database:
         for table in TABLES:
             if "list" in copy.columns(table):
@@ -119,13 +122,13 @@ def _is_linked(path: Path) -> bool:
 
 
 def _may_be_sealed(content: bytes) -> bool:
-    """Apply rule 4. A file that is being edited may be a sealed election's."""
+    """Return whether an election file is backed up (rule 4). An unparsable one may be sealed."""
     return is_sealed(content) is not False
 
 
 def _without_invitations(accounts: bytes) -> bytes:
-    """A restore must not revive a link that was used. Of a damaged file, keep what there is."""
+    """Remove the officers' invitations, since a restore must not revive a link that was used."""
     try:
         return json.dumps(json.loads(accounts) | {"invitations": []}, indent=1).encode()
-    except (TypeError, ValueError, RecursionError):
+    except (TypeError, ValueError, RecursionError):  # a damaged file is saved as it is
         return accounts

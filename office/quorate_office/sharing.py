@@ -1,5 +1,8 @@
 """Shares an officer's folder with other desks, through the cluster. Everything raises LocalError.
 
+The *office* is the data that all desks share. A desk *joins* it with a *handover* file, which has
+the office key. `store.replication` does the work; this module has the officers' steps.
+
 Rule 1. A folder is shared if it has `office.key`. Its store then follows the cluster's by itself,
         so an interrupted `share` or `join` is finished by the next command.
 Rule 2. The cluster keeps the key encrypted to `backup.pub`, from the officer's folder or the
@@ -96,16 +99,20 @@ __all__ = [
 RECIPIENT_FILE = "backup.pub"
 POLL_S = 0.5
 FILES_EVERY_S = 2.0
+_ACCOUNTS_FILE = "officers.json"
 _TO_SHARE = ".share-when-possible"
+"""A marker file in a new folder, until the cluster answers and the folder is shared."""
+_STUCK = {State.DIVERGED, State.FOREIGN, State.REFUSED}
+"""The states that only an officer can end."""
 
 log = logging.getLogger(__name__)
 
 
 class Status(NamedTuple):
-    """How a folder stands to its cluster.
+    """The relation of a folder's store to its cluster's.
 
     Attributes:
-        state: as of the last call to the cluster.
+        state: the state as of the last call to the cluster.
         is_recoverable: the cluster has the office key, encrypted to a `backup.pub`.
         own_changed: for a copy that has diverged, when it last changed.
         cluster_changed: when the cluster's store last changed.
@@ -118,13 +125,18 @@ class Status(NamedTuple):
 
 
 def status(folder: Path) -> Status:
-    """Return what this process has last seen. It does not ask the cluster."""
+    """Return the status that this process has last seen. It does not ask the cluster."""
     if not is_shared(folder):
         return Status(State.LOCAL)
     connection = connection_of(folder)
-    theirs = connection.head or Head()
-    own = connection.diverged if connection.state == State.DIVERGED else None
-    return Status(connection.state, bool(theirs.recipient), _time(own), _time(theirs))
+    cluster_head = connection.head or Head()
+    diverged_head = connection.diverged if connection.state == State.DIVERGED else None
+    return Status(
+        state=connection.state,
+        is_recoverable=bool(cluster_head.recipient),
+        own_changed=_time_of_change(diverged_head),
+        cluster_changed=_time_of_change(cluster_head),
+    )
 
 
 def nodes_are_elsewhere(profile: Profile, *, on_a_server: bool = False) -> bool:
@@ -132,9 +144,11 @@ def nodes_are_elsewhere(profile: Profile, *, on_a_server: bool = False) -> bool:
 
     A desk `on_a_server` counts as running beside the largest group of nodes.
     """
-    hosts = Counter(parse_address(node.client)[0] for node in profile.nodes)
-    here = sum(count for host, count in hosts.items() if _is_this_computer(host))
-    return 2 * max(here, *(hosts.values() if on_a_server else [0])) < len(profile.nodes)
+    nodes_by_host = Counter(parse_address(node.client)[0] for node in profile.nodes)
+    nodes_here = sum(count for host, count in nodes_by_host.items() if _is_this_computer(host))
+    if on_a_server:
+        nodes_here = max(nodes_here, *nodes_by_host.values())
+    return 2 * nodes_here < len(profile.nodes)
 
 
 def _is_this_computer(host: str) -> bool:
@@ -142,8 +156,11 @@ def _is_this_computer(host: str) -> bool:
         with socket.socket(socket.AF_INET6 if is_ipv6(host) else socket.AF_INET) as probe:
             probe.bind((str(ip_address(host)), 0))
         return True
-    own = socket.gethostname().lower().partition(".")[0]
-    return is_local_url(f"//{host}") or host.lower().partition(".")[0] == own
+    return is_local_url(f"//{host}") or _short_name(host) == _short_name(socket.gethostname())
+
+
+def _short_name(host: str) -> str:
+    return host.lower().partition(".")[0]
 
 
 def count_erasures(folder: Path) -> int:
@@ -166,13 +183,13 @@ def refresh(folder: Path) -> None:
 
 
 def catch_up(folder: Path) -> Status:
-    """Read the cluster's changes, take up edited files, and write the code list's.
+    """Read the cluster's changes, take up edited files, and write the code list's file.
 
     A cluster that does not answer, or does not fit, is a `State` and no error.
     """
     if is_shared(folder):
         with Store(folder, catch_up=False) as store:
-            if _read(store):
+            if _try_catch_up(store):
                 _follow_files(store)
                 _note_cluster(folder)
                 CodeList(folder / CODES_FILE, live=True, store=store).flush()
@@ -185,24 +202,35 @@ def share(folder: Path, cluster: Path, *, replace: bool = False) -> Status:
     With `replace`, this folder replaces any office that the cluster has, under a new key. The
     other desks keep their copies, and have to join again.
     """
-    with _reaching(folder, cluster), Store(folder) as store:
-        is_behind = replace and is_shared(folder) and not _read(store)
-        if is_behind and status(folder).state not in {State.DIVERGED, State.FOREIGN}:
-            store.catch_up()  # the other desks' last changes must not be lost
+    with _using(folder, cluster), Store(folder) as store:
+        if replace and is_shared(folder) and not _try_catch_up(store):
+            can_never_catch_up = status(folder).state in {State.DIVERGED, State.FOREIGN}
+            if not can_never_catch_up:
+                store.catch_up()  # or fail, since the other desks' last changes must not be lost
         if replace or not is_shared(folder):
-            if _first_page(folder, cluster).revision and not replace:
-                raise _exists()
-            take_up_files(store, TABLES)
-            CodeList(folder / CODES_FILE, live=True, store=store)
-            _install(folder, cluster, OfficeKey.generate())
-            try:
-                store.choose(own=True) if replace else store.catch_up()
-            except LocalError as error:
-                if not replace and not isinstance(error, StoreOutcomeUnknownError):
-                    _unshare_unless_published(store, error)
-                raise
+            _found_office(store, cluster, replace=replace)
         store.catch_up()
         return catch_up(folder)
+
+
+def _found_office(store: Store, cluster: Path, *, replace: bool) -> None:
+    """Make a folder's store the cluster's, under a new key."""
+    folder = store.folder
+    if _read_head(folder, cluster).revision and not replace:
+        raise _office_exists()
+    take_up_files(store, TABLES)
+    CodeList(folder / CODES_FILE, live=True, store=store)  # opening it takes up its file
+    _install_key(folder, cluster, OfficeKey.generate())
+    if replace:
+        store.choose(own=True)
+        return
+    try:
+        store.catch_up()  # the cluster has no office, so this copy becomes it
+    except StoreOutcomeUnknownError:  # the cluster may have the records, so the key must stay
+        raise
+    except LocalError as error:
+        _unshare_unless_published(store, error)
+        raise
 
 
 def share_if_new(folder: Path, cluster: Path) -> None:
@@ -211,7 +239,8 @@ def share_if_new(folder: Path, cluster: Path) -> None:
     It stays as it is if the cluster has an office already. A key that was copied in gets the
     cluster's path, for commands in that folder.
     """
-    if (key := load_key(folder)) and not key.cluster:
+    key = load_key(folder)
+    if key and not key.cluster:
         write_file(folder / KEY_FILE, key.written(cluster.absolute()))
     mark_if_new(folder)
     _share_if_due(folder, cluster)
@@ -219,14 +248,15 @@ def share_if_new(folder: Path, cluster: Path) -> None:
 
 def mark_if_new(folder: Path) -> None:
     """Have a folder without data shared when its desk starts, even if it gets accounts first."""
-    is_new = not any((folder / name).exists() for name in (STORE_FILE, CODES_FILE, SETTINGS_FILE))
-    if is_new and not is_shared(folder) and not (folder / "officers.json").exists():
+    data_files = (STORE_FILE, CODES_FILE, SETTINGS_FILE, _ACCOUNTS_FILE)
+    is_new = not any((folder / name).exists() for name in data_files)
+    if is_new and not is_shared(folder):
         write_file(folder / _TO_SHARE, b"")
 
 
 def handover(folder: Path) -> bytes:
     """Return the file with which another desk joins. It has the office key."""
-    return _key(folder).written()
+    return _require_key(folder).written()
 
 
 def new_handover() -> bytes:
@@ -236,9 +266,11 @@ def new_handover() -> bytes:
 
 def recover_handover(recovery_key: bytes, identities: Sequence[age.Identity]) -> bytes:
     """Return the handover file from the cluster's encrypted copy (rule 2)."""
-    for identity in identities if recovery_key else ():
-        with suppress(age.AgeError):
-            return parse_key(b"".join(age.decrypt(identity, io.BytesIO(recovery_key)))).written()
+    if recovery_key:
+        for identity in identities:
+            with suppress(age.AgeError):
+                key_file = b"".join(age.decrypt(identity, io.BytesIO(recovery_key)))
+                return parse_key(key_file).written()
     problem = (
         "the cluster has no office key that this backup.key opens; ask an officer for a file from "
         "`quorate desk share`"
@@ -248,28 +280,29 @@ def recover_handover(recovery_key: bytes, identities: Sequence[age.Identity]) ->
 
 def derive_secret(folder: Path, purpose: str) -> bytes:
     """Return a key for one purpose, which all desks of a shared folder's office have."""
-    return _key(folder).derive(f"for {purpose}")
+    return _require_key(folder).derive(f"for {purpose}")
 
 
 def join(folder: Path, cluster: Path, handover: bytes) -> Status:
     """Fill a folder that has no data yet from the cluster. It is safe to repeat."""
     key = parse_key(handover)
-    own = load_key(folder)
-    if not (own and own.is_same(key)) and (own or _has_data(folder)):
+    present_key = load_key(folder)
+    is_in_the_way = not present_key.is_same(key) if present_key else _has_data(folder)
+    if is_in_the_way:
         problem = f"{folder}: has members or settings of its own; join in an empty folder"
         raise local_error(problem, code="join-not-empty")
-    page = _first_page(folder, cluster)
+    page = _read_head(folder, cluster)
     if not page.revision:
         raise no_office()
     if key.open_head(page.head) is None:
         raise errors.foreign(folder)
     with writing(folder):
         folder.mkdir(PRIVATE_FOLDER, parents=True, exist_ok=True)
-    if own:
+    if present_key:
         write_file(folder / KEY_FILE, key.written(cluster.absolute()))
     else:
-        _install(folder, cluster, key)
-    with _reaching(folder, cluster), Store(folder) as store:
+        _install_key(folder, cluster, key)
+    with _using(folder, cluster), Store(folder) as store:
         store.catch_up()
         return catch_up(folder)
 
@@ -281,27 +314,32 @@ def choose_copy(folder: Path, *, own: bool) -> Status:
     So are the secrets of electorates, from either.
     """
     with Store(folder) as store:
-        _key(folder)
+        _require_key(folder)
         try:
             store.catch_up()
         except LocalError:
             if status(folder).state != State.DIVERGED:
                 raise
-            codes = StoredCodes(store, folder / CODES_FILE)
-            discarded = _codes_in_cluster(store) if own else []
-            replica = store.replica() if own else None
-            secrets = replica.read_rows(ELECTORATES) if replica else []
-            retrying(lambda: store.choose(own=own))
-            for secret in secrets:
-                store.query(KEEP_SECRET, secret)
-            codes.offer(discarded)
+            _resolve_divergence(store, own=own)
     return put_into_service(folder)
+
+
+def _resolve_divergence(store: Store, *, own: bool) -> None:
+    codes = StoredCodes(store, store.folder / CODES_FILE)
+    # The cluster's rows are read before they are replaced. `choose` itself rescues this copy's.
+    replica = store.replica() if own else None
+    discarded_codes = replica.read_rows(CODES) if replica else []
+    discarded_secrets = replica.read_rows(ELECTORATES) if replica else []
+    retrying(lambda: store.choose(own=own))
+    for secret in discarded_secrets:
+        store.query(KEEP_SECRET, secret)
+    codes.offer([Letter(*entry) for _list, *entry in discarded_codes])
 
 
 def put_into_service(folder: Path) -> Status:
     """Let the desks of a restored cluster run their jobs."""
     with Store(folder) as store:
-        _key(folder)
+        _require_key(folder)
         store.catch_up()
         if status(folder).state == State.RESTORED:
             store.amend(Amendment(lambda head: head._replace(in_service=head.cluster)))
@@ -318,7 +356,7 @@ def following(folder: Path, cluster: Path, site: str = "") -> Generator[None]:
     thread = Thread(
         target=_follow, args=(folder, cluster, site, stop), name="following", daemon=True
     )
-    with _reaching(folder, cluster):
+    with _using(folder, cluster):
         refresh(folder)
         thread.start()
         try:
@@ -330,15 +368,15 @@ def following(folder: Path, cluster: Path, site: str = "") -> Generator[None]:
 
 def _follow(folder: Path, cluster: Path, site: str, stop: Event) -> None:
     warnings = once_a_minute(__name__)
-    files_at = 0.0
+    files_due_at = 0.0
     store: Store | None = None
     while not stop.is_set():
         try:
             _share_if_due(folder, cluster)
             if is_shared(folder):
                 store = store or Store(folder)
-                if _read(store) and time.monotonic() >= files_at:
-                    files_at = time.monotonic() + FILES_EVERY_S
+                if _try_catch_up(store) and time.monotonic() >= files_due_at:
+                    files_due_at = time.monotonic() + FILES_EVERY_S
                     _follow_files(store)
                     _pass_on_site(folder, site)
         except QuorateError as error:
@@ -346,7 +384,7 @@ def _follow(folder: Path, cluster: Path, site: str, stop: Event) -> None:
             warnings.warning(f"shared folder: {error}")
         except Exception:
             log.exception("following the cluster failed")
-        is_stuck = status(folder).state in {State.DIVERGED, State.FOREIGN, State.REFUSED}
+        is_stuck = status(folder).state in _STUCK
         stop.wait(FILES_EVERY_S if is_stuck else POLL_S)
 
 
@@ -355,7 +393,7 @@ def _pass_on_site(folder: Path, site: str) -> None:
         change_settings(folder, lambda stored: dataclasses.replace(stored, site=site))
 
 
-def _read(store: Store) -> bool:
+def _try_catch_up(store: Store) -> bool:
     """Read the cluster's changes, and return whether the copy is current."""
     try:
         store.catch_up(READ_TIMEOUT_S)
@@ -367,8 +405,8 @@ def _read(store: Store) -> bool:
 
 
 def _follow_files(store: Store) -> None:
-    """Apply rules 2 and 3."""
-    take_up_files(store, [each for each in TABLES if each.is_carried])
+    """Take up edited files (rule 3), and keep the cluster's copy of the key current (rule 2)."""
+    take_up_files(store, [table for table in TABLES if table.is_carried])
     _erase_from_other_lists(store)
     _keep_recoverable(store)
     with suppress(LocalError):  # the desk's pages report damaged settings
@@ -379,41 +417,49 @@ def _erase_from_other_lists(store: Store) -> None:
     """Follow another desk's erasures in the code lists that only this one has."""
     sql = """SELECT codes.list, login, is_listed FROM erased_numbers CROSS JOIN codes USING (number)
         WHERE erased_numbers.list = ?1 AND codes.list != ?1"""
-    for name, login, is_listed in (found := store.query(sql, (CODES_FILE,))):
+    erased = store.query(sql, (CODES_FILE,))
+    for name, login, is_listed in erased:
         store.query("DELETE FROM corrections WHERE list = ? AND login = ?", (name, login))
         CodeList(store.folder / name, live=True, store=store).erase(login, keeps_number=is_listed)
-    if found:
+    if erased:
         store.scrub()
 
 
 def _keep_recoverable(store: Store) -> None:
-    """Apply rule 2. Of two desks' `backup.pub`, the newer file wins."""
-    connection = connection_of(store.folder)
-    beside = connection.profile and connection.profile.ca_file
-    folders = (store.folder, connection.followed, beside and beside.parent)
-    files = (each / RECIPIENT_FILE for each in folders if each)
-    if (path := next(filter(Path.exists, files), None)) is None or connection.head is None:
+    """Give the cluster the office key, encrypted to the newest of the desks' `backup.pub`."""
+    path = _find_recipient_file(store.folder)
+    cluster_head = connection_of(store.folder).head
+    if path is None or cluster_head is None:
         return
     try:
         recipient = age.Recipient.parse(read_file(path))
-        name, at = str(recipient), path.stat().st_mtime_ns
-        if name != connection.head.recipient and at > connection.head.recipient_at:
-            encrypted = age.encrypt(recipient, handover(store.folder))
-            store.amend(
-                Amendment(lambda head: head._replace(recipient=name, recipient_at=at), encrypted)
-            )
+        written_ns = path.stat().st_mtime_ns
+        if str(recipient) == cluster_head.recipient or written_ns <= cluster_head.recipient_at:
+            return
+
+        def name_recipient(head: Head) -> Head:
+            return head._replace(recipient=str(recipient), recipient_at=written_ns)
+
+        store.amend(Amendment(name_recipient, age.encrypt(recipient, handover(store.folder))))
     except (age.AgeError, OSError) as error:
         raise LocalError(f"{path}: {error}; replace it with the cluster's own") from None
 
 
-def _codes_in_cluster(store: Store) -> list[Letter]:
-    replica = store.replica()
-    return [Letter(*row[1:]) for row in replica.read_rows(CODES)] if replica else []
+def _find_recipient_file(folder: Path) -> Path | None:
+    """Return the `backup.pub` in the officer's folder, or else in the cluster's."""
+    connection = connection_of(folder)
+    folders = [folder]
+    if connection.followed:
+        folders.append(connection.followed)
+    if connection.profile and connection.profile.ca_file:
+        folders.append(connection.profile.ca_file.parent)
+    files = [candidate / RECIPIENT_FILE for candidate in folders]
+    return next((file for file in files if file.exists()), None)
 
 
 def _note_cluster(folder: Path) -> None:
     """After a restore, let commands without `--cluster` find the new cluster."""
-    key = _key(folder)
+    key = _require_key(folder)
     profile = connection_of(folder).profile
     if profile and profile.ca_file and key.cluster:
         with suppress(LocalError):  # the noted path may be of another container
@@ -422,19 +468,22 @@ def _note_cluster(folder: Path) -> None:
 
 
 def _share_if_due(folder: Path, cluster: Path) -> None:
-    if (marker := folder / _TO_SHARE).exists():
-        try:
-            share(folder, cluster)
-        except LocalError as error:
-            if getattr(error.args[0], "code", "") != "share-exists":
-                return
-            log.warning("this desk is not shared: %s", error)
-        with writing(marker):
-            marker.unlink(missing_ok=True)
+    """Share a folder that `mark_if_new` has marked. After a failure, the next call tries again."""
+    marker = folder / _TO_SHARE
+    if not marker.exists():
+        return
+    try:
+        share(folder, cluster)
+    except LocalError as error:
+        if getattr(error.args[0], "code", "") != "share-exists":
+            return
+        log.warning("this desk is not shared: %s", error)
+    with writing(marker):
+        marker.unlink(missing_ok=True)
 
 
 @contextmanager
-def _reaching(folder: Path, cluster: Path) -> Generator[None]:
+def _using(folder: Path, cluster: Path) -> Generator[None]:
     """Use this cluster, and read its changes only when asked to."""
     connection = connection_of(folder)
     before = connection.followed
@@ -445,13 +494,13 @@ def _reaching(folder: Path, cluster: Path) -> Generator[None]:
         connection.followed = before
 
 
-def _first_page(folder: Path, cluster: Path) -> ReadRecordsResponse:
+def _read_head(folder: Path, cluster: Path) -> ReadRecordsResponse:
     """Return the cluster's head, without any record."""
-    with _reaching(folder, cluster):
+    with _using(folder, cluster):
         return connection_of(folder).read_head(READ_TIMEOUT_S)
 
 
-def _install(folder: Path, cluster: Path, key: OfficeKey) -> None:
+def _install_key(folder: Path, cluster: Path, key: OfficeKey) -> None:
     """Write the key, for a copy that has not read the cluster yet."""
     with Store(folder) as store, store.transaction(sync=False) as database:
         for table in ("office_head", "office_records"):
@@ -467,24 +516,25 @@ def _unshare_unless_published(store: Store, error: LocalError) -> None:
         with writing(store.folder / KEY_FILE):
             (store.folder / KEY_FILE).unlink()
     if state == State.FOREIGN:  # another folder was quicker
-        raise _exists() from error
+        raise _office_exists() from error
 
 
 def _has_data(folder: Path) -> bool:
-    if any((folder / name).exists() for name in (CODES_FILE, SETTINGS_FILE, "officers.json")):
+    if any((folder / name).exists() for name in (CODES_FILE, SETTINGS_FILE, _ACCOUNTS_FILE)):
         return True
     with Store(folder, create=False) as store, store.reading() as database:
         return any(rows.all_rows(database))
 
 
-def _key(folder: Path) -> OfficeKey:
-    if (key := load_key(folder)) is None:
+def _require_key(folder: Path) -> OfficeKey:
+    key = load_key(folder)
+    if key is None:
         problem = f"{folder}: is not shared; `quorate desk share` or `quorate desk join` does that"
         raise local_error(problem, code="not-shared")
     return key
 
 
-def _exists() -> LocalError:
+def _office_exists() -> LocalError:
     problem = (
         "this cluster has a shared office already; ask one of its officers for a file, and run "
         "`quorate desk join FILE` in an empty folder; if a wrong folder was shared, give --replace"
@@ -492,5 +542,5 @@ def _exists() -> LocalError:
     return local_error(problem, code="share-exists")
 
 
-def _time(head: Head | None) -> datetime | None:
+def _time_of_change(head: Head | None) -> datetime | None:
     return datetime.fromtimestamp(head.changed, UTC) if head and head.changed else None

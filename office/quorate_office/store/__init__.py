@@ -1,4 +1,4 @@
-"""The officers' store: one SQLite database in their folder, with all that they keep but keys.
+"""The officers' store: one SQLite database in their folder, with all their data except keys.
 
 `schema/` declares every table, `database` opens the store and runs transactions, and `released`
 keeps the files of earlier releases working. `replication` shares a store through the cluster, and

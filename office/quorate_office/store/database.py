@@ -42,12 +42,16 @@ KEPT_PREFIX = f"{STORE_FILE}.damaged-"
 BUSY_TIMEOUT_S = 60
 READ_TIMEOUT_S = 4.0
 """A reader waits this long for the cluster, and then uses the copy as it is."""
-_CHANGING = ("INSERT", "REPLACE", "UPDATE", "DELETE")
+_CHANGING_STATEMENTS = ("INSERT", "REPLACE", "UPDATE", "DELETE")
 _REPLACEMENT = f".{STORE_FILE}.new"
-_MIN_FILE_BYTES = 512
+_MIN_FILE_BYTES = 512  # SQLite's smallest page
 _MIN_FREE_BYTES = 64 << 10
-_FORMAT_VERSIONS, _WAL_MODE = slice(18, 20), b"\x02\x02"  # in the file's header
+_FORMAT_VERSIONS = slice(18, 20)  # the bytes of a file's header that select its kind of journal
+_WAL_MODE = b"\x02\x02"
 _OTHER_DAMAGE = ("Could not decode", "unsupported file format", "no such table")
+"""The beginnings of errors that mean damage, although their code does not say so."""
+_PRIMARY_CODE_MASK = 0xFF  # the higher bits of an SQLite error code are details
+_FAILED_WRITES = {sqlite3.SQLITE_IOERR, sqlite3.SQLITE_CANTOPEN, sqlite3.SQLITE_READONLY}
 _COPY_ATTEMPTS = 5
 _SETTINGS = """
     PRAGMA foreign_keys = ON; PRAGMA secure_delete = ON; PRAGMA temp_store = MEMORY;
@@ -73,10 +77,14 @@ class StoreDamagedError(LocalError):
 class Store:
     """The store of a folder. Any thread may use it. Everything here raises LocalError.
 
-    Without `create`, a folder that has no store or cannot be written gets a stand-in in memory. It
-    shows what the folder has, and `is_on_disk` is false. On a full disk, it refuses changes. With
-    `copy`, it always is a stand-in. Without `catch_up`, opening a shared store does not read the
-    cluster.
+    A *stand-in* is a store in memory that shows what the folder has. Its `is_on_disk` is false.
+
+    Args:
+        folder: the officer's folder.
+        create: if false, a folder that has no store or cannot be written gets a stand-in. So does
+            one on a full disk, whose stand-in refuses changes.
+        copy: always open a stand-in.
+        catch_up: read the cluster's changes now, if the store is shared.
     """
 
     def __init__(
@@ -89,27 +97,32 @@ class Store:
         if not copy and (folder / _REPLACEMENT).exists() and os.access(folder, os.W_OK):
             with replacing(folder):  # finishes what was begun
                 pass
-        is_to_fill = _is_writable(folder / KEY_FILE) and not self.path.exists()
-        self.is_on_disk = not copy and (create or is_to_fill or _is_writable(self.path))
+        has_just_joined = _is_writable(folder / KEY_FILE) and not self.path.exists()
+        self.is_on_disk = not copy and (create or has_just_joined or _is_writable(self.path))
         self._undo = ExitStack()
-        self._has_log = False
+        self._has_change_log = False  # see `rows.start_log`
         try:
             self._open()
         except LocalError:
             if create or not self.is_on_disk or not _is_full(folder):
                 raise
-            self.is_on_disk = False  # even a reader needs space for the log's index
+            self.is_on_disk = False  # even a reader needs space for the write-ahead log's index
             self._open()
             self.query("PRAGMA query_only = ON")
         if catch_up and self.is_shared:
-            connection = connection_of(folder)
-            if not (connection.followed or connection.is_failing or _thread.writing):
-                with suppress(LocalError):  # the next change reports it
-                    self.catch_up(READ_TIMEOUT_S)
+            self._catch_up_on_opening()
+
+    def _catch_up_on_opening(self) -> None:
+        connection = connection_of(self.folder)
+        # A desk reads the cluster by itself, and a thread that is writing would wait for itself.
+        if connection.followed or connection.is_failing or _thread.writing:
+            return
+        with suppress(LocalError):  # the next change reports it
+            self.catch_up(READ_TIMEOUT_S)
 
     @property
     def is_shared(self) -> bool:
-        """Whether rule 7 holds."""
+        """Whether the store is a copy of the cluster's (rule 7)."""
         return self.is_on_disk and os.path.exists(self.folder / KEY_FILE)  # noqa: PTH110 - never raises
 
     def __enter__(self) -> Self:
@@ -128,7 +141,7 @@ class Store:
         """Return the rows of one statement. One that changes rows is a transaction."""
         with self._lock, self._errors():
             self._follow_replacement()
-            if sql.lstrip().startswith(_CHANGING):
+            if sql.lstrip().startswith(_CHANGING_STATEMENTS):
                 with self.transaction() as database:
                     return database.execute(sql, values).fetchall()
             return self._database.execute(sql, values).fetchall()
@@ -161,7 +174,8 @@ class Store:
         with self._lock, self._errors():
             self._follow_replacement()
             if replica := self.replica():
-                self._start_log(is_needed=replica.head is None)
+                if replica.head is None:  # its rows may become the cluster's first records
+                    self._start_change_log()
                 replica.catch_up(lambda: self._writing(sync=False), timeout_s)
                 if self.query("SELECT 1 FROM office_head WHERE is_scrub_due"):
                     self._scrub_copy()
@@ -174,14 +188,14 @@ class Store:
     def choose(self, *, own: bool) -> None:
         """Replace the cluster's store by this copy, or the reverse."""
         with self._lock, self._errors():
-            self._start_log(is_needed=True)
+            self._start_change_log()
             if replica := self.replica():
                 with self._writing(sync=True):
                     replica.choose(own=own)
                 self.catch_up()
 
     def replica(self) -> Replica | None:
-        """Return what makes a shared store a copy."""
+        """Return the object that replicates this store, or None if it is not shared."""
         key = load_key(self.folder) if self.is_on_disk else None
         return Replica(self._database, key, connection_of(self.folder)) if key else None
 
@@ -191,7 +205,7 @@ class Store:
         return [name for (name,) in rows]
 
     def content(self) -> bytes:
-        """Return a stand-in as a store's file."""
+        """Return the content of a store's file with this stand-in's data."""
         with self._lock, self._errors():
             return _serialize(self._database)
 
@@ -206,14 +220,14 @@ class Store:
 
     def _scrub_copy(self) -> None:
         """Follow another desk's `scrub`. After a failure, the next read tries again."""
-        due = "SELECT json_extract(CAST(head AS TEXT), '$.scrubs') FROM office_head"
-        before = self.query(due)
+        count_scrubs = "SELECT json_extract(CAST(head AS TEXT), '$.scrubs') FROM office_head"
+        scrubs_before = self.query(count_scrubs)
         connection_of(self.folder).scrubs += 1
         with suppress(LocalError):
             self._vacuum()
             prune_released(self._database, self.folder)
             with self._writing(sync=False) as database:
-                if self.query(due) == before:
+                if self.query(count_scrubs) == scrubs_before:  # otherwise another one is due
                     database.execute("UPDATE office_head SET is_scrub_due = false")
 
     def _vacuum(self) -> None:
@@ -226,33 +240,36 @@ class Store:
     def _replicated(self, *, sync: bool, amendment: Amendment | None = None) -> Generator[None]:
         """Run an outermost transaction. One that changes no replicated row needs no cluster."""
         while True:
-            is_shared = self.is_shared
-            problem = None
-            if is_shared:
-                try:
-                    if sync or not self.query("SELECT 1 FROM office_records LIMIT 1"):
-                        self.catch_up()
-                except LocalError as error:
-                    problem = error
-                self._start_log(is_needed=True)
+            problem = self._prepare_shared(sync=sync) if self.is_shared else None
             with self._writing(sync=sync), ExitStack() as undo:
                 replica = self.replica()
-                if replica is not None and not self._has_log:  # shared or replaced meanwhile
-                    continue
+                if replica is not None and not self._has_change_log:
+                    continue  # the store was shared or replaced meanwhile, so prepare again
                 self._undo = undo if replica else ExitStack()
                 yield
                 if replica is not None:
                     replica.commit(amendment, problem)
-                elif self._has_log:
+                elif self._has_change_log:
                     rows.clear_log(self._database)
                 undo.pop_all()
             return
 
-    def _start_log(self, *, is_needed: bool) -> None:
-        if is_needed and not self._has_log:
+    def _prepare_shared(self, *, sync: bool) -> LocalError | None:
+        """Catch up before a transaction. Return any failure, which matters only for a commit."""
+        problem = None
+        try:
+            if sync or not self.query("SELECT 1 FROM office_records LIMIT 1"):
+                self.catch_up()
+        except LocalError as error:
+            problem = error
+        self._start_change_log()
+        return problem
+
+    def _start_change_log(self) -> None:
+        if not self._has_change_log:
             with self._errors():
                 rows.start_log(self._database)
-            self._has_log = True
+            self._has_change_log = True
 
     @contextmanager
     def _writing(self, *, sync: bool) -> Generator[sqlite3.Connection]:
@@ -266,6 +283,7 @@ class Store:
 
     @contextmanager
     def _within(self, *begin: str) -> Generator[sqlite3.Connection]:
+        """Run a block in the transaction that these statements begin, or in the current one."""
         with self._lock, self._errors():
             if self._database.in_transaction:
                 yield self._database
@@ -282,6 +300,7 @@ class Store:
         return self._identity is not None and self._identity != identity(self.path)
 
     def _follow_replacement(self) -> None:
+        """Go on with the new file, if the store's was replaced (rule 6)."""
         if not self._database.in_transaction and self._is_replaced():
             former = self._database
             self._open()
@@ -292,15 +311,15 @@ class Store:
             _create(self.folder)
         if is_too_short(self.path):  # SQLite would delete its log
             raise _damaged(self.path)
-        found = identity(self.path) if self.is_on_disk else None
+        file_identity = identity(self.path) if self.is_on_disk else None
         with self._errors():
             database = connect(self.path) if self.is_on_disk else _copy(self.path)
             # Not at exit, when a daemon thread may still be using it.
             weakref.finalize(self, database.close).atexit = False
             database.executescript(_SETTINGS)
         self._database = database
-        self._identity = found
-        self._has_log = False
+        self._identity = file_identity
+        self._has_change_log = False
         self._migrate()
 
     def _migrate(self) -> None:
@@ -334,7 +353,7 @@ def connect(path: Path | str) -> sqlite3.Connection:
 
 
 def identity(path: Path) -> tuple[int, ...]:
-    """Return what tells a file from its replacement. It is empty if there is no file."""
+    """Return the numbers that tell a file from its replacement; none if there is no file."""
     with suppress(OSError):
         status = path.stat()
         return status.st_dev, status.st_ino
@@ -378,15 +397,19 @@ def replace_store(folder: Path, database: sqlite3.Connection) -> None:
 
 
 def _put_in_place(folder: Path) -> None:
-    if (new := folder / _REPLACEMENT).exists():
-        path = folder / STORE_FILE
-        kept = kept_path(folder)
-        Path(f"{path}-shm").unlink(missing_ok=True)
-        for end in ("-wal", ""):
-            with suppress(FileNotFoundError):
-                Path(f"{path}{end}").replace(f"{kept}{end}")
-        new.replace(path)
-        sync_folder(folder)
+    """Put a written replacement in the store's place, if there is one (rule 5)."""
+    replacement = folder / _REPLACEMENT
+    if not replacement.exists():
+        return
+    path = folder / STORE_FILE
+    kept = kept_path(folder)
+    # The old write-ahead log and its index go first, or SQLite would apply them to the new file.
+    Path(f"{path}-shm").unlink(missing_ok=True)
+    for suffix in ("-wal", ""):
+        with suppress(FileNotFoundError):
+            Path(f"{path}{suffix}").replace(f"{kept}{suffix}")
+    replacement.replace(path)
+    sync_folder(folder)
 
 
 def _create(folder: Path) -> None:
@@ -412,8 +435,9 @@ def _copy(path: Path) -> sqlite3.Connection:
         if not path.exists():
             return copy
         in_use = _has_content(log)
-        before = path.stat().st_mtime_ns
-        uri = f"{path.absolute().as_uri()}?{'mode=ro' if in_use else 'immutable=1'}"
+        modified_before = path.stat().st_mtime_ns
+        options = "mode=ro" if in_use else "immutable=1"
+        uri = f"{path.absolute().as_uri()}?{options}"
         try:
             with closing(connect(uri)) as source:
                 source.backup(copy)
@@ -422,7 +446,7 @@ def _copy(path: Path) -> sqlite3.Connection:
             if attempts_left:
                 continue
             raise
-        if in_use or (path.stat().st_mtime_ns == before and not _has_content(log)):
+        if in_use or (path.stat().st_mtime_ns == modified_before and not _has_content(log)):
             return copy
         copy.close()
     raise _busy(path)
@@ -451,7 +475,8 @@ def _is_full(folder: Path) -> bool:
 
 
 def _store_error(path: Path, error: sqlite3.DatabaseError) -> LocalError:
-    code = getattr(error, "sqlite_errorcode", 0) & 0xFF
+    """Return SQLite's error as one that tells the officer what to do."""
+    code = getattr(error, "sqlite_errorcode", 0) & _PRIMARY_CODE_MASK
     if code == sqlite3.SQLITE_BUSY:
         return _busy(path)
     if "invalid uri authority" in str(error) or path.absolute().drive.startswith("\\\\"):
@@ -460,12 +485,7 @@ def _store_error(path: Path, error: sqlite3.DatabaseError) -> LocalError:
             "the folder to this computer's own disk"
         )
         return local_error(problem, code="store-on-network", folder=path.parent)
-    is_failed_write = code in {
-        sqlite3.SQLITE_IOERR,
-        sqlite3.SQLITE_CANTOPEN,
-        sqlite3.SQLITE_READONLY,
-    }
-    if code == sqlite3.SQLITE_FULL or (is_failed_write and _is_full(path.parent)):
+    if code == sqlite3.SQLITE_FULL or (code in _FAILED_WRITES and _is_full(path.parent)):
         problem = (
             f"{path}: the disk is full; free some space; then check whether your change was made, "
             "and repeat it if not"

@@ -33,7 +33,7 @@ def lease(
         yield Lease()
         return
     with ExitStack() as stack:
-        try:
+        try:  # only one process of this folder may ask the cluster: see rule 1 of `leases`
             stack.enter_context(lock_file(folder / f".{name}.lease.lock", timeout_s))
         except TimeoutError:
             held = None

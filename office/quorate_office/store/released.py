@@ -1,6 +1,8 @@
 """Documents in the store, and their files. Everything here raises LocalError.
 
-A document's name is the path that earlier releases gave its file, in the officer's folder.
+A *document* is a value that is read and replaced as a whole, such as the settings. Its name is the
+path that earlier releases gave its file, in the officer's folder. It is *carried* if people edit
+that file or pass it on. To *take up* a file is to copy its content into the store.
 
 Rule 1. A file that exists is the document: the store takes it up, and a change rewrites it. So an
         old folder opens as it is, and keeps its files.
@@ -10,8 +12,9 @@ Rule 3. Opening keys match no pattern, and symbolic links are not taken up. So n
 """
 
 import tomllib
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from contextlib import suppress
+from functools import partial
 from pathlib import Path
 
 from quorate_client import LocalError
@@ -32,13 +35,18 @@ class Documents:
     def get(self, name: str) -> bytes | None:
         """Return a document, if there is one."""
         content = self._current(name)
-        if content != self._stored(name) and not self._path(name).is_symlink():
-            is_shared = self.store.is_shared  # then reading must work without the cluster
-            with suppress(*[LocalError] * is_shared), self.store.transaction(sync=is_shared):
-                content = self._current(name)  # a writer may have been half done
-                if content is None and is_shared and (content := self._stored(name)) is not None:
+        if content == self._stored(name) or self._path(name).is_symlink():
+            return content
+        is_shared = self.store.is_shared
+        # Reading must work without the cluster. The file is then taken up by a later read.
+        tolerated = (LocalError,) if is_shared else ()
+        with suppress(*tolerated), self.store.transaction(sync=is_shared):
+            content = self._current(name)  # again, since a writer may have been half done
+            if content is None and is_shared:  # rule 2: the deleted file comes back
+                content = self._stored(name)
+                if content is not None:
                     write_file(self._path(name), content)
-                self._store(name, content)
+            self._store(name, content)
         return content
 
     def put(self, name: str, content: bytes, *, mode: int | None = PRIVATE) -> None:
@@ -46,49 +54,42 @@ class Documents:
         with self.store.transaction():
             self._store(name, content)
             if self._table.is_carried or self._path(name).exists():
-                self._keep_for_failure(name)
+                self._undo_on_failure(name)
                 write_file(self._path(name), content, mode=mode)
 
     def delete(self, name: str) -> None:
         """Delete a document and its file, if there are any."""
         with self.store.transaction(), writing(self._path(name)):
             self._store(name, None)
-            self._keep_for_failure(name)
+            self._undo_on_failure(name)
             self._path(name).unlink(missing_ok=True)
 
     def names(self) -> list[str]:
         """Return the documents' names, in order."""
-        folder = self.store.folder
         table = self._table
-        paths = (path for pattern in table.files for path in folder.glob(pattern))
-        found = {path.relative_to(folder).as_posix() for path in paths if path.is_file()}
+        paths = _matching_files(self.store.folder, table)
+        names = {name for name, path in paths if path.is_file()}
         if not table.is_carried:
-            found.update(name for (name,) in self.store.query(f"SELECT name FROM {table.name}"))  # noqa: S608
-        return sorted(name for name in found if is_document(table, name))
+            names.update(name for (name,) in self.store.query(f"SELECT name FROM {table.name}"))  # noqa: S608
+        return sorted(name for name in names if is_document(table, name))
 
     def refresh(self) -> None:
         """Take up the changes to the files of all stored documents."""
         for (name,) in self.store.query(f"SELECT name FROM {self._table.name}"):  # noqa: S608
             self.get(name)
 
-    def _keep_for_failure(self, name: str) -> None:
-        """The cluster may still refuse the change that a file is about to get."""
+    def _undo_on_failure(self, name: str) -> None:
+        """Remember a file's content, since the cluster may still refuse the change that it gets."""
         if self.store.is_shared:
             path = self._path(name)
             before = read_file(path, limit=MAX_DOCUMENT_BYTES) if path.exists() else None
-            self.store.on_failure(
-                lambda: (
-                    path.unlink(missing_ok=True)
-                    if before is None
-                    else write_file(path, before, mode=None if path.exists() else PRIVATE)
-                )
-            )
+            self.store.on_failure(partial(_restore_file, path, before))
 
     def _path(self, name: str) -> Path:
         return self.store.folder / name
 
     def _current(self, name: str) -> bytes | None:
-        """Return what the document is by rules 1 and 2."""
+        """Return the document's valid content: its file's, or else the store's (rules 1 and 2)."""
         if self._path(name).exists():
             return read_file(self._path(name), limit=MAX_DOCUMENT_BYTES)
         return None if self._table.is_carried else self._stored(name)
@@ -104,23 +105,34 @@ class Documents:
             self.store.query(f"REPLACE INTO {self._table.name} VALUES (?, ?)", (name, content))  # noqa: S608
 
 
+def _restore_file(path: Path, content: bytes | None) -> None:
+    if content is None:
+        path.unlink(missing_ok=True)
+    else:
+        write_file(path, content, mode=None if path.exists() else PRIVATE)
+
+
+def _matching_files(folder: Path, table: Table) -> Iterator[tuple[str, Path]]:
+    """Yield the paths that match a table's patterns, each after its name as a document."""
+    for pattern in table.files:
+        for path in folder.glob(pattern):
+            yield path.relative_to(folder).as_posix(), path
+
+
 def take_up_files(store: Store, tables: Iterable[Table]) -> None:
     """Take up some tables' files. Of new election files, only those of sealed elections."""
     for table in tables:
         documents = Documents(store, table)
         if table.is_carried:
             documents.refresh()
-        found = (path for pattern in table.files for path in store.folder.glob(pattern))
-        for path in found:
-            name = path.relative_to(store.folder).as_posix()
-            if (
-                is_document(table, name)
-                and path.is_file()
-                and path.resolve() == store.folder.resolve() / name
-            ):
-                with suppress(LocalError):  # it is too large, or was deleted meanwhile
-                    if table != ELECTION_FILES or is_sealed(read_file(path)):
-                        documents.get(name)
+        for name, path in _matching_files(store.folder, table):
+            if not is_document(table, name) or not path.is_file():
+                continue
+            if path.resolve() != store.folder.resolve() / name:  # it is behind a link (rule 3)
+                continue
+            with suppress(LocalError):  # it is too large, or was deleted meanwhile
+                if table != ELECTION_FILES or is_sealed(read_file(path)):
+                    documents.get(name)
 
 
 def is_sealed(election_file: bytes) -> bool | None:

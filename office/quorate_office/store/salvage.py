@@ -1,5 +1,7 @@
 """Finds damage in a store, and replaces the store by one with all rows that can still be read.
 
+`damaged_file` reads the rows. This module builds the new store from them.
+
 Rule 1. The damaged files are only read, and are kept under a new name.
 Rule 2. Each table is read on its own, so it needs neither the file's header nor any index. Reading
         goes on behind a damaged page.
@@ -7,33 +9,22 @@ Rule 3. Derived tables and carried documents begin empty. So no mail goes on by 
 Rule 4. What was lost is saved in the new store, before that takes the place of the damaged one.
 """
 
-import re
 import sqlite3
-import struct
-from collections.abc import Iterator
 from contextlib import ExitStack, closing, suppress
 from pathlib import Path
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
 from quorate_client.errors import LocalError
-from quorate_client.files.io import read_file
-from quorate_common.files.reading import MIB
 from quorate_common.system import WINDOWS
-from quorate_office.store import database
+from quorate_office.store import damaged_file, database
+from quorate_office.store.damaged_file import Row
 from quorate_office.store.database import STORE_FILE, Store
 from quorate_office.store.replication.office_key import KEY_FILE, Head
 from quorate_office.store.schema import MIGRATIONS, TABLES, create_tables, mail, members, replica
 from quorate_office.store.schema.table import Holds, Table
 
-_MAX_BYTES = 4096 * MIB
-_PAGE_BYTES = 4096
-_PAGE_COUNT = slice(28, 32)  # in the header; with 0, the file's length counts
-_LOG_HEADER_BYTES = 32
-_LOG_SALT = slice(16, 24)
-_FRAME = struct.Struct(">II8s8x")
 _HANDED_OVER = "state NOT IN ('waiting', 'deferred', 'no_address')"
-
-Row = tuple[Any, ...]
+"""The condition for a mail that has reached the mail server."""
 
 
 class Loss(NamedTuple):
@@ -61,11 +52,13 @@ def is_damaged(folder: Path) -> bool:
 
 def losses(folder: Path) -> dict[Path, list[Loss]]:
     """Return each damaged file that is still kept, with what was lost. Raises LocalError."""
-    kept = {path: list[Loss]() for path in sorted(folder.glob(f"{database.KEPT_PREFIX}*[0-9]"))}
+    damaged_files = sorted(folder.glob(f"{database.KEPT_PREFIX}*[0-9]"))
+    losses_by_file = {path: list[Loss]() for path in damaged_files}
     with Store(folder, create=False) as store:
         for name, *loss in store.query("SELECT * FROM losses ORDER BY rowid"):
-            kept.get(folder / name, []).append(Loss(*loss))
-    return kept
+            if folder / name in losses_by_file:
+                losses_by_file[folder / name].append(Loss(*loss))
+    return losses_by_file
 
 
 def salvage(folder: Path) -> None:
@@ -78,145 +71,57 @@ def salvage(folder: Path) -> None:
         if database.identity(path) != before:  # somebody else has done it
             return
         if not WINDOWS and not database.is_too_short(path):  # Windows renames no open file
+            # Hold the write lock, so that no change is made after the file is read.
             writers = stack.enter_context(closing(database.connect(path)))
             with suppress(sqlite3.DatabaseError):  # then nobody else can write either
                 writers.execute("BEGIN IMMEDIATE")
         new = stack.enter_context(closing(database.connect(":memory:")))
         new.execute("PRAGMA foreign_keys = ON")
         create_tables(new)
-        lost = _copy_rows(_read_pages(path), new)
-        _fall_back_on_files(new, folder, {each.subject for each in lost})
+        lost = _copy_rows(damaged_file.read_pages(path), new)
+        _fall_back_on_files(new, folder, {loss.subject for loss in lost})
         if (folder / KEY_FILE).exists():  # the cluster has all that matters, and replaces the rest
             new.execute("INSERT OR IGNORE INTO office_head VALUES (1, ?, true)", (Head().written,))
             lost = []
-        lost = [each for each in lost if each.subject != replica.HEAD.name]
-        kept = database.kept_path(folder).name
-        new.execute("DELETE FROM losses WHERE kept = ?", (kept,))
-        new.executemany("INSERT INTO losses VALUES (?, ?, ?, ?, ?)", [(kept, *it) for it in lost])
+        _record_losses(new, database.kept_path(folder).name, lost)
         new.execute(f"PRAGMA user_version = {len(MIGRATIONS)}")
         database.replace_store(folder, new)
 
 
-def _read_pages(path: Path) -> bytearray:
-    """Return a database's pages, with those that its write-ahead log has committed."""
-    pages = bytearray(read_file(path, limit=_MAX_BYTES))
-    log_path = Path(f"{path}-wal")
-    log = read_file(log_path, limit=_MAX_BYTES) if log_path.exists() else b""
-    del pages[len(pages) // _PAGE_BYTES * _PAGE_BYTES :]  # a cut page would yield rows of zeros
-    pending = dict[int, bytes]()
-    length = _FRAME.size + _PAGE_BYTES
-    for at in range(_LOG_HEADER_BYTES, len(log) - length + 1, length):
-        number, committed, salt = _FRAME.unpack_from(log, at)
-        if salt != log[_LOG_SALT] or committed * _PAGE_BYTES > _MAX_BYTES:
-            break
-        pending[number] = log[at + _FRAME.size : at + length]
-        if committed:  # the number of pages after a transaction
-            pages += bytes(max(0, committed * _PAGE_BYTES - len(pages)))
-            del pages[committed * _PAGE_BYTES :]
-            for number in filter(range(1, committed + 1).__contains__, pending):
-                pages[(number - 1) * _PAGE_BYTES : number * _PAGE_BYTES] = pending[number]
-            pending.clear()
-    return pages
+def _record_losses(new: sqlite3.Connection, kept_name: str, lost: list[Loss]) -> None:
+    """Save the losses under the name that the damaged file will get (rule 4)."""
+    new.execute("DELETE FROM losses WHERE kept = ?", (kept_name,))
+    rows = [(kept_name, *loss) for loss in lost if loss.subject != replica.HEAD.name]
+    new.executemany("INSERT INTO losses VALUES (?, ?, ?, ?, ?)", rows)
 
 
 def _copy_rows(pages: bytearray, new: sqlite3.Connection) -> list[Loss]:
-    """Copy what can be read into an empty store, and return what could not."""
-    saved = [each for each in TABLES if Holds.DERIVED not in each.holds and not each.is_carried]
-    roots = {table: _root_page(pages, table) for table in saved}
+    """Copy the readable rows into an empty store, and return the losses."""
+    tables = [
+        table for table in TABLES if Holds.DERIVED not in table.holds and not table.is_carried
+    ]
+    # All are looked up first, since reading a table overwrites the first page of the schema.
+    root_pages = {table: damaged_file.find_root_page(pages, table) for table in tables}
     lost = list[Loss]()
-    counts = list[Row]()
-    for table in saved:
-        rows = list(_read_table(pages, roots[table], table, new))
+    former_counts = list[Row]()
+    for table in tables:
+        rows = list(damaged_file.read_table(pages, root_pages[table], table, new))
         if table == mail.COUNTS:  # triggers fill it again
-            counts = [row for row in rows if row]
-        elif not all([row and _insert(new, table, row) for row in rows]):  # noqa: C419 - all rows
+            former_counts = [row for row in rows if row]
+            continue
+        is_complete = True
+        for row in rows:
+            if row is None or not _insert(new, table, row):
+                is_complete = False
+        if not is_complete:
             lost.append(Loss(table.name))
-    return [*_lost_mails(new, counts), *lost]
-
-
-def _root_page(pages: bytearray, table: Table) -> int:
-    """Find a table's row of `sqlite_schema`, wherever it is. Returns 0 if it is gone."""
-    row = b"table%b(.{1,3})CREATE TABLE " % (table.name.encode() * 2)
-    found = re.search(row, pages, re.DOTALL)
-    return int.from_bytes(found[1]) if found else 0
-
-
-def _read_table(
-    pages: bytearray, root: int, table: Table, new: sqlite3.Connection
-) -> Iterator[Row | None]:
-    """Yield a table's rows, and None for each gap. It overwrites the first page."""
-    if not root:
-        yield None
-        return
-    with closing(database.connect(":memory:")) as old:
-        has_rowid = _declare(old, table, root, new)
-        pages[:_PAGE_BYTES] = old.serialize()[:_PAGE_BYTES]
-        pages[_PAGE_COUNT] = bytes(4)
-        old.deserialize(pages)
-        old.execute("PRAGMA cell_size_check = ON")
-        try:
-            yield from _scan(old) if has_rowid else old.execute("SELECT * FROM t")
-        except sqlite3.DatabaseError:
-            yield None
-
-
-def _declare(old: sqlite3.Connection, table: Table, root: int, new: sqlite3.Connection) -> bool:
-    """Declare a table as `t`, without its indexes. Returns whether it has row ids."""
-    query = "SELECT name, type, pk FROM pragma_table_info(?)"
-    columns = new.execute(query, (table.name,)).fetchall()
-    key = [(name, kind) for name, kind, at in sorted(columns, key=lambda each: each[2]) if at]
-    has_rowid = "WITHOUT ROWID" not in table.sql
-    parts = [f'"{name}" {kind}' for name, kind, _ in columns]
-    if not has_rowid or [kind for _, kind in key] == ["INTEGER"]:
-        parts.append(f"PRIMARY KEY ({', '.join(name for name, _ in key)})")
-    old.execute(f"PRAGMA page_size = {_PAGE_BYTES}")
-    old.execute(f"CREATE TABLE t ({', '.join(parts)}) {'' if has_rowid else 'WITHOUT ROWID'}")
-    old.execute("PRAGMA writable_schema = ON")
-    old.execute("UPDATE sqlite_schema SET rootpage = ?", (root,))
-    return has_rowid
-
-
-def _scan(old: sqlite3.Connection) -> Iterator[Row | None]:
-    """Read row by row. After a failure, jump ever further, and read back from where it works."""
-    last = -1
-    jump = 0
-    while last + jump < 2**63:
-        try:
-            row = _next_row(old, "> ? ORDER BY rowid", last + jump)
-        except sqlite3.DatabaseError:
-            jump = 2 * jump or 1
-            continue
-        if jump:
-            skipped = list[Row]()
-            at = last + jump + 1
-            with suppress(sqlite3.DatabaseError):
-                while (back := _next_row(old, "< ? ORDER BY rowid DESC", at)) and (
-                    last < back[0] < at
-                ):
-                    at = back[0]
-                    skipped.append(back[1:])
-            yield None
-            yield from reversed(skipped)
-        if row is None:
-            return
-        if row[0] <= last:  # the pages are out of order
-            jump = 2 * jump or 1
-            continue
-        last = row[0]
-        jump = 0
-        yield row[1:]
-    yield None
-
-
-def _next_row(old: sqlite3.Connection, condition: str, rowid: int) -> Row | None:
-    query = f"SELECT rowid, * FROM t WHERE rowid {condition} LIMIT 1"  # noqa: S608
-    row: Row | None = old.execute(query, (rowid,)).fetchone()
-    return row
+    return [*_lost_mails(new, former_counts), *lost]
 
 
 def _insert(new: sqlite3.Connection, table: Table, row: Row) -> bool:
+    placeholders = ", ".join("?" * len(row))
     try:
-        new.execute(f"INSERT INTO {table.name} VALUES ({', '.join('?' * len(row))})", row)  # noqa: S608
+        new.execute(f"INSERT INTO {table.name} VALUES ({placeholders})", row)  # noqa: S608
     except sqlite3.IntegrityError:  # it is damaged, or belongs to a row that is lost
         return False
     return True

@@ -1,4 +1,4 @@
-"""A shared folder's way to its cluster, and what this process has last seen there.
+"""A shared folder's connection to its cluster, and the state that this process last saw there.
 
 Any thread may call, also one that runs an event loop: the clients have a loop of their own.
 """
@@ -29,18 +29,19 @@ from quorate_proto.v1.store_pb2 import ReadRecordsResponse
 
 T = TypeVar("T")
 TIMEOUT_S = 10.0
-_BEYOND = 2**63  # no revision is higher
+_AFTER_ALL_RECORDS = 2**63  # no revision is higher
 _RELOAD_S = 2.0
 _POOL = ConnectionPool("shared store")
-"""Its own, so that a lease is renewed in time while a page or a job keeps the other loop busy."""
+"""A separate pool, so that a lease is renewed in time while pages and jobs keep theirs busy."""
 
 
 class State(StrEnum):
-    """How a folder stands to its cluster."""
+    """The relation of a folder's store to its cluster's."""
 
     LOCAL = auto()
     """It is not shared."""
     CURRENT = auto()
+    """The last read has brought it up to date."""
     UNREACHABLE = auto()
     """No majority of the nodes answers."""
     REFUSED = auto()
@@ -57,13 +58,14 @@ class Connection:
     """One folder's connection.
 
     Attributes:
-        state: as of the last call.
-        cluster_id: as of the last read.
-        head: the cluster's, as of the last read.
+        state: the state as of the last call.
+        cluster_id: the cluster's id, as of the last read.
+        head: the cluster's head, as of the last read.
         diverged: the copy's head, when it was last found to have diverged.
         leases: each lease's holder by its name, as of the last read.
         scrubs: how often this process has followed another desk's `Store.scrub`.
         followed: while a desk keeps the copy current, the cluster's folder that it was given.
+        profile: the profile that the last call has used.
     """
 
     def __init__(self, folder: Path) -> None:
@@ -89,7 +91,7 @@ class Connection:
     def call(
         self, work: Callable[[AsyncClient], Awaitable[T]], timeout_s: float | None = None
     ) -> T:
-        """Return what `work` does with the client. Only a read may have its own `timeout_s`.
+        """Run `work` with a client, and return its result. Only a read may have a `timeout_s`.
 
         Raises Unknown, StoreUnavailableError, and LocalError if the certificate is refused.
         """
@@ -98,7 +100,7 @@ class Connection:
             return await asyncio.wait_for(work(client), timeout_s)
 
         try:
-            result = _POOL.call(self._current(), run, timeout_s=TIMEOUT_S)
+            result = _POOL.call(self._current_profile(), run, timeout_s=TIMEOUT_S)
         except Unknown:
             raise
         except Unsupported as error:
@@ -115,7 +117,7 @@ class Connection:
 
     def read_head(self, timeout_s: float | None = None) -> ReadRecordsResponse:
         """Return the cluster's head and leases, without any record."""
-        return self.call(lambda client: client.read_records(_BEYOND), timeout_s)
+        return self.call(lambda client: client.read_records(_AFTER_ALL_RECORDS), timeout_s)
 
     def reset(self) -> None:
         """Forget what was seen, since the folder has another key now."""
@@ -125,9 +127,10 @@ class Connection:
         self._loaded_at = 0.0
 
     def _fail(self, state: State) -> None:
-        self.state, self._failed_at = state, time.monotonic()
+        self.state = state
+        self._failed_at = time.monotonic()
 
-    def _current(self) -> Profile:
+    def _current_profile(self) -> Profile:
         """Return the profile, which is read again after _RELOAD_S."""
         with self._lock:
             now = time.monotonic()
@@ -139,13 +142,15 @@ class Connection:
             return self.profile
 
     def _load(self, loader: Loader | Path | None) -> Profile:
+        """Load the desk's cluster, or the command's if it has a registrar, or the key file's."""
         if isinstance(loader, Path):
             return Profile.load(loader)
         with suppress(LocalError):
-            given = loader() if loader else None
-            if given and (given.lab or "registrar" in given.officers):
-                return given
-        if (key := load_key(self.folder)) is None or not key.cluster:
+            chosen = loader() if loader else None
+            if chosen and (chosen.lab or "registrar" in chosen.officers):
+                return chosen
+        key = load_key(self.folder)
+        if key is None or not key.cluster:
             raise LocalError("no cluster is named")
         return Profile.load(self.folder / key.cluster)
 
@@ -156,4 +161,6 @@ _connections = dict[Path, Connection]()
 def connection_of(folder: Path) -> Connection:
     """Return a folder's connection, which all threads share."""
     folder = folder.resolve()
-    return _connections.get(folder) or _connections.setdefault(folder, Connection(folder))
+    if folder not in _connections:
+        _connections.setdefault(folder, Connection(folder))  # atomic, should two threads race
+    return _connections[folder]

@@ -1,4 +1,4 @@
-"""What replication does for documents beyond their rows.
+"""The special rules for replicating documents, which may also be files in the officer's folder.
 
 Rule 1. The mail account's token command never leaves a desk, and none is taken from another. A desk
         keeps its own for as long as the mail server stays the same.
@@ -49,8 +49,10 @@ def incoming(name: str, content: bytes, before: bytes | None) -> bytes:
     """Return a received document as this desk keeps it."""
     if name != SETTINGS_FILE:
         return content
-    own, theirs = (_mail(_parse(each) or {}) for each in (before or b"", content))
-    command = own.get(_COMMAND, "") if own.get("server") == theirs.get("server") else ""
+    local_mail = _mail_section(_parse(before or b"") or {})
+    received_mail = _mail_section(_parse(content) or {})
+    is_same_server = local_mail.get("server") == received_mail.get("server")
+    command = local_mail.get(_COMMAND, "") if is_same_server else ""
     return _with_command(content, command) or b""
 
 
@@ -61,50 +63,61 @@ def stored(database: sqlite3.Connection, table: Table, name: str) -> bytes | Non
 
 
 def write(folder: Path, received: Received) -> None:
-    """Apply rule 2. Raises LocalError."""
+    """Bring a received document's file up to date (rule 2). Raises LocalError."""
     table, name, before, after = received
     path = folder / name
     if not is_document(table, name) or path.is_symlink():
         return
-    found = read_file(path, limit=MAX_DOCUMENT_BYTES) if path.exists() else None
-    if found == after or (found is None and not table.is_carried):
+    on_disk = read_file(path, limit=MAX_DOCUMENT_BYTES) if path.exists() else None
+    if on_disk == after or (on_disk is None and not table.is_carried):
         return
-    if found is not None and found != before and table.is_carried:
+    if on_disk is not None and on_disk != before and table.is_carried:
         if before == after:  # it was edited here, and is taken up next
             return
-        write_file(path.with_name(f"{path.name}.replaced"), found)
+        write_file(path.with_name(f"{path.name}.replaced"), on_disk)
     with writing(path):
         if after is None:
             path.unlink(missing_ok=True)
         else:
             path.parent.mkdir(PRIVATE_FOLDER, exist_ok=True)
-            write_file(path, after, mode=PRIVATE if found is None else None)
+            write_file(path, after, mode=PRIVATE if on_disk is None else None)
 
 
 def public_record(database: sqlite3.Connection) -> bytes:
-    """Return the record of rule 3."""
+    """Return the unencrypted record with the settings that the voting site shows (rule 3)."""
     settings = _parse(stored(database, SETTINGS, SETTINGS_FILE) or b"") or {}
-    shown = {name: settings[name] for name in PUBLIC_SETTINGS if name in settings}
-    name = str(shown.get("logo"))
-    logo = (name != SETTINGS_FILE and stored(database, SETTINGS, name)) or b""
-    if not 0 < len(logo) <= MAX_LOGO_BYTES:
-        shown["logo"], logo = "", b""
-    lacks_mail = not all(map(_mail(settings).get, ("server", "sender")))
-    record = Branding(settings=tomli_w.dumps(shown).encode(), logo=logo, lacks_mail=lacks_mail)
+    public = {name: settings[name] for name in PUBLIC_SETTINGS if name in settings}
+    logo = _public_logo(database, str(public.get("logo")))
+    if not logo:
+        public["logo"] = ""
+    mail = _mail_section(settings)
+    has_mail = bool(mail.get("server") and mail.get("sender"))
+    record = Branding(settings=tomli_w.dumps(public).encode(), logo=logo, lacks_mail=not has_mail)
     return record.SerializeToString()
 
 
+def _public_logo(database: sqlite3.Connection, name: str) -> bytes:
+    if name == SETTINGS_FILE:  # named as the logo, all settings would become public
+        return b""
+    logo = stored(database, SETTINGS, name) or b""
+    return logo if len(logo) <= MAX_LOGO_BYTES else b""
+
+
 def _with_command(content: bytes, command: str) -> bytes | None:
-    if (settings := _parse(content)) is None:
+    """Return settings with this token command in place of theirs. None if they cannot be parsed."""
+    settings = _parse(content)
+    if settings is None:
         return None
-    if not command and _COMMAND.encode() not in content and _COMMAND not in _mail(settings):
+    mentions_command = _COMMAND.encode() in content or _COMMAND in _mail_section(settings)
+    if not command and not mentions_command:
         return content
-    settings["mail"] = _mail(settings) | {_COMMAND: command}
+    settings["mail"] = _mail_section(settings) | {_COMMAND: command}
     return tomli_w.dumps(settings).encode()  # without comments, which may have a command too
 
 
-def _mail(settings: dict[str, Any]) -> dict[str, Any]:
-    return mail if isinstance(mail := settings.get("mail"), dict) else {}
+def _mail_section(settings: dict[str, Any]) -> dict[str, Any]:
+    mail = settings.get("mail")
+    return mail if isinstance(mail, dict) else {}
 
 
 def _parse(content: bytes) -> dict[str, Any] | None:

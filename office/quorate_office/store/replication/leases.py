@@ -1,4 +1,7 @@
-"""Locks among desks, which expire on the cluster's clock.
+"""Leases: locks among desks, which expire on the cluster's clock unless they are renewed.
+
+A holder's id is its folder's *mark*, followed by random bytes. A commit is *fenced* by naming the
+leases that it was made under: the cluster refuses it if one of them has another holder.
 
 Rule 1. Processes of one folder keep each other out with a file lock. So a lease that the same
         folder still has is a killed process's, and is taken from it at once.
@@ -24,7 +27,8 @@ from quorate_office.store.replication.connection import Connection
 from quorate_office.store.replication.office_key import KEY_FILE
 from quorate_proto.v1.store_pb2 import StoreLease
 
-_MARK_BYTES = _SERIAL_BYTES = 8
+_MARK_BYTES = 8
+_SERIAL_BYTES = 8
 _POLL_S = 0.2
 _RENEWALS = 4  # in each duration
 
@@ -37,6 +41,8 @@ class Lease:
 
 
 class _Held(Lease):
+    """A lease of a shared folder, from the attempt to take it until its release."""
+
     def __init__(self, connection: Connection, name: str, duration_s: float) -> None:
         super().__init__()
         self.connection = connection
@@ -46,21 +52,24 @@ class _Held(Lease):
         self._duration_s = duration_s
 
     def take(self) -> bool:
+        """Try once to take the lease, also from a killed process of this folder (rule 1)."""
         if self._put(self.holder, self._duration_s):
             return True
-        for each in self.connection.read_head().leases:
-            if each.name == self.name and each.holder.startswith(self.holder[:_MARK_BYTES]):
-                self._put(each.holder, 0)
+        our_mark = self.holder[:_MARK_BYTES]
+        for lease in self.connection.read_head().leases:
+            if lease.name == self.name and lease.holder.startswith(our_mark):
+                self._put(lease.holder, 0)
                 return self._put(self.holder, self._duration_s)
         return False
 
     def release(self) -> None:
         self.released.set()
-        if not self.is_lost and not self.connection.is_failing:  # or it expires
+        if not self.is_lost and not self.connection.is_failing:  # otherwise it just expires
             with suppress(QuorateError):
                 self._put(self.holder, 0)
 
     def _put(self, holder: bytes, duration_s: float, *, renew: bool = False) -> bool:
+        """Ask the cluster for the lease, and return whether it agrees. A duration of 0 ends it."""
         duration_ms = int(duration_s * 1000)
         try:
             return self.connection.call(
@@ -69,7 +78,7 @@ class _Held(Lease):
         except Unknown as error:  # it expires by itself
             raise errors.unavailable(error) from error
 
-    def keep(self) -> None:
+    def keep_renewing(self) -> None:
         while not self.is_lost and not self.released.wait(self._duration_s / _RENEWALS):
             with suppress(QuorateError):
                 is_held = self._put(self.holder, self._duration_s, renew=True)
@@ -80,13 +89,13 @@ _held = ContextVar[tuple[_Held, ...]]("leases", default=())
 
 
 def mark_of(folder: Path) -> bytes:
-    """Return how a folder's holders begin. A copy of the folder has another mark."""
+    """Return the bytes with which a folder's holder ids begin. A copied folder has others."""
     try:
-        found = (folder / KEY_FILE).stat()
+        key_file = (folder / KEY_FILE).stat()
     except OSError as error:
         raise read_error(folder / KEY_FILE, error) from error
-    marks = socket.gethostname(), str(folder), found.st_ino, found.st_ctime_ns
-    return sha256(ascii(marks).encode()).digest()[:_MARK_BYTES]
+    identity = socket.gethostname(), str(folder), key_file.st_ino, key_file.st_ctime_ns
+    return sha256(ascii(identity).encode()).digest()[:_MARK_BYTES]
 
 
 @contextmanager
@@ -101,7 +110,7 @@ def holding(
             yield None
             return
         time.sleep(_POLL_S)
-    Thread(target=copy_context().run, args=(held.keep,), name="lease", daemon=True).start()
+    Thread(target=copy_context().run, args=(held.keep_renewing,), name="lease", daemon=True).start()
     token = _held.set((*_held.get(), held))
     try:
         yield held
@@ -113,7 +122,7 @@ def holding(
 def fences(connection: Connection) -> list[StoreLease]:
     """Return the leases that a commit in this context needs."""
     return [
-        StoreLease(name=each.name, holder=each.holder)
-        for each in _held.get()
-        if each.connection is connection and not each.released.is_set()
+        StoreLease(name=held.name, holder=held.holder)
+        for held in _held.get()
+        if held.connection is connection and not held.released.is_set()
     ]

@@ -1,4 +1,4 @@
-"""The office key, which only desks hold, and all that is encrypted or authenticated under it.
+"""The office key, which only desks hold, and the records and heads that it protects.
 
 Rule 1. A record's id is a keyed hash of its row's key. Its value is padded, and encrypted with
         AES-GCM, bound to the id.
@@ -71,8 +71,10 @@ class Head(NamedTuple):
     @classmethod
     def read(cls, content: bytes) -> Self:
         """Parse what `written` has. Fields of a newer version are left out."""
-        fields = {name: it for name, it in json.loads(content).items() if name in cls._fields}
-        fields["overrides"] = tuple(map(tuple, fields["overrides"]))
+        """Parse a head's JSON. Fields of a newer version are left out."""
+        stored = json.loads(content)
+        fields = {name: value for name, value in stored.items() if name in cls._fields}
+        fields["overrides"] = tuple(tuple(position) for position in fields["overrides"])
         return cls(**fields)
 
     @property
@@ -82,7 +84,10 @@ class Head(NamedTuple):
 
     def replaces(self, other: "Head") -> bool:
         """Return whether an officer has chosen this store over a copy at `other`."""
-        return any(of == other.cluster and other.revision <= last for of, last in self.overrides)
+        return any(
+            cluster == other.cluster and other.revision <= last_revision
+            for cluster, last_revision in self.overrides
+        )
 
 
 class OfficeKey:
@@ -91,7 +96,8 @@ class OfficeKey:
     def __init__(self, secret: bytes, cluster: str = "") -> None:
         self._secret = secret
         self.cluster = cluster
-        self._ids, self._hashes = self.derive("ids"), self.derive("hashes")
+        self._id_key = self.derive("ids")
+        self._hash_key = self.derive("hashes")
         self._cipher = AESGCM(self.derive("records"))
 
     @classmethod
@@ -104,10 +110,11 @@ class OfficeKey:
         return hmac.compare_digest(self.written(), other.written())
 
     def written(self, cluster: Path | None = None) -> bytes:
-        """Return the key's file. A handover's names no cluster."""
+        """Return the content of the key's file. A handover file names no cluster."""
         fields = {_FORMAT_FIELD: _FORMAT, "key": self._secret.hex()}
-        named = {} if cluster is None else {"cluster": str(cluster)}
-        return json.dumps(fields | named, indent=1).encode() + b"\n"
+        if cluster is not None:
+            fields["cluster"] = str(cluster)
+        return json.dumps(fields, indent=1).encode() + b"\n"
 
     def derive(self, purpose: str) -> bytes:
         """Return a key for one purpose."""
@@ -116,23 +123,21 @@ class OfficeKey:
 
     def record_id(self, key: bytes) -> bytes:
         """Return the id of the record for a row's key."""
-        return hmac.digest(self._ids, key, "sha256")[:RECORD_ID_BYTES]
+        return hmac.digest(self._id_key, key, "sha256")[:RECORD_ID_BYTES]
 
     def hash(self, content: bytes) -> bytes:
         """Return a record's term of the digest. Its content includes its row's key."""
-        return hmac.digest(self._hashes, content, "sha256")[:HASH_BYTES]
+        return hmac.digest(self._hash_key, content, "sha256")[:HASH_BYTES]
 
     def seal(self, record_id: bytes, content: bytes, position: int = 0) -> bytes:
-        """Return a record's value."""
+        """Encrypt a record's content and its row id, `position`. Return the record's value."""
         plain = _PREFIX.pack(len(content), position) + content
-        step = min(max(_MIN_PADDED_BYTES, 1 << (len(plain) - 1).bit_length()), _MAX_PADDING_BYTES)
-        nonce = os.urandom(_NONCE_BYTES)
-        return nonce + self._cipher.encrypt(nonce, plain + bytes(-len(plain) % step), record_id)
+        return self._encrypt(_pad(plain), record_id)
 
     def open(self, record_id: bytes, value: bytes) -> tuple[bytes, int] | None:
         """Return a record's content and position, or None if it is not authentic."""
         try:
-            plain = self._cipher.decrypt(value[:_NONCE_BYTES], value[_NONCE_BYTES:], record_id)
+            plain = self._decrypt(value, record_id)
         except (InvalidTag, ValueError):
             return None
         length, position = _PREFIX.unpack_from(plain)
@@ -140,16 +145,28 @@ class OfficeKey:
 
     def seal_head(self, head: Head) -> bytes:
         """Return a head as the cluster keeps it."""
-        nonce = os.urandom(_NONCE_BYTES)
-        return nonce + self._cipher.encrypt(nonce, head.written, _HEAD_ID)
+        return self._encrypt(head.written, _HEAD_ID)
 
     def open_head(self, value: bytes) -> Head | None:
         """Return a head, or None if it is not this office's."""
         with suppress(InvalidTag, ValueError):
-            nonce = value[:_NONCE_BYTES]
-            encrypted = value[_NONCE_BYTES:]
-            return Head.read(self._cipher.decrypt(nonce, encrypted, _HEAD_ID))
+            return Head.read(self._decrypt(value, _HEAD_ID))
         return None
+
+    def _encrypt(self, plain: bytes, associated: bytes) -> bytes:
+        nonce = os.urandom(_NONCE_BYTES)
+        return nonce + self._cipher.encrypt(nonce, plain, associated)
+
+    def _decrypt(self, value: bytes, associated: bytes) -> bytes:
+        nonce = value[:_NONCE_BYTES]
+        return self._cipher.decrypt(nonce, value[_NONCE_BYTES:], associated)
+
+
+def _pad(plain: bytes) -> bytes:
+    """Hide a length from the nodes: pad to a power of two, or to a multiple of the largest step."""
+    next_power_of_two = 1 << (len(plain) - 1).bit_length()
+    step = min(max(_MIN_PADDED_BYTES, next_power_of_two), _MAX_PADDING_BYTES)
+    return plain + bytes(-len(plain) % step)
 
 
 @lru_cache(maxsize=8)
@@ -166,7 +183,8 @@ def parse_key(content: bytes) -> OfficeKey:
 
 def load_key(folder: Path) -> OfficeKey | None:
     """Return a folder's key, if it is shared. Raises LocalError."""
-    if not os.path.exists(path := folder / KEY_FILE):  # noqa: PTH110 - this one never raises
+    path = folder / KEY_FILE
+    if not os.path.exists(path):  # noqa: PTH110 - this one never raises
         return None
     content = read_file(path, limit=MAX_KEY_FILE_BYTES)
     try:

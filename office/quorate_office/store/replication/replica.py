@@ -1,5 +1,9 @@
 """Keeps a store a copy of the cluster's records.
 
+The *head* describes a state of the records, under the office key: see `Head`. The cluster has its
+own, and each copy keeps the last one that it has reached. The cluster lists the changes since any
+revision from its *horizon* on. A copy that is further behind reads all records again.
+
 Rule 1. A transaction commits to the cluster first, and then locally. After a crash between the two,
         the next read brings the change.
 Rule 2. A commit names the revision that it has seen. If other desks were faster, it reads their
@@ -39,13 +43,14 @@ _REQUEST_ID_BYTES = 16
 _MAX_CONFLICTS = 50
 _MAX_UNKNOWN = 3
 _MAX_OVERRIDES = 6
+"""A head remembers this many of the copies that officers have discarded."""
 
 Writing = Callable[[], AbstractContextManager[sqlite3.Connection]]
 """Begins a local transaction."""
 
 
 class Amendment(NamedTuple):
-    """What a commit changes besides records.
+    """The changes that a commit makes besides records.
 
     Attributes:
         head: changes the head.
@@ -72,24 +77,31 @@ class Replica:
     @property
     def head(self) -> Head | None:
         """The copy's head. None if it has never read the cluster."""
-        found = self._database.execute("SELECT head FROM office_head").fetchall()
-        return Head.read(found[0][0]) if found else None
+        stored = self._database.execute("SELECT head FROM office_head").fetchall()
+        return Head.read(stored[0][0]) if stored else None
 
     @property
     def _is_indexed(self) -> bool:
-        """A backup and a repair keep the head, but no index."""
-        return bool(
-            self._database.execute("SELECT 1 FROM office_records WHERE id = x''").fetchall()
-        )
+        """Whether `office_records` is complete. A backup and a repair keep the head, but not it."""
+        marker = self._database.execute("SELECT 1 FROM office_records WHERE id = x''").fetchall()
+        return bool(marker)
+
+    @property
+    def _indexed_head(self) -> Head | None:
+        """The head from which the copy can follow single changes, if there is one."""
+        return self.head if self._is_indexed else None
 
     def catch_up(self, writing: Writing, timeout_s: float | None = None) -> None:
         """Read the cluster's changes. If the cluster has no office, this copy becomes it."""
-        own = self.head if self._is_indexed else None
-        page = self._read(own.revision if own else 0, timeout_s)
-        if own is None or self._head_of(page) != own:
+        # Usually nothing has changed, so the first read is made without the store's write lock.
+        local = self._indexed_head
+        page = self._read(local.revision if local else 0, timeout_s)
+        if local is None or self._head_of(page) != local:
             with writing():
-                if (own, own is not None) != (self.head, self._is_indexed):
-                    page = self._read(self.head.revision if self.head and self._is_indexed else 0)
+                has_moved = self.head != local or self._is_indexed != (local is not None)
+                if has_moved:  # another thread or process may have caught up meanwhile
+                    current = self._indexed_head
+                    page = self._read(current.revision if current else 0)
                 self._follow(page)
         self._note_state()
 
@@ -97,98 +109,123 @@ class Replica:
         """Commit the changed rows to the cluster. If there are any, `problem` prevents that."""
         outgoing = Outgoing(self._database, self.key)
         pieces = outgoing.serialize()
-        if (first := next(pieces, b"")) or amendment:
-            if problem is not None:
-                raise problem
-            if self.head is None or not self._is_indexed:
-                raise errors.diverged(self.connection.folder)
-            self._commit(self._upload(first, pieces), outgoing, amendment or Amendment())
+        first_piece = next(pieces, b"")
+        if not first_piece and not amendment:
+            return
+        if problem is not None:
+            raise problem
+        if self._indexed_head is None:
+            raise errors.diverged(self.connection.folder)
+        request = self._upload(first_piece, pieces)
+        self._commit(request, outgoing, amendment or Amendment())
 
     def choose(self, *, own: bool) -> None:
         """Replace the cluster's store by this copy, or the reverse, and put it into service."""
         page = self._read(0)
-        former = self.head
-        theirs = self.key.open_head(page.head) or Head(page.cluster_id, page.revision)
-        passed = [former] if former else []
+        local = self.head
+        remote = self.key.open_head(page.head) or Head(page.cluster_id, page.revision)
+        discarded = [local] if local else []
         if own:
-            scrubs = max(each.scrubs for each in (theirs, *passed)) + 1
-            self._publish(page, theirs._replace(scrubs=scrubs), [theirs, *passed])
+            discarded.insert(0, remote)
+            scrubs = max(head.scrubs for head in discarded) + 1  # all desks clean their copies
+            self._publish(page, remote._replace(scrubs=scrubs), discarded)
         elif not page.revision:
             raise no_office()
         else:
-            opened = self._database.execute("SELECT * FROM openings").fetchall()  # write-once
-            secrets = self._database.execute("SELECT * FROM electorates").fetchall()
-            try:
-                self._replace_copy(page, theirs)
-            except MismatchError:
-                problem = (
-                    "the servers' copy of this office is incomplete, or was tampered with; tell "
-                    "the person who runs them, and use a desk that has the data"
-                )
-                raise local_error(problem, code="store-untrusted") from None
-            self._database.executemany("INSERT OR IGNORE INTO openings VALUES (?, ?)", opened)
-            self._database.executemany(KEEP_SECRET, secrets)
-            self.commit(Amendment(lambda head: _in_service(head, passed)))
+            self._adopt(page, remote)
+            self.commit(Amendment(lambda head: _in_service(head, discarded)))
         self._note_state()
+
+    def _adopt(self, page: pb.ReadRecordsResponse, remote: Head) -> None:
+        """Replace this copy by the cluster's, but keep the rows that must never be lost."""
+        # A key may decrypt only one set of ballots, and only its secret gives an election's codes.
+        openings = self._database.execute("SELECT * FROM openings").fetchall()
+        secrets = self._database.execute("SELECT * FROM electorates").fetchall()
+        try:
+            self._replace_copy(page, remote)
+        except MismatchError:
+            problem = (
+                "the servers' copy of this office is incomplete, or was tampered with; tell "
+                "the person who runs them, and use a desk that has the data"
+            )
+            raise local_error(problem, code="store-untrusted") from None
+        self._database.executemany("INSERT OR IGNORE INTO openings VALUES (?, ?)", openings)
+        self._database.executemany(KEEP_SECRET, secrets)
 
     def read_rows(self, table: Table) -> list[rows.Row]:
         """Return a table's rows as the cluster has them, unverified. The copy stays as it is."""
-        found = dict[bytes, rows.Row]()
+        rows_by_id = dict[bytes, rows.Row]()
         after = 0
         while True:
             page = self._read(after)
             for record in page.records:
-                found.pop(record.id, None)
+                rows_by_id.pop(record.id, None)  # a later page may replace or delete it
                 if opened := self.key.open(record.id, record.value):
-                    each, row = rows.decode(opened[0])
-                    found.update({record.id: row} if each.table == table else {})
-            if not (after := page.next):
-                return [*found.values()]
+                    content, _rowid = opened
+                    layout, row = rows.decode(content)
+                    if layout.table == table:
+                        rows_by_id[record.id] = row
+            after = page.next
+            if not after:
+                return list(rows_by_id.values())
 
     def _follow(self, page: pb.ReadRecordsResponse) -> None:
-        """Apply rules 3 and 4 to the first page of the changes since the copy's head."""
-        own = self.head
-        theirs = self._head_of(page)
+        """Apply the changes that begin with this page (rule 3), or note a divergence (rule 4)."""
+        local = self.head
+        remote = self._head_of(page)
         try:
-            if own is None:
-                self._begin(page, theirs)
+            if local is None:
+                self._begin(page, remote)
             elif not self._is_indexed:
-                is_as_new = bool(page.revision) and theirs.revision >= own.revision
-                if not is_as_new and not theirs.replaces(own):
-                    raise MismatchError  # noqa: TRY301
-                self._replace_copy(page, theirs)
-            elif theirs != own and not self._try_changes(page, own):
-                is_far_behind = own.revision < page.horizon <= theirs.revision
-                if not (is_far_behind and theirs.cluster == own.cluster) and not theirs.replaces(
-                    own
-                ):
-                    raise MismatchError  # noqa: TRY301
-                self._replace_copy(self._read(0), theirs)
+                self._follow_without_index(page, local, remote)
+            elif remote != local and not self._try_changes(page, local):
+                self._follow_from_scratch(page, local, remote)
         except MismatchError:
             self.connection.state = State.DIVERGED
-            self.connection.diverged = own
+            self.connection.diverged = local
             raise errors.diverged(self.connection.folder) from None
 
-    def _begin(self, page: pb.ReadRecordsResponse, theirs: Head) -> None:
+    def _follow_without_index(
+        self, page: pb.ReadRecordsResponse, local: Head, remote: Head
+    ) -> None:
+        """Replace a restored or repaired copy, unless it is newer than the cluster's store."""
+        is_remote_as_new = bool(page.revision) and remote.revision >= local.revision
+        if not is_remote_as_new and not remote.replaces(local):
+            raise MismatchError
+        self._replace_copy(page, remote)
+
+    def _follow_from_scratch(self, page: pb.ReadRecordsResponse, local: Head, remote: Head) -> None:
+        """Replace a copy that the changes do not fit, if it is merely old or was discarded."""
+        is_behind_horizon = local.revision < page.horizon <= remote.revision
+        is_merely_old = is_behind_horizon and remote.cluster == local.cluster
+        if not is_merely_old and not remote.replaces(local):
+            raise MismatchError
+        self._replace_copy(self._read(0), remote)
+
+    def _begin(self, page: pb.ReadRecordsResponse, remote: Head) -> None:
+        """Join the cluster's office, or found it, with a copy that has never read the cluster."""
         digest = digest_of_rows(self._database, self.key)
-        if page.revision and digest in {0, theirs.digest}:
-            self._replace_copy(page, theirs)
-        elif theirs.digest:
+        has_nothing_to_lose = digest in {0, remote.digest}  # it is empty, or has the same rows
+        if page.revision and has_nothing_to_lose:
+            self._replace_copy(page, remote)
+        elif remote.digest:
             raise MismatchError
         else:
             try:
-                self._publish(page, theirs, [theirs] if page.revision else [])
+                self._publish(page, remote, [remote] if page.revision else [])
             except errors.StoreConflictError:  # another desk has begun in the same moment
                 page = self._read(0)
                 self._database.execute("DELETE FROM office_head")
                 self._begin(page, self._head_of(page))
 
-    def _try_changes(self, page: pb.ReadRecordsResponse, own: Head) -> bool:
-        if not page.horizon <= own.revision < page.revision:
+    def _try_changes(self, page: pb.ReadRecordsResponse, local: Head) -> bool:
+        """Apply the changes since the copy's head. Return false, unchanged, if they do not fit."""
+        if not page.horizon <= local.revision < page.revision:
             return False
         self._database.execute("SAVEPOINT changes")
         try:
-            self._apply(page, Incoming(self._database, self.key, own.digest), own.revision + 1)
+            incoming = Incoming(self._database, self.key, local.digest)
+            self._apply(page, incoming, min_revision=local.revision + 1)
         except MismatchError:
             self._database.execute("ROLLBACK TO changes")
             return False
@@ -196,69 +233,71 @@ class Replica:
             self._database.execute("RELEASE changes")
         return True
 
-    def _replace_copy(self, page: pb.ReadRecordsResponse, theirs: Head) -> None:
+    def _replace_copy(self, page: pb.ReadRecordsResponse, remote: Head) -> None:
+        """Replace all rows by the records that begin with this page, which must be the first."""
         had_head = self.head is not None
-        incoming = Incoming(self._database, self.key, 0)
+        incoming = Incoming(self._database, self.key, digest=0)
         self._empty_derived()
         incoming.clear()
-        self._apply(page, incoming, theirs.revision)
+        self._apply(page, incoming, min_revision=remote.revision)
         self._mark_indexed()
         self._database.execute("UPDATE office_head SET is_scrub_due = ?", (had_head,))
 
-    def _apply(self, page: pb.ReadRecordsResponse, incoming: Incoming, least: int) -> None:
-        """Apply a page and all that follow it. The last must have at least the revision `least`."""
+    def _apply(self, page: pb.ReadRecordsResponse, incoming: Incoming, min_revision: int) -> None:
+        """Apply a page and all that follow it. The last must have at least `min_revision`."""
         while True:
-            theirs = self._head_of(page)
+            remote = self._head_of(page)
             incoming.apply(page.records)
             if not page.next:
                 break
             page = self._read(page.next)
-        if theirs.revision < least:
+        if remote.revision < min_revision:
             raise MismatchError
-        incoming.finish(theirs.digest, self.connection.folder)
-        is_scrubbed = theirs.scrubs != (self.head or theirs).scrubs
-        self._save(theirs)
-        if is_scrubbed:
+        incoming.finish(remote.digest, self.connection.folder)
+        local = self.head
+        self._save(remote)
+        if local is not None and local.scrubs != remote.scrubs:
             self._empty_derived()
             self._database.execute("UPDATE office_head SET is_scrub_due = true")
 
     def _empty_derived(self) -> None:
-        """They may have people who were erased at another desk."""
+        """Empty this desk's derived tables. They may have people whom another desk has erased."""
         for table in reversed(TABLES):  # a trigger may write to an earlier table
             if Holds.DERIVED in table.holds and not table.key and table != replica.RECORDS:
                 self._database.execute(f"DELETE FROM {table.name}")  # noqa: S608
 
-    def _publish(self, page: pb.ReadRecordsResponse, theirs: Head, passed: list[Head]) -> None:
-        """Make this copy the cluster's store."""
+    def _publish(self, page: pb.ReadRecordsResponse, remote: Head, discarded: list[Head]) -> None:
+        """Make this copy the cluster's store. Desks at the `discarded` heads will take it over."""
         self._database.execute("DELETE FROM office_records")
         self._mark_indexed()
-        self._save(theirs._replace(revision=page.revision, digest=0))
+        self._save(remote._replace(revision=page.revision, digest=0))
         rows.log_all(self._database)
         outgoing = Outgoing(self._database, self.key)
-        unset = pb.Branding(lacks_mail=True).SerializeToString()  # any settings replace it
-        clearing = pb.StoreChanges(clear=bool(page.revision), public_record=unset)
+        no_branding = pb.Branding(lacks_mail=True).SerializeToString()  # any settings replace it
+        clearing = pb.StoreChanges(clear=bool(page.revision), public_record=no_branding)
         request = self._upload(clearing.SerializeToString(), outgoing.serialize())
-        amendment = Amendment(
-            lambda head: _in_service(head, passed), None if theirs.recipient else b""
-        )
+        # Without a recipient, any recovery key in the cluster is that of another office key.
+        recovery_key = None if remote.recipient else b""
+        amendment = Amendment(lambda head: _in_service(head, discarded), recovery_key)
         self._commit(request, outgoing, amendment, may_merge=False)
 
     def _upload(self, first: bytes, pieces: Iterable[bytes]) -> pb.CommitRecordsRequest:
         """Upload all but the end of a commit's changes, and return its request."""
         request = pb.CommitRecordsRequest(request_id=os.urandom(_REQUEST_ID_BYTES))
-        left = b""
+        unsent = b""
         for piece in chain([first], pieces):
-            left += piece
-            while len(left) > MAX_PART_BYTES:
-                self._put_part(request.request_id, request.parts, left[:MAX_PART_BYTES])
-                request.parts, left = request.parts + 1, left[MAX_PART_BYTES:]
-        request.changes = left
+            unsent += piece
+            while len(unsent) > MAX_PART_BYTES:
+                self._put_part(request.request_id, request.parts, unsent[:MAX_PART_BYTES])
+                request.parts += 1
+                unsent = unsent[MAX_PART_BYTES:]
+        request.changes = unsent
         return request
 
     def _put_part(self, request_id: bytes, number: int, part: bytes) -> None:
         try:
             is_stored = self.connection.call(
-                lambda it: it.put_commit_part(request_id, number, part)
+                lambda client: client.put_commit_part(request_id, number, part)
             )
         except Unknown as error:  # a part changes nothing
             raise errors.unavailable(error) from error
@@ -273,38 +312,44 @@ class Replica:
         *,
         may_merge: bool = True,
     ) -> None:
+        """Send a commit, and merge the other desks' changes for as long as they overtake it."""
         request.fences.extend(leases.fences(self.connection))
         if amendment.recovery_key is not None:
             request.recovery_key = amendment.recovery_key
         for _ in range(_MAX_CONFLICTS):
-            own = self.head or Head()
-            new = amendment.head(
-                own._replace(
-                    cluster=self.connection.cluster_id or own.cluster,
-                    revision=own.revision + 1 + len(outgoing.footprint),
-                    digest=(own.digest + outgoing.added) % DIGEST_MODULUS,
-                    changed=int(time.time()) if len(outgoing.footprint) else own.changed,
-                    schema=len(MIGRATIONS),
-                )
-            )
-            request.revision, request.head = own.revision, self.key.seal_head(new)
-            request.purge |= new.scrubs != own.scrubs
-            if (outcome := self._send(request)) == pb.COMMIT_OUTCOME_DONE:
+            local = self.head or Head()
+            new = amendment.head(self._next_head(local, outgoing))
+            request.revision = local.revision
+            request.head = self.key.seal_head(new)
+            if new.scrubs != local.scrubs:
+                request.purge = True
+            outcome = self._send(request)
+            if outcome == pb.COMMIT_OUTCOME_DONE:
                 self._save(new)
                 self.connection.head = new
                 return
             if outcome != pb.COMMIT_OUTCOME_CONFLICT or not may_merge:
                 raise _refusal(outcome)
-            self._merge(own, outgoing.footprint)
+            self._merge(local, outgoing.footprint)
         raise errors.conflict()
 
-    def _merge(self, own: Head, unsent: Footprint) -> None:
-        """Apply rule 2."""
-        page = self._read(own.revision)
+    def _next_head(self, head: Head, outgoing: Outgoing) -> Head:
+        record_count = len(outgoing.footprint)
+        return head._replace(
+            cluster=self.connection.cluster_id or head.cluster,
+            revision=head.revision + 1 + record_count,  # as the cluster will count it
+            digest=(head.digest + outgoing.added) % DIGEST_MODULUS,
+            changed=int(time.time()) if record_count else head.changed,
+            schema=len(MIGRATIONS),
+        )
+
+    def _merge(self, local: Head, unsent: Footprint) -> None:
+        """Apply the other desks' changes, unless they conflict with the unsent ones (rule 2)."""
+        page = self._read(local.revision)
         with suppress(MismatchError):
-            if page.horizon <= own.revision:
-                incoming = Incoming(self._database, self.key, own.digest, unsent)
-                self._apply(page, incoming, own.revision + 1)
+            if page.horizon <= local.revision:
+                incoming = Incoming(self._database, self.key, local.digest, unsent)
+                self._apply(page, incoming, min_revision=local.revision + 1)
                 return
         raise errors.conflict()  # the next transaction begins with a read, which decides
 
@@ -316,18 +361,19 @@ class Replica:
             except Unknown:
                 continue
             except LocalError:
-                if not attempt:
+                if attempt == 0:
                     raise
-                break
+                break  # this attempt has failed, but an earlier one may have succeeded
         raise errors.outcome_unknown(request.request_id)
 
     def _read(self, after: int, timeout_s: float | None = None) -> pb.ReadRecordsResponse:
         page = self.connection.call(lambda client: client.read_records(after), timeout_s)
         self.connection.cluster_id = page.cluster_id
-        self.connection.leases = {each.name: each.holder for each in page.leases}
+        self.connection.leases = {lease.name: lease.holder for lease in page.leases}
         return page
 
     def _head_of(self, page: pb.ReadRecordsResponse) -> Head:
+        """Return a page's head. Raises unless it is this office's, and this version can use it."""
         head = self.key.open_head(page.head) if page.revision else Head()
         self.connection.head = head
         if head is None or head.revision != page.revision:
@@ -360,12 +406,16 @@ def no_office() -> LocalError:
     return local_error(problem, code="share-none")
 
 
-def _in_service(head: Head, passed: Iterable[Head]) -> Head:
-    overrides = (*head.overrides, *((each.cluster, each.revision) for each in passed))
+def _in_service(head: Head, discarded: Iterable[Head]) -> Head:
+    """Return a head whose cluster may run jobs, and that replaces the discarded copies."""
+    positions = [(copy.cluster, copy.revision) for copy in discarded]
+    overrides = (*head.overrides, *positions)
     return head._replace(in_service=head.cluster, overrides=overrides[-_MAX_OVERRIDES:])
 
 
 def _refusal(outcome: int) -> LocalError:
     if outcome == pb.COMMIT_OUTCOME_FENCED:
         return errors.lease_lost()
-    return errors.over_quota() if outcome == pb.COMMIT_OUTCOME_FULL else errors.conflict()
+    if outcome == pb.COMMIT_OUTCOME_FULL:
+        return errors.over_quota()
+    return errors.conflict()

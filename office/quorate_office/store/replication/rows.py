@@ -1,4 +1,7 @@
-"""Notes which rows a transaction changes, and turns rows into records' contents and back.
+"""The SQL of replication: which rows a transaction has changed, and how received rows are stored.
+
+Triggers note the key of every changed row in the temporary table `changed`, which is called the
+*log* here. A commit turns the logged rows into records.
 
 Rule 1. A record is one row of a table with a `key`, as CBOR: the table's name, then the values.
 Rule 2. Of the code lists, only the folder's own is replicated.
@@ -20,83 +23,119 @@ from quorate_office.store.schema.table import Table
 # ruff: noqa: S608 - only constants are put into statements
 
 Row = Sequence[Any]
-_KEY_COLUMNS = "abcd"
+_LOG_KEY_COLUMNS = ("a", "b", "c", "d")
+"""The columns in which the log has a row's key, whatever their names in its table."""
+_TRIGGER_ROWS = {"insert": ("new",), "update": ("old", "new"), "delete": ("old",)}
+"""The versions of a row whose key is logged. An update may change the key."""
 _NEXT_REVISION = f"(SELECT revision + 1 FROM code_lists WHERE list = '{OWN_LIST}')"
 
 
-class Replicated(NamedTuple):
-    """A replicated table, and the columns that a record has."""
+class RecordLayout(NamedTuple):
+    """A replicated table, the columns that its records have, and which of those are the key."""
 
     table: Table
     columns: tuple[str, ...]
-    key_at: tuple[int, ...]
+    key_indexes: tuple[int, ...]
 
-    def own(self, row: str) -> str:
-        """Return the condition of rule 2 for a row's name in a statement."""
-        return f"{row}.list = '{OWN_LIST}'" if "list" in self.columns else "true"
+    @property
+    def name(self) -> str:
+        """The table's name."""
+        return self.table.name
+
+    @property
+    def has_documents(self) -> bool:
+        """Whether each row is a document: a name and its content."""
+        return bool(self.table.files)
+
+    @property
+    def log_columns(self) -> tuple[str, ...]:
+        """The columns of the log that this table's keys fill."""
+        return _LOG_KEY_COLUMNS[: len(self.key_indexes)]
 
     def encode(self, values: Row) -> bytes:
         """Return a row as a record's content, or a row's key as that of its record."""
-        return cbor2.dumps((self.table.name, *values))
+        return cbor2.dumps((self.name, *values))
 
     def key_of(self, row: Row) -> Row:
         """Return a row's key."""
-        return [row[at] for at in self.key_at]
+        return [row[index] for index in self.key_indexes]
 
-    def is_key(self, values: Sequence[str]) -> str:
-        """Return the condition that the key has these values."""
-        pairs = zip(self.table.key, values, strict=False)
-        return " AND ".join(f"{self.table.name}.{name} = {value}" for name, value in pairs)
+    def sql_is_replicated(self, alias: str) -> str:
+        """Return the condition of rule 2, for the row that a statement calls `alias`."""
+        return f"{alias}.list = '{OWN_LIST}'" if "list" in self.columns else "true"
+
+    def sql_has_key(self, expressions: Sequence[str]) -> str:
+        """Return the condition that a row's key equals these SQL expressions."""
+        pairs = zip(self.table.key, expressions, strict=True)
+        return " AND ".join(f"{self.name}.{column} = {value}" for column, value in pairs)
+
+
+class ChangedRow(NamedTuple):
+    """A row in the log. If it was deleted, `values` is None and `rowid` is 0."""
+
+    layout: RecordLayout
+    key: Row
+    rowid: int
+    values: Row | None
 
 
 @cache
-def replicated() -> dict[str, Replicated]:
-    """Return the replicated tables by name, in the schema's order."""
-    found = dict[str, Replicated]()
+def replicated() -> dict[str, RecordLayout]:
+    """Return the layouts of the replicated tables by name, in the schema's order."""
     with closing(sqlite3.connect(":memory:")) as database:
         create_tables(database)
-        for table in filter(lambda each: each.key, TABLES):
-            rows = database.execute("SELECT name FROM pragma_table_info(?)", (table.name,))
-            names = dict.fromkeys((*(name for (name,) in rows), *table.key))
-            # An entry's revision says whether this desk's file has it.
-            columns = tuple(name for name in names if (table, name) != (CODES, "revision"))
-            found[table.name] = Replicated(table, columns, tuple(map(columns.index, table.key)))
-    return found
+        return {table.name: _read_layout(database, table) for table in TABLES if table.key}
 
 
-def decode(content: bytes) -> tuple[Replicated, Row]:
+def _read_layout(database: sqlite3.Connection, table: Table) -> RecordLayout:
+    declared = database.execute("SELECT name FROM pragma_table_info(?)", (table.name,))
+    columns = [name for (name,) in declared]
+    columns += [name for name in table.key if name not in columns]  # the key may be `rowid`
+    if table == CODES:
+        columns.remove("revision")  # it says whether this desk's own file has the entry
+    key_indexes = tuple(columns.index(name) for name in table.key)
+    return RecordLayout(table, tuple(columns), key_indexes)
+
+
+def decode(content: bytes) -> tuple[RecordLayout, Row]:
     """Return the table and the values of a record's content, or of its key."""
     name, *values = cbor2.loads(content)
     return replicated()[name], values
 
 
 @cache
-def _triggers() -> str:
-    script = f"CREATE TEMP TABLE changed (name, {', '.join(_KEY_COLUMNS)});"
-    for name, each in replicated().items():
-        columns = ", ".join(_KEY_COLUMNS[: len(each.key_at)])
-        for event, rows in (("insert", ["new"]), ("update", ["old", "new"]), ("delete", ["old"])):
-            keys = (", ".join(f"{row}.{column}" for column in each.table.key) for row in rows)
-            values = ", ".join(f"('{name}', {key})" for key in keys)
-            script += f"""
-                CREATE TEMP TRIGGER log_{name}_{event} AFTER {event} ON main.{name}
-                WHEN {each.own(rows[-1])}
-                BEGIN INSERT INTO changed (name, {columns}) VALUES {values}; END;"""
+def _log_script() -> str:
+    script = f"CREATE TEMP TABLE changed (name, {', '.join(_LOG_KEY_COLUMNS)});"
+    for layout in replicated().values():
+        for event in _TRIGGER_ROWS:
+            script += _log_trigger(layout, event)
     return script
+
+
+def _log_trigger(layout: RecordLayout, event: str) -> str:
+    aliases = _TRIGGER_ROWS[event]
+    entries: list[str] = []
+    for alias in aliases:
+        key = ", ".join(f"{alias}.{column}" for column in layout.table.key)
+        entries.append(f"('{layout.name}', {key})")
+    return f"""
+        CREATE TEMP TRIGGER log_{layout.name}_{event} AFTER {event} ON main.{layout.name}
+        WHEN {layout.sql_is_replicated(aliases[-1])} BEGIN
+            INSERT INTO changed (name, {", ".join(layout.log_columns)}) VALUES {", ".join(entries)};
+        END;"""
 
 
 def start_log(database: sqlite3.Connection) -> None:
     """From now on, note in memory which rows this connection changes."""
-    database.executescript(_triggers())
+    database.executescript(_log_script())
 
 
 def log_all(database: sqlite3.Connection) -> None:
     """Note every row as changed."""
-    for name, each in replicated().items():
-        columns = ", ".join(_KEY_COLUMNS[: len(each.key_at)])
-        key = ", ".join(each.table.key)
-        rows = f"SELECT '{name}', {key} FROM {name} WHERE {each.own(name)}"
-        database.execute(f"INSERT INTO changed (name, {columns}) {rows}")
+    for name, layout in replicated().items():
+        key = ", ".join(layout.table.key)
+        select = f"SELECT '{name}', {key} FROM {name} WHERE {layout.sql_is_replicated(name)}"
+        database.execute(f"INSERT INTO changed (name, {', '.join(layout.log_columns)}) {select}")
 
 
 def clear_log(database: sqlite3.Connection) -> None:
@@ -105,69 +144,75 @@ def clear_log(database: sqlite3.Connection) -> None:
         database.execute("DELETE FROM changed")
 
 
-def logged(database: sqlite3.Connection) -> Iterator[tuple[Replicated, Row, int, Row | None]]:
-    """Yield each changed row's table, key, row id and values. Deleted ones have no values."""
-    names = {name for (name,) in database.execute("SELECT DISTINCT name FROM changed")}
-    for name, each in replicated().items():
-        if name in names:
-            length = len(each.key_at)
-            keys = [f"log.{column}" for column in _KEY_COLUMNS[:length]]
-            values = ", ".join(f"{name}.{column}" for column in ("rowid", *each.columns))
-            sql = f"""SELECT {", ".join(keys)}, {values}
-                FROM (SELECT DISTINCT * FROM changed WHERE name = '{name}') AS log
-                LEFT JOIN {name} ON {each.is_key(keys)}"""
-            for row in database.execute(sql):
-                position = row[length]
-                yield (
-                    each,
-                    row[:length],
-                    position or 0,
-                    None if position is None else row[-len(each.columns) :],
-                )
+def logged(database: sqlite3.Connection) -> Iterator[ChangedRow]:
+    """Yield each changed row once, as it is now."""
+    changed_tables = {name for (name,) in database.execute("SELECT DISTINCT name FROM changed")}
+    for name, layout in replicated().items():
+        if name in changed_tables:
+            yield from _logged_in(database, layout)
 
 
-def all_rows(database: sqlite3.Connection) -> Iterator[tuple[Replicated, Row]]:
+def _logged_in(database: sqlite3.Connection, layout: RecordLayout) -> Iterator[ChangedRow]:
+    name = layout.name
+    key_columns = [f"log.{column}" for column in layout.log_columns]
+    value_columns = [f"{name}.{column}" for column in layout.columns]
+    sql = f"""SELECT {", ".join(key_columns)}, {name}.rowid, {", ".join(value_columns)}
+        FROM (SELECT DISTINCT * FROM changed WHERE name = '{name}') AS log
+        LEFT JOIN {name} ON {layout.sql_has_key(key_columns)}"""
+    key_length = len(key_columns)
+    for result in database.execute(sql):
+        key = result[:key_length]
+        rowid = result[key_length]
+        if rowid is None:  # the join has found no row
+            yield ChangedRow(layout, key, 0, None)
+        else:
+            yield ChangedRow(layout, key, rowid, result[key_length + 1 :])
+
+
+def all_rows(database: sqlite3.Connection) -> Iterator[tuple[RecordLayout, Row]]:
     """Yield every replicated row."""
-    for name, each in replicated().items():
-        sql = f"SELECT {', '.join(each.columns)} FROM {name} WHERE {each.own(name)}"
+    for name, layout in replicated().items():
+        columns = ", ".join(layout.columns)
+        sql = f"SELECT {columns} FROM {name} WHERE {layout.sql_is_replicated(name)}"
         for row in database.execute(sql):
-            yield each, row
+            yield layout, row
 
 
-def put(database: sqlite3.Connection, each: Replicated, rows: Sequence[Row]) -> None:
-    """Add or replace rows, each of which ends with its row id."""
-    name = each.table.name
-    columns = list(each.columns)
-    values = [f"?{at}" for at in range(1, len(columns) + 1)]
-    if each.table == CODES:
+def put(database: sqlite3.Connection, layout: RecordLayout, rows: Sequence[Row]) -> None:
+    """Add or replace rows, each of which ends with its row id at the desk that wrote it."""
+    name = layout.name
+    key = layout.table.key
+    expressions = {column: f"?{number}" for number, column in enumerate(layout.columns, 1)}
+    if layout.table == CODES:
         database.execute("INSERT OR IGNORE INTO code_lists (list) VALUES (?)", (OWN_LIST,))
-        columns = [*columns, "revision"]
-        values = [*values, _NEXT_REVISION]
-    changed = [it for it in columns if it not in each.table.key]
-    update = f"UPDATE SET {', '.join(f'{it} = excluded.{it}' for it in changed)}"
-    if "INTEGER PRIMARY KEY" in each.table.sql or "rowid" in columns:
+        expressions["revision"] = _NEXT_REVISION
+    assignments = [f"{column} = excluded.{column}" for column in expressions if column not in key]
+    on_conflict = f"UPDATE SET {', '.join(assignments)}" if assignments else "NOTHING"
+
+    is_rowid_a_column = "INTEGER PRIMARY KEY" in layout.table.sql or "rowid" in layout.columns
+    if is_rowid_a_column:
         rows = [row[:-1] for row in rows]
-    else:
-        own = f"?{len(each.columns) + 1}"
-        columns.append("rowid")
-        values.append(f"(SELECT {own} WHERE NOT EXISTS (SELECT 1 FROM {name} WHERE rowid = {own}))")
-    database.executemany(
-        f"""INSERT INTO {name} ({", ".join(columns)}) VALUES ({", ".join(values)})
-        ON CONFLICT ({", ".join(each.table.key)}) DO {update if changed else "NOTHING"}""",
-        rows,
-    )
+    else:  # rule 3: a row id that is taken becomes NULL, and SQLite then chooses one
+        rowid = f"?{len(layout.columns) + 1}"
+        is_free = f"NOT EXISTS (SELECT 1 FROM {name} WHERE rowid = {rowid})"
+        expressions["rowid"] = f"(SELECT {rowid} WHERE {is_free})"
+    sql = f"""INSERT INTO {name} ({", ".join(expressions)})
+        VALUES ({", ".join(expressions.values())})
+        ON CONFLICT ({", ".join(key)}) DO {on_conflict}"""
+    database.executemany(sql, rows)
 
 
-def delete(database: sqlite3.Connection, each: Replicated, keys: Sequence[Row]) -> None:
+def delete(database: sqlite3.Connection, layout: RecordLayout, keys: Sequence[Row]) -> None:
     """Delete rows by key."""
-    sql = f"DELETE FROM {each.table.name} WHERE {each.is_key('?' * len(each.key_at))}"
+    placeholders = ["?"] * len(layout.key_indexes)
+    sql = f"DELETE FROM {layout.name} WHERE {layout.sql_has_key(placeholders)}"
     database.executemany(sql, keys)
 
 
 def delete_all(database: sqlite3.Connection) -> None:
     """Delete every replicated row."""
-    for name, each in reversed(replicated().items()):
-        database.execute(f"DELETE FROM {name} WHERE {each.own(name)}")
+    for name, layout in reversed(replicated().items()):
+        database.execute(f"DELETE FROM {name} WHERE {layout.sql_is_replicated(name)}")
 
 
 def outdate_code_file(database: sqlite3.Connection) -> None:

@@ -35,16 +35,19 @@ TABLES = (
     *repairs.TABLES,
     *replica.TABLES,
 )
+"""A table follows those that its foreign keys name."""
 
 
 def create_tables(database: sqlite3.Connection) -> None:
     """Create every table that is missing, as the newest version has it."""
+    existing = {name for (name,) in database.execute("SELECT name FROM sqlite_master")}
+    script = "\n".join(table.sql for table in TABLES if table.name not in existing)
+    # `executescript` would end the transaction, so the statements are run one by one.
     statement = ""
-    found = {name for (name,) in database.execute("SELECT name FROM sqlite_master")}
-    missing = (table.sql for table in TABLES if table.name not in found)
-    for line in "\n".join(missing).splitlines(keepends=True):
-        if sqlite3.complete_statement(statement := statement + line):
-            database.execute(statement)  # `executescript` would end the transaction
+    for line in script.splitlines(keepends=True):
+        statement += line
+        if sqlite3.complete_statement(statement):
+            database.execute(statement)
             statement = ""
 
 
@@ -53,7 +56,7 @@ def _create(database: sqlite3.Connection, folder: Path) -> None:
     mail.import_released(database, folder)
 
 
-def _add_tables(database: sqlite3.Connection, _: Path) -> None:
+def _extend_mail_runs(database: sqlite3.Connection, _: Path) -> None:
     runs = database.execute("SELECT election, kind FROM mail_runs ORDER BY rowid").fetchall()
     database.execute("DROP TABLE mail_runs")  # it has got more columns
     create_tables(database)
@@ -66,7 +69,7 @@ def _add_missing_tables(database: sqlite3.Connection, _: Path) -> None:
 
 MIGRATIONS: tuple[Callable[[sqlite3.Connection, Path], None], ...] = (
     _create,
-    _add_tables,
+    _extend_mail_runs,
     _add_missing_tables,  # electorates
     _add_missing_tables,  # paper, shares, minutes and roles
     _add_missing_tables,  # accounts and sign-in
@@ -75,4 +78,4 @@ MIGRATIONS: tuple[Callable[[sqlite3.Connection, Path], None], ...] = (
     _add_missing_tables,  # requests for proxies
     _add_missing_tables,  # unfinished imports
 )
-"""The one at index N leads from version N to N + 1. It gets the officer's folder."""
+"""The migration at index N leads from version N to N + 1. It gets the officer's folder."""

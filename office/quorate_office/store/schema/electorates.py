@@ -1,4 +1,4 @@
-"""The secrets from which an electorate's codes are derived, and the codes to replace."""
+"""The tables of electorates. An electorate is the list of one election's or meeting's voters."""
 
 from quorate_office.store.schema.table import Holds, Table
 
@@ -13,10 +13,15 @@ ELECTORATES = Table(
     """,
     key=("id",),
 )
+"""The secret from which each electorate's codes are derived."""
 
 KEEP_SECRET = """INSERT INTO electorates VALUES (?, ?, ?) ON CONFLICT DO UPDATE
     SET secret = excluded.secret WHERE length(excluded.secret) > length(secret)"""  # noqa: S105
-"""Takes a row of a discarded copy of the store. Nothing else can derive its election's codes."""
+"""Rescues a row from a discarded copy of the store, since nothing else can derive its codes.
+
+Shutting out an officer appends to a secret, so the longer one is the newer.
+"""
+
 MISDIRECTED = Table(
     "misdirected",
     Holds.PERSONAL,
@@ -29,6 +34,7 @@ MISDIRECTED = Table(
     person="login",
     key=("login", "electorate"),
 )
+"""The codes that may have gone to a wrong address, until they are replaced."""
 
 NOTE_MISDIRECTED = """INSERT INTO misdirected VALUES (?, ?, ?) ON CONFLICT DO UPDATE
     SET key_pairs = excluded.key_pairs WHERE excluded.key_pairs > key_pairs"""

@@ -1,4 +1,7 @@
-"""The tables of imports: what the next import of a member list needs to know of the past."""
+"""The tables in which an import of a member list leaves notes for the next one.
+
+`list` is the name of a code list, as in `schema.members`.
+"""
 
 from quorate_office.store.schema.table import Holds, Table
 
@@ -13,6 +16,7 @@ SETTINGS = Table(
     """,
     key=("list", "headings"),
 )
+"""The columns and filters that the officer has chosen, to be offered for a similar file."""
 SHARES = Table(
     "share_settings",
     Holds.PLAIN,
@@ -24,6 +28,7 @@ SHARES = Table(
     """,
     key=("list",),
 )
+"""How a list whose members vote with shares counts them."""
 SCALES = Table(
     "share_scales",
     Holds.PLAIN,
@@ -46,6 +51,7 @@ CORRECTIONS = Table(
     person="login",
     key=("login", "list", "field", "former"),
 )
+"""The values that an officer has corrected, so that an outdated list does not undo that."""
 EXPOSED_CODES = Table(
     "exposed_codes",
     Holds.PERSONAL,
@@ -63,5 +69,6 @@ UNFINISHED = Table(
     "CREATE TABLE unfinished_imports (list TEXT NOT NULL, UNIQUE (list));",
     key=("list",),
 )
+"""The lists whose last import has begun, but not ended."""
 
 TABLES = (SETTINGS, SHARES, SCALES, CORRECTIONS, EXPOSED_CODES, UNFINISHED)

@@ -1,4 +1,4 @@
-"""What all desks must know about opening keys. The keys themselves never enter the store."""
+"""The tables about opening keys, which decrypt secret ballots. The keys never enter the store."""
 
 from quorate_office.store.schema.table import Holds, Table
 
@@ -13,6 +13,7 @@ OPENINGS = Table(
     """,
     key=("subject",),
 )
+"""The ballots that each key was used on, so that no desk uses it on others."""
 ABANDONED_KEYS = Table(
     "abandoned_keys",
     Holds.PLAIN,

@@ -1,4 +1,8 @@
-"""The tables of mail, and how the queue of an earlier release enters them."""
+"""The tables of mail, and the import of the separate queue that earlier releases kept.
+
+A *batch* is one kind of mail for one election, such as its invitations. It has a *delivery* for
+each member. A *run* is the work of sending a batch.
+"""
 
 import json
 import os
@@ -53,6 +57,7 @@ COUNTS = Table(
     ) WITHOUT ROWID;
     """,
 )
+"""The number of each batch's deliveries in each state."""
 DELIVERIES = Table(
     "mail_deliveries",
     Holds.PERSONAL,
@@ -86,6 +91,7 @@ HANDOVERS = Table(
     """,
     key=("rowid",),
 )
+"""When mails were handed to the mail server, for the account's limits."""
 WORDS = Table(
     "mail_words",
     Holds.PERSONAL,
@@ -97,12 +103,14 @@ WORDS = Table(
     """,
     key=("election", "kind"),
 )
+"""The officer's own text for a batch."""
 REMINDERS = Table(
     "mail_reminders",
     Holds.PLAIN,
     "CREATE TABLE mail_reminders (election TEXT, due REAL, PRIMARY KEY (election, due));",
     key=("election", "due"),
 )
+"""The times for which reminders are scheduled."""
 RUNS = Table(
     "mail_runs",
     Holds.DERIVED,  # so that a restored desk does not send by itself what has gone out since
@@ -181,8 +189,19 @@ CHANGES = Table(
 )
 
 TABLES = (
-    *(BATCHES, COUNTS, DELIVERIES, HANDOVERS, WORDS, REMINDERS),
-    *(RUNS, RESENDS, PROBLEMS, MAILBOX_FAILURES, MARKS, MARKED, CHANGES),
+    BATCHES,
+    COUNTS,
+    DELIVERIES,
+    HANDOVERS,
+    WORDS,
+    REMINDERS,
+    RUNS,
+    RESENDS,
+    PROBLEMS,
+    MAILBOX_FAILURES,
+    MARKS,
+    MARKED,
+    CHANGES,
 )
 """They follow `members`, whose erasure writes to `mail_changes`."""
 
@@ -193,7 +212,7 @@ CATEGORIES = {
     "sent": ("sent",),
 }
 """The states as an officer tells them apart, those that need attention first."""
-CATEGORY_OF = {state: at for at, states in enumerate(CATEGORIES.values()) for state in states}
+CATEGORY_OF = {state: rank for rank, states in enumerate(CATEGORIES.values()) for state in states}
 
 
 def listing(name: str, address: str, state: str) -> tuple[int, str]:
@@ -206,13 +225,14 @@ def import_released(database: sqlite3.Connection, folder: Path) -> None:
 
     No file changes. Raises LocalError.
     """
-    if (path := folder / RELEASED_QUEUE).exists():
+    path = folder / RELEASED_QUEUE
+    if path.exists():
         with _reading(path) as old:
             tables = _released_tables(old)
         for name, rows in tables.items():
             if rows:
-                places = ", ".join("?" * len(rows[0]))
-                database.executemany(f"INSERT INTO mail_{name} VALUES ({places})", rows)  # noqa: S608
+                placeholders = ", ".join("?" * len(rows[0]))
+                database.executemany(f"INSERT INTO mail_{name} VALUES ({placeholders})", rows)  # noqa: S608
     with suppress(LocalError, TypeError, ValueError):  # the mail then shows as paused
         noted = json.loads(read_file(folder / RELEASED_RUNS))
         runs = [(str(name), str(kind)) for name, kind in noted]
@@ -221,24 +241,30 @@ def import_released(database: sqlite3.Connection, folder: Path) -> None:
 
 def prune_released(database: sqlite3.Connection, folder: Path) -> None:
     """Erase from an earlier release's queue what the store no longer has. Raises LocalError."""
-    if not (path := folder / RELEASED_QUEUE).exists():
+    path = folder / RELEASED_QUEUE
+    if not path.exists():
         return
     try:
         with closing(sqlite3.connect(path, isolation_level=None)) as old:
             old.execute("PRAGMA secure_delete = ON")
-            for table, key in (
-                (("deliveries", "voter"), ("words", "election")) if _is_filled(old) else ()
-            ):
-                kept = {each for (each,) in database.execute(f"SELECT {key} FROM mail_{table}")}  # noqa: S608
-                gone = {each for (each,) in old.execute(f"SELECT {key} FROM {table}")} - kept  # noqa: S608
-                sql = f"DELETE FROM {table} WHERE {key} IN (SELECT value FROM json_each(?))"  # noqa: S608
-                old.execute(sql, (json.dumps([*gone]),))
+            if _is_filled(old):
+                _prune_table(old, database, "deliveries", "voter")
+                _prune_table(old, database, "words", "election")
             old.executescript("VACUUM; PRAGMA wal_checkpoint(TRUNCATE)")
     except sqlite3.Error as error:
         raise unusable_queue(path, error) from error
 
 
+def _prune_table(old: sqlite3.Connection, store: sqlite3.Connection, table: str, key: str) -> None:
+    """Delete the old table's rows whose value in the column `key` the store's table lacks."""
+    in_store = {value for (value,) in store.execute(f"SELECT {key} FROM mail_{table}")}  # noqa: S608
+    in_queue = {value for (value,) in old.execute(f"SELECT {key} FROM {table}")}  # noqa: S608
+    sql = f"DELETE FROM {table} WHERE {key} IN (SELECT value FROM json_each(?))"  # noqa: S608
+    old.execute(sql, (json.dumps(list(in_queue - in_store)),))
+
+
 def _is_filled(old: sqlite3.Connection) -> bool:
+    """Return whether the queue's tables were ever created."""
     return bool(old.execute("PRAGMA user_version").fetchone()[0])
 
 
@@ -248,13 +274,18 @@ def _released_tables(old: sqlite3.Connection) -> dict[str, list[tuple[object, ..
     names = ("batches", "handovers", "words", "reminders")
     tables = {name: old.execute(f"SELECT * FROM {name}").fetchall() for name in names}  # noqa: S608
     rows = old.execute(f"SELECT batch, {DELIVERY_COLUMNS} FROM deliveries ORDER BY rowid")  # noqa: S608
-    return tables | {"deliveries": [(*row, *listing(row[2], row[3], row[6])) for row in rows]}
+    tables["deliveries"] = []
+    for row in rows:
+        _batch, _voter, name, address, _code_hash, _token, state, *_ = row
+        tables["deliveries"].append((*row, *listing(name, address, state)))
+    return tables
 
 
 @contextmanager
 def _reading(path: Path) -> Generator[sqlite3.Connection]:
     """Open a database with its write-ahead log, but create and change no file."""
-    log, index = (path.with_name(f"{path.name}-{end}") for end in ("wal", "shm"))
+    log = path.with_name(f"{path.name}-wal")
+    index = path.with_name(f"{path.name}-shm")
     if not log.exists() or not log.stat().st_size:
         options = "immutable=1"
         locking = "NORMAL"
@@ -262,7 +293,8 @@ def _reading(path: Path) -> Generator[sqlite3.Connection]:
         options = "mode=ro&readonly_shm=1"
         locking = "NORMAL"
     else:  # nobody is using it; only in this mode does SQLite keep the log's index in memory
-        options = f"mode=ro&vfs={'win32' if os.name == 'nt' else 'unix'}-none"
+        system = "win32" if os.name == "nt" else "unix"
+        options = f"mode=ro&vfs={system}-none"
         locking = "EXCLUSIVE"
     uri = re.sub("^file://(?!/)", "file:////", path.absolute().as_uri())  # SQLite takes no host
     try:

@@ -1,4 +1,4 @@
-"""The tables of meetings: who took part, as it was when each one ended, and the minutes' notes."""
+"""The tables of meetings: the attendance as it was at each one's end, and notes for the minutes."""
 
 from quorate_office.store.schema.table import Holds, Table
 
@@ -16,6 +16,7 @@ MEETINGS = Table(
     """,
     key=("id",),
 )
+"""A row for each meeting. The other tables refer to its `id`."""
 MEETING_NAMES = Table(
     "meeting_names",
     Holds.PERSONAL,
@@ -30,6 +31,7 @@ MEETING_NAMES = Table(
     key=("meeting", "number"),
     parent="meetings",
 )
+"""The members' names by roll number, so that later changes of the list do not alter the minutes."""
 MEETING_NOTES = Table(
     "meeting_notes",
     Holds.PERSONAL,

@@ -1,13 +1,16 @@
 """The tables of members: code lists, changes in doubt, and the indexed copy of the roll.
 
-A folder usually has one code list, `letters.csv`. Each other file that `--codes` names is a list of
-its own, so `list` is the name of a file.
+A *code list* has each member's login code. A folder usually has one, `letters.csv`. Each other file
+that `--codes` names is a list of its own, so the column `list` is the name of a file.
+
+The *roll* is the cluster's list of members. `members` joins a copy of it with the code list, for
+searching and counting. Triggers keep its counts, and note which of its rows are out of date.
 """
 
 from quorate_office.store.schema.table import Holds, Table
 
 OWN_LIST = "letters.csv"
-_ENTRY = """
+_ENTRY_COLUMNS = """
     list TEXT NOT NULL, number INTEGER NOT NULL, login TEXT NOT NULL, group_name TEXT NOT NULL,
     weight INTEGER NOT NULL, code TEXT NOT NULL, salt TEXT NOT NULL, email TEXT NOT NULL,
     shown_as TEXT NOT NULL, member_number TEXT NOT NULL"""
@@ -25,7 +28,8 @@ CODE_LISTS = Table(
     );
     """,
 )
-_MARK = """
+"""Whether each code list's file is up to date, and whether somebody has edited it."""
+_MARK_STALE = """
     INSERT INTO stale_members (list, login)
     SELECT list, {row}.login FROM roll_heads WHERE list = {row}.list ON CONFLICT DO NOTHING;
 """
@@ -33,16 +37,17 @@ CODES = Table(
     "codes",
     Holds.SECRET | Holds.PERSONAL,
     f"""
-    CREATE TABLE codes ({_ENTRY}, revision INTEGER NOT NULL, UNIQUE (login, list));
+    CREATE TABLE codes ({_ENTRY_COLUMNS}, revision INTEGER NOT NULL, UNIQUE (login, list));
     CREATE INDEX codes_number ON codes (number);
     CREATE INDEX codes_code ON codes (code);
-    CREATE TRIGGER codes_insert AFTER INSERT ON codes BEGIN {_MARK.format(row="new")} END;
-    CREATE TRIGGER codes_update AFTER UPDATE ON codes BEGIN {_MARK.format(row="new")} END;
-    CREATE TRIGGER codes_delete AFTER DELETE ON codes BEGIN {_MARK.format(row="old")} END;
+    CREATE TRIGGER codes_insert AFTER INSERT ON codes BEGIN {_MARK_STALE.format(row="new")} END;
+    CREATE TRIGGER codes_update AFTER UPDATE ON codes BEGIN {_MARK_STALE.format(row="new")} END;
+    CREATE TRIGGER codes_delete AFTER DELETE ON codes BEGIN {_MARK_STALE.format(row="old")} END;
     """,
     person="login",
     key=("login", "list"),
 )
+"""The entries of the code lists."""
 ERASED_NUMBERS = Table(
     "erased_numbers",
     Holds.PLAIN,
@@ -55,6 +60,7 @@ ERASED_NUMBERS = Table(
     """,
     key=("number", "list"),
 )
+"""The roll numbers of erased members."""
 _FOLLOW_DETAILS = """
     CREATE TRIGGER intents_follow AFTER UPDATE ON codes WHEN new.revision BEGIN
         UPDATE intents SET  -- so that one which takes effect later undoes no change of details
@@ -70,7 +76,7 @@ INTENTS = Table(
     Holds.SECRET | Holds.PERSONAL,
     f"""
     CREATE TABLE intents (
-        {_ENTRY}, kind TEXT NOT NULL,
+        {_ENTRY_COLUMNS}, kind TEXT NOT NULL,
         seq INTEGER,  -- the roll's last batch when it was first found to lack the change
         UNIQUE (login, list, number, code)
     );
@@ -80,6 +86,7 @@ INTENTS = Table(
     person="login",
     key=("login", "list", "number", "code"),
 )
+"""The changes of `codes` that wait for the roll to have them; see `roll.intents`."""
 ROLL_HEADS = Table(
     "roll_heads",
     Holds.DERIVED,
@@ -90,6 +97,7 @@ ROLL_HEADS = Table(
     );
     """,
 )
+"""How far `members` has followed the roll."""
 STALE_MEMBERS = Table(
     "stale_members",
     Holds.DERIVED | Holds.PERSONAL,
@@ -114,7 +122,8 @@ MEMBER_COUNTS = Table(
     );
     """,
 )
-_COUNT = """
+"""The totals of each group, which the triggers of `members` keep."""
+_ADD_TO_COUNTS = """
     INSERT INTO member_counts
     SELECT {row}.list, {row}.group_name, {sign}1, {sign}({row}.email != ''),
         {sign}({row}.weight > 1), {sign}({row}.code_state IN ('unlisted', 'replaced')),
@@ -153,10 +162,10 @@ MEMBERS = Table(
         WHERE code_state IN ('unlisted', 'replaced');
     CREATE INDEX members_former ON members (list, sort_key, login) WHERE voter IS NULL;
     CREATE TRIGGER members_insert AFTER INSERT ON members BEGIN
-        {_COUNT.format(row="new", sign="+")}
+        {_ADD_TO_COUNTS.format(row="new", sign="+")}
     END;
     CREATE TRIGGER members_delete AFTER DELETE ON members BEGIN
-        {_COUNT.format(row="old", sign="-")}
+        {_ADD_TO_COUNTS.format(row="old", sign="-")}
     END;
     """,
     person="login",

@@ -1,4 +1,7 @@
-"""The tables of paper ballots. `subject` is `paper_tellers.subject_of` an election."""
+"""The tables of paper ballots. `subject` identifies the election: see `paper_tellers.subject_of`.
+
+A *mark* says that a member votes on paper. A *stack* is one paper, or the totals of several.
+"""
 
 from quorate_office.store.schema.table import Holds, Table
 
@@ -17,6 +20,7 @@ COUNTS = Table(
     """,
     key=("subject",),
 )
+"""The state of each election's count of papers."""
 ENTRIES = Table(
     "paper_entries",
     Holds.DERIVED,  # from the papers; so no backup has a vote in plaintext
@@ -29,6 +33,7 @@ ENTRIES = Table(
     """,
     key=("subject", "id"),
 )
+"""The papers that the tellers have entered."""
 OUTBOX = Table(
     "paper_outbox",
     Holds.DERIVED,
@@ -42,6 +47,7 @@ OUTBOX = Table(
     """,
     key=("subject", "position"),
 )
+"""The confirmed count, in the form in which it is sent to the cluster."""
 NOTICES = Table(
     "paper_notices",
     Holds.PLAIN,
@@ -56,5 +62,6 @@ NOTICES = Table(
     """,
     key=("subject", "number"),
 )
+"""The mails about marks, and when each is due."""
 
 TABLES = (COUNTS, ENTRIES, OUTBOX, NOTICES)

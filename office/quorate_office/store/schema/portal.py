@@ -16,6 +16,7 @@ REQUESTS = Table(
     """,
     key=("id",),
 )
+"""The members' requests. They have only hashes of addresses."""
 MAILS = Table(
     "link_mails",
     Holds.DERIVED | Holds.PERSONAL,
@@ -28,6 +29,7 @@ MAILS = Table(
     person="voter",
     key=("voter", "election", "request"),
 )
+"""The mails that the requests have led to."""
 DAYS = Table(
     "link_days",
     Holds.PLAIN,
@@ -39,5 +41,6 @@ DAYS = Table(
     """,
     key=("day",),
 )
+"""The daily totals."""
 
 TABLES = (REQUESTS, MAILS, DAYS)

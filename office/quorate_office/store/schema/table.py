@@ -27,7 +27,7 @@ class Table(NamedTuple):
         files: for a table of documents, the patterns of their paths in the officer's folder.
         is_carried: people edit these documents or pass them on, so each is also a file.
         key: up to four columns that are unique together. Only tables with one are replicated.
-        parent: the table whose rows take this one's with them when they are deleted.
+        parent: the table whose deleted rows also delete this one's, through a foreign key.
         free_text: columns that may name others than the `person`. Erasure searches them.
     """
 
@@ -45,8 +45,9 @@ class Table(NamedTuple):
 def is_document(table: Table, name: str) -> bool:
     """Return whether a path, with forward slashes, is a name that the table may have."""
     parts = name.split("/")
-    is_plain = name.isprintable() and all(part and not part.startswith(".") for part in parts)
-    return is_plain and any(
-        pattern.count("/") == len(parts) - 1 and fnmatchcase(name, pattern)
-        for pattern in table.files
-    )
+    is_hidden_or_odd = any(not part or part.startswith(".") for part in parts)  # also "..", or "/"
+    if is_hidden_or_odd or not name.isprintable():
+        return False
+    # To `fnmatchcase`, a `*` also matches slashes.
+    patterns = [pattern for pattern in table.files if pattern.count("/") == name.count("/")]
+    return any(fnmatchcase(name, pattern) for pattern in patterns)
