@@ -1,4 +1,4 @@
-"""What an officer does beyond calling the cluster, shared by the command line and the desk.
+"""The officers' workflows, which the command line and the desk share.
 
 It covers election files, roll spreadsheets, letters, mail, meetings, sealed set-up, ballot bundles,
 the page check, publishing, erasure and a hosted desk's accounts. It builds on `quorate_client`,

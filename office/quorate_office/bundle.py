@@ -37,6 +37,7 @@ from quorate_record.formats.definition import PUBLIC_KEY_BYTES
 
 MAX_BUNDLE_BYTES = 256 << 20
 MAX_ERRORS = 10  # reading stops after so many bad lines
+MAX_LOG_BYTES = GIB
 MAX_LINE_BYTES = MIB
 MAX_NAME_BYTES = 256
 ELECTION_HASH_BYTES = 32
@@ -74,7 +75,7 @@ class SealedLine:
     @property
     def encoded(self) -> bytes:
         """The line as it is written to a bundle."""
-        members = {
+        fields = {
             "ballot": to_base64(self.ballot),
             "election": to_base64(self.e),
             "key": to_base64(self.key),
@@ -82,8 +83,8 @@ class SealedLine:
             "signature": to_base64(self.signature),
         }
         if self.read_token:
-            members["read_token"] = to_base64(self.read_token)
-        return json.dumps(members).encode() + b"\n"
+            fields["read_token"] = to_base64(self.read_token)
+        return json.dumps(fields).encode() + b"\n"
 
 
 Line = PlainLine | SealedLine
@@ -92,29 +93,31 @@ Line = PlainLine | SealedLine
 def read_bundle(path: Path) -> tuple[bytes, list[Line]]:
     """Return a bundle's bytes and ballots. Raises LocalError, listing the invalid lines."""
     content = read_file(path, missing="no such bundle", limit=MAX_BUNDLE_BYTES)
-    found = list[Line]()
+    ballots = list[Line]()
     errors = list[str]()
-    seen = dict[bytes, int]()
-    more = ""
-    for number, written in _lines(_as_utf8(path, content)):
+    line_by_signature = dict[bytes, int]()
+    remarks = ""
+    for number, text in _lines(_as_utf8(path, content)):
         if len(errors) == MAX_ERRORS:
-            more = f"; line {number} and later lines were not checked"
+            remarks = f"; line {number} and later lines were not checked"
             break
         try:
-            line = _parse_line(number, _parse_json(written), path.parent)
+            ballot = _parse_line(number, _parse_json(text), path.parent)
         except ValueError as error:
             errors.append(f"line {number}: {error}")
             continue
-        if isinstance(line, SealedLine) and seen.setdefault(line.signature, number) != number:
-            errors.append(f"line {number}: the same ballot as in line {seen[line.signature]}")
-        found.append(line)
+        if isinstance(ballot, SealedLine):
+            first_line = line_by_signature.setdefault(ballot.signature, number)
+            if first_line != number:
+                errors.append(f"line {number}: the same ballot as in line {first_line}")
+        ballots.append(ballot)
     if errors:
-        if not found:
-            more += "; a bundle has one JSON object on each line, with no list around them"
-        raise LocalError(f"{path}: {'; '.join(errors)}{more}; nothing was cast")
-    if not found:
+        if not ballots:
+            remarks += "; a bundle has one JSON object on each line, with no list around them"
+        raise LocalError(f"{path}: {'; '.join(errors)}{remarks}; nothing was cast")
+    if not ballots:
         raise LocalError(f"{path}: there is no ballot in it")
-    return content, found
+    return content, ballots
 
 
 def _as_utf8(path: Path, content: bytes) -> bytes:
@@ -147,76 +150,73 @@ def _parse_json(line: bytes) -> object:
 
 
 def _parse_line(line: int, value: object, folder: Path) -> Line:
-    def read(members: FieldReader) -> Line:
-        is_sealed = members.has("ballot")
-        return _parse_sealed(line, members) if is_sealed else _parse_plain(line, members, folder)
+    def read(fields: FieldReader) -> Line:
+        is_sealed = fields.has("ballot")
+        return _parse_sealed(line, fields) if is_sealed else _parse_plain(line, fields, folder)
 
     return FieldReader.read(value, read)
 
 
-def _parse_sealed(line: int, members: FieldReader) -> SealedLine:
+def _parse_sealed(line: int, fields: FieldReader) -> SealedLine:
     return SealedLine(
-        line,
-        members.data("election", ELECTION_HASH_BYTES),
-        members.integer("number", 1),
-        members.data("key", PUBLIC_KEY_BYTES),
-        members.data("ballot"),
-        members.data("signature", SIGNATURE_BYTES),
-        members.data("read_token", READ_TOKEN_BYTES) if members.has("read_token") else b"",
+        line=line,
+        e=fields.data("election", ELECTION_HASH_BYTES),
+        number=fields.integer("number", 1),
+        key=fields.data("key", PUBLIC_KEY_BYTES),
+        ballot=fields.data("ballot"),
+        signature=fields.data("signature", SIGNATURE_BYTES),
+        read_token=fields.data("read_token", READ_TOKEN_BYTES) if fields.has("read_token") else b"",
     )
 
 
-def _parse_plain(line: int, members: FieldReader, folder: Path) -> PlainLine:
-    choices = [name for name in ("choice", "vote") if members.has(name)]
-    proofs = [name for name in ("key", "code", "token") if members.has(name)]
+def _parse_plain(line: int, fields: FieldReader, folder: Path) -> PlainLine:
+    choices = [name for name in ("choice", "vote") if fields.has(name)]
+    credentials = [name for name in ("key", "code", "token") if fields.has(name)]
     if len(choices) != 1:
-        raise members.error("choice", "give either a choice or a vote")
-    if len(proofs) != 1:
-        raise members.error("key", "give exactly one of key, code and token")
+        raise fields.error("choice", "give either a choice or a vote")
+    if len(credentials) != 1:
+        raise fields.error("key", "give exactly one of key, code and token")
     return PlainLine(
-        line,
-        members.text("election", MAX_NAME_BYTES, least=1),
-        members.text("voter", MAX_NAME_BYTES, least=1),
-        choice=members.text("choice", MAX_NAME_BYTES, least=1) if choices == ["choice"] else "",
-        vote=_parse_vote(members) if choices == ["vote"] else None,
-        key=folder / members.text("key", least=1) if proofs == ["key"] else None,
-        code=_parse_code(members) if proofs == ["code"] else "",
-        token=members.data("token") if proofs == ["token"] else b"",
+        line=line,
+        election=fields.text("election", MAX_NAME_BYTES, least=1),
+        voter=fields.text("voter", MAX_NAME_BYTES, least=1),
+        choice=fields.text("choice", MAX_NAME_BYTES, least=1) if "choice" in choices else "",
+        vote=_parse_vote(fields) if "vote" in choices else None,
+        key=folder / fields.text("key", least=1) if "key" in credentials else None,
+        code=_parse_code(fields) if "code" in credentials else "",
+        token=fields.data("token") if "token" in credentials else b"",
     )
 
 
-def _parse_vote(members: FieldReader) -> tuple[object, ...]:
-    vote = tuple(members.array("vote"))
+def _parse_vote(fields: FieldReader) -> tuple[object, ...]:
+    vote = tuple(fields.array("vote"))
     try:
         size = len(to_json(vote))
     except ValueError:
-        raise members.error("vote", "must be lists of whole numbers and texts") from None
+        raise fields.error("vote", "must be lists of whole numbers and texts") from None
     if size > MAX_VOTE_BYTES:
-        raise members.error("vote", f"has {size} bytes; {MAX_VOTE_BYTES} are allowed")
+        raise fields.error("vote", f"has {size} bytes; {MAX_VOTE_BYTES} are allowed")
     return vote
 
 
-def _parse_code(members: FieldReader) -> str:
-    code = members.text("code", MAX_NAME_BYTES, least=1)
+def _parse_code(fields: FieldReader) -> str:
+    code = fields.text("code", MAX_NAME_BYTES, least=1)
     try:
         return read_code(code)
     except ValueError as error:
-        raise members.error("code", str(error)) from None
-
-
-MAX_LOG_BYTES = GIB
+        raise fields.error("code", str(error)) from None
 
 
 class BundleLog:
     """The locked log of one bundle."""
 
     def __init__(
-        self, path: Path, descriptor: int, ids: Sequence[bytes], known: set[int], *, is_new: bool
+        self, path: Path, descriptor: int, ids: Sequence[bytes], answered: set[int], *, is_new: bool
     ) -> None:
         self.path = path
         self.ids = ids
         """The ballots' request ids, in order."""
-        self.answered = known
+        self.answered = answered
         """The lines whose ballots have an answer."""
         self.counts = dict[str, int]()
         """The number of ballots per outcome, including earlier runs."""
@@ -258,43 +258,46 @@ def open_bundle_log(bundle: Path, content: bytes, ballots: int) -> Generator[Bun
         sync_file(file.descriptor)
 
 
-def _create_or_resume(file: LockedFile, bundle: str, ballots: int) -> BundleLog:
-    path = file.path
-    descriptor = file.descriptor
-    content = read_file(path, limit=MAX_LOG_BYTES)
+def _create_or_resume(file: LockedFile, bundle_hash: str, ballots: int) -> BundleLog:
+    """Read a log: a header with the bundle's hash and the ballots' ids, and a line per result."""
+    content = read_file(file.path, limit=MAX_LOG_BYTES)
     intact_bytes = content.rfind(b"\n") + 1  # a crash may have torn the last line
+    if not intact_bytes:  # new, or left by a crash before anything was sent
+        return _create(file, bundle_hash, ballots)
     lines = io.BytesIO(content[:intact_bytes])
     try:
-        head = parse_json(lines.readline()) if intact_bytes else {}
-        ids = [bytes.fromhex(each) for each in head["ballot_ids"]] if intact_bytes else []
-        outcomes = [(int(row["line"]), str(row["outcome"])) for row in map(parse_json, lines)]
+        header = parse_json(lines.readline())
+        ids = [bytes.fromhex(ballot_id) for ballot_id in header["ballot_ids"]]
+        results = [(int(row["line"]), str(row["outcome"])) for row in map(parse_json, lines)]
     except (ValueError, KeyError, TypeError, OverflowError):
-        raise LocalError(f"{path}: not the log of a bundle; move it away") from None
-    is_new = not intact_bytes
-    if is_new:  # new, or left by a crash before anything was sent
-        ids = [new_request_id() for _ in range(ballots)]
-        head = {"bundle": bundle, "ballot_ids": [each.hex() for each in ids]}
-        _write_header(file, json.dumps(head).encode() + b"\n")
-    elif head.get("bundle") != bundle:
+        raise LocalError(f"{file.path}: not the log of a bundle; move it away") from None
+    if header.get("bundle") != bundle_hash:
         raise LocalError(
-            f"{path}: the bundle was changed after some of its ballots were cast; undo that, or "
-            "put new ballots into another bundle"
+            f"{file.path}: the bundle was changed after some of its ballots were cast; undo that, "
+            "or put new ballots into another bundle"
         )
-    else:
-        os.ftruncate(descriptor, intact_bytes)
-    os.lseek(descriptor, 0, os.SEEK_END)
-    log = BundleLog(path, descriptor, ids, {line for line, _ in outcomes}, is_new=is_new)
-    log.counts.update(Counter(outcome for _, outcome in outcomes))
+    os.ftruncate(file.descriptor, intact_bytes)
+    os.lseek(file.descriptor, 0, os.SEEK_END)
+    answered = {line for line, _ in results}
+    log = BundleLog(file.path, file.descriptor, ids, answered, is_new=False)
+    log.counts.update(Counter(outcome for _, outcome in results))
     return log
 
 
-def _write_header(file: LockedFile, head: bytes) -> None:
+def _create(file: LockedFile, bundle_hash: str, ballots: int) -> BundleLog:
+    ids = [new_request_id() for _ in range(ballots)]
+    header = {"bundle": bundle_hash, "ballot_ids": [ballot_id.hex() for ballot_id in ids]}
+    _write_header(file, json.dumps(header).encode() + b"\n")  # rule 1
+    return BundleLog(file.path, file.descriptor, ids, set(), is_new=True)
+
+
+def _write_header(file: LockedFile, header: bytes) -> None:
     path = file.path
     descriptor = file.descriptor
     try:
         os.ftruncate(descriptor, 0)
         os.lseek(descriptor, 0, os.SEEK_SET)
-        write_all(descriptor, head)
+        write_all(descriptor, header)
         sync_file(descriptor)
         sync_folder(path.parent)
     except OSError as error:

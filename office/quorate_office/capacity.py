@@ -1,4 +1,4 @@
-"""Warnings about the limits that an election will hit, while it can still be changed."""
+"""Warns of the limits that an election will hit, while it can still be changed."""
 
 import time
 from collections.abc import Iterator
@@ -23,52 +23,66 @@ from quorate_record.formats import definition as sealed
 from quorate_record.offline_votes import MAX_MARKS
 from quorate_record.trustees.relay import MAX_OPENING_BYTES
 
+_PAGE_SIZE = 1000
+
 
 def capacity_warnings(
     client: Client, folder: Path, definition: Definition, *, is_sealed: bool = False
 ) -> list[Message]:
     """Return the warnings for an election that is not announced yet."""
-    found = list[Message]()
+    warnings = list[Message]()
     with suppress(LocalError):  # a damaged folder is reported where it is needed
-        if is_practice(definition.groups) or not (codes := codes_in(folder)).exists:
-            return found
-        found += import_warnings(codes)
+        if is_practice(definition.groups):
+            return []
+        codes = codes_in(folder)
+        if not codes.exists:
+            return []
+        warnings += import_warnings(codes)
         directory = Directory(client, codes)
         counts = directory.counts(definition.groups)
         with_email = counts.total - counts.without_email
         if definition.has_electorate(sealed=is_sealed):
-            found += _entry_warnings(client, counts.total, directory.counts().total)
+            warnings += _entry_warnings(client, counts.total, directory.counts().total)
         if definition.paper_s:
-            found += _paper_warnings(counts.without_email)
+            warnings += _paper_warnings(counts.without_email)
         account = Organisation.load(folder).mail
-        found += _pace_warnings(account, definition, with_email)
+        warnings += _pace_warnings(account, definition, with_email)
         if with_email and is_shared(folder):
             mails = _expected_mails(directory, definition, is_sealed=is_sealed)
             with MailQueue.open(folder) as queue:
                 due = sum(_outstanding_mails(client, directory, queue))
                 room = queue.room(mails + due, account.daily_limit) - due
-            found += _store_warnings(mails, max(room, 0))
-    return found
+            warnings += _store_warnings(mails, max(room, 0))
+    return warnings
 
 
 def setup_warnings(
     client: Client, setup: SetupFolder, preview: sealed.Definition | None = None
 ) -> list[Message]:
-    """Likewise for a sealed election, until its voters are fixed. Raises LocalError."""
+    """Return the warnings for a sealed election until its voters are fixed. Raises LocalError."""
     if setup.definition() is not None:
         return []
-    folder, (written, _) = (setup.codes_file or setup.file).parent, setup.election()
-    found = capacity_warnings(client, folder, written.definition, is_sealed=True)
-    return [*found, *opening_warnings(preview)] if preview and not preview.key_holder else found
+    folder = (setup.codes_file or setup.file).parent
+    written, _ = setup.election()
+    warnings = capacity_warnings(client, folder, written.definition, is_sealed=True)
+    if preview and not preview.key_holder:
+        warnings += opening_warnings(preview)
+    return warnings
 
 
 def _entry_warnings(client: Client, voters: int, members: int) -> Iterator[Message]:
-    kept = (it for it in client.list_elections(page_size=1000) if not it.HasField("delete_time"))
-    names = {each.electorate: each.name for each in kept if each.electorate}.values()
-    if 2 * members * (len(names) + 1) < MAX_ENTRIES:  # far from it, so spare the calls
+    """Warn if the cluster cannot store an entry for each voter, beside those of other elections."""
+    election_by_electorate: dict[bytes, str] = {}  # elections may share one
+    for election in client.list_elections(page_size=_PAGE_SIZE):
+        if election.electorate and not election.HasField("delete_time"):
+            election_by_electorate[election.electorate] = election.name
+    names = election_by_electorate.values()
+    generous_estimate = 2 * members * (len(names) + 1)
+    if generous_estimate < MAX_ENTRIES:  # far from the limit, so spare a call for each election
         return
-    used = sum(client.get_election(each, as_officer=True).turnout.eligible for each in names)
-    if voters > (room := MAX_ENTRIES - used):
+    used = sum(client.get_election(name, as_officer=True).turnout.eligible for name in names)
+    room = MAX_ENTRIES - used
+    if voters > room:
         text = (
             f"the servers have room for only {room} more voters; delete the ballots of a finished "
             "election first"
@@ -77,7 +91,9 @@ def _entry_warnings(client: Client, voters: int, members: int) -> Iterator[Messa
 
 
 def _paper_warnings(members: int) -> Iterator[Message]:
-    if members > (most := MAX_MARKS):
+    """Warn if more members lack an e-mail address than may vote on paper."""
+    most = MAX_MARKS
+    if members > most:
         text = (
             f"only {most} members can vote on paper, and {members} have no e-mail address; ask "
             "them to vote online with the code in their letter"
@@ -86,8 +102,9 @@ def _paper_warnings(members: int) -> Iterator[Message]:
 
 
 def _pace_warnings(account: MailAccount, definition: Definition, mails: int) -> Iterator[Message]:
+    """Warn if the mail account's limits make the invitations take until after the end."""
     left_s = definition.ends_us / 1e6 - time.time()
-    if account.is_set_up and mails and account.span_s(mails - 1) > left_s > 0:
+    if account.is_set_up and mails and 0 < left_s < account.span_s(mails - 1):
         text = (
             f"your mail account cannot send {mails} invitations before voting ends; choose a later "
             "end, or an account with higher limits"
@@ -96,21 +113,27 @@ def _pace_warnings(account: MailAccount, definition: Definition, mails: int) -> 
 
 
 def _expected_mails(directory: Directory, definition: Definition, *, is_sealed: bool) -> int:
+    """Estimate an election's mails: an invitation and the result for all, and one reminder."""
     voters = directory.counts(definition.groups).total
+    # Officers who see the voters remind only those who have not voted, taken to be half.
     reminds_all = is_sealed and not definition.officers_see_voters
-    return voters * 3 if reminds_all else voters * 5 // 2
+    reminders = voters if reminds_all else voters // 2
+    return 2 * voters + reminders
 
 
 def _outstanding_mails(client: Client, directory: Directory, queue: MailQueue) -> Iterator[int]:
     """Yield how many deliveries each election under way has still to store."""
-    for each in under_way(client):
-        if not (each.meeting or each.creator or is_practice(each.groups)):
-            definition = client.get_election_details(each.name, as_officer=True).definition
-            mails = _expected_mails(directory, definition, is_sealed=bool(each.sealed))
-            yield max(mails - sum(it.counts.total() for it in queue.batches(each.name)), 0)
+    for election in under_way(client):
+        if election.meeting or election.creator or is_practice(election.groups):
+            continue
+        definition = client.get_election_details(election.name, as_officer=True).definition
+        expected = _expected_mails(directory, definition, is_sealed=bool(election.sealed))
+        stored = sum(batch.counts.total() for batch in queue.batches(election.name))
+        yield max(expected - stored, 0)
 
 
 def _store_warnings(mails: int, room: int) -> Iterator[Message]:
+    """Warn if a shared store, whose size the cluster limits, cannot record all mails."""
     if mails > room:
         text = (
             f"the invitation, a reminder and the result are about {mails} e-mails, and the servers "
@@ -123,7 +146,8 @@ def _store_warnings(mails: int, room: int) -> Iterator[Message]:
 def opening_warnings(definition: sealed.Definition) -> Iterator[Message]:
     """Yield a warning if the first trustee's opening may not pass the voting site."""
     most = MAX_OPENING_BYTES // definition.entry_bytes(1)
-    if sum(each.holders for each in definition.classes) > most:
+    ballots = sum(weight_class.holders for weight_class in definition.classes)
+    if ballots > most:
         text = (
             f"with more than {most} ballots, the trustees cannot count in their browsers; shorten "
             "the ballot, or have them use the command line"

@@ -1,4 +1,7 @@
-"""Passes a command's choice of cluster to the shared stores that it opens. It imports little."""
+"""Passes a command's choice of cluster to the shared stores that it opens.
+
+It is apart from `sharing`, so that a command can import it without loading the store.
+"""
 
 from collections.abc import Callable, Generator
 from contextlib import contextmanager
@@ -26,5 +29,5 @@ def using_cluster(load: Loader) -> Generator[None]:
 
 
 def chosen_cluster() -> Loader | None:
-    """Return what `using_cluster` has set in this context."""
+    """Return the loader that `using_cluster` has set in this context, if any."""
     return _loader.get()

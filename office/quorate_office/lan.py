@@ -37,7 +37,8 @@ def lan_url(folder: Path) -> str:
 
 def require_https(folder: Path, groups: Sequence[str]) -> None:
     """Raise LocalError if phones could not cast a secret ballot of these groups (rule 2)."""
-    if (url := lan_url(folder)).startswith("http://") and not is_practice(groups):
+    url = lan_url(folder)
+    if url.startswith("http://") and not is_practice(groups):
         raise local_error(
             f"secret votes need HTTPS, and phones reach the voting site at {url}; hold an "
             "ordinary vote, or run `quorate start --lan` with --certificate and --key",

@@ -22,7 +22,7 @@ class Refused(LocalError):  # noqa: N818 - an outcome, shown as one
 
 
 def describe_awaited_paper(election: Election) -> Message:
-    """Return until when papers are awaited, and what to do."""
+    """Return the message for an election whose count still waits for paper ballots."""
     deadline = election.paper.deadline.ToDatetime(UTC)
     return Message(
         f"online voting is over, and the count waits for paper ballots until "
@@ -34,5 +34,6 @@ def describe_awaited_paper(election: Election) -> Message:
 
 def require_no_paper_awaited(client: Client, name: str) -> None:
     """Raise Refused if an election waits for its paper ballots."""
-    if (election := client.get_election(name)).paper.awaited:
+    election = client.get_election(name)
+    if election.paper.awaited:
         raise Refused("AWAITS_PAPER", describe_awaited_paper(election))

@@ -13,15 +13,17 @@ from quorate_office.relay.officer import POLL_S, TrusteeRelay
 def schedule(
     runner: Runner, folder: Path, connect: Callable[[], Client], mailer: Callable[[], Mailer]
 ) -> Job:
-    """Keep a folder's relays moving. One that fails does not hold up the others."""
+    """Start the job that advances each relay of a folder. One that fails holds up no other."""
     warnings = once_a_minute(__name__)
 
     def advance(relay: TrusteeRelay) -> None:
-        if not relay.contacts().finished or not relay.setup.file.exists():
-            sender = mailer()
-            can_mail = sender.organisation.mail.is_set_up
-            with connect() as client:
-                relay.advance(client, sender if can_mail else None, polling=True)
+        # A finished relay is advanced once more when its file is gone, to delete its links.
+        if relay.contacts().finished and relay.setup.file.exists():
+            return
+        sender = mailer()
+        can_mail = sender.organisation.mail.is_set_up
+        with connect() as client:
+            relay.advance(client, sender if can_mail else None, polling=True)
 
     def poll() -> None:
         for relay in TrusteeRelay.all_in(folder):

@@ -28,11 +28,12 @@ OFFER_S = 3 * POLL_S
 """A desk that cannot do all the work lets go of the lease that often, and for that long."""
 _IN_SERVICE = {sharing.State.LOCAL, sharing.State.CURRENT}
 _MAY_HOLD = {*_IN_SERVICE, sharing.State.UNREACHABLE}
+"""The states in which a desk keeps the lease. While UNREACHABLE, it starts no exclusive work."""
 
 log = logging.getLogger(__name__)
 
 Work = Callable[[Event], object]
-"""Gets the event that asks it to stop."""
+"""A job's function. It gets the event that asks it to stop."""
 
 
 class Job(NamedTuple):
@@ -49,8 +50,8 @@ class Runner:
         self._jobs = dict[str, Job]()
         self._lock = Lock()
         self._is_closed = False
-        self._turn = Condition()
-        self._leased: Context | None = None  # in which transactions are fenced
+        self._lease_changed = Condition()  # guards the next two
+        self._lease_context: Context | None = None  # while leased; it fences transactions
         self._exclusive_at_work = 0
 
     def start(self, name: str, work: Work) -> Job:
@@ -59,13 +60,14 @@ class Runner:
         The part of `name` before any colon is logged, so it must not name a person.
         """
         with self._lock:
-            if (job := self._jobs.get(name)) is not None:
-                return job
-            job = self._jobs[name] = Job(Event(), Event())
+            if name in self._jobs:
+                return self._jobs[name]
+            job = Job(stop=Event(), ended=Event())
+            self._jobs[name] = job
             if self._is_closed:
                 job.stop.set()
         arguments = (self._run, name, work, job)
-        Thread(target=copy_context().run, args=arguments, name=_kind(name), daemon=True).start()
+        Thread(target=copy_context().run, args=arguments, name=_loggable(name), daemon=True).start()
         return job
 
     def every(
@@ -85,9 +87,9 @@ class Runner:
                     else:
                         work()
                 except QuorateError as error:
-                    warnings.warning(f"{_kind(name)}: {error}")
+                    warnings.warning(f"{_loggable(name)}: {error}")
                 except Exception:
-                    log.exception("%s failed", _kind(name))
+                    log.exception("%s failed", _loggable(name))
                 stop.wait(period_s)
 
         return self.start(name, repeat)
@@ -99,7 +101,7 @@ class Runner:
         """
         warnings = once_a_minute(__name__)
 
-        def keep(stop: Event) -> None:
+        def hold_whenever_possible(stop: Event) -> None:
             while not stop.is_set():
                 pause_s = POLL_S
                 try:
@@ -111,7 +113,7 @@ class Runner:
                     log.exception("%s failed", LEASE)
                 stop.wait(pause_s)
 
-        self.start(LEASE, keep)
+        self.start(LEASE, hold_whenever_possible)
 
     def _hold(self, folder: Path, is_able: Callable[[], bool], stop: Event) -> float:
         """Take the lease, and keep it while this desk should. Returns the pause after that."""
@@ -122,7 +124,7 @@ class Runner:
                 return POLL_S
             try:
                 while not lease.is_lost and sharing.is_shared(folder) == was_shared:
-                    self._set_leased(copy_context() if is_in_service(folder) else None)
+                    self._set_lease_context(copy_context() if is_in_service(folder) else None)
                     if stop.wait(POLL_S) or sharing.status(folder).state not in _MAY_HOLD:
                         break
                     if was_shared and time.monotonic() >= offer_at:
@@ -130,32 +132,37 @@ class Runner:
                             return OFFER_S
                         offer_at = time.monotonic() + OFFER_EVERY_S
             finally:
-                self._set_leased(None)
-                with self._turn:  # a mail that is on its way must still be noted
-                    self._turn.wait_for(lambda: not self._exclusive_at_work, CLOSE_TIMEOUT_S - 1)
+                self._set_lease_context(None)
+                self._wait_for_exclusive_work()  # a mail that is on its way must still be noted
         return 0
 
-    def _set_leased(self, context: Context | None) -> None:
-        with self._turn:
-            was_leased = self._leased is not None
-            self._leased = context
+    def _wait_for_exclusive_work(self) -> None:
+        timeout_s = CLOSE_TIMEOUT_S - 1  # leaves `close` a second for releasing the lease
+        with self._lease_changed:
+            self._lease_changed.wait_for(lambda: self._exclusive_at_work == 0, timeout_s)
+
+    def _set_lease_context(self, context: Context | None) -> None:
+        with self._lease_changed:
+            was_leased = self._lease_context is not None
+            self._lease_context = context
             if not was_leased:
-                self._turn.notify_all()
+                self._lease_changed.notify_all()
 
     def _when_leased(self, work: Callable[[], object], stop: Event) -> None:
-        with self._turn:
-            while self._leased is None and not stop.is_set():
-                self._turn.wait()
-            if self._leased is None or stop.is_set():
+        """Wait until this desk has the lease, and then do the work under it."""
+        with self._lease_changed:
+            while self._lease_context is None and not stop.is_set():
+                self._lease_changed.wait()
+            if self._lease_context is None or stop.is_set():
                 return
-            context = self._leased.copy()
+            context = self._lease_context.copy()  # only one thread at a time may enter a context
             self._exclusive_at_work += 1
         try:
             context.run(work)
         finally:
-            with self._turn:
+            with self._lease_changed:
                 self._exclusive_at_work -= 1
-                self._turn.notify_all()
+                self._lease_changed.notify_all()
 
     def find(self, name: str) -> Job | None:
         """Return the running job of a name."""
@@ -164,11 +171,12 @@ class Runner:
     def close(self) -> None:
         """Ask every job to stop, and wait a few seconds for that."""
         with self._lock:
-            self._is_closed, jobs = True, list(self._jobs.values())
+            self._is_closed = True
+            jobs = list(self._jobs.values())
         for job in jobs:
             job.stop.set()
-        with self._turn:
-            self._turn.notify_all()
+        with self._lease_changed:  # wakes the jobs that wait for the lease
+            self._lease_changed.notify_all()
         deadline = time.monotonic() + CLOSE_TIMEOUT_S
         for job in jobs:
             job.ended.wait(max(0.0, deadline - time.monotonic()))
@@ -177,9 +185,9 @@ class Runner:
         try:
             work(job.stop)
         except QuorateError as error:
-            log.warning("%s: %s", _kind(name), error)
+            log.warning("%s: %s", _loggable(name), error)
         except Exception:
-            log.exception("%s failed", _kind(name))
+            log.exception("%s failed", _loggable(name))
         finally:
             with self._lock:
                 del self._jobs[name]
@@ -191,5 +199,6 @@ def is_in_service(folder: Path) -> bool:
     return sharing.status(folder).state in _IN_SERVICE
 
 
-def _kind(name: str) -> str:
+def _loggable(name: str) -> str:
+    """Return a job's name without the part after the colon, which may name a person."""
     return name.partition(":")[0]

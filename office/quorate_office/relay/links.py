@@ -14,7 +14,7 @@ _TOKEN_BYTES = 32
 
 @dataclass(slots=True)
 class Contact:
-    """How one trustee is reached.
+    """One trustee's address and link, and the state of their mail.
 
     Attributes:
         email: the address, or "" if the officer passes the link on.
@@ -52,14 +52,14 @@ class Contacts:
             return cls()
         try:
             stored = loads(content)
-            trustees = {name: Contact(**each) for name, each in stored["trustees"].items()}
+            trustees = {name: Contact(**fields) for name, fields in stored["trustees"].items()}
             return cls(**stored | {"trustees": trustees})
         except (AttributeError, KeyError, TypeError, ValueError):
             raise LocalError(f"{file}: is damaged; delete it, and send new links") from None
 
     @property
     def written(self) -> bytes:
-        """The stored form."""
+        """The contacts as JSON, for `read`."""
         stored = asdict(self)
         for name in ("officer_mailed", "officer_retry_at"):
             if not stored[name]:
@@ -69,7 +69,7 @@ class Contacts:
     @property
     def tokens(self) -> list[str]:
         """The secrets of all links."""
-        return [each.token for each in self.trustees.values()]
+        return [contact.token for contact in self.trustees.values()]
 
     def link(self, name: str) -> str:
         """Return a trustee's link. Its secret is in the fragment, which no server sees."""

@@ -46,17 +46,20 @@ RETRY_S = 300
 POLL_S = 3
 """The pause between two calls of `advance` by a program that keeps running."""
 _COPIED = (PublicKeys.NAME, Accepted.NAME, Checked.NAME, DEPOSIT)
+"""The kinds of relayed files that are copied into the setup folder."""
 _OFFICER_STEPS = {Step.FREEZE: "freeze", Step.ANNOUNCE: "announce", Step.THAW: "late"}
 _OVER = {SealedStage.FINAL, SealedStage.ANNULLED}
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Progress:
-    """Where an election's trustees stand.
+    """The state of an election's trustees.
 
     Attributes:
+        contacts: their addresses and links.
         step: the setup's next step; None once there is an `election`.
-        turns: what the trustees have to do now.
+        election: the election, once it is announced.
+        turns: the trustees' current tasks.
         reported_lost: trustees who say that their key is lost, until the officer declares it.
         offers: offers to stand in, one of which the officer has to declare.
     """
@@ -71,8 +74,9 @@ class Progress:
     @property
     def awaited(self) -> list[str]:
         """The trustees whom the election waits for."""
-        idle = {Task.OBJECT, Task.DESTROY}
-        return list(dict.fromkeys(each.trustee for each in self.turns if each.task not in idle))
+        not_blocking = {Task.OBJECT, Task.DESTROY}
+        names = [turn.trustee for turn in self.turns if turn.task not in not_blocking]
+        return list(dict.fromkeys(names))
 
     @property
     def to_open(self) -> list[str]:
@@ -82,17 +86,18 @@ class Progress:
 
     @property
     def officer_turns(self) -> list[tuple[str, str]]:
-        """What the trustees wait for the officer to do, each with a trustee's name or ""."""
-        step = _OFFICER_STEPS.get(self.step) if self.step else None
-        return [
-            *([(step, "")] if step else []),
-            *(("lost", name) for name in self.reported_lost),
-            *([("offer", "")] if self.offers else []),
-        ]
+        """The officer's tasks that the trustees wait for, each with a trustee's name or ""."""
+        tasks: list[tuple[str, str]] = []
+        if self.step is not None and self.step in _OFFICER_STEPS:
+            tasks.append((_OFFICER_STEPS[self.step], ""))
+        tasks += [("lost", name) for name in self.reported_lost]
+        if self.offers:
+            tasks.append(("offer", ""))
+        return tasks
 
     def is_mailed(self, name: str) -> bool:
         """Return whether it is a trustee's turn, and the mail that says so has been sent."""
-        keys = {each.key for each in self.turns if each.trustee == name}
+        keys = {turn.key for turn in self.turns if turn.trustee == name}
         return bool(keys) and keys <= set(self.contacts.trustees[name].mailed)
 
 
@@ -109,13 +114,16 @@ class TrusteeRelay:
     @classmethod
     def all_in(cls, folder: Path) -> "list[TrusteeRelay]":
         """Return the relays of an officer's folder."""
-        return [cls(each.file) for each in SetupFolder.with_links(folder)]
+        return [cls(setup.file) for setup in SetupFolder.with_links(folder)]
 
     @classmethod
     def of(cls, folder: Path, election: SealedElection) -> "TrusteeRelay | None":
         """Return the relay of an announced election, if it was set up in this folder."""
-        wanted = election.definition.election_id.hex()
-        return next((it for it in cls.all_in(folder) if it.contacts().election_id == wanted), None)
+        election_id = election.definition.election_id.hex()
+        for relay in cls.all_in(folder):
+            if relay.contacts().election_id == election_id:
+                return relay
+        return None
 
     @property
     def is_used(self) -> bool:
@@ -154,7 +162,7 @@ class TrusteeRelay:
                 if contacts.trustees[name].email not in {"", email}:
                     self._replace_link(contacts, name)
                 contacts.trustees[name].email = email
-            if site != contacts.site:
+            if site != contacts.site:  # the links have changed, so all are mailed again
                 for contact in contacts.trustees.values():
                     contact.mailed.clear()
             contacts.site = site
@@ -194,16 +202,16 @@ class TrusteeRelay:
                 return Progress(contacts=contacts, election=election)
             is_over = election is not None and election.stage in _OVER
             files = self._publish(client, contacts, draft, closed=is_over)
-            self._copy(contacts, files)
-            if election is None and self._collect():
+            self._copy_into_folder(contacts, files)
+            if election is None and self._collect_acceptances():
                 self._publish(client, contacts, draft, closed=False)
             progress = self._progress(client, contacts, election, files)
             if mailer is not None:
-                self._mail(mailer, draft, progress, polling=polling)
+                self._mail_trustees(mailer, draft, progress, polling=polling)
             if mailer is not None and polling:  # otherwise the officer is looking at it
                 self._mail_officer(mailer, draft, progress)
-            with_address = (name for name, each in contacts.trustees.items() if each.email)
-            contacts.finished = is_over and all(map(progress.is_mailed, with_address))
+            with_address = [name for name, contact in contacts.trustees.items() if contact.email]
+            contacts.finished = is_over and all(progress.is_mailed(name) for name in with_address)
             return progress
 
     def progress(self, client: Client) -> Progress:
@@ -224,13 +232,14 @@ class TrusteeRelay:
 
     def _save(self, contacts: Contacts) -> None:
         is_idle = contacts.finished or not contacts.election_id
-        if is_idle and not self.setup.file.exists():
+        if is_idle and not self.setup.file.exists():  # rule 5
             self.setup.delete_links()
         elif contacts.site:
             self.setup.put_links(contacts.written)
 
     def _draft(self) -> Draft:
-        if (draft := self.setup.draft()) is None:
+        draft = self.setup.draft()
+        if draft is None:
             file = self.setup.draft_file
             raise local_error(f"{file}: is missing", code="file-missing", file=file)
         return draft
@@ -260,13 +269,14 @@ class TrusteeRelay:
 
     def _replace_link(self, contacts: Contacts, name: str) -> None:
         former = contacts.trustees[name]
-        if self.setup.definition() is None:
+        if self.setup.definition() is None:  # a stranger may have sent files through the old link
             for kind in _COPIED:
-                delete_document(self._copy_of(former, kind))
+                delete_document(self._path_of_copy(former, kind))
         contacts.trustees[name] = Contact(former.email)
 
     def _announced(self, client: Client) -> SealedElection | None:
-        if (definition := self.setup.definition()) is None:
+        definition = self.setup.definition()
+        if definition is None:
             return None
         try:
             return client.get_sealed_election(definition.title, e=definition.e)
@@ -277,14 +287,17 @@ class TrusteeRelay:
         self, client: Client, contacts: Contacts, draft: Draft, *, closed: bool
     ) -> Sequence[RelayedFile]:
         """Bring the relay up to date with the folder, and return the trustees' files."""
-        definition, accepts = (
-            read_file(path, limit=MAX_BYTES) if path.exists() else b""
-            for path in (self.setup.definition_file, self.setup.accepts_file)
-        )
+        definition = _read_if_present(self.setup.definition_file)
+        accepts = _read_if_present(self.setup.accepts_file)
         relay = _fetch(client, contacts)
-        present = (list(relay.links), relay.draft, relay.definition, relay.accepts, relay.closed)
-        links = list(map(link_hash, contacts.tokens))
-        if present == (links, draft.written, definition, accepts, closed):
+        is_up_to_date = (
+            list(relay.links) == [link_hash(token) for token in contacts.tokens]
+            and relay.draft == draft.written
+            and relay.definition == definition
+            and relay.accepts == accepts
+            and relay.closed == closed
+        )
+        if is_up_to_date:
             return relay.files
         client.put_relay(
             draft.election_id,
@@ -296,20 +309,21 @@ class TrusteeRelay:
         )
         return _fetch(client, contacts).files
 
-    def _copy(self, contacts: Contacts, files: Sequence[RelayedFile]) -> None:
-        """Put the setup's files, and any evidence, into the folder."""
+    def _copy_into_folder(self, contacts: Contacts, files: Sequence[RelayedFile]) -> None:
+        """Put the setup's files, and any evidence, into the folder (rule 1)."""
         senders = dict(enumerate(contacts.trustees.values(), 1))
         for file in files:
-            kind = next((each for each in _COPIED if file.name.startswith(each)), None)
+            kind = next((prefix for prefix in _COPIED if file.name.startswith(prefix)), None)
             if kind is not None and file.trustee in senders:
-                self.setup.put(self._copy_of(senders[file.trustee], kind), file.content)
+                self.setup.put(self._path_of_copy(senders[file.trustee], kind), file.content)
 
-    def _copy_of(self, contact: Contact, kind: str) -> Path:
+    def _path_of_copy(self, contact: Contact, kind: str) -> Path:
+        """Return where a relayed file is kept. It is named for the link that it came through."""
         file = self.setup.file
         link = link_hash(contact.token).hex()[:8]
         return file.with_name(f"{file.stem}.{link}.{kind}.json")
 
-    def _collect(self) -> bool:
+    def _collect_acceptances(self) -> bool:
         """Write the acceptances' file once all have accepted. Returns whether it has changed."""
         definition = self.setup.definition()
         if definition is None:
@@ -342,34 +356,37 @@ class TrusteeRelay:
             offers=state.offers(),
         )
 
-    def _mail(self, mailer: Mailer, draft: Draft, progress: Progress, *, polling: bool) -> None:
-        """Mail each turn once."""
+    def _mail_trustees(
+        self, mailer: Mailer, draft: Draft, progress: Progress, *, polling: bool
+    ) -> None:
+        """Mail each of the trustees' turns once."""
         contacts = progress.contacts
         for turn in progress.turns:
             contact = contacts.trustees[turn.trustee]
-            key = turn.key
-            if not contact.email or key in contact.mailed:
+            if not contact.email or turn.key in contact.mailed:
                 continue
-            if not polling or time.time() >= contact.retry_at:
-                link = contacts.link(turn.trustee)
-                try:
-                    mailer.send_one(
-                        compose_turn(mailer.organisation, draft.title, turn, contact.email, link)
-                    )
-                except (*TRANSIENT, LeaseLostError):  # no fault of the mail
-                    raise
-                except LocalError as error:
-                    contact.problem, contact.retry_at = str(error), time.time() + RETRY_S
-                else:
-                    contact.problem = ""
-                    contact.mailed.append(key)
-                self._save(contacts)
+            if polling and time.time() < contact.retry_at:
+                continue
+            link = contacts.link(turn.trustee)
+            try:
+                mail = compose_turn(mailer.organisation, draft.title, turn, contact.email, link)
+                mailer.send_one(mail)
+            except (*TRANSIENT, LeaseLostError):  # no fault of the mail
+                raise
+            except LocalError as error:
+                contact.problem = str(error)
+                contact.retry_at = time.time() + RETRY_S
+            else:
+                contact.problem = ""
+                contact.mailed.append(turn.key)
+            self._save(contacts)
 
     def _mail_officer(self, mailer: Mailer, draft: Draft, progress: Progress) -> None:
         """Mail each of the officer's turns once, to the address that the account sends from."""
         contacts = progress.contacts
         turns = {" ".join(turn): turn for turn in progress.officer_turns}
-        contacts.officer_mailed[:] = [key for key in contacts.officer_mailed if key in turns]
+        # A turn that is over is forgotten, so that it is mailed again should it return.
+        contacts.officer_mailed = [key for key in contacts.officer_mailed if key in turns]
         for key, (task, trustee) in turns.items():
             if key in contacts.officer_mailed or time.time() < contacts.officer_retry_at:
                 continue
@@ -386,6 +403,10 @@ class TrusteeRelay:
             self._save(contacts)
 
 
+def _read_if_present(path: Path) -> bytes:
+    return read_file(path, limit=MAX_BYTES) if path.exists() else b""
+
+
 def _fetch(client: Client, contacts: Contacts) -> GetRelayResponse:
     """Return the relay, which is empty if the cluster does not know the first link."""
     try:
@@ -395,5 +416,6 @@ def _fetch(client: Client, contacts: Contacts) -> GetRelayResponse:
 
 
 def _require_trustees(draft: Draft, names: Sequence[str]) -> None:
-    if unknown := [name for name in names if name not in draft.trustees]:
+    unknown = [name for name in names if name not in draft.trustees]
+    if unknown:
         raise LocalError(f"{unknown[0]!r} is no trustee; they are {', '.join(draft.trustees)}")

@@ -15,55 +15,48 @@ from quorate_office.relay.turns import Turn
 def compose_turn(
     organisation: Organisation, title: str, turn: Turn, address: str, link: str
 ) -> Mail:
-    """Return the mail for one turn."""
+    """Return the mail that gives a trustee their task and their link."""
     organisation = organisation.for_officers
-    say = Wording(organisation.language).plain
+    translate = Wording(organisation.language).plain
     title = one_line(title)
-    paragraphs = [
-        say("mail.greeting", name=one_line(turn.trustee)),
-        *([say("trustee.lost", name=one_line(turn.owner))] if turn.owner else []),
-        say(f"trustee.{turn.task}.text", title=title),
-    ]
-    notes = [say("trustee.keep"), say("trustee.saved")]
+    paragraphs = [translate("mail.greeting", name=one_line(turn.trustee))]
+    if turn.owner:
+        paragraphs.append(translate("trustee.lost", name=one_line(turn.owner)))
+    paragraphs.append(translate(f"trustee.{turn.task}.text", title=title))
+    notes = [translate("trustee.keep"), translate("trustee.saved")]
     if organisation.contact:
-        notes.append(say("letter.ask", contact=one_line(organisation.contact)))
-    subject = say(f"trustee.{turn.task}.subject", title=title)
-    button = say("trustee.button"), link
-    return _mail(organisation, subject, title, paragraphs, button, notes)._replace(to=address)
+        notes.append(translate("letter.ask", contact=one_line(organisation.contact)))
+    subject = translate(f"trustee.{turn.task}.subject", title=title)
+    button = (translate("trustee.button"), link)
+    mail = compose_note(organisation, subject, title, paragraphs, button, notes=notes)
+    return mail._replace(to=address)
 
 
 def compose_officer_turn(
     organisation: Organisation, title: str, task: str, trustee: str, desk: str
 ) -> Mail:
-    """Return the mail for one of `Progress.officer_turns`. `desk` is a hosted one's address."""
+    """Return the mail for one of `Progress.officer_turns`. `desk` is a hosted desk's address."""
     organisation = organisation.for_officers
-    say = Wording(organisation.language).plain
+    translate = Wording(organisation.language).plain
     title = one_line(title)
-    paragraphs = [say(f"officer.{task}", title=title, name=one_line(trustee))]
-    subject = say("officer.subject", title=title)
-    return _mail(organisation, subject, title, paragraphs, (say("officer.button"), desk), ())
+    paragraphs = [translate(f"officer.{task}", title=title, name=one_line(trustee))]
+    subject = translate("officer.subject", title=title)
+    button = (translate("officer.button"), desk)
+    return compose_note(organisation, subject, title, paragraphs, button)
 
 
-def compose_note(
+def compose_note(  # noqa: PLR0913 - one for each part of the mail
     organisation: Organisation,
     subject: str,
     title: str,
     paragraphs: Sequence[str],
     button: tuple[str, str] = ("", ""),
+    *,
+    notes: Sequence[str] = (),
 ) -> Mail:
-    """Return any other single mail. `button` has a label and a link."""
-    return _mail(organisation, subject, title, paragraphs, button, ())
-
-
-def _mail(  # noqa: PLR0913, PLR0917 - all that it is made of
-    organisation: Organisation,
-    subject: str,
-    title: str,
-    paragraphs: Sequence[str],
-    button: tuple[str, str],
-    notes: Sequence[str],
-) -> Mail:
-    sender, (label, link) = one_line(organisation.name), button
+    """Return a mail without a recipient. `button` has a label and a link; notes follow it."""
+    sender = one_line(organisation.name)
+    label, link = button
     html = html_template().render(
         language=organisation.language,
         subject=subject,
@@ -78,5 +71,7 @@ def _mail(  # noqa: PLR0913, PLR0917 - all that it is made of
         reference=(),
         small_print="",
     )
-    text = "\n\n".join(filter(None, (*paragraphs, link and f"{label}:\n{link}", *notes, sender)))
+    button_text = f"{label}:\n{link}" if link else ""
+    blocks = [*paragraphs, button_text, *notes, sender]
+    text = "\n\n".join(block for block in blocks if block)
     return Mail("", subject, f"{text}\n", html)

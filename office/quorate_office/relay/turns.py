@@ -1,6 +1,12 @@
-"""Whose turn it is among the trustees, from the setup's step or the state of the opening."""
+"""Works out what each trustee has to do now, from the setup's step or the state of the opening.
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+The ballots are encrypted in layers, one for each trustee. Trustees are numbered from 1, and open
+their layers in that order, so a trustee's number is also that of their layer. If a key is lost,
+another trustee offers to stand in, and the officer declares the loss. Unless the key's owner
+objects, the substitute then opens that layer with the help of others.
+"""
+
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from enum import StrEnum
 from typing import NamedTuple
@@ -18,7 +24,7 @@ from quorate_record.trustees.relay import is_help_for
 
 
 class Task(StrEnum):
-    """What a trustee is asked to do."""
+    """The tasks of a trustee. The values are part of the keys of mail texts."""
 
     KEYS = "keys"
     ACCEPT = "accept"
@@ -28,7 +34,7 @@ class Task(StrEnum):
     OPEN = "open"
     STAND_IN = "stand_in"
     OBJECT = "object"
-    """Object if the key that was declared lost is not."""
+    """Object to the declaration that their key is lost, if they still have it."""
     HELP = "help"
     DESTROY = "destroy"
 
@@ -43,7 +49,7 @@ class Turn(NamedTuple):
 
     @property
     def key(self) -> str:
-        """What identifies it among one trustee's turns."""
+        """A text that identifies it among one trustee's turns."""
         return f"{self.task} {self.owner} {self.occasion}".strip()
 
 
@@ -64,18 +70,19 @@ class DeclaredLoss(NamedTuple):
 
 
 def read_losses(client: Client, definition: Definition) -> list[DeclaredLoss]:
-    """Return an election's declared losses, oldest first (registrar)."""
-    rows = (audit_log.read(each.row) for each in client.list_actions(page_size=1000))
-    own = [row for row in rows if row.is_about(definition.e)]
-    refuted = {from_base64(row.payload["lost"]) for row in own if row.what == "here"}
-    found = list[DeclaredLoss]()
-    for row in own:
+    """Return an election's declared losses, oldest first. It needs a registrar's client."""
+    all_rows = (audit_log.read(action.row) for action in client.list_actions(page_size=1000))
+    rows = [row for row in all_rows if row.is_about(definition.e)]
+    # A row "here" is the objection of a key's owner, and names the row that it refutes.
+    refuted = {from_base64(row.payload["lost"]) for row in rows if row.what == "here"}
+    losses = list[DeclaredLoss]()
+    for row in rows:
         if row.what == "lost":
             fields = FieldReader(dict(row.payload))
             message = row.message(definition.cluster)
             loss = KeyLoss(fields.integer("layer"), fields.integer("by"), row.id, message)
-            found.append(DeclaredLoss(loss, row.at_us, row.id not in refuted))
-    return found
+            losses.append(DeclaredLoss(loss, row.at_us, active=row.id not in refuted))
+    return losses
 
 
 @dataclass(frozen=True, slots=True)
@@ -89,84 +96,98 @@ class OpeningState:
 
     def reported_lost(self) -> list[str]:
         """Return the trustees who say that a needed key is lost, which is not declared yet."""
-        sent = (LossNotice.read(it.content) for it in self.files if it.name == LossNotice.NAME)
-        reported = {each.trustee for each in sent if not each.found}
-        reported -= self._senders(LossObjection.NAME)
-        return [self._name(each) for each in sorted(reported) if self._needs_substitute(each)]
+        notices = [LossNotice.read(file.content) for file in self._files_named(LossNotice.NAME)]
+        reported = {notice.trustee for notice in notices if not notice.found}
+        reported -= {file.trustee for file in self._files_named(LossObjection.NAME)}
+        return [self._name(number) for number in sorted(reported) if self._needs_substitute(number)]
 
     def offers(self) -> list[Loss]:
         """Return the offers to stand in that wait for the officer."""
-        definition = self.election.definition
-        declared = {each.loss.id for each in self.losses}
-        sent = (each for each in self.files if each.name.startswith(f"{Takeover.NAME}-"))
-        offers = (read_loss(definition, each.content) for each in sent)
-        needed = {self._name(each) for each in self._numbers() if self._needs_substitute(each)}
-        return [
-            each for each in offers if each.owner in needed and each.takes.action_id not in declared
-        ]
+        declared_ids = {declared.loss.id for declared in self.losses}
+        needed = {
+            self._name(number) for number in self._numbers() if self._needs_substitute(number)
+        }
+        offers = list[Loss]()
+        for file in self.files:
+            if file.name.startswith(f"{Takeover.NAME}-"):
+                offer = read_loss(self.election.definition, file.content)
+                if offer.owner in needed and offer.takes.action_id not in declared_ids:
+                    offers.append(offer)
+        return offers
 
     def turns(self) -> Iterator[Turn]:
-        """Yield what each trustee has to do now."""
-        layer = self.election.response.layer
-        standing = self._standing()
+        """Yield each trustee's current tasks."""
+        current_layer = self.election.response.layer
+        covered = self._covered_losses()
         reported = self.reported_lost()
-        offered = {each.owner for each in self.offers()}
-        for owner, declared in standing.items():
-            if owner >= layer:
-                yield Turn(self._name(owner), Task.OBJECT, occasion=declared.loss.id.hex())
+        with_offer = {offer.owner for offer in self.offers()}
+        for layer, declared in covered.items():
+            if layer >= current_layer:
+                yield Turn(self._name(layer), Task.OBJECT, occasion=declared.loss.id.hex())
         if self.election.definition.helpers:
-            able = [name for name in map(self._name, self._able()) if name not in reported]
-            for name in reported:
-                if name not in offered:
-                    yield from (Turn(each, Task.STAND_IN, name) for each in able)
-        if layer in standing:
-            yield from self._recovery_turns(standing[layer])
-        elif self._name(layer) not in reported:
+            key_holders = [self._name(number) for number in self._numbers_with_key()]
+            candidates = [name for name in key_holders if name not in reported]
+            for owner in reported:
+                if owner not in with_offer:
+                    yield from (Turn(name, Task.STAND_IN, owner) for name in candidates)
+        if current_layer in covered:
+            yield from self._recovery_turns(covered[current_layer])
+        elif self._name(current_layer) not in reported:
             is_due = self.now_us >= self.election.response.may_open_us
-            yield Turn(self._name(layer), Task.OPEN if is_due else Task.LOOK)
+            yield Turn(self._name(current_layer), Task.OPEN if is_due else Task.LOOK)
 
-    def _recovery_turns(self, declared: DeclaredLoss) -> Iterator[Turn]:
+    def _recovery_turns(self, declared: DeclaredLoss) -> list[Turn]:
+        """Return the turns for a layer whose key is lost: all wait, then help, then one opens."""
         definition = self.election.definition
         loss = declared.loss
-        owner = self._name(loss.layer)
-        occasion = loss.id.hex()
+        substitute = loss.by
         wait_ends_us = declared.at_us + definition.wait_last_s * 1_000_000
         is_due = self.now_us >= max(wait_ends_us, self.election.response.may_open_us)
-        helped = {
-            each.trustee
-            for each in self.files
-            if each.name == f"{RecoveryShares.NAME}-{loss.layer}"
-            and is_help_for(definition, loss, RecoveryShares.read(each.content))
+        have_helped = {
+            file.trustee
+            for file in self._files_named(f"{RecoveryShares.NAME}-{loss.layer}")
+            if is_help_for(definition, loss, RecoveryShares.read(file.content))
         }
         if not is_due:
             task = Task.LOOK
-            numbers = list(self._able())
-        elif len(helped) >= definition.helpers - 1:
+            numbers = self._numbers_with_key()
+        elif len(have_helped) >= definition.helpers - 1:  # the substitute is a helper too
             task = Task.OPEN
-            numbers = [loss.by]
+            numbers = [substitute]
         else:
             task = Task.HELP
-            numbers = [n for n in self._able() if n not in {loss.by, *helped}]
-        return (Turn(self._name(number), task, owner, occasion) for number in numbers)
+            not_needed = {substitute, *have_helped}
+            numbers = [number for number in self._numbers_with_key() if number not in not_needed]
+        owner = self._name(loss.layer)
+        return [Turn(self._name(number), task, owner, loss.id.hex()) for number in numbers]
 
-    def _standing(self) -> Mapping[int, DeclaredLoss]:
-        """Return each layer's loss whose substitute still has a key."""
-        active = [each for each in self.losses if each.active]
-        lost = {each.loss.layer for each in active}
-        return {each.loss.layer: each for each in active if each.loss.by not in lost}
+    def _covered_losses(self) -> Mapping[int, DeclaredLoss]:
+        """Return the active losses whose substitute still has a key, by layer."""
+        lost_layers = self._lost_layers()
+        return {
+            declared.loss.layer: declared
+            for declared in self.losses
+            if declared.active and declared.loss.by not in lost_layers
+        }
 
     def _needs_substitute(self, trustee: int) -> bool:
-        layer = self.election.response.layer
-        standing = self._standing()
-        stands_in = any(each.loss.by == trustee for at, each in standing.items() if at >= layer)
-        return trustee not in standing and (trustee >= layer or stands_in)
+        """Return whether a trustee's key is still needed, and nobody stands in for it yet."""
+        current_layer = self.election.response.layer
+        covered = self._covered_losses()
+        if trustee in covered:
+            return False
+        busy = {declared.loss.by for layer, declared in covered.items() if layer >= current_layer}
+        return trustee >= current_layer or trustee in busy
 
-    def _able(self) -> Iterable[int]:
-        lost = {each.loss.layer for each in self.losses if each.active}
-        return (number for number in self._numbers() if number not in lost)
+    def _lost_layers(self) -> set[int]:
+        return {declared.loss.layer for declared in self.losses if declared.active}
 
-    def _senders(self, name: str) -> set[int]:
-        return {each.trustee for each in self.files if each.name == name}
+    def _numbers_with_key(self) -> list[int]:
+        lost_layers = self._lost_layers()
+        return [number for number in self._numbers() if number not in lost_layers]
+
+    def _files_named(self, name: str) -> list[RelayedFile]:
+        return [file for file in self.files if file.name == name]
 
     def _numbers(self) -> range:
         return range(1, len(self.election.definition.trustees) + 1)
