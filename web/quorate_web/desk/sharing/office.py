@@ -1,6 +1,8 @@
 """Desk views of sharing the office through the cluster: turning it on, handing over, resuming."""
 
 import asyncio
+from collections.abc import Sequence
+from dataclasses import dataclass
 
 from starlette.concurrency import run_in_threadpool
 from starlette.responses import Response
@@ -10,26 +12,50 @@ from quorate_office.mail import Mailer
 from quorate_web.desk.hosting.guides import installation_of
 from quorate_web.desk.mail.mail_state import MailState
 from quorate_web.desk.request import DeskContext, confirmed, desk_page, offline_page
+from quorate_web.desk.state import DeskSite
+from quorate_web.server.page import Page
 from quorate_web.server.request import redirect
 
 PATH = "/settings/sharing"
 HANDOVER_FILE = "office.handover"
+_ON_ONE_MACHINE = {"start", "compose"}
+"""The installations that always run the nodes beside the desk."""
+
+
+@dataclass(frozen=True, kw_only=True)
+class SharingPage(Page):
+    """Whether the office is shared, and the steps that the officer can take."""
+
+    template = "desk/sharing/sharing.html"
+    done: str
+    handover_file: str
+    are_nodes_elsewhere: bool
+    """Whether the cluster's copy would survive the loss of this computer."""
+
+
+@dataclass(frozen=True, kw_only=True)
+class SavedMailPage(Page):
+    """The state of each election's mail, as this desk's store has it."""
+
+    template = "desk/sharing/saved_mail.html"
+    states: Sequence[MailState]
 
 
 @offline_page
 async def show(ctx: DeskContext) -> Response:
     """Show whether the office is shared, and what the officer can do about it."""
-    desk = ctx.desk
-    is_elsewhere = installation_of(desk) not in {
-        "start",
-        "compose",
-    } and sharing.nodes_are_elsewhere(desk.client.profile, on_a_server=desk.hosted)
-    return ctx.render_desk(
-        "sharing/sharing.html",
+    page = SharingPage(
         done=ctx.query("done"),
-        file=HANDOVER_FILE,
-        is_elsewhere=is_elsewhere,
+        handover_file=HANDOVER_FILE,
+        are_nodes_elsewhere=_are_nodes_elsewhere(ctx.desk),
     )
+    return ctx.render_page(page)
+
+
+def _are_nodes_elsewhere(desk: DeskSite) -> bool:
+    if installation_of(desk) in _ON_ONE_MACHINE:
+        return False
+    return sharing.nodes_are_elsewhere(desk.client.profile, on_a_server=desk.hosted)
 
 
 @desk_page
@@ -67,13 +93,16 @@ async def saved_mail(ctx: DeskContext) -> Response:
     """Show the state of all mail from the store alone, while the cluster has no majority."""
     if not ctx.is_unreachable:
         return redirect("/mail", language=ctx.chosen)
+    states = await run_in_threadpool(_read_mail_states, ctx.desk)
+    return ctx.render_page(SavedMailPage(states=states))
 
-    def read() -> list[MailState]:
-        mailer = Mailer(ctx.desk.folder, ctx.desk.organisation)
-        batches = mailer.batches()
-        return [
-            MailState(name, [it for it in batches if it.election == name], mailer.reminders(name))
-            for name in dict.fromkeys(each.election for each in reversed(batches))
-        ]
 
-    return ctx.render_desk("sharing/saved_mail.html", states=await run_in_threadpool(read))
+def _read_mail_states(desk: DeskSite) -> list[MailState]:
+    """Return the state of each election that has mail, the most recently mailed first."""
+    mailer = Mailer(desk.folder, desk.organisation)
+    all_batches = mailer.batches()
+    states: list[MailState] = []
+    for election in dict.fromkeys(batch.election for batch in reversed(all_batches)):
+        batches = [batch for batch in all_batches if batch.election == election]
+        states.append(MailState(election, batches, mailer.reminders(election)))
+    return states
