@@ -17,17 +17,17 @@ def compose_turn(
 ) -> Mail:
     """Return the mail that gives a trustee their task and their link."""
     organisation = organisation.for_officers
-    translate = Wording(organisation.language).plain
+    phrase = Wording(organisation.language).plain
     title = one_line(title)
-    paragraphs = [translate("mail.greeting", name=one_line(turn.trustee))]
+    paragraphs = [phrase("mail.greeting", name=one_line(turn.trustee))]
     if turn.owner:
-        paragraphs.append(translate("trustee.lost", name=one_line(turn.owner)))
-    paragraphs.append(translate(f"trustee.{turn.task}.text", title=title))
-    notes = [translate("trustee.keep"), translate("trustee.saved")]
+        paragraphs.append(phrase("trustee.lost", name=one_line(turn.owner)))
+    paragraphs.append(phrase(f"trustee.{turn.task}.text", title=title))
+    notes = [phrase("trustee.keep"), phrase("trustee.saved")]
     if organisation.contact:
-        notes.append(translate("letter.ask", contact=one_line(organisation.contact)))
-    subject = translate(f"trustee.{turn.task}.subject", title=title)
-    button = (translate("trustee.button"), link)
+        notes.append(phrase("letter.ask", contact=one_line(organisation.contact)))
+    subject = phrase(f"trustee.{turn.task}.subject", title=title)
+    button = (phrase("trustee.button"), link)
     mail = compose_note(organisation, subject, title, paragraphs, button, notes=notes)
     return mail._replace(to=address)
 
@@ -37,11 +37,11 @@ def compose_officer_turn(
 ) -> Mail:
     """Return the mail for one of `Progress.officer_turns`. `desk` is a hosted desk's address."""
     organisation = organisation.for_officers
-    translate = Wording(organisation.language).plain
+    phrase = Wording(organisation.language).plain
     title = one_line(title)
-    paragraphs = [translate(f"officer.{task}", title=title, name=one_line(trustee))]
-    subject = translate("officer.subject", title=title)
-    button = (translate("officer.button"), desk)
+    paragraphs = [phrase(f"officer.{task}", title=title, name=one_line(trustee))]
+    subject = phrase("officer.subject", title=title)
+    button = (phrase("officer.button"), desk)
     return compose_note(organisation, subject, title, paragraphs, button)
 
 
