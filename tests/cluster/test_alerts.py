@@ -214,7 +214,7 @@ def test_a_full_disk_reaches_the_inbox_and_the_first_page(cluster, server, tmp_p
     assert subjects(server) == [low, enough]
 
 
-def test_failing_mail_stops_the_heartbeat_and_is_told_afterwards(
+def test_failing_mail_stops_the_heartbeat_and_is_reported_once_mail_works(
     cluster, outage, beats, monkeypatch, tmp_path
 ):
     monkeypatch.setattr(continuous_checks, "PROBE_S", 0)

@@ -39,7 +39,7 @@ def found(folder: Path) -> dict[tuple[str, str], Finding]:
 
 
 @pytest.mark.parametrize("of", ["", "nodes/n2"])
-def test_nothing_is_wrong_with_a_cluster_that_is_well(cluster: LocalCluster, of: str) -> None:
+def test_healthy_cluster_has_no_findings(cluster: LocalCluster, of: str) -> None:
     report = run_checks(cluster.folder / of)
     assert report.ok
     flaws = {each.code for each in report.findings if each.level != Level.FACT}
@@ -63,7 +63,7 @@ def test_a_node_that_is_down_is_named_with_the_command_that_starts_it(
         cluster.wait_ready()
 
 
-def test_without_a_majority_that_comes_first_and_a_paused_node_is_named(
+def test_lost_majority_is_reported_first_and_then_the_paused_node(
     cluster: LocalCluster,
 ) -> None:
     for name in ("n1", "n2"):
@@ -85,9 +85,7 @@ def test_without_a_majority_that_comes_first_and_a_paused_node_is_named(
         cluster.wait_ready()
 
 
-def test_clients_that_are_told_of_other_members_are_a_warning(
-    cluster: LocalCluster, tmp_path: Path
-) -> None:
+def test_profile_that_lists_other_nodes_is_a_warning(cluster: LocalCluster, tmp_path: Path) -> None:
     desk = tmp_path / "desk"
     shutil.copytree(cluster.folder, desk, ignore=shutil.ignore_patterns("nodes"))
     profile = tomllib.loads((desk / "cluster.toml").read_text())
@@ -97,7 +95,7 @@ def test_clients_that_are_told_of_other_members_are_a_warning(
     assert (flaw.level, flaw.what) == (Level.WARNING, "lacks n3")
 
 
-def test_a_secret_that_one_node_has_alone_is_seen_from_elsewhere(
+def test_node_with_a_different_secret_is_found_from_another_machine(
     cluster: LocalCluster, tmp_path: Path
 ) -> None:
     desk = tmp_path / "desk"
@@ -112,7 +110,7 @@ def test_a_secret_that_one_node_has_alone_is_seen_from_elsewhere(
         eventually(lambda: not found(desk), "the former one is in use again")
 
 
-def test_an_officer_who_took_her_folder_away_hears_from_the_nodes_that_she_was_revoked(
+def test_revocation_of_an_officer_is_detected_from_the_nodes_answers(
     cluster: LocalCluster, tmp_path: Path
 ) -> None:
     now, hers = dt.datetime.now(dt.UTC), tmp_path / "hers"
@@ -124,7 +122,7 @@ def test_an_officer_who_took_her_folder_away_hears_from_the_nodes_that_she_was_r
     assert run_checks(cluster.folder).ok
 
 
-def test_a_revoked_member_comes_first_and_no_firewall_is_blamed(
+def test_revoked_node_is_reported_first_and_no_firewall_is_blamed(
     cluster: LocalCluster, tmp_path: Path
 ) -> None:
     desk = tmp_path / "desk"  # which has no list of what is revoked
@@ -166,7 +164,7 @@ def test_a_node_that_was_slow_for_a_moment_is_not_said_to_be_behind_a_firewall(
     assert ("address-unreachable", "n1") not in found(cluster.folder)
 
 
-def test_a_member_that_was_added_and_never_came_is_named_and_nobody_else(
+def test_added_node_that_never_started_is_the_only_one_reported(
     cluster: GrowingCluster,
 ) -> None:
     first = free_ports(3)

@@ -200,7 +200,7 @@ def announce_while_the_leader_dies(cluster, club):
     return relay
 
 
-def test_three_trustees_carry_no_file_although_a_key_and_the_leader_are_lost(cluster, club):
+def test_relayed_election_is_counted_although_a_key_and_the_leader_are_lost(cluster, club):
     relay = announce_while_the_leader_dies(cluster, club)
     with Client(cluster.folder) as client:
         vote_and_close(client, club, relay)
@@ -260,7 +260,7 @@ def shows(desk, text):
     return eventually(page, f"the desk shows {text!r}")
 
 
-def test_the_desk_moves_on_by_itself_and_asks_only_for_the_officers_yes(cluster, club, desk):
+def test_desk_advances_the_relay_itself_and_asks_the_officer_only_to_confirm(cluster, club, desk):
     relay = club.write("council")
     shows(desk, "Invite the trustees")
     form = {"file": "e.toml", "trustee": NAMES, "site": club.site, "email0": "ada@example.org"}

@@ -201,7 +201,7 @@ def test_two_desks_change_members_at_once(client, cluster, a, b):
     assert Directory(client, open_codes(a / "letters.csv")).search("new@club").total == 1
 
 
-def test_a_transaction_goes_on_after_another_desks_unless_they_overlap(a, b):
+def test_overtaken_transaction_commits_unless_both_changed_the_same_row(a, b):
     with MailQueue.open(a) as queue:
         with queue.store.transaction():
             queue.set_words("one", Kind.NOTICE, "from a", "")
@@ -245,7 +245,7 @@ def test_a_large_transaction_is_atomic_beside_small_ones(cluster, client, a, b):
     assert content(a) == content(b)
 
 
-def test_an_unknown_outcome_is_settled(a, b, monkeypatch):
+def test_commit_with_an_unknown_outcome_is_settled_later(a, b, monkeypatch):
     commit, answers = AsyncClient.commit_records, iter([False, True, False, False, False])
 
     async def answered_late(self, request):
@@ -386,7 +386,9 @@ def test_a_copy_is_rebuilt(cluster, client, a, b, mishap):
     assert (b / "letters.csv").read_bytes() == (a / "letters.csv").read_bytes()
 
 
-def test_share_and_join_refuse_what_would_lose_data(cluster, client, a, tmp_path):
+def test_share_and_join_refuse_a_folder_or_cluster_whose_data_would_be_lost(
+    cluster, client, a, tmp_path
+):
     (other := tmp_path / "other").mkdir()
     add(client, other, "Own")
     attempts = {
@@ -454,7 +456,7 @@ def test_without_a_majority_only_reading_goes_on(cluster, client, a, monkeypatch
 
 
 @pytest.mark.parametrize("own", [True, False])
-def test_after_a_rollback_the_officer_chooses_once(cluster, client, a, b, own):
+def test_after_a_rollback_one_choice_of_copy_applies_to_every_desk(cluster, client, a, b, own):
     set_subject(a, "in the backup")
     login = add(client, a, f"Recoded{own}").login_id
     valid = open_codes(a / "letters.csv")[login].code

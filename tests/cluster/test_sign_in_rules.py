@@ -123,13 +123,13 @@ def test_the_officer_sees_a_first_sign_in_under_another_name(office, member, nam
     assert sign_in.count_other_names(office.codes) == 0
 
 
-def test_hidden_addresses_do_not_mean_that_somebody_is_not_on_the_list(office):
+def test_account_with_hidden_addresses_is_not_reported_as_unlisted(office):
     hidden = office.identity("shy")._replace(addresses=(), hides_addresses=True)
     assert office.gets(hidden) == office.attempt("shy").reason == Reason.NO_ADDRESSES
     sign_in.dismiss_attempts(office.codes, [hidden.id])
 
 
-def test_an_account_on_the_list_goes_before_the_address(office):
+def test_listed_account_takes_precedence_over_the_address(office):
     set_account(office.codes, "Ben", "BB1")
     assert office.gets("ben") == Reason.UNLISTED
     for similar in ("@bb1", "\N{FULLWIDTH LATIN SMALL LETTER B}b1"):
@@ -168,7 +168,7 @@ def test_the_officer_links_one_of_those_who_share_an_address(office):
     ("first", "second", "outcome"),
     [(("fay",), ("rival", "fay"), Reason.TAKEN), (("gus",), ("gus", "hal"), "Gus")],
 )
-def test_of_two_racing_desks_one_pins(office, monkeypatch, first, second, outcome):
+def test_only_one_of_two_racing_desks_pins_an_account(office, monkeypatch, first, second, outcome):
     def overtaken(*arguments, **options):
         monkeypatch.undo()
         assert office.gets(*first) == first[0].title()
@@ -226,7 +226,7 @@ def test_every_kind_of_ballot_gets_its_mailed_link(office):
     assert office.is_void(lasting), "it came with another election's link"
 
 
-def test_own_keys_and_the_stages_of_an_election(office):
+def test_link_depends_on_own_keys_and_on_the_elections_stage(office):
     client = office.client
     old = client.voter_by_code(code=office.codes["Sue"].code)
     own = VoterKey.from_code("Sue", make_code(bytes(RANDOM_BYTES)), client.get_roll_head().cluster)
@@ -282,7 +282,7 @@ def test_an_unsigned_secret_ballot_is_only_left_out(office, monkeypatch):
     assert "unsigned" not in link
 
 
-def test_one_portal_finishes_once_what_another_has_begun(office):
+def test_sign_in_begun_at_one_portal_can_be_finished_once_at_another(office):
     asyncio.run(use_two_portals(office))
 
 

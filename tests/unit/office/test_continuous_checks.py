@@ -98,7 +98,7 @@ CASES = [
 
 
 @pytest.mark.parametrize(("facts", "kinds"), CASES)
-def test_the_rule_finds_each_trouble_and_no_other(facts, kinds):
+def test_each_fault_gives_its_trouble_and_no_other(facts, kinds):
     assert [each.key.kind for each in find_troubles(facts)] == kinds
 
 
@@ -109,13 +109,13 @@ def test_the_thresholds_are_those_of_the_prometheus_rules():
         assert f"time() < {left.days} * 86400" in rules
 
 
-def test_a_node_that_stopped_on_a_full_disk_says_so():
+def test_notice_of_a_stopped_node_names_its_full_disk():
     for free, is_named in ((0, True), (0.5 * GB, False)):
         found = notices(find_troubles(three(NodeStatus(name="n3", disk=disk(free)))), "en", UTC)
         assert ("Its disk was full" in found[-1].facts[0]) == is_named
 
 
-def test_every_kind_has_words_and_a_name_stays_text():
+def test_every_kind_of_trouble_has_a_notice_that_keeps_names_as_text():
     troubles = [Trouble(Key(kind, "<n1>"), time=NOW) for kind in Kind]
     assert all(each.title and each.meaning and each.cure for each in notices(troubles, "en", UTC))
     ended = {each.key: Entry(1, NOW) for each in troubles}
@@ -158,7 +158,7 @@ def test_a_disk_at_its_threshold_does_not_flap():
     assert mails(*([under] * 20 + [over] * 20) * 3) == [({DISK}, set())]
 
 
-def test_one_cause_makes_one_mail():
+def test_troubles_that_begin_together_share_one_mail():
     full, both = replace(WELL, disk=disk(0)), replace(DEAD, disk=disk(0))
     sent = mails(*[full] * 6, *[both] * 20, *[DEAD] * 6, *[WELL] * 20)
     assert sent == [({DISK, DOWN}, set()), (set(), {DISK, DOWN})]
@@ -215,7 +215,7 @@ def test_alerts_go_to_the_contact_or_else_to_the_sender():
     assert AlertSettings(("ben@example.org",)).recipients(club) == ("ben@example.org",)
 
 
-def test_the_settings_stay_out_of_the_file_that_earlier_releases_read(tmp_path):
+def test_alert_settings_stay_out_of_the_file_that_earlier_releases_read(tmp_path):
     Organisation("Club").save(tmp_path)
     before = (tmp_path / FILE_NAME).read_bytes()
     alerts_change("a@example.org; b@example.org", "https://ping.example.org/secret")(tmp_path)
@@ -227,7 +227,7 @@ def test_the_settings_stay_out_of_the_file_that_earlier_releases_read(tmp_path):
 
 
 @pytest.mark.long
-def test_the_command_sets_them_and_never_shows_the_heartbeat(tmp_path, capsys):
+def test_command_saves_alert_settings_and_never_shows_the_heartbeat(tmp_path, capsys):
     (url := tmp_path / "url").write_text("https://ping.example.org/secret\n")
     words = ["organisation", "set", "--folder", str(tmp_path)]
     assert main([*words, "--name", "Club", "--alerts-to", "nobody"]) == 2

@@ -28,7 +28,7 @@ def site() -> Iterator[Site]:
         yield served
 
 
-def test_a_page_that_is_as_its_list_says_has_a_hash_and_no_problems(site: Site) -> None:
+def test_page_that_matches_its_manifest_has_a_hash_and_no_problems(site: Site) -> None:
     served = fetch_page(site.address, 10)
     assert served.problems == ()
     assert served.hash == booth_manifest.hash_of(booth_manifest.write_manifest(FILES))
@@ -48,7 +48,7 @@ def test_a_page_that_is_as_its_list_says_has_a_hash_and_no_problems(site: Site) 
         ("files.json", (200, NONE, b" " * 70_000), "is longer than allowed"),
     ],
 )
-def test_one_file_that_is_another_is_named(
+def test_file_that_differs_from_the_manifest_is_reported(
     site: Site, path: str, answer: tuple[int, dict[str, str], bytes], flaw: str
 ) -> None:
     site.answers[f"/booth/{path}"] = answer
@@ -79,7 +79,7 @@ def test_a_compressed_file_is_judged_by_its_content(site: Site, encoding: str, c
     assert flaws(b"\xff" * 20).startswith("can't be decompressed")
 
 
-def test_a_server_that_drips_is_left_when_the_time_is_over() -> None:
+def test_slow_server_is_cut_off_at_the_deadline() -> None:
     with socket.create_server(("127.0.0.1", 0)) as listening:
 
         def drip() -> None:
@@ -101,7 +101,7 @@ def test_a_server_that_drips_is_left_when_the_time_is_over() -> None:
 
 
 @pytest.mark.long
-def test_a_certificate_that_nobody_vouches_for_is_refused(tmp_path: Path) -> None:
+def test_site_with_an_untrusted_certificate_is_refused(tmp_path: Path) -> None:
     own = CertificateAuthority("c" * 32, datetime.now(UTC)).issue_node("n1", "localhost")
     (tmp_path / "both.pem").write_bytes(own.certificate + own.key)
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)

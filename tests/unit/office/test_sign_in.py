@@ -172,7 +172,7 @@ def test_an_address_counts_only_if_it_is_verified(uni):
     assert (entra.subject, entra.accounts, entra.is_verified) == ("tenant/object", (), False)
 
 
-def test_the_check_names_what_is_wrong(uni, monkeypatch):
+def test_provider_check_names_the_cause_of_each_failure(uni, monkeypatch):
     check = sign_in.check_provider
     check(uni.provider(issuer=f"{uni.url}/"))
     assert failure(check, uni.provider(client_secret="other"))[0] == Cause.SECRET
@@ -191,7 +191,7 @@ def test_the_check_names_what_is_wrong(uni, monkeypatch):
     assert failure(check, uni.provider())[0] == Cause.CLOCK
 
 
-def test_a_cached_configuration_is_no_wrong_clock(uni):
+def test_old_date_of_a_cached_configuration_is_not_taken_for_a_wrong_clock(uni):
     for date_s in (-900, 0):  # some caches keep the first Date, and some write their own
         uni.dates = {DISCOVERY_PATH: (date_s, 900)}
         sign_in.check_provider(uni.provider())
@@ -211,7 +211,7 @@ def test_the_client_is_named_once_in_the_header_or_else_in_the_form(uni):
     assert failure(sign_in.check_provider, uni.provider(client_secret="other"))[0] == Cause.SECRET
 
 
-def test_an_address_that_is_marked_unverified_needs_a_choice_of_its_own(uni, tmp_path):
+def test_address_marked_unverified_counts_only_with_trusts_unverified(uni, tmp_path):
     uni.user["email_verified"] = False
     sign_in.save_provider(tmp_path, uni.provider(trusts_addresses=True))
     assert not identify(sign_in.load_provider(tmp_path)).is_verified
@@ -230,7 +230,7 @@ def test_github_that_forbids_a_request_is_named_as_the_cause():
             assert failure(identify, github.provider()) == (Cause.DOWN, "rate limit")
 
 
-def test_a_private_ca_must_be_entered(tmp_path):
+def test_provider_with_a_private_ca_is_trusted_only_once_that_ca_is_entered(tmp_path):
     write_certificate(tmp_path, ["localhost"])
     tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     tls.load_cert_chain(tmp_path / "web.pem", tmp_path / "web.key")

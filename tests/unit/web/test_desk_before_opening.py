@@ -159,7 +159,9 @@ def report_backup(cluster, copy_age=None, problem=None):
     cluster.nodes = [node]
 
 
-def test_all_three_pass_and_no_mail_is_sent(desk, cluster, keys, mail_server, tmp_path):
+def test_working_site_mail_and_backup_pass_without_a_mail_being_sent(
+    desk, cluster, keys, mail_server, tmp_path
+):
     report_backup(cluster, timedelta(minutes=5))
     with serving(voting_site(), *keys) as port:
         set_up(tmp_path, mail_server.port, site=f"https://{HOST}:{port}")
@@ -171,7 +173,7 @@ def test_all_three_pass_and_no_mail_is_sent(desk, cluster, keys, mail_server, tm
 
 
 @pytest.mark.long
-def test_each_failure_links_its_cure_and_the_election_opens_regardless(cluster, tmp_path):
+def test_each_failure_links_to_its_guide_and_the_election_still_opens(cluster, tmp_path):
     with desk_of(replace(cluster.office(tmp_path), served_site=f"{HERE}:7900")) as desk:
         page = result(desk)
         found = rows(page)
@@ -311,7 +313,9 @@ def test_each_state_of_the_backups_has_its_sentence(copy_age, problem, code, clu
         (True, "", "Ask the person who runs your server", "quorate_backup_off_site:"),
     ],
 )
-def test_the_cures_fit_the_installation(hosted, variable, hosting, backups, tmp_path, monkeypatch):  # noqa: PLR0913, PLR0917
+def test_guides_show_the_commands_of_the_installation(  # noqa: PLR0913, PLR0917
+    hosted, variable, hosting, backups, tmp_path, monkeypatch
+):
     if variable:
         monkeypatch.setenv(variable, "7800")
     site = replace(OfficeStandIn().office(tmp_path), served_site=f"{HERE}:7900", hosted=hosted)

@@ -90,7 +90,7 @@ def test_new_codes_need_consent(terminal, client):
 
 
 @pytest.mark.long
-def test_consent_covers_only_those_who_were_shown(terminal, client):
+def test_consent_to_new_codes_covers_only_the_members_who_were_shown(terminal, client):
     def check(**options):
         return check_folder(Path(), lambda: Client(terminal.cluster.profile), **options)
 

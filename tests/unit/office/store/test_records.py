@@ -42,7 +42,7 @@ def test_a_record_opens_only_under_its_id_and_is_no_head():
     assert key.open(ID[::-1], RECORD) is key.open(ID, RECORD[:5]) is key.open_head(RECORD) is None
 
 
-def test_the_length_of_a_name_is_hidden():
+def test_short_records_all_have_the_same_length():
     key = parse_key(KEY)
     assert len({len(key.seal(ID, b"x" * length)) for length in range(240)}) == 1
 
@@ -55,6 +55,6 @@ def test_a_key_file_is_read_as_editors_save_it(content):
 
 
 @pytest.mark.parametrize("content", [b"", b"null", b"\xff\xfe\x00", KEY[:-9] + b'"}', b"[" * 9999])
-def test_another_file_is_refused_without_showing_it(content):
+def test_file_that_is_no_office_key_is_refused_without_being_quoted(content):
     with pytest.raises(LocalError, match=r"^this is not a file from `quorate desk share`"):
         parse_key(content)

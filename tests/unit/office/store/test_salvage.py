@@ -92,7 +92,7 @@ def test_a_row_is_not_saved_if_the_file_ends_within_it(path):
     assert not [row for row in saved for each in row if isinstance(each, str) and "\0" in each]
 
 
-def test_a_text_that_is_no_longer_one_is_damage_and_is_not_quoted(path):
+def test_invalid_utf8_counts_as_damage_and_is_not_quoted(path):
     overwrite(path, path.read_bytes().index(b"Name150@example.org"), b"\xff")
     with Store(path.parent) as store, pytest.raises(StoreDamagedError):
         store.query("SELECT * FROM mail_deliveries")
@@ -108,7 +108,7 @@ def test_an_empty_file_is_not_taken_for_a_new_store(path):
     assert {Loss("mail_deliveries"), Loss("mail_password")} < set(repaired(path))
 
 
-def test_what_only_the_log_has_is_saved(path, tmp_path_factory):
+def test_rows_that_are_only_in_the_write_ahead_log_are_salvaged(path, tmp_path_factory):
     killed = tmp_path_factory.mktemp("killed")
     with Store(path.parent) as store:
         store.query("VACUUM")  # writes every page to the log

@@ -43,7 +43,7 @@ def test_every_table_with_a_login_id_declares_it(letters):
             assert Holds.PERSONAL in table.holds
 
 
-def test_no_page_log_or_former_document_has_the_name(letters, tmp_path):
+def test_erased_name_is_in_no_page_log_or_former_document(letters, tmp_path):
     Documents(letters.store, SETTINGS).put("organisation.toml", f'contact = "{LOGIN}"'.encode())
     (tmp_path / "organisation.toml").write_text("")
     letters.rows.change([letters["Bob"]._replace(email="not-yet-in-the-file@example.org")])
@@ -68,7 +68,7 @@ def test_another_clusters_list_in_the_same_store_keeps_its_namesake(letters, tmp
     assert list(CodeList(other.path)) == list(other)
 
 
-def test_what_stays_in_the_store_or_a_damaged_one_is_named(letters, tmp_path):
+def test_erasure_reports_names_that_stay_in_the_store_or_a_damaged_file(letters, tmp_path):
     (tmp_path / f"{STORE_FILE}.damaged-1").write_bytes(Store(tmp_path, copy=True).content()[9:])
     Documents(letters.store, ATTACHMENTS).put("attachments/a.txt", f"By {LOGIN}".encode())
     MailQueue(letters.store).set_words("board", Kind.NOTICE, "", f"Thanks to {LOGIN}")

@@ -152,7 +152,7 @@ def test_settings_that_disagree_are_named(folder: Path) -> None:
     assert not found("settings", folder)
 
 
-def test_a_shortened_list_of_members_matters_before_the_first_start_alone(folder: Path) -> None:
+def test_incomplete_list_of_nodes_is_a_problem_only_before_the_first_start(folder: Path) -> None:
     settings = folder / "nodes/n1/node.toml"
     first, *others = settings.read_text().split("[[members]]")
     settings.write_text("[[members]]".join([first, *others[:1]]))
@@ -217,13 +217,13 @@ def test_the_web_certificate_is_checked_if_there_is_one(folder: Path) -> None:
     assert found("pages", folder)["certificate-ends"].todo == "certbot renew"
 
 
-def test_an_address_that_a_certificate_does_not_name_is_named(folder: Path) -> None:
+def test_address_missing_from_a_nodes_certificate_is_reported(folder: Path) -> None:
     replace(folder / "cluster.toml", "127.0.0.1", "127.0.0.9")
     error = found("certificates", folder)["certificate-address"]
     assert error.todo.endswith("--node n3 --address 127.0.0.9")
 
 
-def test_a_port_that_is_taken_and_an_address_that_is_not_here_are_named(folder: Path) -> None:
+def test_taken_port_and_address_of_another_machine_are_reported(folder: Path) -> None:
     assert not found("ports", folder)
     node = load_target(folder).nodes[0]
     host, _, port = str(node.settings["listen"]["client"]).rpartition(":")
@@ -237,7 +237,7 @@ def test_a_port_that_is_taken_and_an_address_that_is_not_here_are_named(folder: 
     assert "address-missing" in found("ports", folder)
 
 
-def test_a_low_limit_of_descriptors_is_named_and_is_no_reason_to_fail(folder: Path) -> None:
+def test_low_descriptor_limit_is_only_a_warning(folder: Path) -> None:
     assert not found("limits", folder)
     done = shell(f"ulimit -n 1024; quorate doctor {folder} --json")
     assert (done.returncode, done.stderr) == (0, b"")
