@@ -46,7 +46,7 @@ class Sighting(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class Sightings:
-    """What the recent rounds have shown.
+    """The troubles that the recent rounds have shown.
 
     Attributes:
         seen: the troubles that were seen within the last ROUNDS.

@@ -1,4 +1,7 @@
-"""The table of absent members' requests for a proxy; see `meetings.proxy_requests`."""
+"""The table of absent members' requests that somebody else votes for them at a meeting.
+
+That person is the proxy's `holder`. `meetings.proxy_requests` explains the states of a request.
+"""
 
 from quorate_office.store.schema.table import Holds, Table
 

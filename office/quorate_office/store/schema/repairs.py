@@ -1,4 +1,4 @@
-"""The table that remembers what was lost with a damaged store."""
+"""The table in which the repair of a damaged store records its losses; see `store.salvage`."""
 
 from quorate_office.store.schema.table import Holds, Table
 
@@ -12,5 +12,6 @@ LOSSES = Table(
     );
     """,
 )
+"""A row for each `salvage.Loss`. `subject` is the name of the table that has lost rows."""
 
 TABLES = (LOSSES,)

@@ -12,6 +12,7 @@ HEAD = Table(
     );
     """,
 )
+"""The cluster's head that this copy has reached, and whether it must still clean up an erasure."""
 RECORDS = Table(
     "office_records",
     Holds.DERIVED,  # a row goes with the one that it names, so erasure needs no `person`
@@ -21,5 +22,6 @@ RECORDS = Table(
     ) WITHOUT ROWID;
     """,
 )
+"""The index of the copy: each record's id, the key of its row, and its term of the digest."""
 
 TABLES = (HEAD, RECORDS)

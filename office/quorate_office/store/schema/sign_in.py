@@ -20,6 +20,7 @@ PINS = Table(
     person="login",
     key=("login", "issuer"),
 )
+"""The account that each member signs in with."""
 GUARDS = Table(
     "sign_in_guards",
     Holds.PLAIN,
@@ -31,6 +32,7 @@ GUARDS = Table(
     """,
     key=("bucket",),
 )
+"""Rows without content. They only keep two desks from pinning one account to two members."""
 ATTEMPTS = Table(
     "sign_in_attempts",
     Holds.DERIVED | Holds.PERSONAL,
@@ -43,6 +45,7 @@ ATTEMPTS = Table(
     """,
     key=("id",),
 )
+"""The last sign-in of each account that got no ballot."""
 TESTS = Table(
     "sign_in_tests",
     Holds.DERIVED | Holds.PERSONAL,
@@ -55,6 +58,7 @@ TESTS = Table(
     """,
     key=("id",),
 )
+"""The result of the officers' last test of the settings."""
 
 TABLES = (PINS, GUARDS, ATTEMPTS, TESTS)
 """They follow `codes`, which gets an index. The last two may name anybody: erasure empties them."""

@@ -51,7 +51,7 @@ class Row(NamedTuple):
 
 
 class Card(NamedTuple):
-    """What the macro `preflight_card` shows. `page` is the address that its form returns to."""
+    """The argument of the macro `preflight_card`. Its form returns to the address `page`."""
 
     rows: Sequence[Row]
     page: str
