@@ -1,4 +1,8 @@
-"""What the store keeps of each election with paper ballots: its cluster, and its tellers."""
+"""The store's row for each election with paper ballots, which names its cluster and its tellers.
+
+The row is in `paper_counts`. Its key is called the election's subject. `paper.counting` compares
+the stored cluster id with the present one, and so notices a restore that may have lost marks.
+"""
 
 from hashlib import sha256
 from pathlib import Path
@@ -10,7 +14,8 @@ from quorate_office.store.locks import retrying
 from quorate_proto.v1.election_pb2 import Election
 
 _SUBJECT_BYTES = 16
-_NO_RECORDS = 2**63  # no revision of the cluster's store is higher
+_AFTER_ALL_RECORDS = 2**63
+"""No revision of the cluster's store is higher, so a read from here returns only the header."""
 
 
 def subject_of(election: Election) -> bytes:
@@ -21,7 +26,7 @@ def subject_of(election: Election) -> bytes:
 
 def cluster_id(client: Client) -> str:
     """Return the cluster's id, which changes with a restore."""
-    return client.read_records(_NO_RECORDS).cluster_id
+    return client.read_records(_AFTER_ALL_RECORDS).cluster_id
 
 
 def register_paper(client: Client, codes: CodeList, election: Election) -> None:
@@ -30,15 +35,16 @@ def register_paper(client: Client, codes: CodeList, election: Election) -> None:
     Do it at the announcement. A backup without the row hides the restore from the tellers.
     """
     subject = subject_of(election)
-    if not codes.store.query("SELECT 1 FROM paper_counts WHERE subject = ?", (subject,)):
-        sql = "INSERT OR IGNORE INTO paper_counts (subject, name, cluster) VALUES (?, ?, ?)"
-        row = subject, election.name, cluster_id(client)
+    if codes.store.query("SELECT 1 FROM paper_counts WHERE subject = ?", (subject,)):
+        return
+    sql = "INSERT OR IGNORE INTO paper_counts (subject, name, cluster) VALUES (?, ?, ?)"
+    row = (subject, election.name, cluster_id(client))
 
-        def insert() -> None:
-            with codes.saving():
-                codes.store.query(sql, row)
+    def insert() -> None:
+        with codes.saving():
+            codes.store.query(sql, row)
 
-        retrying(insert)
+    retrying(insert)
 
 
 def tellers_of(folder: Path, election: Election) -> tuple[str, ...]:
@@ -48,4 +54,4 @@ def tellers_of(folder: Path, election: Election) -> tuple[str, ...]:
     with Store(folder, create=False) as store:
         sql = "SELECT tellers FROM paper_counts WHERE subject = ?"
         rows = store.query(sql, (subject_of(election),))
-    return tuple(name for (tellers,) in rows for name in tellers.splitlines())
+    return tuple(rows[0][0].splitlines()) if rows else ()

@@ -1,4 +1,4 @@
-"""The templates of ballot papers and forms, in each language."""
+"""Loads the templates of ballot papers, letters and forms, in each language."""
 
 from functools import cache, partial
 from typing import Any
@@ -13,7 +13,9 @@ from quorate_office.i18n import translate_markup, translations
 
 def grade_names(question: Question, gettext: Translate) -> list[str]:
     """Return a question's grades. Only the built-in ones are translated."""
-    return [gettext(each) if question.grades == YES_NO_GRADES else each for each in question.grades]
+    if question.grades == YES_NO_GRADES:
+        return [gettext(grade) for grade in question.grades]
+    return list(question.grades)
 
 
 @cache

@@ -7,21 +7,25 @@ _QR_MASK = 3
 
 Trying all eight takes three times as long, and helps only repetitive content.
 """
+_BORDER_MODULES = 4
+_HALF_BLOCKS = {(0, 0): " ", (1, 0): "▀", (0, 1): "▄", (1, 1): "█"}
+"""The character for two modules, one above the other. 1 is dark."""
 
 
 def qr_svg(text: str) -> str:
     """Return a QR code as SVG, with the white border that readers need."""
     code = segno.make(text, error="m", mask=_QR_MASK, micro=False, boost_error=False)
-    drawn: str = code.svg_inline(omitsize=True, svgclass=None, lineclass=None, border=4)
-    return drawn
+    svg: str = code.svg_inline(omitsize=True, svgclass=None, lineclass=None, border=_BORDER_MODULES)
+    return svg
 
 
 def qr_lines(text: str) -> list[str]:
     """Return a QR code as lines of block characters, to be shown black on white."""
     code = segno.make(text, error="m", micro=False)
-    rows = [list(row) for row in code.matrix_iter(border=4)]
-    rows.append([0] * len(rows))  # a line has two rows, and their number is odd
-    return [
-        "".join(" ▀▄█"[upper + 2 * lower] for upper, lower in zip(*pair, strict=True))
-        for pair in zip(rows[::2], rows[1::2], strict=True)
-    ]
+    rows = [list(row) for row in code.matrix_iter(border=_BORDER_MODULES)]
+    rows.append([0] * len(rows))  # a line shows two rows, and their number is odd
+    lines: list[str] = []
+    for upper_row, lower_row in zip(rows[::2], rows[1::2], strict=True):
+        columns = zip(upper_row, lower_row, strict=True)
+        lines.append("".join(_HALF_BLOCKS[column] for column in columns))
+    return lines

@@ -181,7 +181,7 @@ def test_pages_letters_and_a_resend_do_not_cost_the_whole_roll(client, server, m
     assert mailer.batches()[0].counts == {State.SENT: MEMBERS, State.NO_ADDRESS: 1}
     order = Order(organisation="Club", contact="", sites=[SITE], election="board", not_mailed=True)
     with little_work(client, monkeypatch):
-        letters = prepare_letters(client, open_codes(CODES), order).found.letters
+        letters = prepare_letters(client, open_codes(CODES), order).recipients.letters
     assert [each.name for each in letters] == ["Paper"]
 
 

@@ -25,7 +25,7 @@ from quorate_cli.output.mail import count_of, print_unverified, warn_of_local_li
 from quorate_cli.output.progress import count_progress
 from quorate_cli.output.roll import print_skipped
 from quorate_client import LocalError
-from quorate_office.letters.mailing import FILES, election_from_file
+from quorate_office.letters.mailing import FILES, LetterElection, election_from_file
 from quorate_office.letters.render import MAX_OWN_LINES, write_folder
 from quorate_office.mail import Words
 from quorate_office.mail.printing import (
@@ -39,6 +39,8 @@ from quorate_office.mail.printing import (
 from quorate_office.organisation.mail_account import SettingError
 from quorate_office.organisation.settings import Organisation
 from quorate_office.roll.credentials import CodeList, Letter, open_codes
+
+_OPTION_OF_FIELD = {"organisation": "--from", "contact": "--contact"}
 
 
 class Paper(StrEnum):
@@ -130,22 +132,23 @@ def letters(  # noqa: PLR0913 - what letters differ in
     --contact "Ada, 030 1234567" --site https://vote.example.org
     """
     stored = Organisation.load(codes.parent)
-    if not site and (default := stored.with_hosted_site(codes.parent).site):
-        site = [default]
+    if not site:
+        stored_site = stored.with_hosted_site(codes.parent).site
+        site = [stored_site] if stored_site else None
     if not site:
         raise typer.BadParameter(
             "--site is missing; `quorate organisation set --url` stores the voting site's address"
         )
-    if not (listed := open_codes(codes)).exists:
+    code_list = open_codes(codes)
+    if not code_list.exists:
         raise LocalError(f"{codes}: no such file; `quorate roll import --codes {codes}` writes it")
     with as_option_error():
         words = Words(text=read_text(text_from)) if text_from else None
-    is_file = election is not None and election.endswith(FILES)
     order = Order(
         organisation=organisation or stored.name,
         contact=contact or stored.contact,
         sites=site,
-        election=election_from_file(file_name(election)) if election and is_file else election,
+        election=_read_election_option(election),
         only=only or (),
         not_mailed=not_mailed,
         words=words,
@@ -153,75 +156,99 @@ def letters(  # noqa: PLR0913 - what letters differ in
         paper=paper.value,
         zone=stored.zone if zone is None else ZoneInfo(zone),
     )
-    done = _prepare(settings, listed, order)
-    found = done.found
+    prepared = _prepare(settings, code_list, order)
     target = folder or codes.with_suffix("")
-    with count_progress("letters", len(found.letters), shown=not settings.json) as progress:
-        parts = _parts(found.letters, split or len(found.letters), progress)
-        files = {name: done.pages(part) for name, part in parts.items()}
-        write_folder(target, {**files, TABLE_FILE: done.table()})
-    if done.printed:
+    file_names = _write(prepared, target, split, shows_progress=not settings.json)
+    if prepared.printed:
         with suppress(LocalError):  # a read-only folder still gives letters
-            done.printed.save(listed.path.parent)
-    print_skipped("letter", found.others)
-    e = done.mailing.ballot.e if done.mailing.ballot else ""
-    document = {
-        "folder": str(target),
-        "files": [*files, TABLE_FILE],
-        "letters": len(found.letters),
-        "e": e,
-    }
-    console.print_result(
-        document,
-        f"written: {target}, {count_of(len(found.letters), 'letter')}; keep them secret, since "
-        "anyone can vote with them",
-        *([f"  fingerprint  {e}"] if e else []),
-        f"Open {next(iter(files))} in a browser, and print it on one side of the paper",
-        as_json=settings.json,
-    )
+            prepared.printed.save(code_list.path.parent)
+    print_skipped("letter", prepared.recipients.others)
+    _print_written(prepared, target, file_names, as_json=settings.json)
+
+
+def _read_election_option(election: str | None) -> str | LetterElection | None:
+    """Return the election in the file that --election names, or else the option as it is."""
+    if election and election.endswith(FILES):
+        return election_from_file(file_name(election))
+    return election
 
 
 def _prepare(settings: Settings, codes: CodeList, order: Order) -> Letters:
     """Prepare the letters, and print their warnings. Only an election's name needs the cluster."""
+    needs_cluster = isinstance(order.election, str)
     try:
-        with settings.client() if isinstance(order.election, str) else nullcontext() as client:
-            done = prepare_letters(client, codes, order)
+        with settings.client() if needs_cluster else nullcontext() as client:
+            prepared = prepare_letters(client, codes, order)
     except NoLettersError as error:
         print_skipped("letter", error.others)
         raise
     except SettingError as error:
-        if option := {"organisation": "--from", "contact": "--contact"}.get(error.field):
-            raise typer.BadParameter(str(error), param_hint=option) from None
-        raise
-    if done.mailing.ballot and not done.is_verified:
-        print_unverified(done.mailing.ballot.e)
-    if done.has_local_links:
-        warn_of_local_links(done.mailing.sites[0])
-    if done.exceeds_frozen_roll:
+        if error.field not in _OPTION_OF_FIELD:
+            raise
+        raise typer.BadParameter(str(error), param_hint=_OPTION_OF_FIELD[error.field]) from None
+    _print_warnings(prepared)
+    return prepared
+
+
+def _print_warnings(prepared: Letters) -> None:
+    if prepared.mailing.ballot and not prepared.is_verified:
+        print_unverified(prepared.mailing.ballot.e)
+    if prepared.has_local_links:
+        warn_of_local_links(prepared.mailing.sites[0])
+    if prepared.exceeds_frozen_roll:
         console.warn(
             "this list has more members than the election's frozen roll; to leave out those "
             "who cannot vote, give --election the election's name instead of its file"
         )
-    if done.omits_words:
+    if prepared.omits_words:
         console.warn(
             f"your own words have more than {MAX_OWN_LINES} printed lines, and are left out; "
             "give shorter ones with --text-from"
         )
-    return done
 
 
-def _parts(
-    letters: Sequence[Letter], most: int, progress: Callable[[int], None]
+def _write(
+    prepared: Letters, target: Path, letters_per_file: int | None, *, shows_progress: bool
+) -> list[str]:
+    """Write the pages and the table into a folder, and return the files' names."""
+    all_letters = prepared.recipients.letters
+    with count_progress("letters", len(all_letters), shown=shows_progress) as progress:
+        parts = _split(all_letters, letters_per_file or len(all_letters), progress)
+        files = {name: prepared.pages(part) for name, part in parts.items()}
+        files[TABLE_FILE] = prepared.table()
+        write_folder(target, files)
+    return list(files)
+
+
+def _split(
+    letters: Sequence[Letter], letters_per_file: int, progress: Callable[[int], None]
 ) -> Mapping[str, Iterable[Letter]]:
     """Return each file's letters by file name. Iterating over them reports progress."""
 
-    def taken(first: int) -> Iterator[Letter]:
-        for number, letter in enumerate(letters[first : first + most], first + 1):
+    def part_from(start: int) -> Iterator[Letter]:
+        for number, letter in enumerate(letters[start : start + letters_per_file], start + 1):
             yield letter
             progress(number)
 
-    begins = range(0, len(letters), most)
-    if len(begins) == 1:
-        return {PAGES_FILE: taken(0)}
-    digits = len(str(len(begins)))
-    return {f"letters-{at:0{digits}}.html": taken(first) for at, first in enumerate(begins, 1)}
+    starts = range(0, len(letters), letters_per_file)
+    if len(starts) == 1:
+        return {PAGES_FILE: part_from(0)}
+    digits = len(str(len(starts)))  # so that the names sort in order
+    return {
+        f"letters-{number:0{digits}}.html": part_from(start)
+        for number, start in enumerate(starts, 1)
+    }
+
+
+def _print_written(
+    prepared: Letters, target: Path, file_names: Sequence[str], *, as_json: bool
+) -> None:
+    count = len(prepared.recipients.letters)
+    fingerprint = prepared.mailing.ballot.e if prepared.mailing.ballot else ""
+    document = {"folder": str(target), "files": file_names, "letters": count, "e": fingerprint}
+    amount = count_of(count, "letter")
+    lines = [f"written: {target}, {amount}; keep them secret, since anyone can vote with them"]
+    if fingerprint:
+        lines.append(f"  fingerprint  {fingerprint}")
+    lines.append(f"Open {file_names[0]} in a browser, and print it on one side of the paper")
+    console.print_result(document, *lines, as_json=as_json)

@@ -1,6 +1,6 @@
 """`quorate mail`: e-mail to voters, from the registrar's machine."""
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from datetime import UTC, datetime
 from pathlib import Path
@@ -24,11 +24,26 @@ from quorate_cli.output.roll import print_skipped
 from quorate_cli.output.times import format_iso, format_time
 from quorate_client import LocalError, NotDone, Unknown
 from quorate_client.validation import parse_time
-from quorate_office.mail import Ending, Kind, Mailer, Plan, Report, Request, Search, State, Words
-from quorate_office.mail.link_requests import COUNTED_DAYS, usage
+from quorate_office.mail import (
+    Batch,
+    Delivery,
+    Ending,
+    Kind,
+    Mailer,
+    Plan,
+    Progress,
+    Report,
+    Request,
+    Search,
+    State,
+    Words,
+)
+from quorate_office.mail.link_requests import COUNTED_DAYS, Usage, usage
+from quorate_office.mail.mailer import MailboxFailure
 from quorate_office.mail.planning import REMINDER_GAP_S
 
 _FAILURES = Search(category="failed", limit=10)
+"""The failed deliveries that a run's report lists."""
 
 app = typer.Typer(help="E-mail invitations, reminders and results to voters.")
 
@@ -75,7 +90,7 @@ def _add_sending_command(name: str, kind: Kind, description: str) -> None:
         if fresh_codes and not may_renew:
             raise typer.BadParameter("only `invite` and `notice` take --fresh-codes")
         mailer = options.mailer(may_ask=not dry_run)
-        words = _words(mailer.words(election, kind), subject, text_from)
+        words = _given_words(mailer.words(election, kind), subject, text_from)
         request = Request(election, kind, again=again, words=words, fresh_codes=fresh_codes)
         _send(settings, mailer, request, dry_run=dry_run, wait=wait, yes=yes)
 
@@ -189,8 +204,8 @@ def resend(  # noqa: PLR0913 - its options
     mailer = options.mailer(may_ask=not dry_run)
     names = [check_name(voter) for voter in voters or ()]
     with settings.client() as client:
-        chosen = [mailer.find_voter(client, name) for name in names]
-    request = Request(election, resend=chosen, resend_failed=not chosen)
+        logins = [mailer.find_voter(client, name) for name in names]
+    request = Request(election, resend=logins, resend_failed=not logins)
     _send(settings, mailer, request, dry_run=dry_run, wait=False, yes=yes)
 
 
@@ -220,7 +235,7 @@ def send_test(  # noqa: PLR0913 - its options
     if election is None:
         address = mailer.send_test(to or "")
     else:
-        words = _words(mailer.words(election, kind), subject, text_from)
+        words = _given_words(mailer.words(election, kind), subject, text_from)
         request = Request(election, kind, words=words)
         with settings.client() as client:
             address, outbox = mailer.send_preview(client, request, to or "")
@@ -251,38 +266,55 @@ def status(
     try:
         mailer.read_bounces()
     except LocalError as error:
-        if options.bounces is not None:
+        if options.bounces is not None:  # the officer has asked for this mailbox
             raise
-        if mailer.mailbox_failure() is None:
+        if mailer.mailbox_failure() is None:  # a recorded failure is printed below
             console.warn(str(error))
-    if failure := mailer.mailbox_failure():
+    failure = mailer.mailbox_failure()
+    if failure:
         console.warn(f"{failure.problem} (last tried {format_time(failure.at)})")
     batches = [(batch, mailer.deliveries(batch.id)) for batch in mailer.batches(election)]
-    asked = usage(mailer.codes.parent)
+    link_requests = usage(mailer.folder)
     if settings.json:
-        mails = [mail.batch_json(*each) for each in batches]
-        failed = failure and {"at": format_iso(failure.at), "message": failure.problem}
-        portal = {"link_requests": asked._asdict()} if asked.requests else {}
-        console.print_json({"mails": mails, "mailbox_failure": failed, **portal})
+        console.print_json(_status_json(batches, failure, link_requests))
         return
-    if asked.requests:
+    if link_requests.requests:
         console.print_line(
-            f"links asked for at the portal in {COUNTED_DAYS} days: {asked.requests:,}; "
-            f"{mail.count_of(asked.sent, 'mail')} sent, {asked.waiting:,} waiting"
+            f"links asked for at the portal in {COUNTED_DAYS} days: {link_requests.requests:,}; "
+            f"{mail.count_of(link_requests.sent, 'mail')} sent, {link_requests.waiting:,} waiting"
         )
     if not batches:
         console.print_line(f"no mail has been sent with {options.codes_file}")
     for batch, deliveries in batches:
-        begun = format_time(datetime.fromtimestamp(batch.created, UTC))
-        console.print_line(
-            f"{batch.election}: {batch.kind} of {begun}: {mail.counts_line(batch.counts)}"
-        )
-        rows = [
-            (f"  {each.name}", each.address, mail.state_name(each.state), each.reply)
-            for each in deliveries
-            if everybody or each.state not in {State.SENT, State.WAITING}
-        ]
-        console.print_table(("voter", "address", "state", "reply"), rows, header=False)
+        _print_batch(batch, deliveries, lists_everybody=everybody)
+
+
+def _status_json(
+    batches: Sequence[tuple[Batch, Sequence[Delivery]]],
+    failure: MailboxFailure | None,
+    link_requests: Usage,
+) -> dict[str, object]:
+    document: dict[str, object] = {
+        "mails": [mail.batch_json(batch, deliveries) for batch, deliveries in batches],
+        "mailbox_failure": None,
+    }
+    if failure:
+        document["mailbox_failure"] = {"at": format_iso(failure.at), "message": failure.problem}
+    if link_requests.requests:
+        document["link_requests"] = link_requests._asdict()
+    return document
+
+
+def _print_batch(batch: Batch, deliveries: Sequence[Delivery], *, lists_everybody: bool) -> None:
+    begun = format_time(datetime.fromtimestamp(batch.created, UTC))
+    counts = mail.counts_line(batch.counts)
+    console.print_line(f"{batch.election}: {batch.kind} of {begun}: {counts}")
+    rows = [
+        (f"  {delivery.name}", delivery.address, mail.state_name(delivery.state), delivery.reply)
+        for delivery in deliveries
+        if lists_everybody or delivery.state not in {State.SENT, State.WAITING}
+    ]
+    console.print_table(("voter", "address", "state", "reply"), rows, header=False)
 
 
 @app.command()
@@ -310,18 +342,20 @@ def schedule(  # noqa: PLR0913 - its options
     mailer = options.mailer(may_ask=run)
     if at:
         with settings.client() as client:
-            mailer.add_reminders(client, election, [*map(_time, at)], clear=clear)
+            new_times = [_parse_time_option(typed) for typed in at]
+            mailer.add_reminders(client, election, new_times, clear=clear)
     elif clear:
         mailer.set_reminders(election, ())
     if run:
         with settings.client() as client:
-            due = [each for each in mailer.due_reminders(client) if each.election == election]
-        if due:
-            _send(settings, mailer, due[0], dry_run=False, wait=False, yes=True)
-            return
+            due_requests = mailer.due_reminders(client)
+        for request in due_requests:
+            if request.election == election:
+                _send(settings, mailer, request, dry_run=False, wait=False, yes=True)
+                return
     times = mailer.reminders(election)
-    lines = [f"reminder: {format_time(each)}" for each in times] or ["no reminder is scheduled"]
-    document = {"election": election, "reminders": list(map(format_iso, times))}
+    lines = [f"reminder: {format_time(time)}" for time in times] or ["no reminder is scheduled"]
+    document = {"election": election, "reminders": [format_iso(time) for time in times]}
     console.print_result(document, *lines, as_json=settings.json)
 
 
@@ -342,8 +376,10 @@ def forget(
     """
     confirm(f"Erase the record of who has had mail about {election}?", yes=yes)
     had_mail = MailOptions(codes).mailer(may_ask=False).forget(election)
-    nothing = f"unchanged: this folder's queue has no mail of {election}; check the name"
-    line = f"erased: the mail of {election}" if had_mail else nothing
+    if had_mail:
+        line = f"erased: the mail of {election}"
+    else:
+        line = f"unchanged: this folder's queue has no mail of {election}; check the name"
     console.print_result({"election": election, "erased": had_mail}, line, as_json=settings.json)
 
 
@@ -352,8 +388,9 @@ def _send(  # noqa: PLR0913 - the options
 ) -> None:
     """Show the plan, ask, send and report."""
     with settings.client() as client:
-        plan = (mailer.summary if request.resend else mailer.plan)(client, request)
-        _warn(mailer, plan)
+        # A resend concerns few voters, so a summary is enough.
+        plan = mailer.summary(client, request) if request.resend else mailer.plan(client, request)
+        _print_warnings(mailer, plan)
         if request.fresh_codes and not plan.renews_codes:
             console.print_note(
                 "warning: this mailing has begun, so no code is replaced now; to replace the codes "
@@ -368,25 +405,29 @@ def _send(  # noqa: PLR0913 - the options
         }
         preview = [f"Subject: {plan.preview.subject}", "", *plan.preview.text.splitlines(), ""]
         if dry_run:
-            document |= {"counts": mail.counts_json(plan.counts), "preview": plan.preview._asdict()}
-            lines = *preview, *mail.plan_lines(plan, request.kind)
+            document["counts"] = mail.counts_json(plan.counts)
+            document["preview"] = plan.preview._asdict()
+            lines = [*preview, *mail.plan_lines(plan, request.kind)]
             console.print_result(document, *lines, as_json=settings.json)
             return
         mailer.check_account(plan)
         if plan.to_send or plan.renews_codes:
-            console.print_note(*([] if yes else preview), *mail.plan_lines(plan, request.kind))
+            shown_preview = [] if yes else preview
+            console.print_note(*shown_preview, *mail.plan_lines(plan, request.kind))
             confirm("Send?", yes=yes)
         try:
-            with count_progress("mails", plan.to_send, shown=not settings.json) as show:
-                report = mailer.send(
-                    client, request, wait=wait, progress=lambda now: show(now.sent + now.refused)
-                )
+            with count_progress("mails", plan.to_send, shown=not settings.json) as show_count:
+
+                def show_progress(progress: Progress) -> None:
+                    show_count(progress.sent + progress.refused)
+
+                report = mailer.send(client, request, wait=wait, progress=show_progress)
         except KeyboardInterrupt:
             raise CommandInterrupted("interrupted; run this again to send the rest") from None
-    _report(mailer, plan, report, document, as_json=settings.json)
+    _print_report(mailer, plan, report, document, as_json=settings.json)
 
 
-def _warn(mailer: Mailer, plan: Plan) -> None:
+def _print_warnings(mailer: Mailer, plan: Plan) -> None:
     print_skipped("mail", plan.audience.skipped)
     if not plan.audience.is_verified:
         mail.print_unverified(plan.audience.election.e)
@@ -398,22 +439,28 @@ def _warn(mailer: Mailer, plan: Plan) -> None:
         mail.warn_of_local_links(mailer.organisation.site)
 
 
-def _report(
+def _print_report(
     mailer: Mailer, plan: Plan, report: Report, document: Mapping[str, object], *, as_json: bool
 ) -> None:
     """Print what a run did. Exits with status 4 or 5 if mail is left."""
     progress = report.progress
     name = plan.audience.election.name
-    counts = next((b.counts for b in mailer.batches(name) if b.id == report.batch), plan.counts)
-    failed = mailer.listing(report.batch, _FAILURES).rows
-    done = f"kept in {mailer.outbox(name).folder}" if plan.is_practice else "sent"
-    lines = [f"{done}: {mail.count_of(progress.sent, 'mail')}; in all {mail.counts_line(counts)}"]
+    counts_by_batch = {batch.id: batch.counts for batch in mailer.batches(name)}
+    counts = counts_by_batch.get(report.batch, plan.counts)
+    failures = mailer.listing(report.batch, _FAILURES).rows
+
+    verb = f"kept in {mailer.outbox(name).folder}" if plan.is_practice else "sent"
+    lines = [f"{verb}: {mail.count_of(progress.sent, 'mail')}; in all {mail.counts_line(counts)}"]
     if not plan.to_send and counts[State.SENT]:
         lines.append("nobody is waiting for this mail; --again sends it to everybody once more")
-    lines += [f"  {each.state}: {each.name} <{each.address}>: {each.reply}" for each in failed]
-    if (failed or counts[State.NO_ADDRESS]) and document["kind"] == Kind.INVITATION:
-        words = ("quorate", "letters", str(mailer.codes), "--election", name, "--not-mailed")
-        lines.append(f"Print letters for those without mail: {console.command_line(*words)}")
+    lines += [
+        f"  {failure.state}: {failure.name} <{failure.address}>: {failure.reply}"
+        for failure in failures
+    ]
+    if (failures or counts[State.NO_ADDRESS]) and document["kind"] == Kind.INVITATION:
+        command = ("quorate", "letters", str(mailer.codes), "--election", name, "--not-mailed")
+        lines.append(f"Print letters for those without mail: {console.command_line(*command)}")
+
     result = {
         **document,
         "ending": report.ending.value,
@@ -425,7 +472,9 @@ def _report(
     if report.ending == Ending.DONE:
         console.print_result(result, *lines, as_json=as_json)
         return
-    error, outcome = (Unknown, "indefinite") if counts[State.UNKNOWN] else (NotDone, "definite")
+    is_indefinite = counts[State.UNKNOWN] > 0
+    error = Unknown if is_indefinite else NotDone
+    outcome = "indefinite" if is_indefinite else "definite"
     message = mail.ending_line(report)
     result["error"] = {"code": error.code, "message": message, "outcome": outcome}
     console.print_result(result, *lines, as_json=as_json)
@@ -434,7 +483,7 @@ def _report(
     raise typer.Exit(error.exit_code)
 
 
-def _words(stored: Words, subject: str | None, text_from: Path | None) -> Words | None:
+def _given_words(stored: Words, subject: str | None, text_from: Path | None) -> Words | None:
     """Return the stored words with the given ones, or None if none are given."""
     if subject is None and text_from is None:
         return None
@@ -442,7 +491,7 @@ def _words(stored: Words, subject: str | None, text_from: Path | None) -> Words 
     return words if text_from is None else replace(words, text=read_text(text_from))
 
 
-def _time(typed: str) -> datetime:
+def _parse_time_option(typed: str) -> datetime:
     try:
         return parse_time(typed)
     except ValueError as problem:

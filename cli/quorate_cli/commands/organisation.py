@@ -35,8 +35,9 @@ def show(folder: FolderOption = None, as_json: JsonOption = False) -> None:
 
     Example: quorate organisation show
     """
-    catch_up(folder := folder or Path())
-    _print(folder, as_json=as_json)
+    folder = folder or Path()
+    catch_up(folder)
+    _print_settings(folder, as_json=as_json)
 
 
 @app.command("set")
@@ -121,43 +122,51 @@ def set_(  # noqa: PLR0913 - one for each setting
             name=name,
             colour=colour,
             time_zone=zone,
-            language=language and language.value,
+            language=language.value if language else None,
             contact=contact,
             site=url,
             mail=account,
         )
 
-    catch_up(folder := folder or Path())
-    change(Organisation.load(folder))  # before a password is asked for
-    former = load_cloud(folder)
-    ca = options.absolute(microsoft_ca)
+    # Check every option before a password is asked for, and before anything is saved.
+    folder = folder or Path()
+    catch_up(folder)
+    change(Organisation.load(folder))
+    former_cloud = load_cloud(folder)
     with as_option_error():
-        cloud = former.changed(microsoft_authority, smtp=microsoft_smtp, imap=microsoft_imap, ca=ca)
+        cloud = former_cloud.changed(
+            microsoft_authority,
+            smtp=microsoft_smtp,
+            imap=microsoft_imap,
+            ca=options.absolute(microsoft_ca),
+        )
         heartbeat = _new_heartbeat(heartbeat_from, is_removed=no_heartbeat)
         save_alerts = alerts_change(alerts_to, heartbeat)
     password = _new_password(password_from, ask=ask_password)
-    picture = (logo.name, read_file(logo, limit=MAX_LOGO_BYTES)) if logo else None
+    logo_file = (logo.name, read_file(logo, limit=MAX_LOGO_BYTES)) if logo else None
+
     with as_option_error():
-        problem = save_account(
-            folder, change, logo=picture, password=password, run_command=command_output
+        mailbox_problem = save_account(
+            folder, change, logo=logo_file, password=password, run_command=command_output
         )
-    if cloud != former:
+    if cloud != former_cloud:
         save_cloud(folder, cloud)
-    if (alerts_to, heartbeat) != (None, None):
+    if alerts_to is not None or heartbeat is not None:
         save_alerts(folder)
-    if problem:
-        console.warn(f"the settings are saved, but {problem}")
-    if (smtp, sender, user) != (None, None, None) and keeps_sent_mail(
-        Organisation.load(folder).mail
-    ):
+
+    if mailbox_problem:
+        console.warn(f"the settings are saved, but {mailbox_problem}")
+    has_new_account = any(option is not None for option in (smtp, sender, user))
+    if has_new_account and keeps_sent_mail(Organisation.load(folder).mail):
         console.warn(
             "this provider keeps every invitation, with its code, in the Sent folder, and its "
             "readers can vote with those codes; use a mailbox that nobody shares"
         )
-    _print(folder, as_json=as_json)
+    _print_settings(folder, as_json=as_json)
 
 
 def _new_heartbeat(source: Path | None, *, is_removed: bool) -> str | None:
+    """Return the heartbeat's new URL. An empty one removes it, and None keeps it."""
     if source is None:
         return "" if is_removed else None
     if is_removed:
@@ -168,6 +177,7 @@ def _new_heartbeat(source: Path | None, *, is_removed: bool) -> str | None:
 
 
 def _new_password(source: Path | None, *, ask: bool) -> str | None:
+    """Return the new mail password, or None to keep the stored one."""
     if source is not None:
         password = read_line(source, "the mail password")
     elif not ask:
@@ -181,32 +191,41 @@ def _new_password(source: Path | None, *, ask: bool) -> str | None:
     return password
 
 
-def _microsoft(folder: Path, organisation: Organisation) -> dict[str, str]:
+def _microsoft_settings(folder: Path, organisation: Organisation) -> dict[str, str]:
     """Return what to show about Microsoft 365, if it is used at all."""
     cloud = load_cloud(folder)
     sign_in = sign_in_of(folder, organisation.mail)
+    if sign_in is None and cloud == Cloud():
+        return {}
     user = sign_in.user if sign_in and not sign_in.problem else ""
-    return asdict(cloud) | {"signed_in": user} if sign_in or cloud != Cloud() else {}
+    return asdict(cloud) | {"signed_in": user}
 
 
-def _print(folder: Path, *, as_json: bool) -> None:
-    document = asdict(organisation := Organisation.load(folder))
-    if not organisation.sign_in:
-        del document["sign_in"]
+def _print_settings(folder: Path, *, as_json: bool) -> None:
+    """Print the settings. Of the password and the heartbeat's URL, it shows no secret part."""
+    organisation = Organisation.load(folder)
     has_password = bool(load_password(folder))
-    mail = document.pop("mail")
-    shown = document | {f"mail {name}": value for name, value in mail.items()}
-    shown["mail password"] = "stored" if has_password else ""
     alerts = load_alerts(folder)
     recipients = alerts.recipients(organisation)
-    shown |= {"alerts to": ", ".join(recipients), "heartbeat at": alerts.heartbeat_host}
-    document["alerts"] = {"to": recipients, "heartbeat_host": alerts.heartbeat_host}
-    if microsoft := _microsoft(folder, organisation):
-        shown |= {f"microsoft {name}": value for name, value in microsoft.items()}
+    microsoft = _microsoft_settings(folder, organisation)
+    general = asdict(organisation)
+    account = general.pop("mail")
+    if not organisation.sign_in:
+        del general["sign_in"]
+
+    document = general | {"alerts": {"to": recipients, "heartbeat_host": alerts.heartbeat_host}}
+    if microsoft:
         document["microsoft"] = microsoft
-    rows = [(name.replace("_", " "), str(value or "-")) for name, value in shown.items()]
-    console.print_result(
-        document | {"mail": mail | {"has_password": has_password}},
-        *console.format_table(("setting", "value"), rows, header=False),
-        as_json=as_json,
-    )
+    document["mail"] = account | {"has_password": has_password}
+
+    table = {
+        **general,
+        **{f"mail {name}": value for name, value in account.items()},
+        "mail password": "stored" if has_password else "",
+        "alerts to": ", ".join(recipients),
+        "heartbeat at": alerts.heartbeat_host,
+        **{f"microsoft {name}": value for name, value in microsoft.items()},
+    }
+    rows = [(name.replace("_", " "), str(value or "-")) for name, value in table.items()]
+    lines = console.format_table(("setting", "value"), rows, header=False)
+    console.print_result(document, *lines, as_json=as_json)

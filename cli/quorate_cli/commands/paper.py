@@ -1,7 +1,8 @@
-"""`quorate paper mark`, `marks`, `enter` and `finish`."""
+"""`quorate paper`: mark members for paper ballots, list the marks, and count the papers."""
 
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
+from dataclasses import dataclass
 from pathlib import Path
 from typing import Annotated
 
@@ -56,6 +57,17 @@ _ANSWERS = {
     ActionOutcome.NOT_ENTITLED: "NO PAPER: {name} has no ballot in this vote",
 }
 _MEASURES = {"choosing": "votes", "ranking": "first places", "scoring": "points"}
+"""The heading of the summary's numbers, for each kind of question."""
+
+
+@dataclass(frozen=True, slots=True)
+class _TellerOptions:
+    """The options by which the tellers confirm a count."""
+
+    tellers: Sequence[str]
+    missing: int
+    compared: bool
+    yes: bool
 
 
 @app.command()
@@ -82,48 +94,63 @@ def mark(
     Example: quorate paper mark board "Ada Lovelace"
     """
     attempt = request_id(request_id_hex) or new_request_id()
-    again = ["--request-id", attempt.hex(), *(["--codes", str(codes)] if codes else [])]
-    check = ["paper", "marks", name]
+    retry_flags = ["--request-id", attempt.hex()]
+    if codes:
+        retry_flags += ["--codes", str(codes)]
+    check_command = ["paper", "marks", name]
     with settings.client() as client:
         poll = Poll.of(client, load_codes(codes), name)
-        people = dict.fromkeys(marking.find(poll, each) for each in members)
-        named = with_names(again, name, *(each.login for each in people))
-        answers = list[marking.Marked]()
-        with retry_hint(settings, check, "paper", "mark", *named):
-            try:
-                answers += (marking.mark(poll, each, attempt=attempt) for each in people)
-            except QuorateError as error:
-                if answers or isinstance(error, Unknown):  # the same id gives the same answers
-                    raise Unknown(f"hand out no paper yet: {error}", attempt) from error
-                raise
+        people = list(dict.fromkeys(marking.find(poll, member) for member in members))
+        retry_arguments = with_names(retry_flags, name, *(person.login for person in people))
+        with retry_hint(settings, check_command, "paper", "mark", *retry_arguments):
+            answers = _mark_all(poll, people, attempt)
         _print_answers(settings, poll, answers)
-        marked = [each.person for each in answers if each.outcome == ActionOutcome.DONE]
+        marked = [answer.person for answer in answers if answer.outcome == ActionOutcome.DONE]
         with suppress(QuorateError):  # the marks stand all the same
             if warning := marking.secrecy_warning(poll, marked):
                 console.warn(warning)
         _mail_notices(poll)
-    if any(each.outcome != ActionOutcome.DONE for each in answers):
+    if len(marked) < len(answers):
         raise typer.Exit(Rejected.exit_code)
 
 
+def _mark_all(poll: Poll, people: Sequence[marking.Person], attempt: bytes) -> list[marking.Marked]:
+    """Mark each member. Raises Unknown if it stops after some marks may have been made."""
+    answers: list[marking.Marked] = []
+    for person in people:
+        try:
+            answers.append(marking.mark(poll, person, attempt=attempt))
+        except QuorateError as error:
+            if answers or isinstance(error, Unknown):  # the same id gives the same answers
+                raise Unknown(f"hand out no paper yet: {error}", attempt) from error
+            raise
+    return answers
+
+
 def _print_answers(settings: Settings, poll: Poll, answers: Sequence[marking.Marked]) -> None:
-    rows = list[dict[str, object]]()
-    lines = list[str]()
-    for outcome, person, at in answers:
-        rows.append(
-            {
-                "login_id": person.login,
-                "display_name": person.name,
-                "outcome": outcome.name,
-                "weight": person.weight,
-                "marked_time": at and format_iso(at),
-            }
-        )
-        line = _ANSWERS[outcome].format(name=person.name, when=f", {format_time(at)}" if at else "")
-        if outcome == ActionOutcome.DONE and person.weight != 1:
-            line += f" of {poll.unit.format(person.weight)}"
-        lines.append(line + f" (proxy: {person.holder})" * bool(person.holder))
+    rows = [
+        {
+            "login_id": answer.person.login,
+            "display_name": answer.person.name,
+            "outcome": answer.outcome.name,
+            "weight": answer.person.weight,
+            "marked_time": format_iso(answer.at) if answer.at else None,
+        }
+        for answer in answers
+    ]
+    lines = [_answer_line(poll, answer) for answer in answers]
     console.print_result({"election": poll.name, "members": rows}, *lines, as_json=settings.json)
+
+
+def _answer_line(poll: Poll, answer: marking.Marked) -> str:
+    person = answer.person
+    when = f", {format_time(answer.at)}" if answer.at else ""
+    line = _ANSWERS[answer.outcome].format(name=person.name, when=when)
+    if answer.outcome == ActionOutcome.DONE and person.weight != 1:
+        line += f" of {poll.unit.format(person.weight)}"
+    if person.holder:
+        line += f" (proxy: {person.holder})"
+    return line
 
 
 def _mail_notices(poll: Poll) -> None:
@@ -131,8 +158,8 @@ def _mail_notices(poll: Poll) -> None:
         mailer = Mailer(poll.codes.path.parent, run_command=command_output)
         if not mailer.organisation.mail.is_set_up:
             console.print_note("note: no mail account is set up, so members get no mail about it")
-        if left := notices.send_due(poll.again(), mailer):
-            console.warn(f"mails about marks that are not sent yet: {left}; a desk tries again")
+        if unsent := notices.send_due(poll.again(), mailer):
+            console.warn(f"mails about marks that are not sent yet: {unsent}; a desk tries again")
     except QuorateError as error:
         console.warn(f"the mails about the marks are not sent yet: {error}")
 
@@ -148,33 +175,39 @@ def marks(settings: Settings, name: PollArgument, codes: CodesOption = None) -> 
     """
     with settings.client() as client:
         poll = Poll.of(client, load_codes(codes), name)
-        found = printing.list_marks(poll)
+        paper_marks = printing.list_marks(poll)
     if settings.json:
-        rows = [
-            {
-                "number": each.member,
-                "login_id": each.person and each.person.login,
-                "display_name": each.person and each.person.name,
-                "weight": each.weight,
-                "marked_time": format_iso(each.at),
-                "late": each.is_late,
-            }
-            for each in found
-        ]
+        rows = [_mark_json(paper_mark) for paper_mark in paper_marks]
         console.print_json({"election": name, "awaited": poll.is_awaited, "marks": rows})
         return
-    table = [
-        (
-            each.person.name if each.person else "(erased)",
-            str(each.member),
-            poll.unit.format(each.weight),
-            format_minute(each.at) + " late" * each.is_late,
-        )
-        for each in found
-    ]
-    label = "share" if poll.unit else "weight"
+    table = [_mark_row(poll, paper_mark) for paper_mark in paper_marks]
+    label = _weight_label(poll)
     console.print_table(("name", "number", label, "marked"), table, numbers=(label,))
-    console.print_line(f"marks: {len(found):,}")
+    console.print_line(f"marks: {len(paper_marks):,}")
+
+
+def _mark_json(paper_mark: printing.Mark) -> dict[str, object]:
+    person = paper_mark.person
+    return {
+        "number": paper_mark.member,
+        "login_id": person.login if person else None,
+        "display_name": person.name if person else None,
+        "weight": paper_mark.weight,
+        "marked_time": format_iso(paper_mark.at),
+        "late": paper_mark.is_late,
+    }
+
+
+def _mark_row(poll: Poll, paper_mark: printing.Mark) -> tuple[str, ...]:
+    name = paper_mark.person.name if paper_mark.person else "(erased)"
+    time = format_minute(paper_mark.at)
+    if paper_mark.is_late:
+        time += " late"
+    return name, str(paper_mark.member), poll.unit.format(paper_mark.weight), time
+
+
+def _weight_label(poll: Poll) -> str:
+    return "share" if poll.unit else "weight"
 
 
 @app.command()
@@ -221,35 +254,53 @@ def enter(  # noqa: PLR0913 - the papers, and what the tellers confirm
         if file:
             content = read_file_or_pipe(file, sheet.MAX_FILE_BYTES)
             papers, warnings = sheet.read_sheet(poll, content, str(file), sheet_name, missing)
-            console.warn(*(f"{file}: {each}" for each in warnings))
+            console.warn(*(f"{file}: {warning}" for warning in warnings))
         else:
-            papers = list(_read_totals(poll, totals or ()))
+            papers = _read_totals(poll, totals or ())
         summary = counting.summarize(poll, papers)
-        _finish(settings, poll, summary, tellers, missing=missing, compared=compared, yes=yes)
+        _finish(settings, poll, summary, _TellerOptions(tellers or (), missing, compared, yes))
 
 
-def _read_totals(poll: Poll, totals: Sequence[str]) -> Iterator[Papers]:
-    question = poll.definition.questions[0]
-    by_weight = dict[int, dict[int | str, int]]()
+def _read_totals(poll: Poll, totals: Sequence[str]) -> list[Papers]:
+    """Return papers that add up to the --total options."""
+    # By weight, and then by a choice's index or by "blank", "spoilt" or "valid".
+    counts_by_weight: dict[int, dict[int | str, int]] = {}
     for text in totals:
         label, _, amount = text.rpartition("=")
-        count, _, share = amount.partition("@")
-        choice = typed.named_choice(question, label.strip())
-        key = typed.total_label(question, label) if choice is None else choice
         try:
-            if not count or key == "":
-                raise LocalError("write CHOICE=N, with a name on the ballot, blank or spoilt")  # noqa: TRY301
-            given = by_weight.setdefault(typed.read_weight(poll, share), {})
-            if key in given:
-                raise LocalError("it is given twice")  # noqa: TRY301
-            given[key] = typed.read_count(count)
+            _add_total(poll, counts_by_weight, label, amount)
         except LocalError as error:
             raise typer.BadParameter(f"{label or text}: {error}", param_hint="--total") from None
-    for weight, given in by_weight.items():
-        votes = [given.get(choice, 0) for choice in range(len(question.choices))]
-        others = {key: given.get(key, 0) for key in ("blank", "spoilt", "valid")}
-        if any(given.values()):
-            yield from typed.expand_totals(poll, votes, weight=weight, **others)
+
+    choices = range(len(poll.definition.questions[0].choices))
+    papers: list[Papers] = []
+    for weight, counts in counts_by_weight.items():
+        if any(counts.values()):
+            papers += typed.expand_totals(
+                poll,
+                votes=[counts.get(choice, 0) for choice in choices],
+                blank=counts.get("blank", 0),
+                spoilt=counts.get("spoilt", 0),
+                valid=counts.get("valid", 0),
+                weight=weight,
+            )
+    return papers
+
+
+def _add_total(
+    poll: Poll, counts_by_weight: dict[int, dict[int | str, int]], label: str, amount: str
+) -> None:
+    """Read one total, whose `amount` is `N` or `N@WEIGHT`. Raises LocalError."""
+    question = poll.definition.questions[0]
+    count, _, share = amount.partition("@")
+    choice = typed.named_choice(question, label.strip())
+    key = typed.total_label(question, label) if choice is None else choice
+    if not count or key == "":
+        raise LocalError("write CHOICE=N, with a name on the ballot, blank or spoilt")
+    counts = counts_by_weight.setdefault(typed.read_weight(poll, share), {})
+    if key in counts:
+        raise LocalError("it is given twice")
+    counts[key] = typed.read_count(count)
 
 
 @app.command()
@@ -277,75 +328,97 @@ def finish(  # noqa: PLR0913 - what the tellers confirm
             _print_finished(settings, poll, counting.send(poll))
         else:
             summary = counting.summarize(poll)
-            _finish(settings, poll, summary, tellers, missing=missing, compared=compared, yes=yes)
+            _finish(settings, poll, summary, _TellerOptions(tellers or (), missing, compared, yes))
 
 
-def _finish(  # noqa: PLR0913 - as above
-    settings: Settings,
-    poll: Poll,
-    summary: counting.Summary,
-    tellers: Sequence[str] | None,
-    *,
-    missing: int,
-    compared: bool,
-    yes: bool,
+def _finish(
+    settings: Settings, poll: Poll, summary: counting.Summary, options: _TellerOptions
 ) -> None:
+    """Have the tellers confirm the summary, unless they have, and send it."""
     if not summary.is_confirmed:
-        console.print_preview(*_summary_lines(poll, summary), as_json=settings.json)
-        console.warn(*summary.warnings)
-        accepts = missing == summary.missing
-        counting.check(summary, tellers or (), accepts_missing=accepts, has_compared=compared)
-        confirm(f"Finish the paper ballots of {poll.name}? This cannot be undone.", yes=yes)
-        counting.confirm(
-            poll, summary, tellers=tellers or (), accepts_missing=accepts, has_compared=compared
-        )
-    again = with_names(["--codes", str(poll.codes.path)], poll.name)
+        _confirm(settings, poll, summary, options)
+    retry_arguments = with_names(["--codes", str(poll.codes.path)], poll.name)
     with (
-        retry_hint(settings, [], "paper", "finish", *again),
-        interrupt_hint(["paper", "finish", *settings.flags(), *again]),
+        retry_hint(settings, [], "paper", "finish", *retry_arguments),
+        interrupt_hint(["paper", "finish", *settings.flags(), *retry_arguments]),
     ):
         _print_finished(settings, poll, counting.send(poll))
 
 
+def _confirm(
+    settings: Settings, poll: Poll, summary: counting.Summary, options: _TellerOptions
+) -> None:
+    console.print_preview(*_summary_lines(poll, summary), as_json=settings.json)
+    console.warn(*summary.warnings)
+    accepts_missing = options.missing == summary.missing
+    # Check first, so that nobody is asked to confirm what would then be refused.
+    counting.check(
+        summary, options.tellers, accepts_missing=accepts_missing, has_compared=options.compared
+    )
+    confirm(f"Finish the paper ballots of {poll.name}? This cannot be undone.", yes=options.yes)
+    counting.confirm(
+        poll,
+        summary,
+        tellers=options.tellers,
+        accepts_missing=accepts_missing,
+        has_compared=options.compared,
+    )
+
+
 def _summary_lines(poll: Poll, summary: counting.Summary) -> Iterator[str]:
-    for each in summary.totals if summary.stack else ():
-        question = each.question
-        rows = [*zip(question.choices, each.votes, strict=True)]
-        others = [("(blank)", (each.blank,)), ("(spoilt)", (each.spoilt,))]
-        columns = question.id, *(question.grades or [_MEASURES[question.kind]])
-        rows += [] if question.grades else others
-        cells = [(label, *(f"{count:,}" for count in counts)) for label, counts in rows]
-        yield from console.format_table(columns, cells, numbers=columns[1:])
-        if question.grades:
-            yield f"blank: {each.blank:,}, spoilt: {each.spoilt:,}"
-        yield ""
+    if summary.stack:
+        for totals in summary.totals:
+            yield from _question_lines(totals)
+            yield ""
     if len(summary.lines) > 1:
-        labels = "share" if poll.unit else "weight", "marks", "papers"
-        lines = [
-            (poll.unit.format(it.weight), str(it.marks), str(it.papers)) for it in summary.lines
+        headings = (_weight_label(poll), "marks", "papers")
+        rows = [
+            (poll.unit.format(line.weight), str(line.marks), str(line.papers))
+            for line in summary.lines
         ]
-        yield from (*console.format_table(labels, lines, numbers=labels), "")
+        yield from console.format_table(headings, rows, numbers=headings)
+        yield ""
     yield f"marks: {summary.marks:,}, papers: {summary.papers:,}, missing: {summary.missing:,}"
 
 
+def _question_lines(totals: counting.Totals) -> Iterator[str]:
+    question = totals.question
+    measures = question.grades or (_MEASURES[question.kind],)
+    rows = [
+        (choice, *(f"{count:,}" for count in counts))
+        for choice, counts in zip(question.choices, totals.votes, strict=True)
+    ]
+    if not question.grades:
+        rows.append(("(blank)", f"{totals.blank:,}"))
+        rows.append(("(spoilt)", f"{totals.spoilt:,}"))
+    yield from console.format_table((question.id, *measures), rows, numbers=measures)
+    if question.grades:
+        yield f"blank: {totals.blank:,}, spoilt: {totals.spoilt:,}"
+
+
 def _print_finished(settings: Settings, poll: Poll, finished: counting.Finished) -> None:
-    if meeting := poll.election.meeting:
-        step = ["meeting", "close", *with_names(settings.flags(), meeting)]
-    elif poll.sealed:
-        step = settings.election_command("open" if poll.sealed.key_holder else "status", poll.name)
-    else:
-        by_hand = poll.definition.publish_by_hand
-        step = settings.election_command("publish" if by_hand else "result", poll.name)
-    marks, papers, is_new = finished
     document = {
         "election": poll.name,
-        "outcome": "DONE" if is_new else "UNCHANGED",
-        "marks": marks,
-        "papers": papers,
-        "missing": marks - papers,
+        "outcome": "DONE" if finished.is_new else "UNCHANGED",
+        "marks": finished.marks,
+        "papers": finished.papers,
+        "missing": finished.marks - finished.papers,
     }
-    done = (
-        f"{'' if is_new else 'already '}finished: {poll.name}; marks: {marks:,}, papers: {papers:,}"
+    verb = "finished" if finished.is_new else "already finished"
+    console.print_result(
+        document,
+        f"{verb}: {poll.name}; marks: {finished.marks:,}, papers: {finished.papers:,}",
+        f"Next: {command_line('quorate', *_next_command(settings, poll))}",
+        as_json=settings.json,
     )
-    then = f"Next: {command_line('quorate', *step)}"
-    console.print_result(document, done, then, as_json=settings.json)
+
+
+def _next_command(settings: Settings, poll: Poll) -> Sequence[str]:
+    """Return the command that takes the poll on towards its result."""
+    if poll.election.meeting:
+        return ["meeting", "close", *with_names(settings.flags(), poll.election.meeting)]
+    if poll.sealed:
+        step = "open" if poll.sealed.key_holder else "status"
+    else:
+        step = "publish" if poll.definition.publish_by_hand else "result"
+    return settings.election_command(step, poll.name)

@@ -119,8 +119,9 @@ def as_option_error() -> Generator[None]:
 
 def with_given(settings: Settings, **values: Any) -> Settings:  # noqa: ANN401 - fields' values
     """Return `settings` with those of `values` that are not None."""
+    given = {name: value for name, value in values.items() if value is not None}
     with as_option_error():
-        return replace(settings, **{name: v for name, v in values.items() if v is not None})
+        return replace(settings, **given)
 
 
 def absolute(path_or_url: str | None) -> str | None:

@@ -25,7 +25,7 @@ P = ParamSpec("P")
 
 @dataclass(frozen=True, slots=True)
 class MailOptions:
-    """The options; None if not given."""
+    """The shared options. Each is None if it is not given."""
 
     codes: Annotated[
         Path | None,
@@ -61,10 +61,7 @@ class MailOptions:
         """Return the folder's mailer. `may_ask` allows a prompt for a missing password."""
         folder = self.codes_file.parent
         stored = Organisation.load(folder)
-        is_other_host = self.smtp is not None and stored.mail.host not in {
-            "",
-            with_given(MailAccount(), server=self.smtp).host,
-        }
+        is_other_host = self._names_other_host(stored.mail)
         # The stored login and limits belong to the stored server.
         mail = with_given(
             MailAccount(sender=stored.mail.sender) if is_other_host else stored.mail,
@@ -82,15 +79,15 @@ class MailOptions:
             name=self.organisation,
             site=self.url,
             contact=self.contact,
-            language=self.language and self.language.value,
+            language=self.language.value if self.language else None,
             time_zone=self.zone,
             mail=mail,
         )
         password = "" if is_other_host else load_password(folder)
         if self.password_from is not None:
             password = read_line(self.password_from, "the mail password")
-            login = {"user": mail.user or mail.sender, "token_command": ""}
-            organisation = with_given(organisation, mail=with_given(mail, **login))
+            mail = with_given(mail, user=mail.user or mail.sender, token_command="")
+            organisation = with_given(organisation, mail=mail)
         elif may_ask and in_terminal() and not password and _needs_password(folder, mail):
             password = ask_secret(f"mail password of {mail.user}: ")
         return Mailer(
@@ -100,6 +97,13 @@ class MailOptions:
             password=password,
             run_command=command_output,
         )
+
+    def _names_other_host(self, stored: MailAccount) -> bool:
+        """Return whether --smtp names another host than the stored account has."""
+        if self.smtp is None:
+            return False
+        given = with_given(MailAccount(), server=self.smtp)
+        return stored.host not in {"", given.host}
 
 
 def _needs_password(folder: Path, account: MailAccount) -> bool:
@@ -115,15 +119,19 @@ def with_mail_options(
     command: Callable[Concatenate[Settings, MailOptions, P], None],
 ) -> Callable[..., None]:
     """Add the common and the mail options to `command`, and pass them as its first arguments."""
-    shared = inspect.signature(MailOptions).parameters
+    mail_parameters = inspect.signature(MailOptions).parameters
 
     @functools.wraps(command)
     def wrapper(settings: Settings, /, *args: P.args, **kwargs: P.kwargs) -> None:
-        options = MailOptions(**{name: kwargs.pop(name) for name in shared})  # type: ignore[arg-type] # typer saw to it
+        options = MailOptions(**{name: kwargs.pop(name) for name in mail_parameters})  # type: ignore[arg-type] # typer saw to it
         with account.as_option_error():
             command(settings, options, *args, **kwargs)
 
-    first, _, *own = inspect.signature(command).parameters.values()
-    rest = (each.replace(kind=each.KEYWORD_ONLY) for each in (*own, *shared.values()))
-    vars(wrapper)["__signature__"] = inspect.Signature([first, *rest])
+    # Typer reads a command's options from its signature, so the wrapper gets one that has them all.
+    settings_parameter, _, *own_parameters = inspect.signature(command).parameters.values()
+    keyword_parameters = [
+        parameter.replace(kind=parameter.KEYWORD_ONLY)
+        for parameter in (*own_parameters, *mail_parameters.values())
+    ]
+    vars(wrapper)["__signature__"] = inspect.Signature([settings_parameter, *keyword_parameters])
     return with_settings(wrapper)

@@ -1,4 +1,4 @@
-"""Plans, runs and states of mail, for people and as JSON."""
+"""Formats the plans, runs and states of mail, for people and as JSON."""
 
 import math
 from collections import Counter
@@ -16,16 +16,17 @@ _DAY_S = 86_400
 
 def count_of(count: int, noun: str) -> str:
     """Return `1 mail` or `1,200 mails`."""
-    return f"{count:,} {noun}{'' if count == 1 else 's'}"
+    plural = "" if count == 1 else "s"
+    return f"{count:,} {noun}{plural}"
 
 
 def format_estimate(seconds: float) -> str:
     """Return a rough duration, such as `about 3 hours`."""
     if seconds < _MINUTE_S:
         return "under a minute"
-    for unit, length in (("day", _DAY_S), ("hour", _HOUR_S)):
-        if seconds >= 2 * length:
-            return f"about {count_of(round(seconds / length), unit)}"
+    for unit, unit_s in (("day", _DAY_S), ("hour", _HOUR_S)):
+        if seconds >= 2 * unit_s:
+            return f"about {count_of(round(seconds / unit_s), unit)}"
     return f"about {count_of(math.ceil(seconds / _MINUTE_S), 'minute')}"
 
 
@@ -77,9 +78,9 @@ def counts_json(counts: Counter[State]) -> dict[str, int]:
 
 def counts_line(counts: Counter[State]) -> str:
     """Return the states that some voters are in, such as `38 sent, 2 no address`."""
-    in_order = sorted(State, key=lambda state: state != State.SENT)
-    said = [f"{counts[state]:,} {state_name(state)}" for state in in_order if counts[state]]
-    return ", ".join(said) or "nobody"
+    in_order = [State.SENT, *(state for state in State if state != State.SENT)]
+    parts = [f"{counts[state]:,} {state_name(state)}" for state in in_order if counts[state]]
+    return ", ".join(parts) or "nobody"
 
 
 def state_name(state: State) -> str:
@@ -96,13 +97,13 @@ def batch_json(batch: Batch, deliveries: Sequence[Delivery]) -> dict[str, object
         "counts": counts_json(batch.counts),
         "voters": [
             {
-                "voter": each.voter,
-                "name": each.name,
-                "email": each.address,
-                "state": each.state.value,
-                "reply": each.reply,
-                "attempts": each.attempts,
+                "voter": delivery.voter,
+                "name": delivery.name,
+                "email": delivery.address,
+                "state": delivery.state.value,
+                "reply": delivery.reply,
+                "attempts": delivery.attempts,
             }
-            for each in deliveries
+            for delivery in deliveries
         ],
     }

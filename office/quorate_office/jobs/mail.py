@@ -1,5 +1,7 @@
 """Sends mail in jobs while a long-lived program, such as the desk, does other things.
 
+A run sends one mail to its voters. Its note in the store lets any desk see it; see `mail.runs`.
+
 Rule 1. A run is noted in the store until it ends or is paused. The next program continues the noted
         runs, so closing it is no pause.
 Rule 2. Runs take turns at the queue's lock, and wait while the cluster does not answer.
@@ -45,7 +47,8 @@ RETRY_S = 2
 WATCH_S = 1
 ABANDONED_S = 5
 """Longer than a sender needs to look at the roll again, which it does without the lease."""
-_WITH_OTHERS = {sharing.State.CURRENT, sharing.State.UNREACHABLE}
+_SHARED_STATES = {sharing.State.CURRENT, sharing.State.UNREACHABLE}
+"""In these states of the store, other desks may have runs too."""
 
 T = TypeVar("T")
 log = logging.getLogger(__name__)
@@ -53,7 +56,7 @@ log = logging.getLogger(__name__)
 
 @dataclass(slots=True)
 class Run:
-    """One request that is being sent, or has ended. `id` is that of its note."""
+    """One request that is being sent, or has ended. `id` is the id of its note."""
 
     request: Request
     id: str
@@ -61,9 +64,13 @@ class Run:
     stop: Event = field(default_factory=Event)
     ended: Event = field(default_factory=Event)
 
+    def is_for(self, election: str, kind: Kind | None = None) -> bool:
+        """Return whether it sends an election's mail, of one kind or of any."""
+        return self.request.election == election and kind in {None, self.request.kind}
 
-class _After(NamedTuple):
-    """Whether a run is over or is left to the next desk, and why it has ended early."""
+
+class _Result(NamedTuple):
+    """How a run has ended here. Unless it `is_over`, it is left to the next desk or program."""
 
     is_over: bool
     problem: str = ""
@@ -90,11 +97,11 @@ class BackgroundSender:
         self._jobs = jobs
         self._connect = connect
         self._mailer = mailer
-        self._runs = dict[str, Run]()  # replaced as a whole, so that readers need no lock
-        self._unstored_problems = dict[tuple[str, Kind], str]()
+        self._runs: dict[str, Run] = {}  # replaced as a whole, so that readers need no lock
+        self._unstored_problems: dict[tuple[str, Kind], str] = {}  # if the store cannot take them
         self._lock = RLock()
-        self._has_left_runs = True
-        self._busy_at = time.monotonic()
+        self._may_have_left_runs = True  # only an unshared folder can rule that out
+        self._last_busy_at = time.monotonic()  # when the others' runs were last seen alive
 
     def start(self, request: Request) -> Run:
         """Begin a run, or return the one that does the same. Raises LocalError."""
@@ -105,9 +112,11 @@ class BackgroundSender:
             for run in self._runs.values():
                 if resend and run.request == request and not run.stop.is_set():
                     return run
-            noted = self._change(lambda it: it.add(name, kind, again=request.again, resend=resend))
+            run_id = self._change_notes(
+                lambda notes: notes.add(name, kind, again=request.again, resend=resend)
+            )
             self._unstored_problems.pop((name, kind), None)
-            return self._runs.get(noted) or self._begin(Run(request, noted))
+            return self._runs.get(run_id) or self._begin(Run(request, run_id))
 
     def invite(self, election: str, logins: Collection[str]) -> bool:
         """Start to send some voters their invitation, with the code that they have then.
@@ -126,29 +135,34 @@ class BackgroundSender:
         for example since it has voted, is not sent again.
         A failure is only logged: the codes are in force, and the invitations show as unsent.
         """
-        kept = {(each.name, each.login) for each in done if each.outcome != Replaced.REPLACED}
-        return self._invite(
-            lambda it: [e for e in under_way(it) if e.name != without], logins, kept
-        )
+        unreplaced = {
+            (renewal.name, renewal.login)
+            for renewal in done
+            if renewal.outcome != Replaced.REPLACED
+        }
+
+        def find_elections(client: Client) -> list[Election]:
+            return [election for election in under_way(client) if election.name != without]
+
+        return self._invite(find_elections, logins, unreplaced)
 
     def _invite(
         self,
-        find: Callable[[Client], list[Election]],
+        find_elections: Callable[[Client], list[Election]],
         logins: Collection[str],
         skipped: Collection[tuple[str, str]] = (),
     ) -> bool:
+        """Start a resend for each election. `skipped` has pairs of election and login id."""
+        requests: list[Request] = []
         try:
             with self._connect() as client:
-                requests = [
-                    request
-                    for each in find(client)
-                    if (due := [it for it in logins if (each.name, it) not in skipped])
-                    if (
-                        request := self._mailer([*each.groups]).new_code_request(
-                            client, each.name, due
-                        )
-                    )
-                ]
+                for election in find_elections(client):
+                    due = [login for login in logins if (election.name, login) not in skipped]
+                    if not due:
+                        continue
+                    mailer = self._mailer(list(election.groups))
+                    if request := mailer.new_code_request(client, election.name, due):
+                        requests.append(request)
             for request in requests:
                 self.start(request)
         except QuorateError as error:
@@ -158,12 +172,12 @@ class BackgroundSender:
 
     def runs(self, election: str, kind: Kind | None = None) -> list[Run]:
         """Return an election's active runs, here and at other desks. Raises LocalError."""
-        found = self._runs
-        if sharing.status(self._folder).state in _WITH_OTHERS:
+        runs = self._runs
+        if sharing.status(self._folder).state in _SHARED_STATES:
             with self._notes() as notes:
-                found = {each.id: _elsewhere(each) for each in notes.all()} | found
-        of_election = (run for run in found.values() if run.request.election == election)
-        return [run for run in of_election if kind in {None, run.request.kind}]
+                noted = {note.id: _run_elsewhere(note) for note in notes.all()}
+            runs = noted | runs
+        return [run for run in runs.values() if run.is_for(election, kind)]
 
     def problem(self, election: str, kind: Kind) -> str:
         """Return why a mail's last run has ended early or cannot begin. Raises LocalError."""
@@ -176,14 +190,11 @@ class BackgroundSender:
         Returns this desk's runs, which end after the current mail.
         """
         with self._lock:
-            mail = election, kind
-            own = [
-                it for it in self._runs.values() if (it.request.election, it.request.kind) == mail
-            ]
-            for run in own:
+            local_runs = [run for run in self._runs.values() if run.is_for(election, kind)]
+            for run in local_runs:
                 run.stop.set()
-            self._change(lambda notes: notes.pause(election, kind))
-        return own
+            self._change_notes(lambda notes: notes.pause(election, kind))
+        return local_runs
 
     def schedule(self) -> None:
         """Start the jobs that continue noted runs, and those that the lease "jobs" guards.
@@ -203,77 +214,89 @@ class BackgroundSender:
         """Stop the runs that another desk has paused, and continue those that nobody works on."""
         is_shared = sharing.is_shared(self._folder)
         now = time.monotonic()
-        if not is_shared and not self._has_left_runs:
+        if not is_shared and not self._may_have_left_runs:
             return
-        may_take = is_in_service(self._folder)
-        if not may_take or sharing.is_leased_elsewhere(self._folder, LEASE):
-            may_take = False
-            self._busy_at = now
+        may_take = is_in_service(self._folder) and not sharing.is_leased_elsewhere(
+            self._folder, LEASE
+        )
+        if not may_take:
+            self._last_busy_at = now
         with self._lock, self._notes() as notes:  # a pause comes wholly before or after
-            self._has_left_runs = False
-            noted = {each.id: each for each in notes.all()}
-            for gone in self._runs.keys() - noted:
-                self._runs[gone].stop.set()
-            others = [each for each in noted.values() if each.id not in self._runs]
-            if all(each.resume_at > time.time() for each in others):
-                self._busy_at = now
+            self._may_have_left_runs = False
+            noted = {note.id: note for note in notes.all()}
+            for paused_id in self._runs.keys() - noted:
+                self._runs[paused_id].stop.set()
+            others = [note for note in noted.values() if note.id not in self._runs]
+            # A run that waits for the daily limit holds no lease, and is not abandoned.
+            if all(note.resume_at > time.time() for note in others):
+                self._last_busy_at = now
             for note in others:
-                is_free = note.is_left or now >= self._busy_at + ABANDONED_S
+                is_free = note.is_left or now >= self._last_busy_at + ABANDONED_S  # rule 4
                 if not is_shared or (may_take and is_free and not self._mailer([]).lacks_login()):
-                    self._take(notes, note)
+                    self._take_over(notes, note)
 
-    def _take(self, notes: Runs, note: Note) -> None:
+    def _take_over(self, notes: Runs, note: Note) -> None:
         voters = notes.voters(note.id)
         if note.is_resend and not voters:  # they were erased
             notes.end(note.id)
         else:
-            self._begin(Run(Request(note.election, note.kind, note.again, voters), note.id))
+            request = Request(note.election, note.kind, again=note.again, resend=voters)
+            self._begin(Run(request, note.id))
 
     def _remind(self) -> None:
         """Note the due reminders. `_watch` sends them, outside the lease of this job."""
         with self._connect() as client:
             due = self._mailer([]).due_reminders(client)
         for request in due:
-            self._change(partial(self._note_reminder, request.election))
-            self._has_left_runs = True
+            self._change_notes(partial(self._note_reminder, request.election))
+            self._may_have_left_runs = True
 
     def _note_reminder(self, election: str, notes: Runs) -> None:
         with notes.store.transaction():  # another desk may have begun it meanwhile
             scheduled = MailQueue(notes.store).reminders()
             if any(name == election and due <= time.time() for name, due in scheduled):
-                run = notes.add(election, Kind.REMINDER, again=True, is_left=True)
+                run_id = notes.add(election, Kind.REMINDER, again=True, is_left=True)
                 if problem := self._missing_login(self._mailer([]), []):
-                    notes.leave(run, problem)
+                    notes.leave(run_id, problem)
 
     def _read_bounces(self) -> None:
         mailer = self._mailer([])
-        if any(each.created > time.time() - BOUNCE_WINDOW_S for each in mailer.batches()):
+        if any(batch.created > time.time() - BOUNCE_WINDOW_S for batch in mailer.batches()):
             sharing.retrying(mailer.read_bounces)
 
     def _begin(self, run: Run) -> Run:
         self._runs = self._runs | {run.id: run}
-        run.stop = self._jobs.start(f"mail:{new_token()}", partial(self._work, run)).stop
+        job = self._jobs.start(f"mail:{new_token()}", partial(self._work, run))
+        run.stop = job.stop
         return run
 
     def _work(self, run: Run, stop: Event) -> None:
+        """Send a run's mail, and close its note. This is the run's job."""
         try:
-            while (after := self._attempt(run, stop)) is None and not stop.wait(RETRY_S):
-                pass
+            result = self._send_with_retries(run, stop)
         except sharing.LeaseLostError:
             log.warning("mail: another desk has taken over")
             self._forget(run)
             return
         except QuorateError as error:
-            after = _After(is_over=True, problem=message_of(error))
+            result = _Result(is_over=True, problem=message_of(error))
         except Exception:
             log.exception("mail failed")
-            after = _After(is_over=True)
+            result = _Result(is_over=True)
         try:
-            self._close_note(run, after or _After(is_over=False), stop)
+            self._close_note(run, result, stop)
         finally:
             self._forget(run)
 
-    def _attempt(self, run: Run, stop: Event) -> _After | None:
+    def _send_with_retries(self, run: Run, stop: Event) -> _Result:
+        while True:
+            result = self._attempt(run, stop)
+            if result is not None:
+                return result
+            if stop.wait(RETRY_S):
+                return _Result(is_over=False)
+
+    def _attempt(self, run: Run, stop: Event) -> _Result | None:
         """Send until the run ends. Returns None if it must be tried again (rule 2)."""
 
         def report(progress: Progress) -> None:
@@ -286,7 +309,7 @@ class BackgroundSender:
                 groups = list(election_or_meeting(client, run.request.election).groups)
                 mailer = self._mailer(groups)
                 if problem := self._missing_login(mailer, groups):
-                    return _After(is_over=False, problem=problem)
+                    return _Result(is_over=False, problem=problem)
                 ending, progress, _ = mailer.send(
                     client, run.request, stop=stop, wait=True, progress=report, run=run.id
                 )
@@ -294,7 +317,7 @@ class BackgroundSender:
             return None
         has_failed = ending in {Ending.BLOCKED, Ending.DEFERRED}
         problem = describe_reason(progress.reason) if has_failed else ""
-        return _After(is_over=ending != Ending.STOPPED, problem=problem)
+        return _Result(is_over=ending != Ending.STOPPED, problem=problem)
 
     def _missing_login(self, mailer: Mailer, groups: list[str]) -> str:
         """Return why this desk leaves mail to the others, or an empty string."""
@@ -307,25 +330,26 @@ class BackgroundSender:
         )
         return Message(problem, code="mail-waits-for-login", user=user)
 
-    def _close_note(self, run: Run, after: _After, stop: Event) -> None:
-        if not after.is_over and not sharing.is_shared(self._folder):
-            return
-        close = Runs.end if after.is_over else Runs.leave
+    def _close_note(self, run: Run, result: _Result, stop: Event) -> None:
+        """Delete a run's note, or leave the run to another desk. It waits for the cluster."""
+        if not result.is_over and not sharing.is_shared(self._folder):
+            return  # the note stays for the next program (rule 1)
+        close = Runs.end if result.is_over else Runs.leave
         while True:
             try:
-                self._change(lambda notes: close(notes, run.id, after.problem))
+                self._change_notes(lambda notes: close(notes, run.id, result.problem))
             except TRANSIENT:
                 if not stop.wait(RETRY_S):
                     continue
             except LocalError as error:
-                mail = run.request.election, run.request.kind
-                self._unstored_problems[mail] = after.problem or message_of(error)
+                key = (run.request.election, run.request.kind)
+                self._unstored_problems[key] = result.problem or message_of(error)
             return
 
     def _forget(self, run: Run) -> None:
         with self._lock:
-            self._runs = {key: each for key, each in self._runs.items() if each is not run}
-            self._busy_at = time.monotonic()
+            self._runs = {run_id: other for run_id, other in self._runs.items() if other is not run}
+            self._last_busy_at = time.monotonic()
         run.ended.set()
 
     @contextmanager
@@ -333,12 +357,12 @@ class BackgroundSender:
         with MailQueue.open(self._folder, create=False) as queue:
             yield Runs(queue.store)
 
-    def _change(self, change: Callable[[Runs], T]) -> T:
+    def _change_notes(self, change: Callable[[Runs], T]) -> T:
         with MailQueue.open(self._folder) as queue:
             return sharing.retrying(lambda: change(Runs(queue.store)))
 
 
-def _elsewhere(note: Note) -> Run:
+def _run_elsewhere(note: Note) -> Run:
     """Return what is known of another desk's run."""
     resume_at = note.resume_at if note.resume_at > time.time() else 0.0
     return Run(Request(note.election, note.kind), note.id, Progress(resume_at=resume_at))

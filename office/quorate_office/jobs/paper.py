@@ -1,7 +1,8 @@
 """The job that follows up elections with paper ballots.
 
 It mails the marked members and the officer, sends a confirmed count that another desk has left, and
-deletes what was typed once an election is over.
+deletes what was typed once an election is over. Then the election's row in `paper_counts` is
+settled, and the job no longer looks at it.
 """
 
 from collections.abc import Callable
@@ -15,10 +16,12 @@ from quorate_office.paper import Poll, counting, notices
 from quorate_office.paper_tellers import subject_of
 from quorate_office.refusal import Refused
 from quorate_office.roll.credentials import CODES_FILE, CodeList, open_codes
+from quorate_office.store.database import Store
 from quorate_office.store.locks import retrying
 
 POLL_S = 10
 _PAGE_SIZE = 1000
+_UNSETTLED = "SELECT subject, name FROM paper_counts WHERE NOT is_settled"
 _warnings = once_a_minute(__name__)
 
 
@@ -27,11 +30,11 @@ def schedule(
 ) -> Job:
     """Keep following up a folder's elections with paper."""
 
-    def look() -> None:
+    def follow_up_now() -> None:
         with connect() as client:
             follow_up(client, folder, mailer)
 
-    return runner.every("paper", POLL_S, look, exclusive=True)
+    return runner.every("paper", POLL_S, follow_up_now, exclusive=True)
 
 
 def follow_up(client: Client, folder: Path, mailer: Callable[[], Mailer]) -> None:
@@ -39,44 +42,55 @@ def follow_up(client: Client, folder: Path, mailer: Callable[[], Mailer]) -> Non
     if not (folder / CODES_FILE).exists():
         return
     codes = open_codes(folder / CODES_FILE, background=True)
-    unsettled = "SELECT subject, name FROM paper_counts WHERE NOT is_settled"
-    known = dict(codes.store.query(unsettled))
-    for each in client.list_elections(page_size=_PAGE_SIZE):
-        is_marking = each.paper.awaited or each.state == ElectionState.OPEN
-        if each.HasField("paper") and is_marking and subject_of(each) not in known:
-            Poll.of(client, codes, each.name).register()
-    for subject, name in codes.store.query(unsettled):
+    _register_new_polls(client, codes)
+    for subject, name in codes.store.query(_UNSETTLED):
         try:
-            _follow(client, codes, subject, name, mailer())
+            _follow_up_poll(client, codes, subject, name, mailer())
         except QuorateError as error:
             _warnings.warning(f"paper ballots of {name}: {error}")
 
 
-def _follow(client: Client, codes: CodeList, subject: bytes, name: str, mailer: Mailer) -> None:
+def _register_new_polls(client: Client, codes: CodeList) -> None:
+    """Give a row to each election that takes marks now, and has none yet."""
+    registered = {subject for subject, _ in codes.store.query(_UNSETTLED)}
+    for election in client.list_elections(page_size=_PAGE_SIZE):
+        is_marking = election.paper.awaited or election.state == ElectionState.OPEN
+        if election.HasField("paper") and is_marking and subject_of(election) not in registered:
+            Poll.of(client, codes, election.name).register()
+
+
+def _follow_up_poll(
+    client: Client, codes: CodeList, subject: bytes, name: str, mailer: Mailer
+) -> None:
     try:
         poll = Poll.of(client, codes, name)
     except (NotFound, Refused):  # it was annulled without ballots
         poll = None
-    if poll is not None and poll.subject == subject:
-        if poll.is_awaited and counting.is_confirmed(poll):
-            try:
-                counting.send(poll)
-            except QuorateError:  # the officer must hear of the deadline all the more
-                notices.send_due(poll.again(), mailer, to_officer=True)
-                raise
-            return
-        if poll.is_over:
-            counting.clear(codes.store, subject, is_secret=bool(poll.sealed))
-        is_gone = poll.election.annulled_because or poll.election.HasField("delete_time")
-        if not is_gone and (notices.send_due(poll, mailer, to_officer=True) or not poll.is_over):
-            return
-    counting.clear(codes.store, subject, is_secret=True)
+    # With another subject, the name belongs to a later election by now.
+    if poll is None or poll.subject != subject or _do_due_work(poll, mailer):
+        counting.clear(codes.store, subject, is_secret=True)
+        retrying(lambda: _settle(codes.store, subject))
 
-    def settle() -> None:
-        with codes.store.transaction() as database:
-            for table in ("paper_entries", "paper_outbox", "paper_notices"):
-                database.execute(f"DELETE FROM {table} WHERE subject = ?", (subject,))  # noqa: S608
-            sql = "UPDATE paper_counts SET is_settled = 1 WHERE subject = ?"
-            database.execute(sql, (subject,))
 
-    retrying(settle)
+def _do_due_work(poll: Poll, mailer: Mailer) -> bool:
+    """Send a confirmed count and the mails that are due. Return whether nothing is left to do."""
+    if poll.is_awaited and counting.is_confirmed(poll):
+        try:
+            counting.send(poll)
+        except QuorateError:  # the officer must hear of the deadline all the more
+            notices.send_due(poll.again(), mailer, to_officer=True)
+            raise
+        return False
+    if poll.is_over:
+        counting.clear(poll.store, poll.subject, is_secret=bool(poll.sealed))
+    if poll.election.annulled_because or poll.election.HasField("delete_time"):
+        return True
+    unsent_mails = notices.send_due(poll, mailer, to_officer=True)
+    return poll.is_over and not unsent_mails
+
+
+def _settle(store: Store, subject: bytes) -> None:
+    with store.transaction() as database:
+        for table in ("paper_entries", "paper_outbox", "paper_notices"):
+            database.execute(f"DELETE FROM {table} WHERE subject = ?", (subject,))  # noqa: S608
+        database.execute("UPDATE paper_counts SET is_settled = 1 WHERE subject = ?", (subject,))

@@ -22,30 +22,40 @@ class AgendaItem(NamedTuple):
     number: str = ""
 
     def wording(self, *, is_whole: bool) -> str:
-        """Return its title on one line. `is_whole`: with its questions' whole text."""
-        title = _line(self.draft.title)
+        """Return the item on one line: its title, and with `is_whole` its questions' text too.
+
+        A title that only repeats or abbreviates the questions is not given twice.
+        """
+        title = _one_line(self.draft.title)
         if not is_whole:
             return title
-        asked = " / ".join(_line(each.text) for each in self.draft.questions)
-        if asked.startswith(title.removesuffix("…")):
-            return asked
-        return title if title.endswith(asked) else f"{title}: {asked}"
+        questions = " / ".join(_one_line(question.text) for question in self.draft.questions)
+        if questions.startswith(title.removesuffix("…")):
+            return questions
+        if title.endswith(questions):
+            return title
+        return f"{title}: {questions}"
 
     def outcomes(self, gettext: Translate) -> list[str]:
         """Return a sentence for each question; none before the result."""
-        found = sections(self.publication, gettext, _line) if self.publication else ()
-        return [each.verdict.headline for each in found]
+        if not self.publication:
+            return []
+        question_sections = sections(self.publication, gettext, _one_line)
+        return [section.verdict.headline for section in question_sections]
 
 
-def _line(text: str) -> str:
+def _one_line(text: str) -> str:
     return visible(" ".join(text.split()))
 
 
 def read_agenda(client: Client, meeting: Meeting) -> Sequence[AgendaItem]:
     """Return the items that are not annulled, in their order."""
-    standing = (each for each in meeting.agenda if each.state != VoteState.ANNULLED)
     numbers = vote_numbers(meeting)
-    return [AgendaItem(it.draft, _publication(client, it), numbers[it.name]) for it in standing]
+    return [
+        AgendaItem(vote.draft, _publication(client, vote), numbers[vote.name])
+        for vote in meeting.agenda
+        if vote.state != VoteState.ANNULLED
+    ]
 
 
 def _publication(client: Client, vote: MeetingVote) -> Publication | None:

@@ -1,4 +1,7 @@
-"""A mailing: its sender, election, voting sites and recipients."""
+"""Describes a mailing: one set of letters or mails, with its sender, election and voting site.
+
+It also finds the election in the cluster or in a file, and checks the voting site's address.
+"""
 
 import os
 from collections.abc import Collection, Iterable, Mapping, Sequence
@@ -41,22 +44,42 @@ from quorate_record.meetings import MeetingTerms
 from quorate_record.trustees.files import MAX_BYTES
 
 PAPERS = {"a4": "A4", "letter": "letter"}
-"""What `@page` calls them."""
+"""Each paper size, with its name in CSS."""
 LOCAL = ("localhost", "127.0.0.1", "::1")
 MAX_URL_BYTES = 200
 SMALL_PRINT_PATH = "small-print"
+FILES = (".toml", ".json")
+"""The suffixes of the files that `election_from_file` reads."""
+_UNSAFE_IN_URL = frozenset(" \"'<>\\^`{|}?#@")
+_CURRENT = {ElectionState.ANNOUNCED, ElectionState.OPEN}
+_OVER = {ElectionState.CLOSED, ElectionState.PUBLISHED, ElectionState.ANNULLED}
 
 
 @dataclass(frozen=True, slots=True)
 class LetterElection:
     """The election or meeting that letters are for. Times are Unix times in microseconds.
 
-    `opens_us` is 0 if it opens when announced. `sealed` is its definition if it is sealed.
-    `meeting` has the terms of a meeting, whose `ends_us` is 0. `codes` is the kind of codes if it
-    has an electorate, and otherwise empty. `read_token` is for links, if it is for members only.
-    `paper` says that it allows paper ballots. `agenda` has a meeting's votes. A restore at
-    `restored_at_us` has lost the ballots that came after `restored_to_us`; 0 without one.
-    `notices`, the `withdrawn` candidates' names and `revote` are set for a correction's mail.
+    Attributes:
+        name: its name in the cluster.
+        title: the title that members see.
+        groups: the groups that may vote. Empty is everybody.
+        opens_us: when voting or the meeting begins. 0 if it opens when announced.
+        ends_us: when voting ends. 0 for a meeting.
+        weighted: whether an election's ballots count by weight.
+        sealed: the definition of a sealed election.
+        meeting: the terms of a meeting.
+        codes: the kind of codes if it has an electorate, and otherwise empty.
+        members_only: whether only members may read about it.
+        officers_see_voters: whether officers see who has voted.
+        read_token: lets links open its pages, if it is for members only.
+        paper: whether it allows paper ballots.
+        weight_unit: the unit in which weights are shown as shares, or empty.
+        agenda: a meeting's votes.
+        restored_to_us: a restore has lost the ballots that came after this. 0 without one.
+        restored_at_us: when that restore was made. 0 without one.
+        notices: the notices on the ballot. Set only for a correction's mail, like the next two.
+        withdrawn: the names of the candidates who have withdrawn.
+        revote: whether voters may vote again.
     """
 
     name: str
@@ -83,29 +106,48 @@ class LetterElection:
     @classmethod
     def of_meeting(cls, name: str, terms: MeetingTerms) -> "LetterElection":
         """Describe a meeting."""
-        found = cls(name, terms.title, terms.groups, terms.starts_us, 0, False, meeting=terms)
-        return found._with_access(terms, has_electorate=terms.has_electorate)
+        meeting = cls(
+            name=name,
+            title=terms.title,
+            groups=terms.groups,
+            opens_us=terms.starts_us,
+            ends_us=0,
+            weighted=False,
+            meeting=terms,
+        )
+        return meeting._with_access(terms, has_electorate=terms.has_electorate)
 
     @classmethod
     def of_sealed(cls, definition: Definition, ends_us: int = 0) -> "LetterElection":
         """Describe a sealed election. `ends_us` overrides its end after an extension."""
-        d = definition
         return cls(
-            *(d.title, d.title, d.groups, d.opens_us, ends_us or d.ends_us, not d.by_heads, d),
-            codes=d.codes,
-            members_only=bool(d.audience),
-            officers_see_voters=d.officers_see_voters,
-            paper=bool(d.paper_s),
-            weight_unit=d.weight_unit,
+            name=definition.title,  # a sealed definition has no other name
+            title=definition.title,
+            groups=definition.groups,
+            opens_us=definition.opens_us,
+            ends_us=ends_us or definition.ends_us,
+            weighted=not definition.by_heads,
+            sealed=definition,
+            codes=definition.codes,
+            members_only=bool(definition.audience),
+            officers_see_voters=definition.officers_see_voters,
+            paper=bool(definition.paper_s),
+            weight_unit=definition.weight_unit,
         )
 
     @classmethod
     def of_plain(cls, name: str, definition: PlainDefinition, ends_us: int = 0) -> "LetterElection":
         """Describe a plain election. `ends_us` overrides its end after an extension."""
-        d = definition
-        weighted = any(map(d.is_weighted, d.questions))
-        found = cls(name, d.title, d.groups, d.opens_us, ends_us or d.ends_us, weighted)
-        return found._with_access(d, has_electorate=d.has_electorate(sealed=False))
+        election = cls(
+            name=name,
+            title=definition.title,
+            groups=definition.groups,
+            opens_us=definition.opens_us,
+            ends_us=ends_us or definition.ends_us,
+            weighted=any(definition.is_weighted(question) for question in definition.questions),
+        )
+        has_electorate = definition.has_electorate(sealed=False)
+        return election._with_access(definition, has_electorate=has_electorate)
 
     def _with_access(
         self, rules: PlainDefinition | MeetingTerms, *, has_electorate: bool
@@ -120,7 +162,7 @@ class LetterElection:
         )
 
     def with_read_token(self, client: Client) -> "LetterElection":
-        """Return it with the token that its links need, if any (any officer)."""
+        """Return a copy with the token that its links need, if any. Any officer may ask for it."""
         if not self.members_only:
             return self
         return replace(self, read_token=client.get_read_token(self.name))
@@ -147,9 +189,14 @@ def _meeting_fingerprint(charter: bytes) -> str:
 class Mailing:
     """The settings of one batch of letters.
 
-    Each of `sites` ends in a slash. `zone` is None for this machine's time zone. `ballot` is None
-    for an invitation to all future elections. `text` has the organisation's own words.
-    `portal` is where members can ask for a proxy, if anywhere.
+    Attributes:
+        organisation: the sender.
+        contact: whom voters can ask.
+        sites: the addresses of the voting site, each with a final slash. Links use the first.
+        zone: the time zone, or None for this machine's.
+        ballot: the election or meeting. None for an invitation to all future elections.
+        text: the organisation's own words.
+        portal: where members can ask for a proxy, if anywhere.
     """
 
     organisation: str
@@ -178,15 +225,19 @@ class Mailing:
 
         No other page may see the code, because only the booth's files can be verified.
         """
-        sealed = self.ballot is not None and self.ballot.sealed is not None
-        return [f"{site}{PATH if sealed else ''}" for site in self.sites]
+        is_sealed = self.ballot is not None and self.ballot.sealed is not None
+        path = PATH if is_sealed else ""
+        return [f"{site}{path}" for site in self.sites]
 
     def link(self, letter: Letter) -> str:
         """Return the link that takes a voter to the ballot."""
-        name, e = ("", "") if self.ballot is None else (self.ballot.name, self.ballot.e)
-        if self.ballot is not None and self.ballot.meeting is not None:
-            return meeting_link(self.sites[0], letter, name, fingerprint=e)
-        return personal_link(self.sites[0], letter, election=name, fingerprint=e)
+        site = self.sites[0]
+        ballot = self.ballot
+        if ballot is None:
+            return personal_link(site, letter, election="", fingerprint="")
+        if ballot.meeting is not None:
+            return meeting_link(site, letter, ballot.name, fingerprint=ballot.e)
+        return personal_link(site, letter, election=ballot.name, fingerprint=ballot.e)
 
     @property
     def small_print_url(self) -> str:
@@ -203,8 +254,9 @@ class Mailing:
         if self.ballot is None:
             return page
         query = urlencode({"name": self.ballot.name}, quote_via=quote)
-        token = self.ballot.read_token
-        return f"{page}?{query}" + (f"#t={to_base64(token)}" if token else "")
+        if not self.ballot.read_token:
+            return f"{page}?{query}"
+        return f"{page}?{query}#t={to_base64(self.ballot.read_token)}"
 
     def local(self, moment_us: int) -> datetime:
         """Return a time in the mailing's zone, or in UTC if that would overflow."""
@@ -216,11 +268,16 @@ class Mailing:
 
 
 def with_servers(mailing: Mailing) -> Mailing:
-    """Add the host names in QUORATE_SERVER_NAMES that are below the site's: its servers' own."""
-    site = mailing.sites[0]
-    names = os.environ.get("QUORATE_SERVER_NAMES", "").split()
-    own = [f"https://{name}/" for name in names if site == f"https://{name.partition('.')[2]}/"]
-    return replace(mailing, sites=(*mailing.sites, *own))
+    """Add each server's own address, which voters can use if the common one fails.
+
+    They are the names in QUORATE_SERVER_NAMES that are directly below the site's host name.
+    """
+    sites = list(mailing.sites)
+    for name in os.environ.get("QUORATE_SERVER_NAMES", "").split():
+        _, _, parent_domain = name.partition(".")
+        if mailing.sites[0] == f"https://{parent_domain}/":
+            sites.append(f"https://{name}/")
+    return replace(mailing, sites=tuple(sites))
 
 
 def with_portal(mailing: Mailing, folder: Path) -> Mailing:
@@ -242,8 +299,8 @@ def parse_site_url(typed: str, *, allow_lan: bool = False) -> str:
         raise local_error(
             f"{typed!r} is not a web address: {error}", code="address-invalid", address=typed
         ) from None
-    plain = typed.isascii() and typed.isprintable() and not set(typed) & set(" \"'<>\\^`{|}?#@")
-    if not plain or not host or port == 0 or len(typed) > MAX_URL_BYTES:
+    is_plain = typed.isascii() and typed.isprintable() and _UNSAFE_IN_URL.isdisjoint(typed)
+    if not is_plain or not host or port == 0 or len(typed) > MAX_URL_BYTES:
         raise local_error(
             f"{typed!r} is not a plain web address such as https://vote.example.org/",
             code="address-invalid",
@@ -256,7 +313,7 @@ def parse_site_url(typed: str, *, allow_lan: bool = False) -> str:
             code="address-not-https",
             address=typed,
         )
-    return f"{typed.rstrip('/')}/".removesuffix(PATH)
+    return f"{typed.rstrip('/')}/".removesuffix(PATH)  # people also paste the booth's address
 
 
 def parse_root_url(typed: str, *, allow_lan: bool = False) -> str:
@@ -271,11 +328,6 @@ def parse_root_url(typed: str, *, allow_lan: bool = False) -> str:
     return address
 
 
-FILES = (".toml", ".json")
-_CURRENT = {ElectionState.ANNOUNCED, ElectionState.OPEN}
-_OVER = {ElectionState.CLOSED, ElectionState.PUBLISHED, ElectionState.ANNULLED}
-
-
 def election_from_cluster(client: Client, name: str) -> tuple[LetterElection, bool]:
     """Return an election from the cluster, and whether its fingerprint is trustworthy.
 
@@ -284,31 +336,34 @@ def election_from_cluster(client: Client, name: str) -> tuple[LetterElection, bo
     also be a meeting's.
     """
     try:
-        now = client.get_election_details(name)
+        details = client.get_election_details(name)
     except NotFound as error:
         meeting = _meeting_instead(client, name, error)
         if meeting.state == MeetingState.ENDED:
             problem = f"{name} has ended, so nobody is invited"
             raise local_error(problem, code="meeting-over", name=name) from None
-        found = LetterElection.of_meeting(name, meeting.terms).with_read_token(client)
-        return replace(found, agenda=read_agenda(client, meeting)), True
-    if now.election.state in _OVER:
+        election = LetterElection.of_meeting(name, meeting.terms).with_read_token(client)
+        return replace(election, agenda=read_agenda(client, meeting)), True
+    if details.election.state in _OVER:
         text = f"{name} is over, so no letters are needed"
         raise local_error(text, code="election-over", name=name)
-    if now.election.sealed:
+    if details.election.sealed:
         sealed = client.get_sealed_election(name)
         sealed.check()
-        found = LetterElection.of_sealed(sealed.definition, sealed.response.ends_us)
+        election = LetterElection.of_sealed(sealed.definition, sealed.response.ends_us)
         is_trusted = sealed.is_identified
     else:
-        ends_us = now.election.end_time.ToMicroseconds()
-        found = LetterElection.of_plain(name, now.definition, ends_us)
+        ends_us = details.election.end_time.ToMicroseconds()
+        election = LetterElection.of_plain(name, details.definition, ends_us)
         is_trusted = True
-    restore = now.election.restore
-    to_us = restore.data_time.ToMicroseconds()
-    at_us = restore.restore_time.ToMicroseconds()
-    found = replace(found, name=name, restored_to_us=to_us, restored_at_us=at_us)
-    return found.with_read_token(client), is_trusted
+    restore = details.election.restore
+    election = replace(
+        election,
+        name=name,
+        restored_to_us=restore.data_time.ToMicroseconds(),
+        restored_at_us=restore.restore_time.ToMicroseconds(),
+    )
+    return election.with_read_token(client), is_trusted
 
 
 def is_set_up_in(folder: Path, election: LetterElection) -> bool:
@@ -316,7 +371,9 @@ def is_set_up_in(folder: Path, election: LetterElection) -> bool:
 
     Then nobody needs to compare its fingerprint.
     """
-    for file in folder.glob("*.definition.json") if election.sealed else ():
+    if not election.sealed:
+        return False
+    for file in folder.glob("*.definition.json"):
         with suppress(LocalError, ValueError):
             if Definition.read(read_file(file, limit=MAX_BYTES)) == election.sealed:
                 return True
@@ -348,15 +405,21 @@ def under_way(client: Client) -> list[Election]:
 
     A meeting has only `name`, `meeting`, `groups` and `state`, which is OPEN once it has begun.
     """
-    listed = client.list_elections(page_size=1000)
-    found = [e for e in listed if e.state in _CURRENT and not e.meeting]
-    for each in unended_meetings(client):
-        state = ELECTION_STATE_OPEN if each.state == MeetingState.OPEN else ELECTION_STATE_ANNOUNCED
-        found.append(Election(name=each.name, meeting=each.name, groups=each.groups, state=state))
-    return found
+    elections = [
+        election
+        for election in client.list_elections(page_size=1000)
+        if election.state in _CURRENT and not election.meeting
+    ]
+    for meeting in unended_meetings(client):
+        has_begun = meeting.state == MeetingState.OPEN
+        state = ELECTION_STATE_OPEN if has_begun else ELECTION_STATE_ANNOUNCED
+        name = meeting.name
+        elections.append(Election(name=name, meeting=name, groups=meeting.groups, state=state))
+    return elections
 
 
 def _meeting_instead(client: Client, name: str, no_election: NotFound) -> Meeting:
+    """Return the meeting of a name that no election has. Without one, raise the first error."""
     try:
         return client.get_meeting(name)
     except NotFound:
@@ -384,16 +447,16 @@ def _read_election(file: Path) -> LetterElection:
             return LetterElection.of_sealed(Definition.read(read_file(file, limit=MAX_BYTES)))
         except ValueError as error:
             raise LocalError(f"{file}: not the definition of a sealed election: {error}") from None
-    written = read_election_file(file)
-    if written.sealed is None:
-        return LetterElection.of_plain(written.name, written.definition)
+    election_file = read_election_file(file)
+    if election_file.sealed is None:
+        return LetterElection.of_plain(election_file.name, election_file.definition)
     definition = SetupFolder(file).definition()
     if definition is None:
         raise LocalError(
             f"{file}: letters need the election fingerprint, which `quorate election freeze` "
             "creates. To write letters with the lasting codes now, leave --election out"
         )
-    return replace(LetterElection.of_sealed(definition), name=written.name)
+    return replace(LetterElection.of_sealed(definition), name=election_file.name)
 
 
 @dataclass(frozen=True, slots=True)
@@ -421,32 +484,35 @@ def check_against_roll(
     `cluster` is the roll's 16-byte cluster id. With no `groups`, everybody gets a letter.
     `excluded` has the login ids that the election refuses despite their group.
     """
-    signed = {voter.number: voter for voter in roll if voter.number}
-    late = [voter.name for voter in signed.values() if voter.name in excluded]
-    kept: list[Letter] = []
+    unmatched = {voter.number: voter for voter in roll if voter.number}
+    late = [voter.name for voter in unmatched.values() if voter.name in excluded]
+
+    def may_vote(voter: Voter) -> bool:
+        return voter.name not in excluded and (not groups or voter.group in groups)
+
+    valid: list[Letter] = []
     removed: list[str] = []
     recoded: list[str] = []
     for letter in letters:
-        voter = signed.pop(letter.number, None)
+        voter = unmatched.pop(letter.number, None)
         if voter is None:
             removed.append(letter.name)
             continue
-        if (groups and voter.group not in groups) or voter.name in excluded:
+        if not may_vote(voter):
             continue
         code = "" if voter.own_keys else letter.code
         if code and public_keys_of(letter, cluster) != (voter.public_key, voter.ballot_key):
             recoded.append(letter.name)
             continue
-        kept.append(letter._replace(group=voter.group, weight=voter.weight, code=code))
-    others = (voter for voter in signed.values() if voter.name not in excluded)
-    unlisted = [v.name for v in others if not groups or v.group in groups]
-    return Recipients(kept, reasons_for(removed, recoded, unlisted, late))
+        valid.append(letter._replace(group=voter.group, weight=voter.weight, code=code))
+    unlisted = [voter.name for voter in unmatched.values() if may_vote(voter)]
+    return Recipients(valid, reasons_for(removed, recoded, unlisted, late))
 
 
 def reasons_for(
     removed: Sequence[str], recoded: Sequence[str], unlisted: Sequence[str], late: Sequence[str]
 ) -> dict[str, Sequence[str]]:
-    """Return `Recipients.others`."""
+    """Return the login ids of those who get no letter by reason, for `Recipients.others`."""
     reasons: dict[str, Sequence[str]] = {
         Message("not on the roll any more", code="letter-voter-removed"): removed,
         Message(

@@ -1,4 +1,8 @@
-"""The proxy form on paper, and the digest of the wording that an instruction belongs to."""
+"""Renders the proxy form on paper, by which a member lets somebody else vote at a meeting.
+
+The member can give an instruction for each vote. It holds only for the wording that they saw, which
+`wording_digest` identifies.
+"""
 
 import json
 from functools import lru_cache, partial
@@ -14,10 +18,14 @@ from quorate_record.meetings import VoteDraft
 @lru_cache(maxsize=256)
 def wording_digest(draft: VoteDraft) -> str:
     """Return a digest of what a vote asks. Exclusions, weights and majorities are no part of it."""
-    asked = draft.questions
-    texts = [draft.title, draft.description, *(t for q in asked for t in (q.text, q.description))]
-    options = [(q.choices, q.kind, q.seats, q.min, q.max, q.grades, q.top) for q in asked]
-    return sha256(json.dumps([[each.split() for each in texts], options]).encode()).hexdigest()[:32]
+    texts = [draft.title, draft.description]
+    options: list[tuple[object, ...]] = []
+    for question in draft.questions:
+        texts += [question.text, question.description]
+        limits = (question.seats, question.min, question.max)
+        options.append((question.choices, question.kind, *limits, question.grades, question.top))
+    words = [text.split() for text in texts]  # so that spaces and line breaks do not matter
+    return sha256(json.dumps([words, options]).encode()).hexdigest()[:32]
 
 
 def proxy_form(mailing: Mailing, language: str, name: str = "") -> str:

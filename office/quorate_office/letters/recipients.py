@@ -18,6 +18,9 @@ from quorate_office.roll.roll_copy import PAGE_SIZE, trait_hashes
 
 # ruff: noqa: S608 - only constants are put into statements
 
+# Parts of queries. `m` is the copy of the roll, and `c` the code list. In SQLite, CROSS JOIN fixes
+# the order of the tables, and `+column` keeps that column's index from being used. So a query about
+# a few voters reads only their rows.
 _LETTER = """m.number, m.login, m.group_name, m.weight, iif(code_state = 'valid', code, ''), salt,
     c.email, shown_as, c.member_number"""
 _ENTRY = "codes c ON (c.login, c.list, c.number) = (m.login, m.list, m.number)"
@@ -25,31 +28,34 @@ _IN_GROUPS = "(:groups = '[]' OR m.group_name IN (SELECT value FROM json_each(:g
 _IS_SERVED = """code_state IN ('valid', 'not_needed')
     AND NOT EXISTS (SELECT 1 FROM stale_members s WHERE (s.list, s.login) = (m.list, m.login))"""
 _CHOSEN = "json_each(:only) CROSS JOIN members m ON m.login = value"
+_WITHOUT_CODE = f"""FROM members m INDEXED BY members_without_code
+    WHERE list = :list AND code_state IN ('unlisted', 'replaced') AND {_IN_GROUPS}"""
 
 Only = Collection[str] | None
-"""The login ids that a query is about, and so what it costs. None is everybody."""
+"""The login ids that a query is limited to. None is everybody, which costs more."""
 
 
 class AddressBook:
-    """The voters of an election, or without one all. Making one catches up with the roll."""
+    """The voters of an election, or without one all. Making it updates the copy of the roll."""
 
     def __init__(self, client: Client, codes: CodeList, election: LetterElection | None) -> None:
         self.directory = Directory(client, codes)
         self._client = client
         self._election = election
-        self.store, self.groups = self.directory.store, election.groups if election else ()
+        self.store = self.directory.store
+        self.groups = election.groups if election else ()
 
     def recipients(self, only: Only = None) -> Recipients:
         """Return the letters of those whom the nodes let vote, and who else is left out."""
         excluded = self.excluded(only)
-        letters = [each for each in self.letters(only) if each.name not in excluded]
+        letters = [letter for letter in self.letters(only) if letter.name not in excluded]
         return Recipients(letters, self.skipped(excluded, only))
 
     def letters(self, only: Only = None) -> list[Letter]:
         """Return the valid entries in the list's order, also those of `excluded` voters."""
         sql = f"""SELECT {_LETTER} FROM {_rows(only)} CROSS JOIN {_ENTRY}
             WHERE +m.list = :list AND {_IN_GROUPS} AND {_IS_SERVED} ORDER BY c.rowid"""
-        return [*map(Letter._make, self._query(sql, only))]
+        return [Letter(*row) for row in self._query(sql, only)]
 
     def is_current(self, letter: Letter) -> bool:
         """Return whether a letter has not changed, as far as the store knows."""
@@ -57,12 +63,11 @@ class AddressBook:
 
     def addressee(self, letter: Letter) -> str:
         """Return a name that tells a voter from others with the same address, or "" if none has."""
-        sharing = self.with_address(address_hash(letter.email))
-        others = [each for each in sharing if each[0] != letter.name]
-        if not others:
+        same_address = self.with_address(address_hash(letter.email))
+        other_names = [name for login, name in same_address if login != letter.name]
+        if not other_names:
             return ""
-        is_unique = all(name != letter.display_name for _, name in others)
-        return letter.display_name if is_unique else letter.name
+        return letter.name if letter.display_name in other_names else letter.display_name
 
     def language(self, letter: Letter) -> str:
         """Return a voter's own language, or ""."""
@@ -75,14 +80,20 @@ class AddressBook:
 
     def excluded(self, only: Only = None) -> frozenset[str]:
         """Return the login ids that the election refuses despite their group."""
-        if self._election is None or (numbers := self._numbers(only)) is None:
+        if self._election is None:
+            return frozenset()
+        numbers = self._roll_numbers(only)
+        if numbers is None:
             return frozenset()
         excluded = self._client.who_is_excluded(self._election.name, numbers=numbers)
         return excluded if only is None else excluded.intersection(only)
 
     def voted(self, only: Only = None) -> frozenset[str] | None:
         """Return the login ids of those who have voted, or None if the nodes do not tell."""
-        if self._election is None or (numbers := self._numbers(only)) is None:
+        if self._election is None:
+            return frozenset()
+        numbers = self._roll_numbers(only)
+        if numbers is None:
             return frozenset()
         return self._client.who_has_voted(self._election.name, numbers=numbers)
 
@@ -94,7 +105,7 @@ class AddressBook:
         return _by_reason(self._query(sql, only), excluded)
 
     def without_code(self, excluded: Collection[str]) -> Mapping[str, Sequence[str]]:
-        """Like `skipped`, by index: it lacks former members, and voters with their own keys."""
+        """Like `skipped`, but quick: it leaves out former members, and voters with own keys."""
         sql = f"SELECT login, code_state {_WITHOUT_CODE} ORDER BY sort_key"
         return _by_reason(self._query(sql), excluded)
 
@@ -111,14 +122,16 @@ class AddressBook:
     def counts(self) -> tuple[int, int]:
         """Return how many `letters` have an address, and how many have none."""
         counts = self.directory.counts(self.groups or None)
-        [(unserved,)] = self._query(f"SELECT count(*) {_WITHOUT_CODE} AND email != ''")
-        with_email = counts.total - counts.without_email - unserved
-        return with_email, counts.total - counts.without_code - with_email
+        sql = f"SELECT count(*) {_WITHOUT_CODE} AND email != ''"
+        [(with_email_but_no_code,)] = self._query(sql)
+        with_code = counts.total - counts.without_code
+        with_email = counts.total - counts.without_email - with_email_but_no_code
+        return with_email, with_code - with_email
 
     def catch_up(self) -> None:
-        """Log for `mail.marks` the voters' changes that are not changes of `members`."""
+        """Log for `mail.marks` the changes that `members` does not show. The roll has none."""
 
-    def _numbers(self, only: Only) -> list[int] | None:
+    def _roll_numbers(self, only: Only) -> list[int] | None:
         """Return the filter for a call to the cluster. Empty is everybody, and None is nobody."""
         if only is None or len(only) > PAGE_SIZE:
             return []
@@ -126,20 +139,18 @@ class AddressBook:
         return [number for (number,) in self._query(sql, only)] or None
 
     def _query(self, sql: str, only: Only = None) -> list[Any]:
-        groups = json.dumps(self.groups)
-        chosen = json.dumps([*set(only or ())])
-        return self.store.query(
-            sql, {"list": self.directory.list, "groups": groups, "only": chosen}
-        )
-
-
-_WITHOUT_CODE = f"""FROM members m INDEXED BY members_without_code
-    WHERE list = :list AND code_state IN ('unlisted', 'replaced') AND {_IN_GROUPS}"""
+        values = {
+            "list": self.directory.list,
+            "groups": json.dumps(self.groups),
+            "only": json.dumps(list(set(only or ()))),
+        }
+        return self.store.query(sql, values)
 
 
 def address_hash(address: str) -> int | None:
     """Return the key by which the store's copy of the roll finds an address."""
-    return trait_hashes("", address, "", "")[1]
+    _, email_hash, *_ = trait_hashes("", address, "", "")
+    return email_hash
 
 
 def _rows(only: Only) -> str:
@@ -149,8 +160,17 @@ def _rows(only: Only) -> str:
 def _by_reason(
     rows: Sequence[tuple[str, str]], excluded: Collection[str]
 ) -> Mapping[str, Sequence[str]]:
-    found = {state: list[str]() for state in ("former", "replaced", "unlisted")}
-    for login, state in rows:
-        if login not in excluded:
-            found.get(state, found["unlisted"]).append(login)
-    return reasons_for(found["former"], found["replaced"], found["unlisted"], sorted(excluded))
+    """Sort login ids with their `code_state` by the reason why they get nothing."""
+    removed: list[str] = []
+    recoded: list[str] = []
+    unlisted: list[str] = []
+    for login, code_state in rows:
+        if login in excluded:
+            continue
+        if code_state == "former":
+            removed.append(login)
+        elif code_state == "replaced":
+            recoded.append(login)
+        else:
+            unlisted.append(login)
+    return reasons_for(removed, recoded, unlisted, late=sorted(excluded))

@@ -26,6 +26,7 @@ from quorate_office.roll.csv_table import escape_formulas, format_roll_number
 from quorate_proto.signing.codes import format_code
 
 MAX_OWN_LINES = 10
+"""A sheet has room for so many lines of the organisation's own words, notes and agenda."""
 _LINE_CHARACTERS = 75
 
 
@@ -37,28 +38,39 @@ def write_pages(
     paper: str = "a4",
     own: Mapping[str, str] | None = None,
 ) -> Iterator[str]:
-    """Yield the HTML in chunks, a sheet and any proxy form per voter. `own`: their languages."""
-    wordings = {tag: Wording(tag) for tag in {language, *(own or {}).values()}}
-    common = {tag: _common(mailing, it) | {"language": tag} for tag, it in wordings.items()}
-    tagged = (((own or {}).get(letter.name, language), letter) for letter in letters)
-    sheets = (
-        {
+    """Yield the HTML in chunks, with a sheet and any proxy form for each voter.
+
+    `own` has the voters' own languages by login id. The others get `language`.
+    """
+    own_languages = own or {}
+    wordings = {tag: Wording(tag) for tag in {language, *own_languages.values()}}
+    common = {tag: _common_fields(mailing, wording) for tag, wording in wordings.items()}
+
+    def sheet(letter: Letter) -> dict[str, object]:
+        tag = own_languages.get(letter.name, language)
+        return {
             **common[tag],
-            **_personal(mailing, wordings[tag], it),
-            "form": proxy_form(mailing, tag, it.display_name),
+            **_personal_fields(mailing, wordings[tag], letter),
+            "language": tag,
+            "form": proxy_form(mailing, tag, letter.display_name),
         }
-        for tag, it in tagged
+
+    return print_template("letters/letter.html", language).generate(
+        common[language], language=language, paper=PAPERS[paper], letters=map(sheet, letters)
     )
-    template = print_template("letters/letter.html", language)
-    return template.generate(common[language], paper=PAPERS[paper], letters=sheets)
 
 
 def blank_proxy_form(mailing: Mailing, language: str) -> str:
     """Return a page with a meeting's proxy form alone."""
-    text = Wording(language)
-    form = proxy_form(mailing, language)
-    page = {"language": language, "text": text, "title": text("meeting.absent"), "paper": "auto"}
-    return print_template("letters/letter.html", language).render(page, letters=(), form=form)
+    wording = Wording(language)
+    return print_template("letters/letter.html", language).render(
+        language=language,
+        text=wording,
+        title=wording("meeting.absent"),
+        paper="auto",
+        letters=(),
+        form=proxy_form(mailing, language),
+    )
 
 
 def fits_letter(text: str) -> bool:
@@ -66,67 +78,92 @@ def fits_letter(text: str) -> bool:
 
     A second sheet might go into the next voter's envelope, so longer words are left out.
     """
-    lines = text.split("\n")
-    return sum(len(line) // _LINE_CHARACTERS + 1 for line in lines) <= MAX_OWN_LINES
+    printed_lines = sum(len(line) // _LINE_CHARACTERS + 1 for line in text.split("\n"))
+    return printed_lines <= MAX_OWN_LINES
 
 
 def has_room_for_words(mailing: Mailing, wording: Wording) -> bool:
     """Return whether the organisation's words fit, after what a restore has lost."""
     text, _ = wording.reworded(mailing.text)
-    return fits_letter(_lines(" ".join(wording.loss(mailing)), text))
+    return fits_letter(_join_lines(" ".join(wording.loss(mailing)), text))
 
 
-def _common(mailing: Mailing, wording: Wording) -> dict[str, object]:
+def _common_fields(mailing: Mailing, wording: Wording) -> dict[str, object]:
     """Return the template variables that all letters of one language share."""
     ballot = mailing.ballot
-    pages = mailing.pages
-    title = wording("letter.invitation") if ballot is None else ballot.title or ballot.name
-    invitation = "meeting.text" if ballot and ballot.meeting else "mail.invitation.text"
-    opening = "" if ballot is None else wording(invitation, title=title)
-    loss = " ".join(wording.loss(mailing))
+    title: str = wording("letter.invitation")
+    opening = ""
+    if ballot is not None:
+        title = ballot.title or ballot.name
+        opening = wording("meeting.text" if ballot.meeting else "mail.invitation.text", title=title)
     words, _ = wording.reworded(mailing.text)
     own_words = words if has_room_for_words(mailing, wording) else ""
-    notes = "" if ballot is None else ballot.notes
-    notes = notes if fits_letter(_lines(loss, own_words, notes).strip()) else ""
-    above = [each for each in (own_words, notes) if each]
-    agenda = wording.agenda(
-        ballot.agenda if ballot else (), lambda text: fits_letter("\n".join([*above, text]))
-    )
+    pages = mailing.pages
     return {
         "organisation": mailing.organisation,
         "title": title,
         "text": wording,
         "own_words": own_words,
-        "notes": _lines(loss, notes, agenda),
+        "notes": _notes(mailing, wording, own_words),
         "opening": opening,
         "when": wording.period(mailing),
         "scan": wording("letter.scan" if len(pages) == 1 else "letter.scan_several"),
         "pages": pages,
-        "help": mailing.contact and wording("letter.ask", contact=mailing.contact),
+        "help": wording("letter.ask", contact=mailing.contact) if mailing.contact else "",
         "small_print": mailing.small_print_url,
     }
 
 
-def _lines(*texts: str) -> str:
-    return "\n".join(filter(None, texts))
+def _notes(mailing: Mailing, wording: Wording, own_words: str) -> str:
+    """Return what a restore has lost, and as much of a meeting's notes and agenda as fits."""
+    ballot = mailing.ballot
+    if ballot is None:
+        return ""
+    loss = " ".join(wording.loss(mailing))
+    notes = ballot.notes
+    if not fits_letter(_join_lines(loss, own_words, notes).strip()):
+        notes = ""
+    agenda = wording.agenda(
+        ballot.agenda, fits=lambda text: fits_letter(_join_lines(own_words, notes, text))
+    )
+    return _join_lines(loss, notes, agenda)
 
 
-def _personal(mailing: Mailing, wording: Wording, letter: Letter) -> Mapping[str, object]:
-    """Return the template variables that differ between letters."""
+def _join_lines(*texts: str) -> str:
+    return "\n".join(text for text in texts if text)
+
+
+def _personal_fields(mailing: Mailing, wording: Wording, letter: Letter) -> Mapping[str, object]:
+    """Return the template variables that differ between letters. Own keys mean no code."""
     return {
         "name": letter.display_name,
         "number": letter.number,
-        "code": letter.code and format_code(letter.code),
-        "qr_code": letter.code and qr_svg(mailing.link(letter)),
+        "code": format_code(letter.code) if letter.code else "",
+        "qr_code": qr_svg(mailing.link(letter)) if letter.code else "",
         "reference": wording.reference(mailing.ballot, letter),
     }
 
 
 COLUMNS = (
-    *("name", "group", "weight", "number", "code", "salt", "organisation", "contact"),
-    *("election", "e", "opens", "ends", "pages", "link"),
-    *("email", "display_name", "small_print"),
+    "name",
+    "group",
+    "weight",
+    "number",
+    "code",
+    "salt",
+    "organisation",
+    "contact",
+    "election",
+    "e",
+    "opens",
+    "ends",
+    "pages",
+    "link",
+    "email",
+    "display_name",
+    "small_print",
 )
+"""The table's columns. `share` and `language` follow where they apply."""
 _BOM = "\ufeff"  # by which spreadsheets know UTF-8
 
 
@@ -140,39 +177,60 @@ def write_table(
 
     Letters without an election have their shares in `list_unit`. `languages` are by login id.
     """
-    ballot = mailing.ballot
-    pages = mailing.pages
-    times = ["", ""]
-    title = ""
-    e = ""
-    if ballot is not None:
-        title = ballot.title
-        e = ballot.e
-        times = [
-            mailing.local(time).isoformat(" ", "minutes") if time else ""
-            for time in (ballot.opens_us, ballot.ends_us)
-        ]
-    has_shares = ballot is not None and (ballot.weighted or ballot.meeting)
-    unit = WeightUnit(list_unit if ballot is None else ballot.weight_unit * bool(has_shares))
-    yield _BOM + _row([*COLUMNS, *["share"] * bool(unit), *["language"] * bool(languages)])
+    unit = _share_unit(mailing, list_unit)
+    columns = list(COLUMNS)
+    if unit:
+        columns.append("share")
+    if languages:
+        columns.append("language")
+    yield _BOM + _csv_row(columns)
+
+    common_cells = _common_cells(mailing)
     for letter in letters:
-        code = letter.code and format_code(letter.code)
-        personal = [
-            letter.name,
-            letter.group,
-            str(letter.weight),
-            format_roll_number(letter.number),
-            code,
-        ]
-        common = [letter.salt, mailing.organisation, mailing.contact, title, e, *times]
-        link = mailing.link(letter) if code else ""
-        later = [letter.email, letter.display_name, mailing.small_print_url]
-        later += [unit.format(letter.weight)] if unit else []
-        later += [languages[letter.name]] if languages else []
-        yield _row(escape_formulas([*personal, *common, " ".join(pages), link, *later]))
+        cells = common_cells | {
+            "name": letter.name,
+            "group": letter.group,
+            "weight": str(letter.weight),
+            "number": format_roll_number(letter.number),
+            "code": format_code(letter.code) if letter.code else "",
+            "salt": letter.salt,
+            "link": mailing.link(letter) if letter.code else "",
+            "email": letter.email,
+            "display_name": letter.display_name,
+            "share": unit.format(letter.weight) if unit else "",
+            "language": languages[letter.name] if languages else "",
+        }
+        yield _csv_row(escape_formulas([cells[column] for column in columns]))
 
 
-def _row(cells: Iterable[str]) -> str:
+def _share_unit(mailing: Mailing, list_unit: str) -> WeightUnit:
+    """Return the unit of the column `share`. It is false if the table has no such column."""
+    ballot = mailing.ballot
+    if ballot is None:
+        return WeightUnit(list_unit)
+    return WeightUnit(ballot.weight_unit if ballot.weighted or ballot.meeting else "")
+
+
+def _common_cells(mailing: Mailing) -> dict[str, str]:
+    """Return the cells that are the same in every row."""
+    ballot = mailing.ballot
+
+    def local_time(time_us: int) -> str:
+        return mailing.local(time_us).isoformat(" ", "minutes") if time_us else ""
+
+    return {
+        "organisation": mailing.organisation,
+        "contact": mailing.contact,
+        "election": ballot.title if ballot else "",
+        "e": ballot.e if ballot else "",
+        "opens": local_time(ballot.opens_us) if ballot else "",
+        "ends": local_time(ballot.ends_us) if ballot else "",
+        "pages": " ".join(mailing.pages),
+        "small_print": mailing.small_print_url,
+    }
+
+
+def _csv_row(cells: Iterable[str]) -> str:
     text = StringIO()
     csv.writer(text).writerow(cells)
     return text.getvalue()
@@ -199,6 +257,7 @@ def write_folder(folder: Path, files: Mapping[str, Iterable[str]]) -> None:
 
 
 def _write_beside(folder: Path, files: Mapping[str, Iterable[str]]) -> None:
+    """Write a new folder under another name, and rename it once it is complete."""
     staging = Path(tempfile.mkdtemp(prefix=f".{folder.name}.", dir=folder.parent))
     try:
         _write_into(staging, files)
@@ -210,6 +269,7 @@ def _write_beside(folder: Path, files: Mapping[str, Iterable[str]]) -> None:
 
 
 def _write_into(folder: Path, files: Mapping[str, Iterable[str]]) -> None:
+    """Write the files into a folder. After a failure, none of them is left."""
     with ExitStack() as undo:
         for name, chunks in files.items():
             atomic_write(folder / name, map(str.encode, chunks), replace=False)

@@ -28,55 +28,66 @@ class Paragraph(NamedTuple):
 
 def small_print(wording: Wording, ballot: LetterElection | None) -> Iterator[Paragraph]:
     """Yield the small print of an election, or with None that of a code for all future ones."""
-    sealed = None if ballot is None else ballot.sealed
-    kind = "ahead" if ballot is None else "plain" if sealed is None else "sealed"
-    yield Paragraph(wording("code.title"), Markup(" ").join(_code_notes(wording, ballot, kind)))
+    yield Paragraph(wording("code.title"), Markup(" ").join(_code_notes(wording, ballot)))
     if ballot is not None:
-        yield from _access(wording, ballot)
-    if ballot is not None and ballot.meeting is not None:
-        yield from _meeting(wording, ballot.meeting)
-        return
-    if ballot is not None:
-        yield Paragraph(wording("page.title"), wording(f"page.{kind}"))
-    if sealed is not None:
-        yield from _sealed(wording, sealed)
-    elif ballot is not None and ballot.weighted:
-        yield Paragraph(
-            wording("weight.title"),
-            wording("weight.shares" if ballot.weight_unit else "weight.plain"),
-        )
-    command = _command(*_vote_command(ballot))
-    key_file = _command("--key", "FILE.pem")
-    code = _command("--code")
-    login = _command("--as", "NAME")
-    typed = wording("typed.text", command=command, code=code, key_file=key_file, login=login)
-    yield Paragraph(wording("typed.title"), typed)
+        yield from _access_paragraphs(wording, ballot)
+        if ballot.meeting is not None:
+            yield from _meeting_paragraphs(wording, ballot.meeting)
+            return
+        yield from _election_paragraphs(wording, ballot)
+    without_page = wording(
+        "typed.text",
+        command=_command(*_vote_command(ballot)),
+        code=_command("--code"),
+        key_file=_command("--key", "FILE.pem"),
+        login=_command("--as", "NAME"),
+    )
+    yield Paragraph(wording("typed.title"), without_page)
     yield Paragraph(wording("roll.title"), wording("roll.text"))
 
 
-def _code_notes(wording: Wording, ballot: LetterElection | None, kind: str) -> Iterator[Markup]:
+def _code_notes(wording: Wording, ballot: LetterElection | None) -> Iterator[Markup]:
+    """Explain who knows the code, and until when voters can make keys of their own."""
     if ballot is not None and ballot.codes == ELECTION_CODES:
         yield wording("code.meeting" if ballot.meeting else "code.election")
     yield wording("code.keep")
-    key = "code.electorate" if ballot is not None and ballot.codes else f"code.{kind}"
+    if ballot is None:
+        key = "code.ahead"
+    elif ballot.codes:
+        key = "code.electorate"
+    else:
+        key = "code.plain" if ballot.sealed is None else "code.sealed"
     yield wording(key, command=_command("quorate", "key", "replace", "--help"))
 
 
-def _access(wording: Wording, ballot: LetterElection) -> Iterator[Paragraph]:
-    has = {
+def _access_paragraphs(wording: Wording, ballot: LetterElection) -> Iterator[Paragraph]:
+    """Explain the options that change who can read, vote or see who has voted."""
+    applies = {
         "audience": ballot.members_only,
         "voters": ballot.officers_see_voters,
         "paper": ballot.paper,
-        "late": ballot.codes and ballot.meeting is None,
+        "late": bool(ballot.codes) and ballot.meeting is None,
     }
-    for key in filter(has.get, has):
-        yield Paragraph(wording(f"{key}.title"), wording(f"{key}.text"))
+    for key, is_used in applies.items():
+        if is_used:
+            yield Paragraph(wording(f"{key}.title"), wording(f"{key}.text"))
 
 
-def _meeting(wording: Wording, terms: MeetingTerms) -> Iterator[Paragraph]:
+def _election_paragraphs(wording: Wording, ballot: LetterElection) -> Iterator[Paragraph]:
+    if ballot.sealed is not None:
+        yield Paragraph(wording("page.title"), wording("page.sealed"))
+        yield from _sealed_paragraphs(wording, ballot.sealed)
+        return
+    yield Paragraph(wording("page.title"), wording("page.plain"))
+    if ballot.weighted:
+        key = "weight.shares" if ballot.weight_unit else "weight.plain"
+        yield Paragraph(wording("weight.title"), wording(key))
+
+
+def _meeting_paragraphs(wording: Wording, terms: MeetingTerms) -> Iterator[Paragraph]:
     yield Paragraph(wording("page.title"), wording("page.meeting"))
     if terms.charter:
-        names = wording.names([each.name for each in Charter.read(terms.charter).trustees])
+        names = wording.names([trustee.name for trustee in Charter.read(terms.charter).trustees])
         yield Paragraph(wording("trustees.title"), wording("trustees.meeting", names=names))
     yield Paragraph(wording("roll_call.title"), wording("roll_call.text"))
     yield Paragraph(wording("attendance.title"), wording("attendance.text"))
@@ -88,33 +99,35 @@ def _command(*words: str) -> Markup:
 
 
 def _vote_command(ballot: LetterElection | None) -> list[str]:
-    words = ["--code"]
+    """Return the words of the command that votes, or without an election lists the elections."""
+    options = ["--code"]
     if ballot is None:
-        return ["quorate", "election", "mine", *words]
-    # The fingerprint is to be copied from the invitation, since this page might be a false one.
-    words += ["--fingerprint", "FINGERPRINT"] if ballot.sealed else []
-    if ballot.name.startswith("-"):
-        return ["quorate", "vote", *words, "--", ballot.name]
-    return ["quorate", "vote", ballot.name, *words]
+        return ["quorate", "election", "mine", *options]
+    if ballot.sealed:
+        # The fingerprint is to be copied from the invitation, since this page might be a false one.
+        options += ["--fingerprint", "FINGERPRINT"]
+    if ballot.name.startswith("-"):  # it would be read as an option
+        return ["quorate", "vote", *options, "--", ballot.name]
+    return ["quorate", "vote", ballot.name, *options]
 
 
-def _sealed(wording: Wording, definition: Definition) -> Iterator[Paragraph]:
+def _sealed_paragraphs(wording: Wording, definition: Definition) -> Iterator[Paragraph]:
     names = [trustee.name for trustee in definition.trustees]
     if definition.key_holder:
-        opened = wording("trustees.officer")
+        who_opens = wording("trustees.officer")
     elif len(names) == 1:
-        opened = wording("trustees.one", names=wording.names(names))
+        who_opens = wording("trustees.one", names=wording.names(names))
     else:
         enough = len(names) // 2 + 1
-        opened = wording("trustees.many", names=wording.names(names), enough=enough)
-    yield Paragraph(wording("trustees.title"), opened)
+        who_opens = wording("trustees.many", names=wording.names(names), enough=enough)
+    yield Paragraph(wording("trustees.title"), who_opens)
     if definition.close_by_hand:
         yield Paragraph(wording("early.title"), wording("early.text"))
     yield Paragraph(
         wording("look.title"), Markup(" ").join(_verification_notes(wording, definition))
     )
-    if any(each.weight != 1 for each in definition.classes):
-        yield Paragraph(wording("weight.title"), _weight(wording, definition))
+    if any(weight_class.weight != 1 for weight_class in definition.classes):
+        yield Paragraph(wording("weight.title"), _weight_text(wording, definition))
     if definition.min_cast > 1:
         text = wording(f"small.{definition.small}", least=definition.min_cast)
         yield Paragraph(wording("small.title"), text)
@@ -123,44 +136,37 @@ def _sealed(wording: Wording, definition: Definition) -> Iterator[Paragraph]:
 
 def _verification_notes(wording: Wording, definition: Definition) -> Iterator[Markup]:
     """Explain how to verify a ballot, and how much time there is for it."""
-    board = definition.wait_board_s
-    last = definition.wait_last_s
-    if len(definition.trustees) == 1:
-        board, last = max(board, last), 1  # the longer of both waits holds, and there is one step
+    has_several_trustees = len(definition.trustees) > 1
+    first_wait_s = definition.wait_board_s
+    if len(definition.trustees) == 1:  # there is one step, and the longer of both waits holds
+        first_wait_s = max(definition.wait_board_s, definition.wait_last_s)
     yield wording("look.file")
-    yield (
-        wording("look.board", wait=wording.format_duration(board))
-        if board
-        else wording("look.no_board")
-    )
-    if len(definition.trustees) > 1:
-        yield (
-            wording("look.last", wait=wording.format_duration(last))
-            if last
-            else wording("look.no_last")
-        )
-    yield wording(
-        "look.absent", command=_command("quorate", "vote", "NAME", "--check", "--number", "N")
-    )
+    if first_wait_s:
+        yield wording("look.board", wait=wording.format_duration(first_wait_s))
+    else:
+        yield wording("look.no_board")
+    if has_several_trustees and definition.wait_last_s:
+        yield wording("look.last", wait=wording.format_duration(definition.wait_last_s))
+    elif has_several_trustees:
+        yield wording("look.no_last")
+    command = _command("quorate", "vote", "NAME", "--check", "--number", "N")
+    yield wording("look.absent", command=command)
 
 
-def _weight(wording: Wording, definition: Definition) -> Markup:
-    if unit := definition.weight_unit:
-        shares = (
-            wording(
-                "weight.share",
-                share=wording.share(c.weight, unit),
-                holders=wording.number(c.holders),
-            )
-            for c in definition.classes
-        )
-        return Markup(" ").join((wording("weight.shares"), *shares))
-    if len(definition.classes) == 1:
-        [only] = definition.classes
-        times = wording("weight.times", count=only.weight)
-        return wording("weight.same", times=times, holders=wording.number(only.holders))
-    classes = (
-        wording("weight.class", weight=wording.number(c.weight), holders=wording.number(c.holders))
-        for c in definition.classes
-    )
-    return Markup(" ").join((wording("weight.classes"), *classes))
+def _weight_text(wording: Wording, definition: Definition) -> Markup:
+    """Say how many voters have each weight, since a rare one can reveal a vote."""
+    unit = definition.weight_unit
+    if not unit and len(definition.classes) == 1:
+        [only_class] = definition.classes
+        times = wording("weight.times", count=only_class.weight)
+        return wording("weight.same", times=times, holders=wording.number(only_class.holders))
+    sentences = [wording("weight.shares" if unit else "weight.classes")]
+    for weight_class in definition.classes:
+        holders = wording.number(weight_class.holders)
+        if unit:
+            share = wording.share(weight_class.weight, unit)
+            sentences.append(wording("weight.share", share=share, holders=holders))
+        else:
+            weight = wording.number(weight_class.weight)
+            sentences.append(wording("weight.class", weight=weight, holders=holders))
+    return Markup(" ").join(sentences)

@@ -9,6 +9,7 @@ In `TEXTS`, braces are placeholders. A key that ends in `.one` is the form for a
 Translations are in `quorate_office.i18n`.
 """
 
+import math
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from datetime import datetime
 
@@ -31,6 +32,7 @@ from quorate_record.meetings import guest_name
 TEXTS: Mapping[str, str] = {
     "locale": "en_GB",
     "colon": ":",
+    # Printed letters. Mail shares some of these.
     "letter.invitation": "Your voting code",
     "letter.period": "You can vote from {opens} until {ends}.",
     "letter.until": "You can vote until {ends}.",
@@ -62,6 +64,7 @@ TEXTS: Mapping[str, str] = {
     "letter.share": "Your share",
     "letter.paper": "To vote on paper, ask us.",
     "letter.login": "Login name",
+    # Invitations to a meeting.
     "meeting.subject": "Invitation: {title}",
     "meeting.text": "You are invited to “{title}”.",
     "meeting.starts": "The meeting begins on {starts}.",
@@ -79,6 +82,7 @@ TEXTS: Mapping[str, str] = {
     "meeting.proxy": "If you cannot come, somebody can vote for you. Ask us for a proxy form.",
     "meeting.open": "Open the meeting",
     "meeting.fingerprint": "Meeting fingerprint",
+    # Mail to trustees, and to the officer who waits for them.
     "trustee.button": "Open your trustee page",
     "trustee.keep": (
         "The link is yours alone, and the same in every mail. Do not pass it on. Always use the "
@@ -158,6 +162,7 @@ TEXTS: Mapping[str, str] = {
         "A trustee offers to stand in for a lost key of “{title}”. The count goes on once you have "
         "confirmed that at the desk."
     ),
+    # Mail to voters.
     "mail.greeting": "Hello {name},",
     "mail.invitation.subject": "Please vote: {title}",
     "mail.invitation.text": "You are invited to vote in “{title}”.",
@@ -214,6 +219,7 @@ TEXTS: Mapping[str, str] = {
     "mail.test.subject": "[Test] {subject}",
     "mail.test.title": "Your mail account works",
     "mail.test.text": "Quorate can send e-mail through your account.",
+    # The small print.
     "code.title": "Your code.",
     "code.keep": (
         "Anyone with your code or your link can vote in your place. If the page says “already "
@@ -360,7 +366,8 @@ TEXTS: Mapping[str, str] = {
 }
 
 
-_UNITS = (("duration-day", 86_400), ("duration-hour", 3_600), ("duration-minute", 60))
+_DURATION_UNITS = {"duration-day": 86_400, "duration-hour": 3_600, "duration-minute": 60}
+"""Babel's name of each unit, with its seconds."""
 
 
 class Wording:
@@ -369,7 +376,8 @@ class Wording:
     def __init__(self, language: str) -> None:
         if language not in LANGUAGES:
             raise ValueError(f"no language is called {language!a}")
-        self._language, self._translations = language, translations(language)
+        self._language = language
+        self._translations = translations(language)
         self._locale = self._text("locale")
 
     def _text(self, key: str) -> str:
@@ -387,15 +395,20 @@ class Wording:
         return self._text(key).format(**values)
 
     def reworded(self, text: str, subject: str = "") -> tuple[str, str]:
-        """Return an invitation's text and subject: in this language, if they are ours for a repeat.
+        """Return an invitation's text and subject, translated if they are the standard repeat.
 
-        Those are stored like an officer's own words, which stay as they are.
+        The invitation to a repeated election is stored like an officer's own words, in one
+        language. It is recognised by its text, so that each voter gets it in theirs. An officer's
+        own words stay as they are.
         """
-        for stored in map(Wording, LANGUAGES if text else ()):
-            before, _, after = stored.plain("repeat.text", title="\0").partition("\0")
+        if not text:
+            return text, subject
+        for language in LANGUAGES:
+            original = Wording(language)
+            before, _, after = original.plain("repeat.text", title="\0").partition("\0")
             if text.startswith(before) and text.endswith(after):
                 title = text.removeprefix(before).removesuffix(after)
-                if subject == stored.plain("repeat.subject", title=title):
+                if subject == original.plain("repeat.subject", title=title):
                     subject = self.plain("repeat.subject", title=title)
                 return self.plain("repeat.text", title=title), subject
         return text, subject
@@ -407,15 +420,16 @@ class Wording:
             return self.plain("letter.ahead")
         if ballot.meeting is not None:
             when = self._meeting_time(mailing, ballot.opens_us)
-            paper = "meeting.paper"
+            paper_key = "meeting.paper"
         else:
             when = self._voting_time(mailing, ballot)
-            paper = "letter.paper"
-        return f"{when} {self.plain(paper)}" if ballot.paper else when
+            paper_key = "letter.paper"
+        return f"{when} {self.plain(paper_key)}" if ballot.paper else when
 
     def loss(self, mailing: Mailing) -> list[str]:
         """Return which ballots a restore has lost and what to do, without markup; often nothing."""
-        if (ballot := mailing.ballot) is None or not ballot.restored_at_us:
+        ballot = mailing.ballot
+        if ballot is None or not ballot.restored_at_us:
             return []
         time = format_time(mailing.local(ballot.restored_to_us), self._language)
         restored = format_time(minute_after(mailing.local(ballot.restored_at_us)), self._language)
@@ -431,62 +445,74 @@ class Wording:
         """
         if not items:
             return ""
-        key = "meeting.agenda" if all(each.draft.questions for each in items) else "meeting.items"
-        heading = self.plain(key)
-        more = self.plain("meeting.more")
-        if fits(whole := "\n".join([heading, *self._agenda_lines(items, is_whole=True)])):
+        are_all_votes = all(item.draft.questions for item in items)
+        heading = self.plain("meeting.agenda" if are_all_votes else "meeting.items")
+        whole = "\n".join([heading, *self._agenda_lines(items, is_whole=True)])
+        if fits(whole):
             return whole
-        lines = list[str]()
+        pointer = self.plain("meeting.more")
+        lines: list[str] = []
         for line in self._agenda_lines(items, is_whole=False):
-            if not fits("\n".join([heading, *lines, line, more])):
+            if not fits("\n".join([heading, *lines, line, pointer])):
                 break
             lines.append(line)
-        return "\n".join([heading, *lines, more]) if lines else more * fits(more)
+        if lines:
+            return "\n".join([heading, *lines, pointer])
+        return pointer if fits(pointer) else ""
 
     def _agenda_lines(self, items: Sequence[AgendaItem], *, is_whole: bool) -> Iterator[str]:
         for number, item in enumerate(items, 1):
             line = item.wording(is_whole=is_whole)
-            if item.draft.secret or item.draft.roll_call:
-                key = "meeting.secret" if item.draft.secret else "meeting.roll_call"
-                line = self.plain(key, item=line)
+            if item.draft.secret:
+                line = self.plain("meeting.secret", item=line)
+            elif item.draft.roll_call:
+                line = self.plain("meeting.roll_call", item=line)
             elif not item.draft.questions:
                 line = self.plain("meeting.no_vote", item=line)
             line = f"{item.number or number}. {line}"
             yield "\n".join([line, *item.outcomes(self._translations.gettext)])
 
     def _voting_time(self, mailing: Mailing, ballot: LetterElection) -> str:
-        ends = mailing.local(ballot.ends_us)
-        until = self.format_time(ends).unescape()
+        ends = self._local_time(mailing, ballot.ends_us)
         if not ballot.opens_us:
-            return self.plain("letter.until", ends=until)
-        start = self.format_time(mailing.local(ballot.opens_us)).unescape()
-        return self.plain("letter.period", opens=start, ends=until)
+            return self.plain("letter.until", ends=ends)
+        opens = self._local_time(mailing, ballot.opens_us)
+        return self.plain("letter.period", opens=opens, ends=ends)
 
     def _meeting_time(self, mailing: Mailing, starts_us: int) -> str:
         how = self.plain("meeting.how")
         if not starts_us:
             return how
-        starts = self.format_time(mailing.local(starts_us)).unescape()
-        return f"{self.plain('meeting.starts', starts=starts)} {how}"
+        begins = self.plain("meeting.starts", starts=self._local_time(mailing, starts_us))
+        return f"{begins} {how}"
+
+    def _local_time(self, mailing: Mailing, time_us: int) -> str:
+        return format_time(mailing.local(time_us), self._language)
 
     def reference(self, ballot: LetterElection | None, letter: Letter) -> list[str]:
         """Return the lines at an invitation's foot, for voters who check. They have no markup."""
-        advice = []
-        facts = []
-        if ballot is not None and ballot.e:
-            advice = [self.plain("letter.compare")]
-            facts = [("letter.election" if ballot.sealed else "meeting.fingerprint", ballot.e)]
-        if ballot is not None and ballot.sealed is not None:
-            facts.append(("letter.number", str(letter.number)))
-        if ballot is not None and ballot.weight_unit and (ballot.weighted or ballot.meeting):
-            if letter.name != guest_name(letter.number):
-                facts.append(("letter.share", self.share(letter.weight, ballot.weight_unit)))
-        elif ballot is not None and ballot.weighted and letter.weight != 1:
-            facts.append(("letter.weight", str(self.number(letter.weight))))
+        facts = [] if ballot is None else list(self._election_facts(ballot, letter))
+        # An election's own code identifies its voter, who then needs no login name.
         if not (letter.code and ballot is not None and ballot.codes == ELECTION_CODES):
             facts.append(("letter.login", visible(letter.name)))
         colon = self.plain("colon")
-        return [*advice, *(f"{self.plain(key)}{colon} {value}" for key, value in facts)]
+        lines = [f"{self.plain(key)}{colon} {value}" for key, value in facts]
+        if ballot is not None and ballot.e:
+            return [self.plain("letter.compare"), *lines]
+        return lines
+
+    def _election_facts(self, ballot: LetterElection, letter: Letter) -> Iterator[tuple[str, str]]:
+        """Yield the key of each fact's label, with its value."""
+        if ballot.e:
+            key = "letter.election" if ballot.sealed else "meeting.fingerprint"
+            yield key, ballot.e
+        if ballot.sealed is not None:
+            yield "letter.number", str(letter.number)
+        if ballot.weight_unit and (ballot.weighted or ballot.meeting):
+            if letter.name != guest_name(letter.number):
+                yield "letter.share", self.share(letter.weight, ballot.weight_unit)
+        elif ballot.weighted and letter.weight != 1:
+            yield "letter.weight", str(self.number(letter.weight))
 
     def number(self, amount: int) -> Markup:
         """Format a number with thousands separators."""
@@ -505,9 +531,14 @@ class Wording:
         return escape(format_time(at, self._language))
 
     def format_duration(self, seconds: int) -> Markup:
-        """Format a duration in the largest unit that divides it, such as `36 hours`."""
-        unit, length = next((each for each in _UNITS if seconds % each[1] == 0), _UNITS[-1])
-        return escape(format_unit(-(-seconds // length), unit, locale=self._locale))
+        """Format a duration in the largest unit that divides it, such as `36 hours`.
+
+        If none does, it is rounded up to minutes.
+        """
+        dividing = (unit for unit, unit_s in _DURATION_UNITS.items() if seconds % unit_s == 0)
+        unit = next(dividing, "duration-minute")
+        amount = math.ceil(seconds / _DURATION_UNITS[unit])
+        return escape(format_unit(amount, unit, locale=self._locale))
 
 
 def _isolate(value: object) -> Markup:

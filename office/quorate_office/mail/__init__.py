@@ -1,9 +1,14 @@
 """E-mail to voters: invitations, reminders, notices and results, from the desk's machine.
 
-mailer = Mailer(Path("."))
-plan = mailer.plan(client, Request("board", Kind.INVITATION))
-print(plan.preview.text, len(plan.pending), plan.estimate_s)
-report = mailer.send(client, Request("board", Kind.INVITATION))
+`Mailer` is the entry point:
+
+    mailer = Mailer(Path("."))
+    plan = mailer.plan(client, Request("board", Kind.INVITATION))
+    print(plan.preview.text, len(plan.pending), plan.estimate_s)
+    report = mailer.send(client, Request("board", Kind.INVITATION))
+
+A mail goes through these modules: `audience` finds the voters, `planner` compares them with the
+`queue`, `compose` and `message` write each mail, and `sending` hands it to `smtp`.
 """
 
 from quorate_office.mail.compose import Words

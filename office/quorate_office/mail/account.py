@@ -42,7 +42,7 @@ def save_account(  # noqa: PLR0913 - those of `change_settings`, and the rules
     account have changed. Raises SettingError and LocalError, and has then saved nothing.
 
     Args:
-        folder: the officer's.
+        folder: the officer's folder.
         change: makes the new settings from the stored ones.
         password: the new password. An empty one deletes it, and None keeps it.
         logo: the name and the content of a new logo's file.
@@ -51,12 +51,13 @@ def save_account(  # noqa: PLR0913 - those of `change_settings`, and the rules
         run_command: as for `Mailer`.
     """
 
-    def checked(stored: Organisation) -> Organisation:
+    def checked_change(stored: Organisation) -> Organisation:
         new = change(stored)
-        is_moved = is_hosted and _check_hosted_change(stored.mail, new.mail)
-        keeps = password is None and new.mail.host == stored.mail.host and not is_moved
-        has_secret = password or new.mail.token_command or (keeps and load_password(folder))
-        has_login = has_secret or sign_in_of(folder, new.mail)
+        has_new_server = is_hosted and _check_hosted_change(stored.mail, new.mail)
+        keeps_password = (
+            password is None and new.mail.host == stored.mail.host and not has_new_server
+        )
+        has_login = password or _has_other_login(folder, new.mail, keeps_password=keeps_password)
         if (needs_password or is_hosted) and new.mail.user and not has_login:
             problem = "enter the password"
             raise SettingError("password", Message(problem, code="mail-password-missing"))
@@ -64,35 +65,47 @@ def save_account(  # noqa: PLR0913 - those of `change_settings`, and the rules
 
     former = Organisation.load(folder)
     if is_hosted and _check_hosted_change(former.mail, change(former).mail):
-        password = password or ""
-    saved = change_settings(folder, checked, logo=logo, password=password)
-    mailer = Mailer(folder, saved, run_command=run_command)
-    is_other_change = saved != former and saved.mail == former.mail and password is None
+        password = password or ""  # deletes the stored one, which must not reach the new server
+    saved = change_settings(folder, checked_change, logo=logo, password=password)
+
+    is_unrelated_change = saved != former and saved.mail == former.mail and password is None
+    if is_unrelated_change or not saved.mail.has_imap_mailbox:
+        return None
     try:
-        if "://" in saved.mail.bounces and not is_other_change:
-            mailer.check_mailbox()
+        Mailer(folder, saved, run_command=run_command).check_mailbox()
     except LocalError as error:
         return message_of(error)
     return None
 
 
+def _has_other_login(folder: Path, account: MailAccount, *, keeps_password: bool) -> bool:
+    """Return whether an account can log in without a new password."""
+    if account.token_command or (keeps_password and load_password(folder)):
+        return True
+    return sign_in_of(folder, account) is not None
+
+
 def _check_hosted_change(former: MailAccount, account: MailAccount) -> bool:
-    """Return whether the login would go to a new server. Raises SettingError."""
-    if account.bounces not in {"", former.bounces} and "://" not in account.bounces:
+    """Return whether the login would go to a new server.
+
+    Raises SettingError for a change that a hosted desk's officers may not make.
+    """
+    is_new_mailbox = account.bounces not in {"", former.bounces}
+    if is_new_mailbox and not account.has_imap_mailbox:
         raise SettingError("bounces", Message("must be an IMAP server", code="mail-not-imap"))
-    is_moved = not _servers(account) <= _servers(former)
-    if is_moved and account.token_command:
+    has_new_server = bool(_login_servers(account) - _login_servers(former))
+    if has_new_server and account.token_command:
         raise SettingError("provider", OPERATORS_ACCOUNT)
-    return is_moved
+    return has_new_server
 
 
-def _servers(account: MailAccount) -> set[tuple[str, int]]:
-    """Return the hosts and ports that get the login. A known provider's count as one."""
-    outgoing = [parse_server(account.server)] if account.server else []
+def _login_servers(account: MailAccount) -> set[tuple[str, int]]:
+    """Return the hosts and ports that get the login. A known provider's two count as one."""
+    servers = [parse_server(account.server)] if account.server else []
     is_preset = any(
-        (each.server, each.bounces) == (account.server, account.bounces)
-        for each in PROVIDERS.values()
+        provider.server == account.server and provider.bounces == account.bounces
+        for provider in PROVIDERS.values()
     )
-    has_own = "://" in account.bounces and not is_preset
-    incoming = [parse_server(account.bounces, IMAP_PORTS)] if has_own else []
-    return {(each.host, each.port) for each in (*outgoing, *incoming)}
+    if account.has_imap_mailbox and not is_preset:
+        servers.append(parse_server(account.bounces, IMAP_PORTS))
+    return {(server.host, server.port) for server in servers}

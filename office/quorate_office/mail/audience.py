@@ -1,4 +1,9 @@
-"""Who gets an election's mail, by the cluster's present state and the code list."""
+"""Finds who gets an election's mail, by the cluster's present state and the code list.
+
+It takes two steps. `find_subject` checks that it is the time for this kind of mail, and returns
+the subject: an `Audience` that describes the election and has no voters yet. `with_voters` adds
+them.
+"""
 
 import json
 from collections.abc import Collection, Mapping, Sequence
@@ -64,7 +69,10 @@ class Audience:
     changes: str = ""
 
     def occasion(self, kind: Kind) -> str:
-        """Return the `identity` of a new batch. Each end, restore or correction has its own."""
+        """Return the `identity` of a new batch.
+
+        Each new end, restore or correction gives another one, so that voters get another mail.
+        """
         events = {
             Kind.EXTENSION: self.election.ends_us,
             Kind.RESTORE: self.election.restored_at_us,
@@ -75,8 +83,12 @@ class Audience:
 
 def digest_ballot_changes(election: Election) -> str:
     """Return a digest of the notices and withdrawals. Their number can recur after a restore."""
-    withdrawn = sorted((key, at) for key, each in election.withdrawn.items() for at in each.choices)
-    notices = [each.text for each in election.corrections.notices]
+    withdrawn = sorted(
+        (question_id, choice)
+        for question_id, withdrawal in election.withdrawn.items()
+        for choice in withdrawal.choices
+    )
+    notices = [notice.text for notice in election.corrections.notices]
     return sha256(json.dumps([notices, withdrawn]).encode()).hexdigest()
 
 
@@ -91,68 +103,84 @@ def find_subject(client: Client, name: str, kind: Kind, language: str) -> Audien
 
     For a notice, `name` may also be a draft's, or the path of an election file.
     """
-    identity = ""
-    publication = None
-    is_verified = True
-    on_paper = frozenset[str]()
-    sealed = None
-    changes = ""
     if kind == Kind.NOTICE:
-        election = _planned_election(client, name)
-    else:
-        subject = election_or_meeting(client, name)
-        identity = identity_of(subject)
-        _check_meeting(subject, kind)
-        if kind == Kind.RESULTS:
-            publication = _publication(client, name, language)
-            sealed = client.get_sealed_election(name, e=subject.sealed) if subject.sealed else None
-            election = _announced(client, client.get_election_details(name))
-        else:
-            _check_open(subject, kind)
-            if kind == Kind.EXTENSION:
-                _check_extended(client.get_election_details(name))
-            if kind == Kind.RESTORE:
-                require_restored(subject)
-            election, is_verified = election_from_cluster(client, name)
-            if kind == Kind.CORRECTION:
-                election = _with_corrections(election, now := client.get_election_details(name))
-                changes = digest_ballot_changes(now.election)
-            elif kind != Kind.INVITATION and subject.HasField("paper"):
-                on_paper = _marked(client, subject)
+        return Audience(_planned_election(client, name), "", letters=(), skipped={}, only=())
+    election = election_or_meeting(client, name)
+    _check_meeting(election, kind)
+    if kind == Kind.RESULTS:
+        return _results_subject(client, name, election, language)
+    return _voting_subject(client, name, election, kind)
+
+
+def _results_subject(client: Client, name: str, election: Election, language: str) -> Audience:
+    publication = _publication(client, name, language)
+    sealed = client.get_sealed_election(name, e=election.sealed) if election.sealed else None
     return Audience(
-        election, identity, (), {}, None, publication, is_verified, (), on_paper, sealed, changes
+        _describe_announced(client, client.get_election_details(name)),
+        identity_of(election),
+        letters=(),
+        skipped={},
+        only=(),
+        publication=publication,
+        sealed=sealed,
     )
 
 
-def _with_corrections(election: LetterElection, now: ElectionDetails) -> LetterElection:
-    questions = now.definition.questions
-    withdrawn = tuple(
-        f"{each.choices[at]} ({each.text})" if questions[1:] else each.choices[at]
-        for each in questions
-        for at in now.withdrawn.get(each.id, ())
+def _voting_subject(client: Client, name: str, election: Election, kind: Kind) -> Audience:
+    """Return the subject of a mail that lets its reader vote."""
+    _check_open(election, kind)
+    if kind == Kind.EXTENSION:
+        _check_extended(client.get_election_details(name))
+    if kind == Kind.RESTORE:
+        require_restored(election)
+    described, is_verified = election_from_cluster(client, name)
+    subject = Audience(
+        described, identity_of(election), letters=(), skipped={}, only=(), is_verified=is_verified
     )
-    notices = tuple(each.text for each in now.election.corrections.notices)
+    if kind == Kind.CORRECTION:
+        details = client.get_election_details(name)
+        corrected = _with_corrections(described, details)
+        return replace(subject, election=corrected, changes=digest_ballot_changes(details.election))
+    if kind != Kind.INVITATION and election.HasField("paper"):
+        return replace(subject, on_paper=_marked_for_paper(client, election))
+    return subject
+
+
+def _with_corrections(election: LetterElection, details: ElectionDetails) -> LetterElection:
+    """Add the ballot's withdrawals and notices. Raises LocalError if it has none."""
+    questions = details.definition.questions
+    withdrawn: list[str] = []
+    for question in questions:
+        for choice in details.withdrawn.get(question.id, ()):
+            candidate = question.choices[choice]
+            withdrawn.append(f"{candidate} ({question.text})" if len(questions) > 1 else candidate)
+    notices = tuple(notice.text for notice in details.election.corrections.notices)
     if not (withdrawn or notices):
         problem = f"the ballot of {election.name} has no notice, and no candidate has withdrawn"
         raise local_error(problem, code="mail-not-corrected", name=election.name)
-    return replace(election, notices=notices, withdrawn=withdrawn, revote=now.definition.revote)
+    revote = details.definition.revote
+    return replace(election, notices=notices, withdrawn=tuple(withdrawn), revote=revote)
 
 
-def _marked(client: Client, election: Election) -> frozenset[str]:
-    numbers = (each.number for each in client.list_paper_marks(election.name))
-    return frozenset(
-        entry.name
-        for page in in_pages(numbers)
-        for entry in client.list_entries(election.electorate, numbers=page)
-    )
+def _marked_for_paper(client: Client, election: Election) -> frozenset[str]:
+    """Return the login ids of those who vote on paper."""
+    numbers = (mark.number for mark in client.list_paper_marks(election.name))
+    logins: set[str] = set()
+    for page in in_pages(numbers):
+        entries = client.list_entries(election.electorate, numbers=page)
+        logins.update(entry.name for entry in entries)
+    return frozenset(logins)
 
 
 def who_has_voted(
     book: AddressBook, subject: Audience, kind: Kind, only: Only = None
 ) -> Collection[str] | None:
-    """Return the login ids that get no reminder. None if that is unknown, or of no concern."""
-    is_told = subject.election.sealed is None or subject.election.officers_see_voters
-    return book.voted(only) if kind == Kind.REMINDER and is_told else None
+    """Return the login ids that get no reminder.
+
+    Returns None if the mail is no reminder, or officers may not know who has voted.
+    """
+    may_know = subject.election.sealed is None or subject.election.officers_see_voters
+    return book.voted(only) if kind == Kind.REMINDER and may_know else None
 
 
 def with_voters(
@@ -162,14 +190,14 @@ def with_voters(
     voted: Collection[str] | None,
 ) -> Audience:
     """Return the audience of those among `letters` who have not voted, online or on paper."""
-    done = {*(voted or ()), *subject.on_paper}
-    left = [letter for letter in letters if letter.name not in done]
-    count = None if voted is None else len(letters) - len(left)
-    return replace(subject, letters=left, skipped=skipped, voted=count, only=None)
+    left_out = subject.on_paper.union(voted or ())
+    remaining = [letter for letter in letters if letter.name not in left_out]
+    voted_count = None if voted is None else len(letters) - len(remaining)
+    return replace(subject, letters=remaining, skipped=skipped, voted=voted_count, only=None)
 
 
 def _check_meeting(subject: Election, kind: Kind) -> None:
-    """A meeting has only invitations, and its votes have no mail of their own."""
+    """Raise LocalError for any mail about a meeting or its votes but the meeting's invitation."""
     if subject.meeting and (subject.meeting != subject.name or kind != Kind.INVITATION):
         problem = f"{subject.meeting} is a meeting, whose only mail is its invitation"
         raise local_error(problem, code="mail-meeting", name=subject.meeting)
@@ -193,7 +221,8 @@ def require_restored(election: Election) -> None:
 
 
 def _check_extended(details: ElectionDetails) -> None:
-    election = details.election  # older nodes report no corrections
+    election = details.election
+    # Older nodes report no corrections, so the end is also compared with the definition's.
     is_later = election.end_time.ToMicroseconds() > details.definition.ends_us
     if not (is_later or election.corrections.extensions):
         problem = (
@@ -206,24 +235,27 @@ def _check_extended(details: ElectionDetails) -> None:
 def _planned_election(client: Client, name: str) -> LetterElection:
     """Return a notice's election. Until it is announced, it has no electorate."""
     if name.endswith(".toml"):
-        written = read_election_file(Path(name))
-        return replace(LetterElection.of_plain(written.name, written.definition), codes="")
+        election_file = read_election_file(Path(name))
+        return replace(
+            LetterElection.of_plain(election_file.name, election_file.definition), codes=""
+        )
     try:
         details = client.get_election_details(name)
     except NotFound:
         definition = Definition.from_json(from_json(client.get_draft(name).definition))
         return replace(LetterElection.of_plain(name, definition), codes="")
     _check_open(details.election, Kind.NOTICE)
-    return _announced(client, details)
+    return _describe_announced(client, details)
 
 
-def _announced(client: Client, details: ElectionDetails) -> LetterElection:
+def _describe_announced(client: Client, details: ElectionDetails) -> LetterElection:
     """Describe an election, plain or sealed, for a mail without a code."""
     election = details.election
     ends_us = election.end_time.ToMicroseconds()
-    found = LetterElection.of_plain(election.name, details.definition, ends_us)
-    codes = (found.codes or LASTING_CODES) if election.electorate else ""
-    return replace(found, codes=codes, members_only=election.members_only).with_read_token(client)
+    described = LetterElection.of_plain(election.name, details.definition, ends_us)
+    codes = (described.codes or LASTING_CODES) if election.electorate else ""
+    described = replace(described, codes=codes, members_only=election.members_only)
+    return described.with_read_token(client)
 
 
 def _publication(client: Client, name: str, language: str) -> Publication:

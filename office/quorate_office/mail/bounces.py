@@ -1,8 +1,9 @@
 """Reads bounces from a mailbox, which it never changes: IMAP over TLS, an mbox file or a Maildir.
 
-A bounce is matched by the Message-ID that it quotes. Amazon SES replaces that with an id from its
-reply to us, so that id and our MIME boundary count too. All are random, so only somebody who has
-seen the mail can forge a bounce. Reports of a delay, replies and out-of-office notes are none.
+A bounce is a server's report that a mail could not be delivered. It is matched by the Message-ID
+that it quotes. Amazon SES replaces that with an id from its reply to us, so that id and our MIME
+boundary count too. All are random, so only somebody who has seen the mail can forge a bounce.
+Reports of a delay, replies and out-of-office notes are not bounces.
 """
 
 import imaplib
@@ -26,20 +27,24 @@ from quorate_office.mail.replies import clean_reply, is_wrong_address
 from quorate_office.organisation.mail_account import IMAP_PORTS, MailAccount, parse_server
 
 MAX_BOUNCE_BYTES = 128 << 10
-"""Of each message, only the beginning is read."""
+"""Only the beginning of each message is read."""
 MAX_IMAP_MESSAGES = 20_000
 IMAP_TIMEOUT_S = 60
 CHECK_TIMEOUT_S = 10
-"""An officer waits for the check."""
+"""Shorter, because an officer waits for the check."""
 _FETCH_AT_ONCE = 50
 _CANDIDATES = 'OR OR FROM "mailer-daemon" FROM "postmaster" HEADER Content-Type "report"'
-_MONTHS = "Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec".split()  # noqa: SIM905 - in any locale
+"""The IMAP search for messages that may be bounces."""
+_MONTHS = "Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec".split()  # noqa: SIM905
+"""IMAP needs the English names, which `strftime` gives only in some locales."""
+_END_OF_HEADERS = re.compile(rb"\n\r?\n")
 _DAEMON = re.compile(r"(?i)\b(mailer-daemon|postmaster)\b")
 _DELAY = re.compile(r"(?i)delay|warning|verzöger")
 _SES_ID = re.compile(rb"<([\w-]{16,100})@[\w.-]{0,100}amazonses\.com>")
 _QUOTED_HEADER = re.compile(r"(?im)^[> ]{0,8}(?:received|return-path|message-id|from|dkim-\w+):")
-_REPLY = re.compile(r"\b[45]\d\d[ -][45]\.\d.*")
-_ENCODED_NAME = re.compile(r"([ -%'-~]|&([A-Za-z0-9+,]{3,})?-)*")
+"""Finds where a bounce's own text ends, and its copy of our mail begins."""
+_SMTP_REPLY = re.compile(r"\b[45]\d\d[ -][45]\.\d.*")
+_MODIFIED_UTF7 = re.compile(r"([ -%'-~]|&([A-Za-z0-9+,]{3,})?-)*")
 
 
 class Bounce(NamedTuple):
@@ -58,73 +63,91 @@ class Bounce(NamedTuple):
     provider_id: str = ""
 
 
+class _Failure(NamedTuple):
+    """A reported failure. `evidence` is all that the report says about the cause."""
+
+    reason: str
+    evidence: str
+
+
 def read_bounces(account: MailAccount, login: Login, since: float) -> Iterator[Bounce]:
     """Yield the bounces in the account's mailbox, at least from `since` on. Raises LocalError."""
-    is_imap = "://" in account.bounces
-    with _errors(account, login):
-        messages = _from_imap(account, login, since) if is_imap else _from_disk(account.bounces)
-        yield from filter(None, map(parse_bounce, messages))
+    with _as_local_error(account, login):
+        if account.has_imap_mailbox:
+            messages = _from_imap(account, login, since)
+        else:
+            messages = _from_disk(account.bounces)
+        for content in messages:
+            if bounce := parse_bounce(content):
+                yield bounce
 
 
 def check_imap(account: MailAccount, login: Login) -> None:
     """Log in, and open the folder. Raises LocalError."""
-    with _errors(account, login), _imap_folder(account, login, CHECK_TIMEOUT_S):
+    with _as_local_error(account, login), _imap_folder(account, login, CHECK_TIMEOUT_S):
         pass
 
 
 @contextmanager
-def _errors(account: MailAccount, login: Login) -> Generator[None]:
+def _as_local_error(account: MailAccount, login: Login) -> Generator[None]:
+    """Report a failure to read the mailbox as a LocalError, without the login's secrets."""
     try:
         yield
     except (OSError, UnicodeError, imaplib.IMAP4.error, mailbox.Error) as error:
-        said = error.args[0] if error.args else ""
-        text = said.decode(errors="replace") if isinstance(said, bytes) else str(error)
+        detail = error.args[0] if error.args else ""  # imaplib may pass on the server's bytes
+        text = detail.decode(errors="replace") if isinstance(detail, bytes) else str(error)
         reason = clean_reply(login.redact(getattr(error, "strerror", "") or text))
         raise unreadable(account.bounces, reason) from None
 
 
 def parse_bounce(content: bytes) -> Bounce | None:
     """Return what a message reports, if that is the failure of one of our mails (RFC 3464)."""
-    body = re.split(rb"\n\r?\n", content, maxsplit=1)[-1]
-    ours = MESSAGE_ID.search(content) or BOUNDARY.search(body)
-    theirs = _SES_ID.findall(content)
-    if not ours and not theirs:
+    body = _END_OF_HEADERS.split(content, maxsplit=1)[-1]
+    token_match = MESSAGE_ID.search(content) or BOUNDARY.search(body)
+    token = token_match[1].decode() if token_match else ""
+    ses_ids = [ses_id.decode() for ses_id in _SES_ID.findall(content)]
+    if not token and not ses_ids:
         return None
     try:
         message = message_from_bytes(content)
         reports = [part for part in message.walk() if "Action" in part and "Status" in part]
-        reason, said = _reported(reports) if reports else _written(message)
+        failure = _failure_in_reports(reports) if reports else _failure_in_prose(message)
     except (RecursionError, ValueError):
         return None
-    ids = [each.decode() for each in theirs if each.decode() not in _field(message, "Message-ID")]
-    if not reason or not (ours or ids):
+    # A bounce that SES has sent has an id of the same form itself.
+    quoted_ids = [ses_id for ses_id in ses_ids if ses_id not in _field(message, "Message-ID")]
+    if failure is None or not failure.reason or not (token or quoted_ids):
         return None
-    token = ours[1].decode() if ours else ""
-    line = clean_reply(reason.removeprefix("smtp;"))
-    return Bounce(token, line, is_wrong_address(said), ids[0] if ids else "")
+    return Bounce(
+        token=token,
+        reason=clean_reply(failure.reason.removeprefix("smtp;")),
+        is_address_wrong=is_wrong_address(failure.evidence),
+        provider_id=quoted_ids[0] if quoted_ids else "",
+    )
 
 
-def _reported(reports: Sequence[MimeMessage]) -> tuple[str, str]:
-    """Return the reason of a failure, or nothing, and all that the report says about its cause."""
-    for part in reports:
-        if _field(part, "Action").lower().startswith("failed"):
-            diagnosis = _field(part, "Diagnostic-Code")
-            status = _field(part, "Status")
-            return diagnosis or status, f"{status} {diagnosis}"
-    return "", ""
+def _failure_in_reports(reports: Sequence[MimeMessage]) -> _Failure | None:
+    """Return the first failure among a message's delivery status reports."""
+    for report in reports:
+        if _field(report, "Action").lower().startswith("failed"):
+            diagnosis = _field(report, "Diagnostic-Code")
+            status = _field(report, "Status")
+            return _Failure(diagnosis or status, f"{status} {diagnosis}")
+    return None
 
 
-def _written(message: MimeMessage) -> tuple[str, str]:
-    """Likewise for a server that writes only prose."""
+def _failure_in_prose(message: MimeMessage) -> _Failure | None:
+    """Return the failure that a server reports in plain text, without a status report."""
     subject = _field(message, "Subject")
     if not _DAEMON.search(_field(message, "From")) or _DELAY.search(subject):
-        return "", ""
-    first = next((part for part in message.walk() if not part.is_multipart()), message)
-    payload = first.get_payload(decode=True)
+        return None
+    first_part = next((part for part in message.walk() if not part.is_multipart()), message)
+    payload = first_part.get_payload(decode=True)
     text = payload.decode(errors="replace") if isinstance(payload, bytes) else ""
     prose = _QUOTED_HEADER.split(text, maxsplit=1)[0]
-    reply = _REPLY.search(prose)
-    return reply[0] if reply else subject or "returned", f"{subject} {prose}"
+    reply = _SMTP_REPLY.search(prose)
+    reason = reply[0] if reply else subject
+    return _Failure(reason or "returned", f"{subject} {prose}")
 
 
 def _field(part: MimeMessage, name: str) -> str:
@@ -135,9 +158,11 @@ def _from_disk(name: str) -> Iterator[bytes]:
     path = Path(name)
     if not path.is_file() and not (path / "new").is_dir():
         raise unreadable(name, "there is no mbox file or Maildir")
-    box = (mailbox.Maildir if path.is_dir() else mailbox.mbox)(path, create=False)
+    mailbox_type = mailbox.Maildir if path.is_dir() else mailbox.mbox
+    box = mailbox_type(path, create=False)
     with closing(box):
         for key in box.iterkeys():
+            # Another program may move or delete a message meanwhile.
             with suppress(KeyError, FileNotFoundError), closing(box.get_file(key)) as file:
                 yield file.read(MAX_BOUNCE_BYTES)
 
@@ -153,12 +178,14 @@ def _imap_folder(account: MailAccount, login: Login, timeout_s: float) -> Genera
             imap.login(_quoted(login.user), login.password)
         else:
             _authenticate(imap, login)
-        if imap.select(_quoted(_folder_name(server.path or "INBOX")), readonly=True)[0] != "OK":
+        status, _ = imap.select(_quoted(_folder_name(server.path or "INBOX")), readonly=True)
+        if status != "OK":
             raise unreadable(account.bounces, "there is no such folder")
         yield imap
 
 
 def _authenticate(imap: imaplib.IMAP4, login: Login, *, is_retry: bool = False) -> None:
+    """Log in with SASL. A refused token is renewed and tried once more."""
     mechanism, responses = login.sasl(["PLAIN"], is_retry=is_retry)
     try:
         imap.authenticate(mechanism, lambda _: responses.pop() if responses else b"")
@@ -171,25 +198,27 @@ def _authenticate(imap: imaplib.IMAP4, login: Login, *, is_retry: bool = False) 
 def _folder_name(name: str) -> str:
     """Return a name in IMAP's modified UTF-7 (RFC 3501 section 5.1.3), unless it is already."""
 
-    def encoded(run: re.Match[str]) -> str:
-        return f"&{b64encode(run[0].encode('utf-16-be'), b'+,').decode().rstrip('=')}-"
+    def encode_run(run: re.Match[str]) -> str:
+        encoded = b64encode(run[0].encode("utf-16-be"), altchars=b"+,").decode()
+        return f"&{encoded.rstrip('=')}-"
 
-    if _ENCODED_NAME.fullmatch(name):
+    if _MODIFIED_UTF7.fullmatch(name):
         return name
-    return re.sub("[^ -~]+", encoded, unicodedata.normalize("NFC", name).replace("&", "&-"))
+    escaped = unicodedata.normalize("NFC", name).replace("&", "&-")
+    return re.sub("[^ -~]+", encode_run, escaped)
 
 
 def _from_imap(account: MailAccount, login: Login, since: float) -> Iterator[bytes]:
     day = datetime.fromtimestamp(since - DAY_S, UTC)  # the server has its own time zone
     with _imap_folder(account, login, IMAP_TIMEOUT_S) as imap:
         date = f"{day.day}-{_MONTHS[day.month - 1]}-{day.year}"
-        status, found = imap.search(None, f"SINCE {date} {_CANDIDATES}")
+        status, matches = imap.search(None, f"SINCE {date} {_CANDIDATES}")
         if status != "OK":
             raise unreadable(account.bounces, "the server refused to search it")
-        numbers = (found[0] or b"").decode().split()[-MAX_IMAP_MESSAGES:]
+        numbers = (matches[0] or b"").decode().split()[-MAX_IMAP_MESSAGES:]
         for first in range(0, len(numbers), _FETCH_AT_ONCE):
-            wanted = ",".join(numbers[first : first + _FETCH_AT_ONCE])
-            _, parts = imap.fetch(wanted, f"(BODY.PEEK[]<0.{MAX_BOUNCE_BYTES}>)")
+            message_set = ",".join(numbers[first : first + _FETCH_AT_ONCE])
+            _, parts = imap.fetch(message_set, f"(BODY.PEEK[]<0.{MAX_BOUNCE_BYTES}>)")
             yield from (part[1] for part in parts if isinstance(part, tuple))
 
 
@@ -198,6 +227,6 @@ def _quoted(text: str) -> str:
 
 
 def unreadable(name: str, reason: str) -> LocalError:
-    """Return the error for a mailbox."""
+    """Return the error for a mailbox that cannot be read."""
     text = f"returned mail cannot be read from {name}: {reason}"
     return local_error(text, code="mail-bounces-unreadable", mailbox=name, reason=reason)

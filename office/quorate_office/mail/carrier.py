@@ -1,4 +1,4 @@
-"""The mail account in use: its login, its transport and its mailbox for bounces."""
+"""Uses the mail account: finds its login, opens its transport, and reads its bounces."""
 
 import time
 from collections.abc import Callable, Generator, Sequence
@@ -13,23 +13,15 @@ from quorate_common.address import is_local_url
 from quorate_common.messages import Message, message_of
 from quorate_common.sample_members import is_practice
 from quorate_office import sharing
-from quorate_office.letters.mailing import (
-    LetterElection,
-)
+from quorate_office.letters.mailing import LetterElection
 from quorate_office.mail.bounces import check_imap, read_bounces, unreadable
 from quorate_office.mail.health import OF_ACCOUNT, MailHealth, WatchedTransport
-from quorate_office.mail.ledger import (
-    QUEUE_FOLDER,
-)
+from quorate_office.mail.ledger import QUEUE_FOLDER
 from quorate_office.mail.login import Login
 from quorate_office.mail.message import Mail, Sender, encode
 from quorate_office.mail.microsoft import login_of, sign_in_of
 from quorate_office.mail.outbox import Outbox
-from quorate_office.mail.queue import (
-    MailQueue,
-    State,
-    new_token,
-)
+from quorate_office.mail.queue import MailQueue, State, new_token
 from quorate_office.mail.replies import Attempt, Outcome
 from quorate_office.mail.sending import Transport
 from quorate_office.mail.smtp import SmtpTransport
@@ -81,6 +73,11 @@ class Carrier:
         self._run_command = run_command
         self._health = health or MailHealth()
 
+    @property
+    def folder(self) -> Path:
+        """The officer's folder."""
+        return self._folder
+
     def has_account(self, groups: Sequence[str]) -> bool:
         """Return whether there is a way to send mail to these groups. A practice needs none."""
         return is_practice(groups) or self.organisation.mail.is_set_up
@@ -98,7 +95,8 @@ class Carrier:
 
     def sign_in_problem(self) -> str:
         """Return why somebody has to sign in to Microsoft 365 again, or an empty string."""
-        return sign_in.problem if (sign_in := self.sign_in()) else ""
+        sign_in = self.sign_in()
+        return sign_in.problem if sign_in else ""
 
     def has_local_links(self, groups: Sequence[str]) -> bool:
         """Return whether real members would get links that only this machine can open."""
@@ -115,44 +113,47 @@ class Carrier:
             mail = mail._replace(to=parse_email(mail.to or sender.address))
             content = encode(mail, sender, new_token(), self.organisation.for_officers.language)
             with MailQueue.open(self._folder) as queue:
-                outcome, reply = transport.send(
-                    mail.to, content, lambda: queue.begin_sending("", time.time())
-                )
+
+                def count_handover() -> None:
+                    queue.begin_sending("", time.time())  # the mail belongs to no batch
+
+                outcome, reply = transport.send(mail.to, content, count_handover)
         if outcome != Outcome.SENT:
             raise LocalError(describe_reason(reply))
         return mail.to
 
     def send_unrecorded(self, mail: Mail, addresses: Sequence[str]) -> list[Attempt]:
         """Try once to send a mail to each address. It writes nothing, and ignores the limits."""
-        attempts = list[Attempt]()
+        attempts: list[Attempt] = []
         with closing(self._transport(None)) as transport:
             sender = self._sender(None)
             language = self.organisation.language
             for address in addresses:
                 content = encode(mail._replace(to=address), sender, new_token(), language)
-                attempts.append(transport.send(address, content, lambda: None))
-                if attempts[-1].outcome in OF_ACCOUNT:
+                attempt = transport.send(address, content, before_body=lambda: None)
+                attempts.append(attempt)
+                if attempt.outcome in OF_ACCOUNT:
                     break
         return attempts
 
     def read_bounces(self) -> int:
         """Mark the mails that have come back, and return how many are new. The roll stays as is."""
         account = self.organisation.mail
-        found = 0
+        new_bounces = 0
         with MailQueue.open(self._folder, create=False) as queue:
             batches = queue.batches()
-            tokens = cache(queue.tokens_by_provider_id)
             if not account.bounces or not batches:
                 return 0
-            with self._noting_failure(queue):
-                bounces = list(
-                    read_bounces(account, self._mailbox_login(), since=batches[0].created)
-                )
-            for each in bounces:
-                token = each.token or tokens().get(each.provider_id, "")
-                state = State.BOUNCED if each.is_address_wrong else State.RETURNED
-                found += queue.mark_bounced(token, state, each.reason, time.time())
-        return found
+            with self._recording_mailbox_failure(queue):
+                login = self._mailbox_login()
+                bounces = list(read_bounces(account, login, since=batches[0].created))
+            tokens_by_provider_id = cache(queue.tokens_by_provider_id)  # read only if needed
+            for bounce in bounces:
+                token = bounce.token or tokens_by_provider_id().get(bounce.provider_id, "")
+                state = State.BOUNCED if bounce.is_address_wrong else State.RETURNED
+                if queue.mark_bounced(token, state, bounce.reason, time.time()):
+                    new_bounces += 1
+        return new_bounces
 
     def check_login(self, timeout_s: float) -> None:
         """Log in to the account's server, and send nothing. Raises OSError too."""
@@ -160,7 +161,7 @@ class Carrier:
 
     def check_mailbox(self) -> None:
         """Raise LocalError unless the account's IMAP folder can be opened."""
-        with MailQueue.open(self._folder) as queue, self._noting_failure(queue):
+        with MailQueue.open(self._folder) as queue, self._recording_mailbox_failure(queue):
             check_imap(self.organisation.mail, self._mailbox_login())
 
     def mailbox_failure(self) -> MailboxFailure | None:
@@ -169,14 +170,16 @@ class Carrier:
         if not mailbox:
             return None
         with MailQueue.open(self._folder, create=False) as queue:
-            if (failure := queue.mailbox_failure(mailbox)) is None:
-                return None
-        at, reason = failure
+            failure = queue.mailbox_failure(mailbox)
+        if failure is None:
+            return None
+        failed_at, reason = failure
         problem = message_of(unreadable(mailbox, reason))
-        return MailboxFailure(datetime.fromtimestamp(int(at), UTC), problem)
+        return MailboxFailure(datetime.fromtimestamp(int(failed_at), UTC), problem)
 
     @contextmanager
-    def _noting_failure(self, queue: MailQueue) -> Generator[None]:
+    def _recording_mailbox_failure(self, queue: MailQueue) -> Generator[None]:
+        """Store whether the block could read the mailbox, for `mailbox_failure`."""
         mailbox = self.organisation.mail.bounces
         try:
             yield
@@ -191,8 +194,9 @@ class Carrier:
         return Outbox(self._queue_folder, election)
 
     def _account(self, election: LetterElection | None) -> MailAccount:
-        is_kept = election is not None and is_practice(election.groups)
-        return _PRACTICE_ACCOUNT if is_kept else self.organisation.mail
+        if election is not None and is_practice(election.groups):
+            return _PRACTICE_ACCOUNT
+        return self.organisation.mail
 
     def _sender(self, election: LetterElection | None) -> Sender:
         return Sender(self.organisation.name, parse_email(self._account(election).sender))
@@ -212,25 +216,27 @@ class Carrier:
         return load_password(self._folder) if self._password is None else self._password
 
     def _mailbox_login(self) -> Login:
-        mailbox = self.organisation.mail.bounces
+        """Return the login for the mailbox. A sign-in's tokens go only to its own servers."""
+        account = self.organisation.mail
         sign_in = self.sign_in()
-        if sign_in and "://" in mailbox and not sign_in.cloud.has_mailbox(mailbox):
-            raise unreadable(mailbox, "the sign-in to Microsoft 365 is not for this server")
+        if sign_in and account.has_imap_mailbox and not sign_in.cloud.has_mailbox(account.bounces):
+            raise unreadable(account.bounces, "the sign-in to Microsoft 365 is not for this server")
         return self._login()
 
     def _login(self) -> Login:
+        """Return the account's login: its token command, its sign-in, or else its password."""
         account = self.organisation.mail
-        run = self._run_command
         if not account.token_command:
             if sign_in := self.sign_in():
                 return login_of(self._folder, sign_in)
             return Login(account.user, self._mail_password())
-        if run is None:
+        run_command = self._run_command
+        if run_command is None:
             raise LocalError("the mail account has a token command: give Mailer a `run_command`")
 
         def token() -> str:
             try:
-                return run(account.token_command)
+                return run_command(account.token_command)
             except OSError as error:
                 problem = f"the token command failed: {error}"
                 raise local_error(problem, code="mail-token-failed", reason=str(error)) from None

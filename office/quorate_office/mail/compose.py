@@ -7,6 +7,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from functools import cache
 from importlib import resources
+from typing import NamedTuple
 
 import jinja2
 
@@ -30,7 +31,13 @@ from quorate_proto.signing.codes import format_code
 MAX_SUBJECT_CHARS = 200
 MAX_TEXT_CHARS = 5000
 MAX_AGENDA_CHARS = 10_000
-_SMALL_LINES = 2  # of `Publication.about_sealed`: the fingerprint, and who held the keys
+_FOOTER_LINES = 2
+"""The first lines of `Publication.about_sealed`, the fingerprint and who held the keys."""
+_TEXT_AFTER_PERIOD = {
+    Kind.NOTICE: "mail.notice.next",
+    Kind.REMINDER: "mail.reminder.done",
+    Kind.EXTENSION: "mail.reminder.done",
+}
 
 
 @dataclass(frozen=True, slots=True)
@@ -51,6 +58,27 @@ class Words:
             raise SettingError("text", message)
         lines = "\n".join(self.text.strip().splitlines())
         object.__setattr__(self, "text", visible(lines, keep="\n\t"))
+
+
+class _Link(NamedTuple):
+    """A link of a mail. It is left out if `url` is empty."""
+
+    label: str
+    url: str
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class _Body:
+    """The parts of one mail, in the order of its plain text. `mail.html` describes them."""
+
+    paragraphs: Sequence[str]
+    button: _Link
+    absent: _Link
+    facts: Sequence[tuple[str, str]]
+    notes: Sequence[str]
+    organisation: str
+    small_print: _Link
+    reference: Sequence[str]
 
 
 class Composer:
@@ -79,128 +107,167 @@ class Composer:
             raise ValueError("mail is about one election")
         self.language = language
         self._logo = logo
-        self._mailing, self._ballot, self._kind = mailing, mailing.ballot, kind
+        self._mailing = mailing
+        self._election = mailing.ballot
+        self._kind = kind
+        self._publication = publication
         self._wording = Wording(language)
-        self._say = cache(self._wording.plain)
-        self._title = one_line(mailing.ballot.title or mailing.ballot.name)
-        about = "meeting" if mailing.ballot.meeting else f"mail.{kind}"
+        self._text = cache(self._wording.plain)  # most texts are the same for every voter
+        self._title = one_line(self._election.title or self._election.name)
+
+        key_prefix = "meeting" if self._election.meeting else f"mail.{kind}"
         text, subject = self._wording.reworded(words.text, words.subject)
-        self._subject = subject.strip() or self._say(f"{about}.subject", title=self._title)
-        own = [each.strip("\n") for each in text.split("\n\n") if each.strip()]
-        self._foot = (
-            [*map(one_line, publication.about_sealed[:_SMALL_LINES])] if publication else []
-        )
-        self._e = publication.definition_hash if publication and publication.about_sealed else ""
+        self._subject = subject.strip() or self._text(f"{key_prefix}.subject", title=self._title)
+        self._opening = self._opening_paragraphs(text, f"{key_prefix}.text")
+
+    def _opening_paragraphs(self, own_text: str, standard_key: str) -> list[str]:
+        """Return the paragraphs between the greeting and the button, the same for all voters."""
+        paragraphs = [part.strip("\n") for part in own_text.split("\n\n") if part.strip()]
+        if not paragraphs:
+            paragraphs.append(self._text(standard_key, title=self._title))
+        paragraphs += _corrections(self._election, self.language)
+        if self._publication is None:
+            paragraphs += self._period()
+        else:
+            paragraphs += _outcomes(self._publication, self.language)
+        notes = visible(self._election.notes, keep="\n\t")
         agenda = self._wording.agenda(
-            mailing.ballot.agenda, lambda text: len(text) <= MAX_AGENDA_CHARS
+            self._election.agenda, fits=lambda text: len(text) <= MAX_AGENDA_CHARS
         )
-        self._opening = [
-            *(own or [self._say(f"{about}.text", title=self._title)]),
-            *_corrections(mailing.ballot, language),
-            *(self._period() if publication is None else _outcomes(publication, language)),
-            *filter(None, [visible(mailing.ballot.notes, keep="\n\t"), agenda]),
-        ]
+        paragraphs += [paragraph for paragraph in (notes, agenda) if paragraph]
+        return paragraphs
 
     def compose(
         self, letter: Letter, address: str, *, addressee: str = "", is_requested: bool = False
     ) -> Mail:
         """Return one voter's mail.
 
-        `addressee` begins the subject, for members who share an address. `is_requested`: somebody
-        has asked for it at the portal.
+        Args:
+            letter: the voter's entry of the code list.
+            address: where the mail goes.
+            addressee: a name that begins the subject, for members who share an address.
+            is_requested: somebody has asked for the mail at the portal.
         """
-        say = self._say
-        mailing = self._mailing
         subject = one_line(self._subject)
         if addressee:
             subject = self._wording.plain(
                 "mail.addressee", name=one_line(addressee), subject=subject
             )
+        has_code = self._kind.has_code and bool(letter.code)
         greeting = self._wording.plain("mail.greeting", name=one_line(letter.display_name))
-        button, link = self._button(letter)
-        facts, notes = self._credentials(letter) if self._kind.has_code else ([], [])
-        absent = mailing.proxy_link(letter.code) if self._kind.has_code and letter.code else ""
-        if self._kind.has_code and mailing.allows_proxies and not absent:
-            notes.insert(0, say("meeting.proxy"))
-        if is_requested:
-            notes.append(say("mail.requested"))
-        if mailing.contact:
-            notes.append(say("letter.ask", contact=one_line(mailing.contact)))
-        small_print = mailing.small_print_url if self._kind.has_code else ""
-        reference = (
-            self._wording.reference(self._ballot, letter) if self._kind.has_code else self._foot
+        proxy_link = self._mailing.proxy_link(letter.code) if has_code else ""
+        small_print_url = self._mailing.small_print_url if self._kind.has_code else ""
+        body = _Body(
+            paragraphs=[greeting, *self._opening],
+            button=self._button(letter),
+            absent=_Link(self._text("meeting.absent"), proxy_link),
+            facts=[(self._text("letter.secret"), format_code(letter.code))] if has_code else [],
+            notes=self._notes(letter, has_proxy_link=bool(proxy_link), is_requested=is_requested),
+            organisation=one_line(self._mailing.organisation),
+            small_print=_Link(self._text("letter.small_print"), small_print_url),
+            reference=self._reference(letter),
         )
-        if self._kind.has_code and letter.code and (others := mailing.pages[1:]):
-            reference = [*reference, say("mail.servers"), *others]
-        organisation = one_line(mailing.organisation)
+        return Mail(address, subject, self._as_text(body), self._as_html(body, subject), self._logo)
+
+    def _as_text(self, body: _Body) -> str:
+        colon = self._text("colon")
+
+        def link_text(link: _Link) -> str:
+            return f"{link.label}{colon}\n{link.url}" if link.url else ""
+
         blocks = (
-            greeting,
-            *self._opening,
-            link and f"{button}{say('colon')}\n{link}",
-            absent and f"{say('meeting.absent')}{say('colon')}\n{absent}",
-            "\n".join(f"{label}{say('colon')} {value}" for label, value in facts),
-            *notes,
-            organisation,
-            small_print and f"{say('letter.small_print')}{say('colon')}\n{small_print}",
-            "\n".join(reference),
+            *body.paragraphs,
+            link_text(body.button),
+            link_text(body.absent),
+            "\n".join(f"{label}{colon} {value}" for label, value in body.facts),
+            *body.notes,
+            body.organisation,
+            link_text(body.small_print),
+            "\n".join(body.reference),
         )
-        html = html_template().render(
+        return "\n\n".join(block for block in blocks if block) + "\n"
+
+    def _as_html(self, body: _Body, subject: str) -> str:
+        return html_template().render(
             language=self.language,
             subject=subject,
-            organisation=organisation,
-            logo=self._logo and LOGO_ID,
+            organisation=body.organisation,
+            logo=LOGO_ID if self._logo else "",
             title=self._title,
-            paragraphs=(greeting, *self._opening),
-            button=button,
-            link=link,
-            absent=absent and (say("meeting.absent"), absent),
-            facts=facts,
-            notes=notes,
-            reference=reference,
-            small_print=small_print,
-            small_print_label=say("letter.small_print"),
+            paragraphs=body.paragraphs,
+            button=body.button.label,
+            link=body.button.url,
+            absent=body.absent if body.absent.url else None,
+            facts=body.facts,
+            notes=body.notes,
+            reference=body.reference,
+            small_print=body.small_print.url,
+            small_print_label=body.small_print.label,
         )
-        text = "\n\n".join(filter(None, blocks))
-        return Mail(address, subject, f"{text}\n", html, self._logo)
 
     def _period(self) -> list[str]:
+        """Return the paragraphs on when to vote, and on what holds for those who have voted."""
         period = self._wording.period(self._mailing)
         if loss := self._wording.loss(self._mailing):  # having voted may no longer be enough
             return [*loss, period]
-        after = {Kind.NOTICE: "mail.notice.next", Kind.REMINDER: "mail.reminder.done"}
-        after[Kind.EXTENSION] = after[Kind.REMINDER]
-        after[Kind.CORRECTION] = "mail.revote" if self._ballot.revote else "mail.no_revote"
-        return [period, *([self._say(after[self._kind])] if self._kind in after else [])]
+        if self._kind == Kind.CORRECTION:
+            return [
+                period,
+                self._text("mail.revote" if self._election.revote else "mail.no_revote"),
+            ]
+        if self._kind in _TEXT_AFTER_PERIOD:
+            return [period, self._text(_TEXT_AFTER_PERIOD[self._kind])]
+        return [period]
 
-    def _button(self, letter: Letter) -> tuple[str, str]:
-        """Return the label and the address of the mail's one link."""
+    def _button(self, letter: Letter) -> _Link:
+        """Return the mail's main link. A notice has none."""
         if self._kind.has_code:
-            label = "meeting.open" if self._ballot.meeting else "mail.vote"
-            return self._say(label), self._mailing.link(letter)
-        if self._kind == Kind.RESULTS:
-            page = self._mailing.page_url("result")
-            if self._e and letter.code:
-                link = checking_link(page, letter.code, bytes.fromhex(self._e))
-                return self._say("mail.results.check"), link
-            return self._say("mail.results.open"), page
-        return "", ""
+            label = "meeting.open" if self._election.meeting else "mail.vote"
+            return _Link(self._text(label), self._mailing.link(letter))
+        if self._kind != Kind.RESULTS:
+            return _Link("", "")
+        page = self._mailing.page_url("result")
+        publication = self._publication
+        if publication and publication.about_sealed and publication.definition_hash and letter.code:
+            election_hash = bytes.fromhex(publication.definition_hash)
+            url = checking_link(page, letter.code, election_hash)
+            return _Link(self._text("mail.results.check"), url)
+        return _Link(self._text("mail.results.open"), page)
 
-    def _credentials(self, letter: Letter) -> tuple[list[tuple[str, str]], list[str]]:
-        """Return what the voter needs if the link fails, as labelled values and as advice."""
-        say = self._say
-        facts = [(say("letter.secret"), format_code(letter.code))] if letter.code else []
-        page = self._mailing.pages[0]
-        notes = [say("mail.typed", page=page) if letter.code else say("letter.own_keys")]
-        if letter.code:
-            notes.append(say("mail.keep"))
-        return facts, notes
+    def _notes(self, letter: Letter, *, has_proxy_link: bool, is_requested: bool) -> list[str]:
+        """Return the advice below the button."""
+        notes: list[str] = []
+        if self._kind.has_code:
+            if self._mailing.allows_proxies and not has_proxy_link:
+                notes.append(self._text("meeting.proxy"))
+            if letter.code:
+                notes.append(self._text("mail.typed", page=self._mailing.pages[0]))
+                notes.append(self._text("mail.keep"))
+            else:
+                notes.append(self._text("letter.own_keys"))
+        if is_requested:
+            notes.append(self._text("mail.requested"))
+        if self._mailing.contact:
+            notes.append(self._text("letter.ask", contact=one_line(self._mailing.contact)))
+        return notes
+
+    def _reference(self, letter: Letter) -> list[str]:
+        """Return the lines at the mail's foot, for voters who check."""
+        if not self._kind.has_code:
+            about_sealed = self._publication.about_sealed if self._publication else ()
+            return [one_line(line) for line in about_sealed[:_FOOTER_LINES]]
+        lines = self._wording.reference(self._election, letter)
+        other_pages = self._mailing.pages[1:]
+        if letter.code and other_pages:
+            lines += [self._text("mail.servers"), *other_pages]
+        return lines
 
 
-def _corrections(ballot: LetterElection, language: str) -> Iterator[str]:
+def _corrections(election: LetterElection, language: str) -> Iterator[str]:
     gettext = translations(language).gettext
-    for name in ballot.withdrawn:
+    for name in election.withdrawn:
         yield gettext("%(name)s has withdrawn and cannot be chosen.") % {"name": one_line(name)}
-    for text in ballot.notices:
+    for text in election.notices:
         yield gettext("Notice on the ballot: “{text}”").format(text=one_line(text))
 
 
@@ -208,17 +275,21 @@ def _outcomes(publication: Publication, language: str) -> Sequence[str]:
     """Return each question with its outcome, and what else is published with the result."""
     gettext = translations(language).gettext
 
-    def questions() -> Iterator[str]:
-        for question, result in publication.counted:
-            said = announcement(wording(publication, question, result, gettext, one_line))
-            asked = "\n".join(map(one_line, question.text.splitlines()))
-            disputed = describe_dispute(publication, question, result, gettext)
-            yield f"{asked}\n{said}\n{disputed}".strip()
+    paragraphs: list[str] = []
+    for question, result in publication.counted:
+        question_text = "\n".join(one_line(line) for line in question.text.splitlines())
+        outcome = announcement(wording(publication, question, result, gettext, one_line))
+        dispute = describe_dispute(publication, question, result, gettext)
+        paragraphs.append(f"{question_text}\n{outcome}\n{dispute}".strip())
 
-    corrections = describe_corrections(publication, gettext, name=str)
-    about = (*publication.about_sealed[_SMALL_LINES:], *describe_counting(publication, gettext))
-    notes = "\n".join(map(one_line, (*about, *corrections)))
-    return [*questions(), *([notes] if notes else [])]
+    remarks = (
+        *publication.about_sealed[_FOOTER_LINES:],
+        *describe_counting(publication, gettext),
+        *describe_corrections(publication, gettext, name=str),
+    )
+    if last_paragraph := "\n".join(one_line(remark) for remark in remarks):
+        paragraphs.append(last_paragraph)
+    return paragraphs
 
 
 @cache

@@ -1,7 +1,8 @@
 """The address book of an election or a meeting that has an electorate.
 
-Its voters are the electorate's entries, whatever has become of them on the roll. Their codes are
-derived when a mail is written. The store keeps only their login ids, as a mark (see `marks`).
+An electorate is an election's own list of voters, made from the roll when it is announced. Its
+entries get the mail, whatever has become of them on the roll. Their codes are derived when a mail
+is written. The store keeps only their login ids, as a mark (see `marks`).
 """
 
 import json
@@ -22,11 +23,14 @@ from quorate_proto.signing.electorate import GUEST, OWN_KEYS
 
 LOOK_EVERY_S = 0.05
 """A sender asks for replaced codes before each mail, unless it has asked that recently."""
-_LOOK_AGAIN_S = 60  # after no node has answered
+_LOOK_AGAIN_S = 60
+"""The pause after no node has answered."""
 _MAX_FOLLOWED_ROWS = 50
-_SUBJECT = "electorate"
+"""If the electorate's log has more new rows, its mark is made again instead of updated."""
+_MARK_SUBJECT = "electorate"
 _ENTRIES = """FROM mail_marked e LEFT JOIN members m ON m.login = e.login AND m.list = :list
     WHERE mark = :mark AND (:is_derived OR code_state NOT IN ('unlisted', 'replaced'))"""
+"""The entries that this folder has a code for: a derived one, or else their lasting one."""
 _MISSING = Message(
     "not among this election's voters; `quorate election admit` adds them",
     code="letter-voter-missing",
@@ -36,11 +40,13 @@ _MISSING = Message(
 def address_book(client: Client, codes: CodeList, election: LetterElection | None) -> AddressBook:
     """Return the voters of an election or a meeting, or without one all. Raises QuorateError.
 
-    A meeting's electorate is first brought in step with the roll. No misdirected code is sent.
+    A meeting's electorate is first brought in step with the roll. Codes that went to a wrong
+    address are replaced first, so that none is sent again.
     """
     if election is None or not election.codes:
         return AddressBook(client, codes, election)
-    if (electorate := Electorate.of(client, codes, election.name)) is None:
+    electorate = Electorate.of(client, codes, election.name)
+    if electorate is None:
         raise LocalError(f"{election.name}: its list of voters is deleted, so nobody is written to")
     if electorate.is_meeting:
         electorate.sync()
@@ -49,52 +55,65 @@ def address_book(client: Client, codes: CodeList, election: LetterElection | Non
 
 
 class _ElectorateBook(AddressBook):
+    """An address book that takes its voters from an electorate, and not from the roll."""
+
     def __init__(
         self, client: Client, codes: CodeList, election: LetterElection, electorate: Electorate
     ) -> None:
         super().__init__(client, codes, election)
-        self._electorate, self._is_derived = electorate, electorate.kind == ELECTION_CODES
-        self._rows = client.get_roll_head(electorate=electorate.id).rows
-        self._look_at, self._changed = 0.0, set[int]()
-        self._lacking = set[str]()  # entries whose lasting code this folder does not have
+        self._electorate = electorate
+        self._is_derived = electorate.kind == ELECTION_CODES
+        self._log_rows = client.get_roll_head(electorate=electorate.id).rows
+        self._next_look_at = 0.0
+        self._changed_numbers: set[int] = set()
+        self._lacking_code: set[str] = set()  # login ids whose lasting code this folder lacks
 
     def letters(self, only: Only = None) -> list[Letter]:
-        found = self._electorate.letters(only)
-        codeless = self._electorate.entries(each.name for each in found if not each.code)
-        self._lacking.update(each.name for each in codeless if each.group != OWN_KEYS)
-        return [each for each in found if each.code or each.name not in self._lacking]
+        letters = self._electorate.letters(only)
+        codeless = self._electorate.entries(letter.name for letter in letters if not letter.code)
+        self._lacking_code.update(entry.name for entry in codeless if entry.group != OWN_KEYS)
+        return [
+            letter for letter in letters if letter.code or letter.name not in self._lacking_code
+        ]
 
     def is_current(self, letter: Letter) -> bool:
-        if time.monotonic() >= self._look_at:
-            self._look()
+        if time.monotonic() >= self._next_look_at:
+            self._look_for_changes()
         sql = "SELECT email FROM codes WHERE login = ? AND list = ?"
-        [(email,)] = self.store.query(sql, (letter.name, self.directory.list)) or [("",)]
-        return email == letter.email and letter.number not in self._changed
+        rows = self.store.query(sql, (letter.name, self.directory.list))
+        email = rows[0][0] if rows else ""
+        return email == letter.email and letter.number not in self._changed_numbers
 
-    def _look(self) -> None:
+    def _look_for_changes(self) -> None:
         """Note the entries that have changed since this book was made."""
         try:
-            rows = self._client.get_roll_log(after=self._rows, electorate=self._electorate.id)
+            rows = self._client.get_roll_log(after=self._log_rows, electorate=self._electorate.id)
         except NotDone:  # then nobody can replace a code either
-            self._look_at = time.monotonic() + _LOOK_AGAIN_S
+            self._next_look_at = time.monotonic() + _LOOK_AGAIN_S
             return
-        self._changed.update(change["number"] for change in _changes(rows))
-        self._rows, self._look_at = self._rows + len(rows), time.monotonic() + LOOK_EVERY_S
+        self._changed_numbers.update(change["number"] for change in _changes_in(rows))
+        self._log_rows += len(rows)
+        self._next_look_at = time.monotonic() + LOOK_EVERY_S
 
     def voted(self, only: Only = None) -> frozenset[str] | None:
-        if only is None or len(only) > PAGE_SIZE:
-            return self._electorate.voted()
         electorate = self._electorate
-        found = self._client.list_entries(electorate.id, names=only, voted_in=electorate.name)
-        return frozenset(each.name for each in found)
+        if only is None or len(only) > PAGE_SIZE:
+            return electorate.voted()
+        entries = self._client.list_entries(electorate.id, names=only, voted_in=electorate.name)
+        return frozenset(entry.name for entry in entries)
 
-    def skipped(self, excluded: Collection[str], only: Only = None) -> Mapping[str, Sequence[str]]:  # noqa: ARG002 - `letters` has looked at them
-        return reasons_for((), sorted(self._lacking), (), ()) | _missing(excluded)
+    def skipped(self, excluded: Collection[str], only: Only = None) -> Mapping[str, Sequence[str]]:
+        del only  # `letters` has already collected those among them who lack a code
+        lacking = reasons_for(removed=(), recoded=sorted(self._lacking_code), unlisted=(), late=())
+        return lacking | _not_in_electorate(excluded)
 
     def without_code(self, excluded: Collection[str]) -> Mapping[str, Sequence[str]]:
-        lacking = {} if self._is_derived else super().without_code(excluded)
-        kept = {of: names for of, names in lacking.items() if names != sorted(excluded)}
-        return kept | _missing(excluded)
+        by_reason = {} if self._is_derived else super().without_code(excluded)
+        # The roll's book lists `excluded` as added too late. Here they have another reason.
+        others = {
+            reason: logins for reason, logins in by_reason.items() if logins != sorted(excluded)
+        }
+        return others | _not_in_electorate(excluded)
 
     def logins(self) -> list[str]:
         return [login for (login,) in self._query_entries(f"SELECT e.login {_ENTRIES}")]
@@ -109,56 +128,63 @@ class _ElectorateBook(AddressBook):
         return with_email, total - with_email
 
     def catch_up(self) -> None:
-        self._mark()
+        self._current_mark()
 
     def _query_entries(self, sql: str) -> list[Any]:
-        values = {"mark": self._mark(), "list": self.directory.list, "is_derived": self._is_derived}
+        mark = self._current_mark()
+        values = {"mark": mark, "list": self.directory.list, "is_derived": self._is_derived}
         return self.store.query(sql, values)
 
-    def _mark(self) -> int:
-        """Return the mark with the entries' login ids. Their changes are logged for other marks."""
-        key = (self._electorate.name, _SUBJECT, self._electorate.id.hex())
-        rows = self._rows
+    def _current_mark(self) -> int:
+        """Return the id of the mark with the entries' login ids, after bringing it up to date."""
+        name = self._electorate.name
+        key = (name, _MARK_SUBJECT, self._electorate.id.hex())
         sql = "SELECT id, seen FROM mail_marks WHERE (election, subject, scope) = (?, ?, ?)"
-        for mark, seen in self.store.query(sql, key):
-            if seen == rows or (0 < rows - seen <= _MAX_FOLLOWED_ROWS and self._follow(mark, seen)):
+        for mark, seen_rows in self.store.query(sql, key):
+            new_rows = self._log_rows - seen_rows
+            if new_rows == 0:
                 return int(mark)
-        logins = [each.name for each in self._electorate.entries() if each.salt]
+            if 0 < new_rows <= _MAX_FOLLOWED_ROWS and self._follow_log(mark, seen_rows):
+                return int(mark)
+
+        logins = [entry.name for entry in self._electorate.entries() if entry.salt]  # not erased
         with self.store.transaction(sync=False) as database:
-            database.execute("DELETE FROM mail_marks WHERE election = ?", key[:1])
+            # The election's other marks go too: they cannot know which entries have changed.
+            database.execute("DELETE FROM mail_marks WHERE election = ?", (name,))
             insert = "INSERT INTO mail_marks VALUES (NULL, ?, ?, ?, ?)"
-            mark = database.execute(insert, (*key, rows)).lastrowid or 0
-            database.executemany("INSERT INTO mail_marked VALUES (?, ?)", _pairs(mark, logins))
+            mark = database.execute(insert, (*key, self._log_rows)).lastrowid or 0
+            rows = [(mark, login) for login in logins]
+            database.executemany("INSERT INTO mail_marked VALUES (?, ?)", rows)
         return mark
 
-    def _follow(self, mark: int, seen: int) -> bool:
-        """Apply the log's new rows. Returns false if one removes an entry: it has no name now."""
-        electorate = self._electorate.id
-        changes = _changes(self._client.get_roll_log(after=seen, electorate=electorate))
+    def _follow_log(self, mark: int, seen_rows: int) -> bool:
+        """Add the log's new entries to the mark, and log them as changed for the other marks.
+
+        Returns false if that is impossible: the mark is gone, or an entry was removed, so that its
+        login id is no longer known.
+        """
+        electorate_id = self._electorate.id
+        changes = _changes_in(self._client.get_roll_log(after=seen_rows, electorate=electorate_id))
         if any(change["act"] == "strike" for change in changes):
             return False
-        logins = [
-            entry.name
-            for numbers in in_pages({change["number"] for change in changes})
-            for entry in self._client.list_entries(electorate, numbers=numbers)
-            if entry.group != GUEST
-        ]
+        logins: list[str] = []
+        for numbers in in_pages({change["number"] for change in changes}):
+            entries = self._client.list_entries(electorate_id, numbers=numbers)
+            logins += [entry.name for entry in entries if entry.group != GUEST]
         with self.store.transaction(sync=False) as database:
             update = "UPDATE mail_marks SET seen = ? WHERE id = ?"
-            if not database.execute(update, (self._rows, mark)).rowcount:
+            if not database.execute(update, (self._log_rows, mark)).rowcount:
                 return False
-            database.executemany("REPLACE INTO mail_marked VALUES (?, ?)", _pairs(mark, logins))
-            database.executemany("REPLACE INTO mail_changes (login) VALUES (?)", zip(logins))
+            for login in logins:
+                database.execute("REPLACE INTO mail_marked VALUES (?, ?)", (mark, login))
+                database.execute("REPLACE INTO mail_changes (login) VALUES (?)", (login,))
         return True
 
 
-def _changes(rows: Sequence[bytes]) -> list[dict[str, Any]]:
-    return [change for row in rows for change in json.loads(row)["acts"]]
+def _changes_in(log_rows: Sequence[bytes]) -> list[dict[str, Any]]:
+    """Return the changes of entries that rows of an electorate's log record."""
+    return [change for row in log_rows for change in json.loads(row)["acts"]]
 
 
-def _pairs(mark: int, logins: Sequence[str]) -> list[tuple[int, str]]:
-    return [(mark, login) for login in logins]
-
-
-def _missing(excluded: Collection[str]) -> dict[str, Sequence[str]]:
+def _not_in_electorate(excluded: Collection[str]) -> dict[str, Sequence[str]]:
     return {_MISSING: sorted(excluded)} if excluded else {}

@@ -1,4 +1,4 @@
-"""Whether the mail account works, as one process has last seen it."""
+"""Tracks whether the mail account works, from the attempts of this process."""
 
 import re
 import time
@@ -13,7 +13,13 @@ OF_ACCOUNT = frozenset({Outcome.BLOCKED, Outcome.UNAVAILABLE})
 
 
 class Failure(NamedTuple):
-    """Why the account failed, and when by the monotonic clock. A probe only logs in."""
+    """The account's last failure.
+
+    Attributes:
+        reason: the server's reply, or another problem.
+        at: its time by the monotonic clock.
+        is_of_probe: it was a probe that failed, which logs in and sends nothing.
+    """
 
     reason: str
     at: float
@@ -30,32 +36,37 @@ class MailHealth:
         self.failure: Failure | None = None
 
     def note_probe(self, problem: str) -> None:
-        """Take a login into account. One that works does not refute a failed mail."""
-        if self.failure is None or self.failure.is_of_probe:
-            self.failure = Failure(problem, time.monotonic(), is_of_probe=True) if problem else None
+        """Record a probe, whose `problem` is empty if the login has worked.
+
+        A mail's failure stays: the server may accept the login, and still refuse every mail.
+        """
+        if self.failure is not None and not self.failure.is_of_probe:
+            return
+        self.failure = Failure(problem, time.monotonic(), is_of_probe=True) if problem else None
 
     def note(self, attempt: Attempt, recipient: str) -> None:
-        """Take a mail's outcome into account. The recipient, who may be a voter, is not kept."""
+        """Record a mail's outcome. The recipient, who may be a voter, is not kept."""
         if attempt.outcome in OF_ACCOUNT:
-            redacted, found = re.subn(f"(?i){re.escape(recipient)}", "...", attempt.reply)
-            reason = redacted if found else attempt.reply  # which may have a code
+            redacted, replacements = re.subn(f"(?i){re.escape(recipient)}", "...", attempt.reply)
+            # The reply may be a `Message`, whose code the redacted copy lacks.
+            reason = redacted if replacements else attempt.reply
             self.failure = Failure(reason, time.monotonic(), is_of_probe=False)
         elif attempt.outcome != Outcome.UNKNOWN:
             self.failure = None
 
 
 class WatchedTransport(NamedTuple):
-    """A transport whose outcomes are noted."""
+    """A transport that reports each outcome to a `MailHealth`."""
 
     transport: Transport
     health: MailHealth
 
     def send(self, recipient: str, content: bytes, before_body: Callable[[], None]) -> Attempt:
-        """See `Transport`."""
+        """Try once to send a mail, and record the outcome."""
         attempt = self.transport.send(recipient, content, before_body)
         self.health.note(attempt, recipient)
         return attempt
 
     def close(self) -> None:
-        """See `Transport`."""
+        """Close the connection."""
         self.transport.close()

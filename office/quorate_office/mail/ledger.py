@@ -1,7 +1,8 @@
 """Keeps other senders out, and records a sender's attempts in the queue.
 
-A folder of its own records each mail. In a shared one each transaction waits for the cluster, so
-mail is claimed several at a time:
+A folder that is not shared records each mail at once. In a shared one each transaction waits for
+the cluster, so mail is claimed several at a time. A handover is the stored time of a mail that the
+server may have taken; the daily limit counts them.
 
 Rule 1. A mail is claimed, as SENDING and with its place in the daily limit, before it is tried.
 Rule 2. One transaction records the last claim's outcomes and makes the next. So at most MAX_CLAIMED
@@ -16,6 +17,7 @@ Rule 5. Without a majority the outcomes are kept, and the transaction is repeate
 import time
 from collections.abc import Callable, Generator, Iterable
 from contextlib import contextmanager, nullcontext, suppress
+from functools import partial
 from itertools import islice
 from pathlib import Path
 
@@ -37,7 +39,8 @@ TRANSIENT = (
     sharing.StoreConflictError,
 )
 """After these, a shared store's transaction is worth repeating."""
-_TICK_S = 1e-5  # handovers are told apart by their times
+_HANDOVER_STEP_S = 1e-5
+"""Handovers are told apart by their times, so those of one claim differ by this."""
 
 
 class BusyError(LocalError):
@@ -56,13 +59,17 @@ def only_sender(folder: Path, *, is_leased: bool = False) -> Generator[None]:
     """
     with sender_lock(folder / QUEUE_FOLDER) as is_free:
         if not is_free:
-            problem = "other mail is being sent; try again when that has ended"
-            raise BusyError(Message(problem, code="mail-busy"))
-        with nullcontext(sharing.Lease()) if is_leased else sharing.lease(folder, LEASE) as lease:
+            raise _busy_error()
+        lease_context = nullcontext(sharing.Lease()) if is_leased else sharing.lease(folder, LEASE)
+        with lease_context as lease:
             if lease is None:
-                problem = "other mail is being sent; try again when that has ended"
-                raise BusyError(Message(problem, code="mail-busy"))
+                raise _busy_error()
             yield
+
+
+def _busy_error() -> BusyError:
+    problem = "other mail is being sent; try again when that has ended"
+    return BusyError(Message(problem, code="mail-busy"))
 
 
 class Ledger:
@@ -74,11 +81,11 @@ class Ledger:
 
     @property
     def is_stale(self) -> bool:
-        """Whether the folder has been shared since the lock was taken, which then lacks a lease."""
+        """Whether the folder has become shared since the lock was taken, so a lease is missing."""
         return not self._is_shared and sharing.is_shared(self._queue.store.folder)
 
     def prepare(self, upcoming: Iterable[Delivery], pacer: Pacer) -> None:
-        """Get ready to try the first of these. Raises PausedError."""
+        """Get ready to try the first of the upcoming mails. Raises PausedError."""
 
     def begin(self, delivery: Delivery, now: float) -> None:
         """Record that a mail's body is about to leave."""
@@ -97,13 +104,13 @@ class Ledger:
 
 
 class ClaimingLedger(Ledger):
-    """The ledger of a shared folder.
+    """The ledger of a shared folder, which follows the module's rules.
 
     Args:
         queue: has the deliveries.
         run: the id of the run's note, if it has one. Nothing more is claimed once that is gone.
         wait: waits for some seconds, and returns false if the run is stopped meanwhile.
-        daily_limit: the account's.
+        daily_limit: the account's daily limit.
     """
 
     def __init__(
@@ -113,68 +120,81 @@ class ClaimingLedger(Ledger):
         self._run = run
         self._wait = wait
         self._daily_limit = daily_limit
-        self._tried = dict[str, Delivery]()  # by token, as their last attempt has left them
-        self._unrecorded = dict[str, Delivery]()
-        self._claimed = dict[str, Delivery]()  # as they were before
-        self._claimed_at = self._last_used = 0.0
-        self._unused = list[float]()  # handovers that are, or may be, in the store
+        # These three are by token.
+        self._tried: dict[str, Delivery] = {}  # as their last attempt has left them
+        self._unrecorded: dict[str, Delivery] = {}  # to write in the next transaction
+        self._claimed: dict[str, Delivery] = {}  # as they were before the claim
+        self._claimed_at = 0.0
+        self._unused_handovers: list[float] = []  # they are, or may be, in the store
+        self._last_handover = 0.0
 
     def prepare(self, upcoming: Iterable[Delivery], pacer: Pacer) -> None:
-        """Claim the first of these and some more, unless it has a fresh claim."""
-        wanted = [*islice(upcoming, MAX_CLAIMED)]
-        if wanted[0].token not in self._claimed or abs(time.time() - self._claimed_at) > CLAIM_S:
-            self._write(wanted[: pacer.allows_within(CLAIM_S, len(wanted), time.time())])
+        """Claim the first of the upcoming mails and some more, unless it has a fresh claim."""
+        wanted = list(islice(upcoming, MAX_CLAIMED))
+        is_expired = abs(time.time() - self._claimed_at) > CLAIM_S  # the clock may be set back
+        if wanted[0].token not in self._claimed or is_expired:
+            allowed = pacer.allows_within(CLAIM_S, len(wanted), time.time())
+            self._record_and_claim(wanted[:allowed])
 
     def begin(self, delivery: Delivery, now: float) -> None:  # noqa: ARG002 - a ledger's interface
-        """Use up one of the claim's handovers."""
-        self._last_used = self._unused.pop()
-        self._set(self._claimed[delivery.token]._replace(state=State.UNKNOWN))  # if it is aborted
+        """Use up one of the claim's handovers. The outcome is UNKNOWN until `finish` is called."""
+        self._last_handover = self._unused_handovers.pop()
+        self._remember(self._claimed[delivery.token]._replace(state=State.UNKNOWN))
 
     def finish(self, delivery: Delivery, state: State, reply: str, *, refund: bool) -> None:
         """Keep an attempt's outcome for the next transaction."""
         former = self._claimed.pop(delivery.token)
         attempts = former.attempts + 1
         now = time.time()
-        self._set(former._replace(state=state, reply=reply, attempts=attempts, changed=now))
+        self._remember(former._replace(state=state, reply=reply, attempts=attempts, changed=now))
         if refund:
-            self._unused.append(self._last_used)
+            self._unused_handovers.append(self._last_handover)
 
     def refuse(self, delivery: Delivery, reply: str) -> None:
         """Keep for the next transaction that the address is to blame."""
-        self._set(self._tried[delivery.token]._replace(state=State.REFUSED, reply=reply))
+        self._remember(self._tried[delivery.token]._replace(state=State.REFUSED, reply=reply))
 
     def settle(self, *, may_wait: bool = True) -> None:
         """Record the outcomes, and give back the claim."""
-        if self._unrecorded or self._claimed or self._unused:
-            self._write([], may_wait=may_wait)
+        if self._unrecorded or self._claimed or self._unused_handovers:
+            self._record_and_claim([], may_wait=may_wait)
 
-    def _set(self, delivery: Delivery) -> None:
-        self._tried[delivery.token] = self._unrecorded[delivery.token] = delivery
+    def _remember(self, delivery: Delivery) -> None:
+        self._tried[delivery.token] = delivery
+        self._unrecorded[delivery.token] = delivery
 
-    def _write(self, wanted: list[Delivery], *, may_wait: bool = True) -> None:
-        claim = {each.token: self._tried.get(each.token, each) for each in wanted}
+    def _record_and_claim(self, wanted: list[Delivery], *, may_wait: bool = True) -> None:
+        """Apply rules 2, 4 and 5. Raises PausedError."""
+        claim = {delivery.token: self._tried.get(delivery.token, delivery) for delivery in wanted}
+        # Claimed mails are written back with their former state, unless they have an outcome.
         self._unrecorded = self._claimed | claim | self._unrecorded
         self._claimed = {}
         while True:
-            latest = time.time() + CLAIM_S  # so the daily limit holds whenever each mail leaves
-            handovers = [latest + _TICK_S * at for at in range(len(claim))]
-            unused = self._unused
-            self._unused = self._unused + handovers
+            # Handovers get the claim's last moment, so the limit holds whenever each mail leaves.
+            expires_at = time.time() + CLAIM_S
+            handovers = [expires_at + _HANDOVER_STEP_S * index for index in range(len(claim))]
+            commit = partial(self._commit, claim, self._unused_handovers, handovers)
+            # A transaction that seems to fail may have stored these, so the next deletes them.
+            self._unused_handovers = self._unused_handovers + handovers
             with suppress(*TRANSIENT):
-                is_noted = sharing.retrying(lambda: self._commit(claim, unused, handovers))  # noqa: B023
+                is_run_wanted = sharing.retrying(commit)
                 break
             if not may_wait or not self._wait(RETRY_S):
                 raise PausedError
         self._unrecorded = {}
-        self._unused = []
-        if claim and not is_noted:
+        self._unused_handovers = []
+        if claim and not is_run_wanted:
             raise PausedError
-        self._claimed, self._unused, self._claimed_at = claim, handovers, time.time()
+        self._claimed = claim
+        self._unused_handovers = handovers
+        self._claimed_at = time.time()
 
     def _commit(self, claim: Iterable[str], unused: list[float], handovers: list[float]) -> bool:
         """Return whether the run is still wanted. If not, nothing is claimed."""
-        with self._queue.store.transaction():
+        store = self._queue.store
+        with store.transaction():
             self._queue.record(self._unrecorded.values(), refunded=[*unused, *handovers])
-            if is_noted := not self._run or Runs(self._queue.store).find(self._run) is not None:
+            is_run_wanted = not self._run or Runs(store).find(self._run) is not None
+            if is_run_wanted:
                 self._queue.claim(claim, handovers, self._daily_limit)
-        return is_noted
+        return is_run_wanted

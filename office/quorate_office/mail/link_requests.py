@@ -3,14 +3,15 @@
 Rule 1. Taking a request looks at no member and no election, so its answer and its duration tell
         nothing about them. A job sends the mail later, only to the address on file.
 Rule 2. Every limit is counted in the store. So it holds after a restart, and for all desks.
-Rule 3. The store gets short hashes of both addresses. It keeps the typed one until the request is
-        dealt with, and everything but the daily totals for a day.
+Rule 3. The store gets short hashes of the e-mail address and of the network address. It keeps the
+        first until the request is dealt with, and everything but the daily totals for a day.
 Rule 4. This mail yields to the officers'. It takes no lock, leaves only while the account's rate is
         idle, and uses at most a tenth of the daily limit, and nothing that waiting mail needs.
 Rule 5. A mail is noted before it is sent, so a crash may lose one but exceeds no limit.
 """
 
 import logging
+import sqlite3
 import time
 from collections.abc import Callable, Iterator, Sequence
 from enum import Enum, auto
@@ -39,13 +40,15 @@ REQUESTS_PER_DAY = 2000
 MEMBER_MAILS_PER_DAY = 3
 """For each election or meeting."""
 MEMBER_GAP_S = 300
+"""The least time between two mails to a member about one election."""
 SHARE_OF_DAILY_LIMIT = 10
+"""The divisor of rule 4."""
 RETRY_PAUSES_S = (60, 600)
 COUNTED_DAYS = 30
 _HOUR_S = 3600
 _REQUESTS_PER_TURN = 20
 _CLIENT_HASH_BYTES = 2  # each value stands for 65,536 IPv4 addresses
-_COUNT = """INSERT INTO link_days VALUES (?, ?, ?, ?) ON CONFLICT DO UPDATE SET
+_ADD_TO_DAY = """INSERT INTO link_days VALUES (?, ?, ?, ?) ON CONFLICT DO UPDATE SET
     requests = requests + excluded.requests, sent = sent + excluded.sent,
     failed = failed + excluded.failed"""
 
@@ -53,7 +56,7 @@ log = logging.getLogger(__name__)
 
 
 class Answer(Enum):
-    """What became of a request. It does not depend on the address."""
+    """The answer to a request. It does not depend on the e-mail address."""
 
     TAKEN = auto()
     CLIENT_LIMIT = auto()
@@ -85,8 +88,12 @@ class Usage(NamedTuple):
 
 class _Request(NamedTuple):
     id: str
-    address: int
+    address_hash: int
     attempts: int
+
+    @property
+    def may_retry(self) -> bool:
+        return self.attempts < len(RETRY_PAUSES_S)
 
 
 class _NoRoomError(Exception):
@@ -95,26 +102,36 @@ class _NoRoomError(Exception):
 
 def take_request(folder: Path, address: str, client: str, now: float) -> Answer:
     """Queue a request from the network address `client`, within the limits. Raises LocalError."""
-    tag = int.from_bytes(blake2b(client.encode(), digest_size=_CLIENT_HASH_BYTES).digest())
-    row = new_token(), now, tag, address_hash(address), now
-
-    def limit(store: Store) -> Answer | None:
-        sql = """SELECT count(*), total(client = ? AND at > ?) FROM link_requests WHERE at > ?"""
-        [(total, own)] = store.query(sql, (tag, now - _HOUR_S, now - DAY_S))
-        if own >= CLIENT_REQUESTS_PER_HOUR:
-            return Answer.CLIENT_LIMIT
-        return Answer.TOTAL_LIMIT if total >= REQUESTS_PER_DAY else None
+    client_hash = int.from_bytes(blake2b(client.encode(), digest_size=_CLIENT_HASH_BYTES).digest())
+    row = (new_token(), now, client_hash, address_hash(address), now)
 
     def take(store: Store) -> Answer:
         with store.transaction() as database:
-            if refusal := limit(store):
+            if refusal := _reached_limit(store, client_hash, now):
                 return refusal
             database.execute("INSERT INTO link_requests VALUES (?, ?, ?, ?, 0, ?)", row)
-            database.execute(_COUNT, (int(now // DAY_S), 1, 0, 0))
+            _add_to_day(database, now, requests=1)
         return Answer.TAKEN
 
-    with Store(folder) as store:  # most refusals cost the cluster nothing
-        return limit(store) or sharing.retrying(partial(take, store))
+    with Store(folder) as store:
+        # Checking before the transaction too means that most refusals cost the cluster nothing.
+        if refusal := _reached_limit(store, client_hash, now):
+            return refusal
+        return sharing.retrying(partial(take, store))
+
+
+def _reached_limit(store: Store, client_hash: int, now: float) -> Answer | None:
+    sql = "SELECT count(*), total(client = ? AND at > ?) FROM link_requests WHERE at > ?"
+    [(total, of_client)] = store.query(sql, (client_hash, now - _HOUR_S, now - DAY_S))
+    if of_client >= CLIENT_REQUESTS_PER_HOUR:
+        return Answer.CLIENT_LIMIT
+    return Answer.TOTAL_LIMIT if total >= REQUESTS_PER_DAY else None
+
+
+def _add_to_day(
+    database: sqlite3.Connection, now: float, *, requests: int = 0, sent: int = 0, failed: int = 0
+) -> None:
+    database.execute(_ADD_TO_DAY, (int(now // DAY_S), requests, sent, failed))
 
 
 def usage(folder: Path) -> Usage:
@@ -122,10 +139,10 @@ def usage(folder: Path) -> Usage:
     now = time.time()
     with Store(folder, create=False) as store:
         sql = "SELECT total(requests), total(sent), total(failed) FROM link_days WHERE day > ?"
-        [days] = store.query(sql, (now // DAY_S - COUNTED_DAYS,))
+        [(requests, sent, failed)] = store.query(sql, (now // DAY_S - COUNTED_DAYS,))
         sql = "SELECT count(*), count(address) FROM link_requests WHERE at > ?"
-        [current] = store.query(sql, (now - DAY_S,))
-    return Usage._make(map(int, (*days, *current)))
+        [(recent, waiting)] = store.query(sql, (now - DAY_S,))
+    return Usage(int(requests), int(sent), int(failed), recent, waiting)
 
 
 def send_requested(
@@ -137,8 +154,11 @@ def send_requested(
         _forget_old(queue.store, now)
         sql = """SELECT id, address, attempts FROM link_requests
             WHERE address IS NOT NULL AND due <= ? ORDER BY due LIMIT ?"""
-        due = [*map(_Request._make, queue.store.query(sql, (now, _REQUESTS_PER_TURN)))]
-        if not due or (mailer := make_mailer()).lacks_login() or mailer.sign_in_problem():
+        due = [_Request(*row) for row in queue.store.query(sql, (now, _REQUESTS_PER_TURN))]
+        if not due:
+            return
+        mailer = make_mailer()
+        if mailer.lacks_login() or mailer.sign_in_problem():
             return
         with connect() as client:
             turn = _Turn(queue, client, mailer)
@@ -151,9 +171,9 @@ def send_requested(
 
 def _forget_old(store: Store, now: float) -> None:
     """Apply rule 3. It writes once an hour at most."""
-    old = """SELECT 1 FROM link_requests WHERE at <= ?1
+    any_old = """SELECT 1 FROM link_requests WHERE at <= ?1
         UNION ALL SELECT 1 FROM link_mails WHERE at <= ?1 LIMIT 1"""
-    if store.query(old, (now - DAY_S - _HOUR_S,)):
+    if store.query(any_old, (now - DAY_S - _HOUR_S,)):
         with store.transaction() as database:
             database.execute("DELETE FROM link_requests WHERE at <= ?", (now - DAY_S,))
             database.execute("DELETE FROM link_mails WHERE at <= ?", (now - DAY_S,))
@@ -161,42 +181,49 @@ def _forget_old(store: Store, now: float) -> None:
 
 
 class _Turn:
-    """One look at the elections and members, for several requests."""
+    """Answers several requests, with one look at the elections and members."""
 
     def __init__(self, queue: MailQueue, client: Client, mailer: Mailer) -> None:
-        self._queue, self._store, self._client, self._mailer = queue, queue.store, client, mailer
-        self._current = [each for each in under_way(client) if not is_practice(each.groups)]
+        self._queue = queue
+        self._store = queue.store
+        self._client = client
+        self._mailer = mailer
+        self._elections = [
+            election for election in under_way(client) if not is_practice(election.groups)
+        ]
         self._members = AddressBook(client, open_codes(mailer.codes, background=True), None)
 
     def answer(self, request: _Request) -> None:
-        """Send what a request is still owed, and then close or postpone it."""
-        logins = [login for login, _ in self._members.with_address(request.address)]
-        failures = 0
-        for election in filter(self._is_inviting, self._current if logins else ()):
-            if not (owed := self._owed(request, election.name, logins)):
+        """Send the mails that a request still needs, and then close or postpone it."""
+        logins = [login for login, _ in self._members.with_address(request.address_hash)]
+        has_failed = False
+        for election in self._elections:
+            if not logins or not self._is_inviting(election):
+                continue
+            owed = [login for login in logins if self._is_owed(request, election.name, login)]
+            if not owed:
                 continue
             self._check_room()
             for login, mail in self._mails(election.name, owed):
-                failures += not self._send(request, election.name, login, mail)
-        sharing.retrying(partial(self._close, request, has_failed=failures > 0))
+                if not self._send(request, election.name, login, mail):
+                    has_failed = True
+        sharing.retrying(partial(self._close, request, has_failed=has_failed))
 
     def _is_inviting(self, election: Election) -> bool:
-        """Return whether it is open, or the officers have already sent invitations."""
+        """Return whether an election is open, or the officers have already sent invitations."""
         if election.state == ElectionState.OPEN:
             return True
         batches = self._mailer.batches(election_or_meeting(self._client, election.name))
-        return any(each.kind == Kind.INVITATION for each in batches)
+        return any(batch.kind == Kind.INVITATION for batch in batches)
 
-    def _owed(self, request: _Request, election: str, logins: Sequence[str]) -> list[str]:
-        sql = """SELECT count(*) < ? AND NOT total(request = ? OR at > ?) FROM link_mails
-            WHERE voter = ? AND election = ? AND at > ?"""
+    def _is_owed(self, request: _Request, election: str, login: str) -> bool:
+        """Return whether a member has not had this request's mail, and is within the limits."""
         now = time.time()
-        limits = MEMBER_MAILS_PER_DAY, request.id, now - MEMBER_GAP_S
-        return [
-            login
-            for login in logins
-            if self._store.query(sql, (*limits, login, election, now - DAY_S))[0][0]
-        ]
+        sql = """SELECT count(*), total(request = ? OR at > ?) FROM link_mails
+            WHERE voter = ? AND election = ? AND at > ?"""
+        values = (request.id, now - MEMBER_GAP_S, login, election, now - DAY_S)
+        [(mails_today, same_or_recent)] = self._store.query(sql, values)
+        return mails_today < MEMBER_MAILS_PER_DAY and not same_or_recent
 
     def _mails(self, election: str, logins: Sequence[str]) -> Iterator[tuple[str, Mail]]:
         try:
@@ -211,20 +238,24 @@ class _Turn:
         account = self._mailer.organisation.mail
         now = time.time()
         handovers = self._queue.handovers(now, account.daily_limit or 1)
-        if account.rate and handovers and now < handovers[-1] + 2 * 60 / account.rate:
-            raise _NoRoomError  # a run of the officers' leaves no such gap
+        if account.rate and handovers:
+            # A run of the officers' mail sends once in each interval, so two mean that it is idle.
+            interval_s = 60 / account.rate
+            if now < handovers[-1] + 2 * interval_s:
+                raise _NoRoomError
         if account.daily_limit and not self._has_daily_room(account, len(handovers), now):
             raise _NoRoomError
 
     def _has_daily_room(self, account: MailAccount, used: int, now: float) -> bool:
-        [(own,)] = self._store.query("SELECT count(*) FROM link_mails WHERE at > ?", (now - DAY_S,))
+        sql = "SELECT count(*) FROM link_mails WHERE at > ?"
+        [(requested_today,)] = self._store.query(sql, (now - DAY_S,))
         runs = Runs(self._store).all()
-        if own >= account.daily_limit // SHARE_OF_DAILY_LIMIT:
+        if requested_today >= account.daily_limit // SHARE_OF_DAILY_LIMIT:
             return False
-        if not all(each.has_begun for each in runs):  # nobody knows yet how much it needs
+        if not all(run.has_begun for run in runs):  # nobody knows yet how much it needs
             return False
-        names = {each.name for each in self._current} | {each.election for each in runs}
-        waiting = sum(each.pending for name in names for each in self._queue.batches(name))
+        names = {election.name for election in self._elections} | {run.election for run in runs}
+        waiting = sum(batch.pending for name in names for batch in self._queue.batches(name))
         return used + waiting < account.daily_limit
 
     def _send(self, request: _Request, election: str, login: str, mail: Mail) -> bool:
@@ -239,8 +270,11 @@ class _Turn:
 
         def count(*, is_sent: bool) -> None:
             with self._store.transaction() as database:
-                database.execute(_COUNT, (int(now // DAY_S), 0, is_sent, not is_sent))
-                if not is_sent and request.attempts < len(RETRY_PAUSES_S):
+                if is_sent:
+                    _add_to_day(database, now, sent=1)
+                    return
+                _add_to_day(database, now, failed=1)
+                if request.may_retry:  # without the note, the next attempt owes the mail again
                     sql = "DELETE FROM link_mails WHERE (voter, election, request) = (?, ?, ?)"
                     database.execute(sql, key)
 
@@ -257,8 +291,9 @@ class _Turn:
         return is_sent
 
     def _close(self, request: _Request, *, has_failed: bool) -> None:
+        """Postpone a request that has failed and may be retried. Otherwise drop its address."""
         with self._store.transaction() as database:
-            if has_failed and request.attempts < len(RETRY_PAUSES_S):
+            if has_failed and request.may_retry:
                 due = time.time() + RETRY_PAUSES_S[request.attempts]
                 sql = "UPDATE link_requests SET attempts = ?, due = ? WHERE id = ?"
                 database.execute(sql, (request.attempts + 1, due, request.id))

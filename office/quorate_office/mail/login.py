@@ -17,7 +17,8 @@ class TokenUnavailableError(LocalError):
 class Login:
     """A user with a password, or with a function that returns a valid XOAUTH2 token.
 
-    If that function keeps its token, `renew` replaces one that a server has refused.
+    If that function caches its token, `renew` replaces one that a server has refused. `_used` has
+    every secret that was sent, so that `redact` can take it out of replies.
     """
 
     user: str = ""
@@ -27,32 +28,42 @@ class Login:
     renew: Callable[[str], str] | None = None
 
     def sasl(self, offered: Sequence[str], *, is_retry: bool = False) -> tuple[str, list[bytes]]:
-        """Choose a SASL mechanism, and return it with its responses. Raises LocalError."""
+        """Choose a SASL mechanism, and return it with its responses. Raises LocalError.
+
+        `offered` has the server's mechanisms. With `is_retry`, it has refused the last token.
+        """
         if self.token is not None:
             secret = self.token()
             if is_retry and self.renew is not None and secret in self._used:
                 secret = self.renew(secret)
             mechanism = "XOAUTH2"
             responses = [f"user={self.user}\1auth=Bearer {secret}\1\1"]
-        elif not (secret := self.password):
+        elif "PLAIN" not in offered and "LOGIN" in offered:
+            secret = self._require_password()
+            mechanism = "LOGIN"
+            responses = [self.user, secret]
+        else:
+            secret = self._require_password()
+            mechanism = "PLAIN"
+            responses = [f"\0{self.user}\0{secret}"]
+        self._used.add(secret)
+        self._used.add(b64encode(responses[-1].encode()).decode())  # as the server gets it
+        return mechanism, [response.encode() for response in responses]
+
+    def _require_password(self) -> str:
+        if not self.password:
             raise local_error(
                 f"no password is stored for {self.user}; set it with `quorate organisation set "
                 "--ask-password`",
                 code="mail-no-password",
                 user=self.user,
             )
-        elif "PLAIN" not in offered and "LOGIN" in offered:
-            mechanism = "LOGIN"
-            responses = [self.user, secret]
-        else:
-            mechanism = "PLAIN"
-            responses = [f"\0{self.user}\0{secret}"]
-        self._used.update((secret, b64encode(responses[-1].encode()).decode()))
-        return mechanism, [response.encode() for response in responses]
+        return self.password
 
     def redact(self, text: str) -> str:
         """Return a server's text without the secrets that were sent to it."""
-        for secret in sorted({*self._used, self.password} - {""}, key=len, reverse=True):
+        secrets = {*self._used, self.password} - {""}
+        for secret in sorted(secrets, key=len, reverse=True):  # one may contain another
             text = text.replace(secret, "...")
         return text
 

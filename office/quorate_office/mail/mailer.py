@@ -1,4 +1,8 @@
-"""`Mailer`: plans and sends the mail of one officer's folder."""
+"""`Mailer` plans and sends the mail of one officer's folder.
+
+A run sends in rounds. Each round finds the voters, stores the plan, and sends for REPLAN_S at most.
+So a long run notices new addresses, new codes and who has voted, and lets other runs take a turn.
+"""
 
 # ruff: noqa: PLC0414 - names keep their released paths
 
@@ -22,12 +26,7 @@ from quorate_office.letters.mailing import (
 )
 from quorate_office.letters.recipients import AddressBook
 from quorate_office.letters.wording import Wording
-from quorate_office.mail.audience import (
-    Audience,
-    find_subject,
-    who_has_voted,
-    with_voters,
-)
+from quorate_office.mail.audience import Audience, find_subject, who_has_voted, with_voters
 from quorate_office.mail.carrier import Carrier
 from quorate_office.mail.carrier import MailboxFailure as MailboxFailure
 from quorate_office.mail.carrier import describe_reason as describe_reason
@@ -48,17 +47,11 @@ from quorate_office.mail.pacing import Pacer, estimate_s
 from quorate_office.mail.planner import Plan as Plan
 from quorate_office.mail.planner import Planner
 from quorate_office.mail.planner import Request as Request
-from quorate_office.mail.queue import (
-    PENDING,
-    Delivery,
-    Kind,
-    MailQueue,
-    State,
-)
+from quorate_office.mail.queue import PENDING, Delivery, Kind, MailQueue, State
 from quorate_office.mail.reminders import MAX_REMINDERS as MAX_REMINDERS
 from quorate_office.mail.reminders import Reminders
 from quorate_office.mail.runs import Runs
-from quorate_office.mail.sending import Ending, Progress, SendLoop
+from quorate_office.mail.sending import Ending, Progress, SendLoop, Write
 from quorate_office.mail.tracking import Tracking
 from quorate_office.organisation.mail_account import parse_email
 from quorate_office.publishing import describe_sealed
@@ -73,6 +66,10 @@ LONG_PAUSES_S = (300, 900, 3600, 4 * 3600)
 """With `wait`: the pauses after the server has deferred mail for a minute."""
 _LOCK_POLL_S = 2
 _SAMPLE_CODE = "X" * 26
+_SAMPLE_NUMBER = 10**11
+_MAX_NAMED_VOTERS = 10
+_RENEWING_KINDS = frozenset({Kind.NOTICE, Kind.INVITATION})
+"""Only these may begin with fresh codes."""
 
 
 class Report(NamedTuple):
@@ -84,7 +81,7 @@ class Report(NamedTuple):
 
 
 class _Voters(NamedTuple):
-    """An audience, and the book that it was found in."""
+    """An audience, and the address book that it was found in."""
 
     audience: Audience
     book: AddressBook
@@ -95,10 +92,11 @@ class Mailer(Carrier, Reminders, Tracking):
 
     def plan(self, client: Client, request: Request) -> Plan:
         """Return what `send` would do. Needs the registrar's client; raises NotFound too."""
-        audience = self._voters(client, request, is_whole=True).audience
+        audience = self._find_voters(client, request, is_whole=True).audience
         with MailQueue.open(self._folder, create=False) as queue:
             plan = self._plan(queue, request, audience)
-        return _checked(client, plan)
+        _check_renewal(client, plan)
+        return plan
 
     def summary(self, client: Client, request: Request) -> Plan:
         """Like `plan`, but at a cost that does not grow with the roll; see `Plan`.
@@ -111,7 +109,8 @@ class Mailer(Carrier, Reminders, Tracking):
         with MailQueue.open(self._folder, create=False) as queue:
             audience, unseen = Planner(queue, request, subject).summary(book)
             plan = self._plan(queue, request, audience, unseen=unseen)
-        return _checked(client, plan)
+        _check_renewal(client, plan)
+        return plan
 
     def send(  # noqa: PLR0913 - how to send
         self,
@@ -133,45 +132,43 @@ class Mailer(Carrier, Reminders, Tracking):
             progress: called after every attempt, in this thread.
             run: the id of its note in `Runs`. It goes on where that stands, and stops without it.
         """
-        voters = self._voters(client, request)
-        transport = self._transport(voters.audience.election)
-        pauses = iter(LONG_PAUSES_S)
+        voters = self._find_voters(client, request)
+        transport = self._transport(voters.audience.election)  # fails before any code is replaced
+        long_pauses = iter(LONG_PAUSES_S)
         if request.fresh_codes:
             self._renew_codes(client, request)
-            voters = self._voters(client, request)
+            voters = self._find_voters(client, request)
         loop = SendLoop(transport, stop or Event(), progress)
         batch = None
         with closing(transport):
             while True:
                 try:
-                    ending, batch = self._send_for_a_while(loop, request, voters, batch, run)
-                except (BusyError, *TRANSIENT):  # in our pause, or while we looked again
+                    ending, batch = self._send_round(loop, request, voters, batch, run)
+                except (BusyError, *TRANSIENT):
                     if batch is None:
                         raise
+                    # The run has begun, so it waits for the other sender or for the cluster.
                     ending = None if loop.wait(_LOCK_POLL_S) else Ending.STOPPED
-                resume_at = 0.0
-                if wait and ending == Ending.DAILY_LIMIT:
-                    resume_at = loop.progress.resume_at
-                elif wait and ending == Ending.DEFERRED and (pause_s := next(pauses, 0)):
-                    resume_at = time.time() + pause_s
-                elif ending is not None:
+                resume_at = _resume_time(ending, loop.progress, long_pauses) if wait else 0.0
+                if ending is not None and not resume_at:
                     return Report(ending, loop.progress, batch)
                 if run and resume_at:
-                    with suppress(*TRANSIENT), MailQueue.open(self._folder) as queue:
-                        sharing.retrying(partial(Runs(queue.store).rest, run, resume_at))
+                    self._note_pause(run, resume_at)
                 if not loop.pause(resume_at):
                     return Report(Ending.STOPPED, loop.progress, batch)
-                voters = self._refreshed(client, request, voters)
+                voters = self._refresh_voters(client, request, voters)
 
     def composer(self, subject: Audience, kind: Kind, words: Words, language: str = "") -> Composer:
-        """Return what writes one kind of mail, by default in the organisation's language."""
+        """Return the composer of one kind of mail, by default in the organisation's language."""
         language = language or self.organisation.language
         mailing = with_servers(self.organisation.mailing(subject.election))
         mailing = with_portal(mailing, self._folder)
-        logo = self.organisation.logo and logo_part(self._folder / self.organisation.logo)
-        if (result := subject.publication) and subject.sealed:
-            result = replace(result, about_sealed=(*describe_sealed(subject.sealed, language),))
-        return Composer(mailing, kind, words, language, result, logo=logo)
+        logo = logo_part(self._folder / self.organisation.logo) if self.organisation.logo else ""
+        publication = subject.publication
+        if publication and subject.sealed:
+            about_sealed = tuple(describe_sealed(subject.sealed, language))
+            publication = replace(publication, about_sealed=about_sealed)
+        return Composer(mailing, kind, words, language, publication, logo=logo)
 
     def check_account(self, plan: Plan) -> None:
         """Raise LocalError if the plan needs a mail account, and none is set up."""
@@ -188,18 +185,20 @@ class Mailer(Carrier, Reminders, Tracking):
         name = plan.audience.election.name
         if request.words is not None:
             self.set_words(name, request.kind, request.words)
-        return self.send_test(address, plan), self.outbox(name) if plan.is_practice else None
+        sent_to = self.send_test(address, plan)
+        outbox = self.outbox(name) if plan.is_practice else None
+        return sent_to, outbox
 
     def new_code_request(
         self, client: Client, name: str, logins: Collection[str]
     ) -> Request | None:
         """Return the resend that brings voters their new codes, if the invitations are out."""
         batches = self.batches(election_or_meeting(client, name))
-        if all(each.kind != Kind.INVITATION for each in batches):
+        if not any(batch.kind == Kind.INVITATION for batch in batches):
             return None
-        letters = self._subject(client, Request(name)).book.recipients(logins).letters
-        due = tuple(each.name for each in letters if each.email)
-        return Request(name, resend=due) if due else None
+        book = self._subject(client, Request(name)).book
+        reachable = tuple(letter.name for letter in book.recipients(logins).letters if letter.email)
+        return Request(name, resend=reachable) if reachable else None
 
     def requested_invitations(
         self, client: Client, name: str, logins: Collection[str]
@@ -209,12 +208,12 @@ class Mailer(Carrier, Reminders, Tracking):
         words = self.words(name, Kind.INVITATION)
         for letter in book.recipients(logins).letters:
             if letter.email and book.is_current(letter):
-                to = book.addressee(letter)
+                addressee = book.addressee(letter)
                 composer = self.composer(subject, Kind.INVITATION, words, book.language(letter))
-                yield (
-                    letter.name,
-                    composer.compose(letter, letter.email, addressee=to, is_requested=True),
+                mail = composer.compose(
+                    letter, letter.email, addressee=addressee, is_requested=True
                 )
+                yield letter.name, mail
 
     def send_test(self, address: str = "", plan: Plan | None = None) -> str:
         """Send a plan's preview, or else a mail that tests the account. Returns the address.
@@ -230,24 +229,29 @@ class Mailer(Carrier, Reminders, Tracking):
 
     def find_voter(self, client: Client, typed: str) -> str:
         """Return the login id of the one listed voter with this login id, name or address."""
-        if (codes := self._code_list()).get(typed) is not None:
+        codes = self._code_list()
+        if codes.get(typed) is not None:
             return typed
         directory = Directory(client, codes)
-        wanted = typed.casefold()
-        found = [
-            each.login_id
-            for each in directory.search(typed).members
-            if wanted in {each.display_name.casefold(), each.email.casefold()}
-        ] or [  # an electorate keeps those who have left
-            each.name
-            for each in directory.former(typed)
-            if wanted in {each.display_name.casefold(), each.email.casefold()}
+
+        def is_match(display_name: str, email: str) -> bool:
+            return typed.casefold() in {display_name.casefold(), email.casefold()}
+
+        members = directory.search(typed).members
+        logins = [
+            member.login_id for member in members if is_match(member.display_name, member.email)
         ]
-        if not found:
+        if not logins:  # an electorate keeps those who have left
+            former = directory.former(typed)
+            logins = [
+                letter.name for letter in former if is_match(letter.display_name, letter.email)
+            ]
+        if not logins:
             raise LocalError(f"{typed!r} is not on the list {codes.path}")
-        if len(found) > 1:
-            raise LocalError(f"{typed!r} fits several voters; name one of: {', '.join(found[:10])}")
-        return found[0]
+        if len(logins) > 1:
+            listed = ", ".join(logins[:_MAX_NAMED_VOTERS])
+            raise LocalError(f"{typed!r} fits several voters; name one of: {listed}")
+        return logins[0]
 
     def words(self, election: str, kind: Kind) -> Words:
         """Return the organisation's stored words for a mail."""
@@ -267,7 +271,8 @@ class Mailer(Carrier, Reminders, Tracking):
         return had_mail
 
     def _code_list(self) -> CodeList:
-        if not (codes := open_codes(self.codes)).exists:
+        codes = open_codes(self.codes)
+        if not codes.exists:
             raise local_error(
                 f"{self.codes}: no such file; `quorate roll import --codes` writes it",
                 code="file-missing",
@@ -276,33 +281,42 @@ class Mailer(Carrier, Reminders, Tracking):
         return codes
 
     def _subject(self, client: Client, request: Request) -> _Voters:
+        """Return a request's audience without voters, and the book to find them in."""
         codes = self._code_list()
         subject = find_subject(client, request.election, request.kind, self.organisation.language)
         if not subject.is_verified:
             subject = replace(subject, is_verified=is_set_up_in(self._folder, subject.election))
         return _Voters(subject, address_book(client, codes, subject.election))
 
-    def _voters(self, client: Client, request: Request, *, is_whole: bool = False) -> _Voters:
+    def _find_voters(self, client: Client, request: Request, *, is_whole: bool = False) -> _Voters:
         """Find the audience. A resend in a batch that has begun looks at nobody else."""
-        (subject, book), only = self._subject(client, request), None
+        subject, book = self._subject(client, request)
+        only = None
         if request.resend and not (is_whole or request.resend_failed):
             with MailQueue.open(self._folder, create=False) as queue:
-                only = request.resend if Planner(queue, request, subject).batch else None
-        found = book.recipients(only)
+                if Planner(queue, request, subject).batch:
+                    only = request.resend
+        recipients = book.recipients(only)
         voted = who_has_voted(book, subject, request.kind, only)
-        audience = with_voters(subject, found.letters, found.others, voted)
+        audience = with_voters(subject, recipients.letters, recipients.others, voted)
         return _Voters(replace(audience, only=only), book)
 
-    def _refreshed(self, client: Client, request: Request, former: _Voters) -> _Voters:
+    def _refresh_voters(self, client: Client, request: Request, former: _Voters) -> _Voters:
         """Look again during a run. It goes on without the cluster, unless voting may be over."""
         try:
-            return self._voters(client, request)
+            return self._find_voters(client, request)
         except NotDone:
             audience, book = former
-            if request.kind.has_code and 0 < audience.election.ends_us <= time.time() * 1e6:
+            has_ended = 0 < audience.election.ends_us <= time.time() * 1e6
+            if request.kind.has_code and has_ended:
                 raise
-            letters = [each for each in audience.letters if book.is_current(each)]
+            letters = [letter for letter in audience.letters if book.is_current(letter)]
             return _Voters(replace(audience, letters=letters), book)
+
+    def _note_pause(self, run: str, resume_at: float) -> None:
+        """Let other desks see when the run goes on, if the cluster answers."""
+        with suppress(*TRANSIENT), MailQueue.open(self._folder) as queue:
+            sharing.retrying(partial(Runs(queue.store).rest, run, resume_at))
 
     def _renew_codes(self, client: Client, request: Request) -> None:
         with only_sender(self._folder):
@@ -319,7 +333,10 @@ class Mailer(Carrier, Reminders, Tracking):
         batch: int | None = None,
         unseen: Counter[State] | None = None,
     ) -> Plan:
-        """Plan the request, or with `batch` the rest of a run that has begun."""
+        """Plan the request, or with `batch` the rest of a run that has begun.
+
+        `unseen` counts the voters whom a summary has left out of `audience`.
+        """
         election = audience.election
         kind = request.kind
         now = time.time()
@@ -329,67 +346,77 @@ class Mailer(Carrier, Reminders, Tracking):
         unseen_to_send = 0 if request.resend else sum(unseen[state] for state in PENDING)
         words = request.words or Words(*queue.words(election.name, kind))
         composer = self.composer(audience, kind, words)
-        name = Wording(composer.language).plain("mail.sample_name")
-        preview = composer.compose(Letter(10**11, name, "", 1, _SAMPLE_CODE, ""), "")
+        sample_name = Wording(composer.language).plain("mail.sample_name")
+        sample_voter = Letter(_SAMPLE_NUMBER, sample_name, "", 1, _SAMPLE_CODE, "")
         account = self._account(election)
-        mails = len(pending) + unseen_to_send
-        handovers = queue.handovers(now, account.daily_limit or 1) if mails else []
-        kinds = {each.kind for each in planner.batches}
-        may_renew = {Kind.NOTICE, Kind.INVITATION}
+        to_send = len(pending) + unseen_to_send
+        handovers = queue.handovers(now, account.daily_limit or 1) if to_send else []
+        has_invitation = any(earlier.kind == Kind.INVITATION for earlier in planner.batches)
         return Plan(
-            audience,
-            planner.batch,
-            deliveries,
-            pending,
-            estimate_s(account, handovers, mails, now),
-            preview,
-            composer,
-            renews_codes=request.fresh_codes and planner.batch is None and kind in may_renew,
-            lacks_invitation=kind == Kind.REMINDER and Kind.INVITATION not in kinds,
+            audience=audience,
+            batch=planner.batch,
+            deliveries=deliveries,
+            pending=pending,
+            estimate_s=estimate_s(account, handovers, to_send, now),
+            preview=composer.compose(sample_voter, ""),
+            composer=composer,
+            renews_codes=request.fresh_codes and planner.batch is None and kind in _RENEWING_KINDS,
+            lacks_invitation=kind == Kind.REMINDER and not has_invitation,
             unseen=unseen,
             unseen_to_send=unseen_to_send,
         )
 
-    def _send_for_a_while(
+    def _send_round(
         self, loop: SendLoop, request: Request, voters: _Voters, batch: int | None, run: str
     ) -> tuple[Ending | None, int]:
         """Store the plan and send, for REPLAN_S at most. Returns the ending and the batch."""
         audience, book = voters
-        election = audience.election
         is_shared = sharing.is_shared(self._folder)
         with only_sender(self._folder), MailQueue.open(self._folder) as queue:
             try:
-                plan, stored = sharing.retrying(
+                plan, saved_batch = sharing.retrying(
                     partial(self._save_plan, queue, request, audience, batch, run)
                 )
             except PausedError:
                 return Ending.STOPPED, batch or 0
-            if plan.batch is None:  # so that the first summary is quick too
-                Planner(queue, request, audience).differing(book, stored)
-            letters = {letter.name: letter for letter in audience.letters}
-            sender = self._sender(election)
-            account = self._account(election)
-            words = Words(*queue.words(election.name, request.kind))
-            composer_in = cache(partial(self.composer, audience, request.kind, words))
-
-            def write(delivery: Delivery) -> tuple[str, bytes] | None:
-                if not book.is_current(letter := letters[delivery.voter]):
-                    return None
-                address = parse_email(delivery.address)
-                composer = composer_in(own) if (own := book.language(letter)) else plan.composer
-                mail = composer.compose(letter, address, addressee=book.addressee(letter))
-                return mail.to, encode(mail, sender, delivery.token, composer.language)
-
+            if plan.batch is None:  # make the new batch's mark, so that its first summary is quick
+                Planner(queue, request, audience).outdated_voters(book, saved_batch)
+            write = self._mail_writer(queue, request.kind, voters, plan.composer)
+            account = self._account(audience.election)
             ledger = Ledger(queue, is_shared=is_shared)
             if is_shared and not plan.is_practice:
                 ledger = ClaimingLedger(queue, run, loop.wait, account.daily_limit)
-            pacer = Pacer(account, queue.handovers(time.time(), account.daily_limit or 1))
-            until = time.time() + REPLAN_S
-            sent = queue.counts(stored)[State.SENT]
             ending = loop.run(
-                ledger, plan.pending, write=write, pacer=pacer, until=until, already_sent=sent
+                ledger,
+                plan.pending,
+                write=write,
+                pacer=Pacer(account, queue.handovers(time.time(), account.daily_limit or 1)),
+                until=time.time() + REPLAN_S,
+                already_sent=queue.counts(saved_batch)[State.SENT],
             )
-            return ending, stored
+            return ending, saved_batch
+
+    def _mail_writer(
+        self, queue: MailQueue, kind: Kind, voters: _Voters, default_composer: Composer
+    ) -> Write:
+        """Return the function that writes each delivery's mail, in its voter's language."""
+        audience, book = voters
+        letters = {letter.name: letter for letter in audience.letters}
+        sender = self._sender(audience.election)
+        words = Words(*queue.words(audience.election.name, kind))
+        composer_in = cache(partial(self.composer, audience, kind, words))
+
+        def write(delivery: Delivery) -> tuple[str, bytes] | None:
+            letter = letters[delivery.voter]
+            if not book.is_current(letter):
+                return None
+            address = parse_email(delivery.address)
+            language = book.language(letter)
+            composer = composer_in(language) if language else default_composer
+            mail = composer.compose(letter, address, addressee=book.addressee(letter))
+            return mail.to, encode(mail, sender, delivery.token, composer.language)
+
+        return write
 
     def _save_plan(
         self, queue: MailQueue, request: Request, audience: Audience, batch: int | None, run: str
@@ -400,11 +427,13 @@ class Mailer(Carrier, Reminders, Tracking):
         now = time.time()
         runs = Runs(queue.store)
         queue.recover(now)
-        if (note := runs.find(run)) is None and run:
+        note = runs.find(run)
+        if run and note is None:
             raise PausedError
         if note is not None and note.has_begun and batch is None:
+            # The run began in another process, so it continues the batch that it saved there.
             batches = Planner(queue, request, audience).batches
-            batch = max((each.id for each in batches if each.kind == kind), default=None)
+            batch = max((stored.id for stored in batches if stored.kind == kind), default=None)
         plan = self._plan(queue, request, audience, batch)
         if request.words is not None:
             queue.set_words(name, kind, request.words.subject, request.words.text)
@@ -413,7 +442,7 @@ class Mailer(Carrier, Reminders, Tracking):
             runs.begin(run)
             runs.set_problem(name, kind, "")
 
-        stored = queue.save(
+        saved_batch = queue.save(
             plan.batch,
             plan.deliveries,
             election=name,
@@ -423,15 +452,26 @@ class Mailer(Carrier, Reminders, Tracking):
             only=audience.only,
             also=begin,
         )
-        return plan, stored
+        return plan, saved_batch
 
 
-def _checked(client: Client, plan: Plan) -> Plan:
-    if plan.renews_codes and plan.audience.election.codes:
+def _resume_time(ending: Ending | None, progress: Progress, long_pauses: Iterator[int]) -> float:
+    """Return the Unix time at which to go on after an ending, or 0 if waiting does not help."""
+    if ending == Ending.DAILY_LIMIT:
+        return progress.resume_at
+    if ending == Ending.DEFERRED and (pause_s := next(long_pauses, 0)):
+        return time.time() + pause_s
+    return 0.0
+
+
+def _check_renewal(client: Client, plan: Plan) -> None:
+    """Raise LocalError if the plan would replace the codes, and that is not possible."""
+    if not plan.renews_codes:
+        return
+    election = plan.audience.election
+    if election.codes:
         raise LocalError(
-            f"{plan.audience.election.name} has its own list of voters, whose codes are replaced "
+            f"{election.name} has its own list of voters, whose codes are replaced "
             "one at a time; send this mail without fresh codes"
         )
-    if plan.renews_codes:
-        check_renewal(client, plan.audience.election.name, plan.audience.election.groups)
-    return plan
+    check_renewal(client, election.name, election.groups)

@@ -1,7 +1,10 @@
-"""Remembers the few members who stand out in some way, so that a page need not look at all.
+"""Caches which few members match a costly test, so that a page need not look at all of them.
 
-The store logs whose row in `members` has changed. A mark has the members who stood out at one point
-of that log. Only they, and those who have changed since, can stand out now.
+An example is the members whose address has changed since their mail was sent. The store logs whose
+row in `members` has changed, in `mail_changes`. A mark has the members who matched at one point of
+that log. Only they, and those who have changed since, can match now.
+
+These marks have nothing to do with those for paper ballots.
 """
 
 from collections.abc import Callable, Iterable
@@ -10,9 +13,11 @@ from quorate_office.letters.recipients import Only
 from quorate_office.store.database import Store
 
 _NOTHING_SEEN = -1
+"""The log position of a mark that has not been filled yet."""
+_SELECT_MARK = "SELECT id, seen FROM mail_marks WHERE (election, subject, scope) = (?, ?, ?)"
 
 
-def standing_out(
+def find_with_mark(
     store: Store, key: tuple[str, str], scope: str, find: Callable[[Only], Iterable[str]]
 ) -> set[str]:
     """Return what `find` would for everybody. Only the first call asks it about everybody.
@@ -21,28 +26,38 @@ def standing_out(
         store: has the members.
         key: the election, and what is looked for.
         scope: all that the answer depends on, apart from a member's own row.
-        find: returns the login ids that stand out among the given ones.
+        find: returns the login ids that match among the given ones.
     """
-    select = "SELECT id, seen FROM mail_marks WHERE (election, subject, scope) = (?, ?, ?)"
-    if not store.query(select, (*key, scope)):
-        with store.transaction(sync=False) as database:  # this also begins the log
+    mark_key = (*key, scope)
+    if not store.query(_SELECT_MARK, mark_key):
+        with store.transaction(sync=False) as database:  # changes are logged once a mark exists
             insert = "REPLACE INTO mail_marks VALUES (NULL, ?, ?, ?, ?)"
-            database.execute(insert, (*key, scope, _NOTHING_SEEN))
+            database.execute(insert, (*mark_key, _NOTHING_SEEN))
+
     with store.reading():
-        [(mark, seen)] = store.query(select, (*key, scope)) or [(0, _NOTHING_SEEN)]
-        [(last,)] = store.query("SELECT coalesce(max(id), 0) FROM mail_changes")
-        marked = {
-            of for (of,) in store.query("SELECT login FROM mail_marked WHERE mark = ?", (mark,))
-        }
-        since = "SELECT login FROM mail_changes WHERE id > ?1 AND ?1 >= 0"
-        changed = {login for (login,) in store.query(since, (seen,))}
-    found = set(find(None if seen == _NOTHING_SEEN else marked | changed))
-    if (found, last) != (marked, seen):
-        with store.transaction(sync=False) as database:
-            if database.execute(
-                "UPDATE mail_marks SET seen = ? WHERE id = ?", (last, mark)
-            ).rowcount:
-                database.execute("DELETE FROM mail_marked WHERE mark = ?", (mark,))
-                rows = ((mark, login) for login in found)
-                database.executemany("INSERT INTO mail_marked VALUES (?, ?)", rows)
-    return found
+        rows = store.query(_SELECT_MARK, mark_key)  # another thread may have deleted it
+        mark, seen_change = rows[0] if rows else (0, _NOTHING_SEEN)
+        [(last_change,)] = store.query("SELECT coalesce(max(id), 0) FROM mail_changes")
+        marked = _logins(store, "SELECT login FROM mail_marked WHERE mark = ?", mark)
+        sql = "SELECT login FROM mail_changes WHERE id > ?1 AND ?1 >= 0"
+        changed = _logins(store, sql, seen_change)
+
+    candidates = None if seen_change == _NOTHING_SEEN else marked | changed
+    matches = set(find(candidates))
+    if matches != marked or last_change != seen_change:
+        _update_mark(store, mark, last_change, matches)
+    return matches
+
+
+def _logins(store: Store, sql: str, value: int) -> set[str]:
+    return {login for (login,) in store.query(sql, (value,))}
+
+
+def _update_mark(store: Store, mark: int, seen_change: int, logins: Iterable[str]) -> None:
+    """Replace a mark's members, unless the mark was deleted meanwhile."""
+    with store.transaction(sync=False) as database:
+        update = "UPDATE mail_marks SET seen = ? WHERE id = ?"
+        if database.execute(update, (seen_change, mark)).rowcount:
+            database.execute("DELETE FROM mail_marked WHERE mark = ?", (mark,))
+            rows = ((mark, login) for login in logins)
+            database.executemany("INSERT INTO mail_marked VALUES (?, ?)", rows)

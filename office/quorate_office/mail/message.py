@@ -27,7 +27,7 @@ LOGO_ID = "logo@quorate.invalid"
 MAX_LOGO_BYTES = 100 << 10
 """Every mail carries the logo, so a larger one is left out."""
 _LOGO_TYPES = {".png": "png", ".jpg": "jpeg", ".jpeg": "jpeg"}  # many mail programs show no other
-_MAX_LINE_BYTES = 998
+_MAX_LINE_BYTES = 998  # RFC 5322 section 2.1.1
 
 
 class Mail(NamedTuple):
@@ -43,14 +43,14 @@ class Mail(NamedTuple):
     @property
     def link(self) -> str:
         """The address behind the mail's button."""
-        found = re.search(r'<a href="([^"]*)"', self.html)
-        return found[1].replace("&amp;", "&") if found else ""
+        match = re.search(r'<a href="([^"]*)"', self.html)
+        return match[1].replace("&amp;", "&") if match else ""
 
     @property
     def language(self) -> str:
         """The language that its HTML states."""
-        found = re.search('<html lang="([a-z]+)"', self.html)
-        return found[1] if found else ""
+        match = re.search('<html lang="([a-z]+)"', self.html)
+        return match[1] if match else ""
 
 
 class Sender(NamedTuple):
@@ -82,14 +82,15 @@ def logo_part(file: Path) -> str:
 
 
 def encode(mail: Mail, sender: Sender, token: str, language: str) -> bytes:
-    """Return a mail as it is sent. `mail.to` must come from `parse_email`."""
-    name = one_line(sender.name)
-    phrase = name and (f'"{quote(name)}"' if _is_plain(name) else _header(name, "From") + "\r\n")
+    """Return a mail as it is sent. `mail.to` must come from `parse_email`.
+
+    `token` goes into the Message-ID and the MIME boundary, by which a bounce is recognised.
+    """
     html = _part("html", mail.html)
     if mail.logo:
         html = _multipart('related; type="text/html"', f"=_related_{token}", html, mail.logo)
     lines = (
-        f"From: {phrase} <{sender.address}>" if phrase else f"From: {sender.address}",
+        f"From: {_from_header(sender)}",
         f"To: {mail.to}",
         f"Subject: {_header(one_line(mail.subject), 'Subject')}",
         f"Date: {formatdate(usegmt=False, localtime=True)}",
@@ -103,12 +104,22 @@ def encode(mail: Mail, sender: Sender, token: str, language: str) -> bytes:
     return "\r\n".join(lines).encode()
 
 
+def _from_header(sender: Sender) -> str:
+    name = one_line(sender.name)
+    if not name:
+        return sender.address
+    if _is_plain(name):
+        return f'"{quote(name)}" <{sender.address}>'
+    return f"{_header(name, 'From')}\r\n <{sender.address}>"
+
+
 def _multipart(subtype: str, boundary: str, *parts: str) -> str:
     body = "".join(f"--{boundary}\r\n{part}\r\n" for part in parts)
     return f'Content-Type: multipart/{subtype}; boundary="{boundary}"\r\n\r\n{body}--{boundary}--'
 
 
 def _is_plain(text: str) -> bool:
+    """Return whether a header can have a text without encoding. `=?` begins an encoded word."""
     return text.isascii() and "=?" not in text and len(text) < _MAX_LINE_BYTES // 2
 
 
@@ -120,7 +131,8 @@ def _header(text: str, name: str) -> str:
 def _part(subtype: str, text: str) -> str:
     """Return a part's headers and body. Plain ASCII stays readable, with its links unbroken."""
     encoding = "7bit"
-    if not text.isascii() or max(map(len, text.split("\n"))) > _MAX_LINE_BYTES:
+    longest_line = max(len(line) for line in text.split("\n"))
+    if not text.isascii() or longest_line > _MAX_LINE_BYTES:
         encoding = "quoted-printable"
         text = b2a_qp(text.encode()).decode()
     headers = f"Content-Type: text/{subtype}; charset=utf-8\nContent-Transfer-Encoding: {encoding}"

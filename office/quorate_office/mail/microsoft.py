@@ -26,16 +26,21 @@ from quorate_office.organisation.microsoft_account import (
 from quorate_office.store.database import Store
 
 KEEP_ALIVE_S = 86_400
-"""A refresh token lapses after 90 days without use."""
+"""An unused sign-in is renewed this often, since a refresh token lapses after 90 days."""
 
-_renewing = Lock()
-_unstored = dict[Path, SignIn]()
+_renewal_lock = Lock()
+_unstored: dict[Path, SignIn] = {}
+"""The sign-ins of rule 2, by folder."""
 
 
 def sign_in_of(folder: Path, account: MailAccount) -> SignIn | None:
     """Return the sign-in that an account uses, even if it has ended. Raises LocalError."""
-    stored = None if account.token_command else load_sign_in(folder)
-    return _latest(folder, stored) if stored and stored.serves(account) else None
+    if account.token_command:
+        return None
+    stored = load_sign_in(folder)
+    if stored is None or not stored.serves(account):
+        return None
+    return _latest(folder, stored)
 
 
 def login_of(folder: Path, sign_in: SignIn) -> Login:
@@ -43,12 +48,15 @@ def login_of(folder: Path, sign_in: SignIn) -> Login:
     account = MailAccount(sign_in.cloud.smtp, sign_in.user)
 
     def token(refused: str = "") -> str:
+        """Return a valid access token, other than the one that a server has `refused`."""
         nonlocal sign_in
-        with _renewing:
+        with _renewal_lock:
             with suppress(LocalError):  # rule 2
-                found = sign_in_of(folder, account)
-                is_same = found is not None and found.cloud.imap == sign_in.cloud.imap
-                sign_in = found if found and is_same else sign_in.signed_out()
+                current = sign_in_of(folder, account)
+                if current is not None and current.cloud.imap == sign_in.cloud.imap:
+                    sign_in = current
+                else:  # a token for other servers must not go to those of this login
+                    sign_in = sign_in.signed_out()
             tokens = sign_in.tokens
             if sign_in.problem or tokens.access == refused or time.time() >= tokens.renew_at:
                 sign_in = _renew(folder, sign_in)
@@ -59,14 +67,15 @@ def login_of(folder: Path, sign_in: SignIn) -> Login:
 
 def keep_alive(folder: Path) -> None:
     """Renew a sign-in that was not used for a day, or was refused. Raises LocalError."""
-    with _renewing:
-        if (stored := load_sign_in(folder)) is None or not stored.tokens.refresh:
+    with _renewal_lock:
+        stored = load_sign_in(folder)
+        if stored is None or not stored.tokens.refresh:
             return
         latest = _latest(folder, stored)
         if latest.refusal or abs(time.time() - latest.tokens.granted_at) >= KEEP_ALIVE_S:
             _renew(folder, latest)
         elif latest != stored:
-            _keep(folder, latest)
+            _save(folder, latest)
 
 
 def _renew(folder: Path, former: SignIn) -> SignIn:
@@ -75,26 +84,32 @@ def _renew(folder: Path, former: SignIn) -> SignIn:
     try:
         tokens = Entra(former.cloud, former.application).renew(former.tokens)
     except RefusedError as error:
-        _keep(folder, lapsed := replace(former, refusal=error.error))
+        lapsed = replace(former, refusal=error.error)
+        _save(folder, lapsed)
         raise LocalError(lapsed.problem) from None
     renewed = replace(former, tokens=tokens, renewals=former.renewals + 1, refusal="")
-    _keep(folder, renewed)
+    _save(folder, renewed)
     return renewed
 
 
 def _latest(folder: Path, stored: SignIn) -> SignIn:
-    own = _unstored.get(folder, stored)
-    return own if _follows(own, stored) else stored
+    """Return the stored sign-in, or its renewal that is only in memory."""
+    in_memory = _unstored.get(folder, stored)
+    return in_memory if _may_replace(in_memory, stored) else stored
 
 
-def _follows(own: SignIn, stored: SignIn) -> bool:
-    return own.id == stored.id and own.renewals >= stored.renewals
+def _may_replace(renewed: SignIn, stored: SignIn) -> bool:
+    """Apply rule 3."""
+    return renewed.id == stored.id and renewed.renewals >= stored.renewals
 
 
-def _keep(folder: Path, sign_in: SignIn) -> None:
+def _save(folder: Path, sign_in: SignIn) -> None:
+    """Store a sign-in, or else keep it in memory (rule 2)."""
+
     def write() -> None:
         with Store(folder) as store, store.transaction():
-            if (stored := get_sign_in(store)) and stored != sign_in and _follows(sign_in, stored):
+            stored = get_sign_in(store)
+            if stored and stored != sign_in and _may_replace(sign_in, stored):
                 put_sign_in(store, sign_in)
 
     _unstored[folder] = sign_in

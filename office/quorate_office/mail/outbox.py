@@ -24,7 +24,8 @@ class Outbox:
         with writing(self.folder):
             self.folder.mkdir(0o700, parents=True, exist_ok=True)
         numbers = (int(file.stem) for file in self._files() if file.stem.isdecimal())
-        write_file(self.folder / f"{max(numbers, default=0) + 1:06}.eml", content)
+        next_number = max(numbers, default=0) + 1
+        write_file(self.folder / f"{next_number:06}.eml", content)
         return Attempt(Outcome.SENT)
 
     def close(self) -> None:
@@ -44,6 +45,9 @@ class Outbox:
 
 def _parse(content: bytes) -> Mail:
     message = message_from_bytes(content, policy=policy.default)
-    parts = (message.get_body((kind,)) for kind in ("plain", "html"))
-    text, html = (str(part.get_content()).replace("\r\n", "\n") if part else "" for part in parts)
-    return Mail(str(message["To"]), str(message["Subject"]), text, html)
+
+    def body(subtype: str) -> str:
+        part = message.get_body((subtype,))
+        return str(part.get_content()).replace("\r\n", "\n") if part else ""
+
+    return Mail(str(message["To"]), str(message["Subject"]), body("plain"), body("html"))

@@ -8,7 +8,6 @@ import time
 from collections import Counter
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass, field, replace
-from itertools import chain
 from typing import NamedTuple
 
 from quorate_client.errors import local_error
@@ -16,7 +15,7 @@ from quorate_common.sample_members import is_practice
 from quorate_office.letters.recipients import AddressBook, Only
 from quorate_office.mail.audience import Audience, who_has_voted, with_voters
 from quorate_office.mail.compose import Composer, Words
-from quorate_office.mail.marks import standing_out
+from quorate_office.mail.marks import find_with_mark
 from quorate_office.mail.message import Mail
 from quorate_office.mail.planning import agrees, failed_addresses, is_over, reconcile
 from quorate_office.mail.queue import FAILED, PENDING, Delivery, Kind, MailQueue, State
@@ -33,7 +32,7 @@ class Request:
         kind: what the mail is for.
         again: begin a new batch, although everybody has had this mail lately.
         resend: the login ids of voters who get the mail once more. Nobody else gets any.
-        resend_failed: likewise for all whose mail was refused, has bounced or is still unsent.
+        resend_failed: resend also to all whose mail was refused, has bounced or is still unsent.
         words: the subject and text, if not the stored ones. Sending stores them.
         fresh_codes: replace the voters' codes first, unless this invitation or notice has begun.
     """
@@ -98,9 +97,10 @@ class Plan:
     @property
     def ends_too_late(self) -> bool:
         """Whether the limits would keep some voters' codes until voting is over."""
-        ends = self.audience.election.ends_us / 1e6
-        is_result = self.audience.publication is not None
-        return self.to_send > 0 and not is_result and 0 < ends < time.time() + self.estimate_s
+        if self.to_send == 0 or self.audience.publication is not None:
+            return False
+        ends_at = self.audience.election.ends_us / 1e6  # 0 for a meeting
+        return 0 < ends_at < time.time() + self.estimate_s
 
 
 class Comparison(NamedTuple):
@@ -111,10 +111,16 @@ class Comparison(NamedTuple):
 
 
 class Planner:
-    """One request's view of the queue. With `batch`, it is for the rest of a run that has begun.
+    """Plans one request against the queue.
+
+    Args:
+        queue: has the batches so far.
+        request: the mail.
+        subject: its audience, which needs no voters.
+        batch: the batch of a run that has begun. Then only the rest of that run is planned.
 
     Attributes:
-        batches: those of the election.
+        batches: the election's batches.
         batch: the id of the one that is continued, or None for a new one.
     """
 
@@ -124,103 +130,138 @@ class Planner:
         self._queue = queue
         self._request = request
         self._subject = subject
-        named = queue.batches(subject.election.name)
-        self.batches = [each for each in named if each.is_about(subject.identity)]
-        self.batch = batch
-        self._is_first_look = batch is None
-        own = [each for each in self.batches if each.kind == request.kind]
-        if request.kind == Kind.CORRECTION and batch is not None:
+        self._has_begun = batch is not None
+        same_name = queue.batches(subject.election.name)
+        self.batches = [stored for stored in same_name if stored.is_about(subject.identity)]
+        self.batch = self._batch_to_continue(batch)
+
+    def _batch_to_continue(self, running_batch: int | None) -> int | None:
+        kind = self._request.kind
+        occasion = self._subject.occasion(kind)
+        same_kind = [batch for batch in self.batches if batch.kind == kind]
+        if running_batch is not None:
+            if kind != Kind.CORRECTION:
+                return running_batch
             # A newer correction takes over the run. Else the rest would get its text twice.
-            current = (each.id for each in own if each.identity == subject.occasion(each.kind))
-            self.batch = max(current, default=None)
-        if batch is None and own and not request.again:
-            last = own[-1]
-            is_reminder = request.kind == Kind.REMINDER
-            is_old = is_reminder and is_over(last.counts, queue.last_sent(last.id), time.time())
-            if not is_old and last.identity in {"", subject.occasion(request.kind)}:
-                self.batch = last.id
+            return max(
+                (batch.id for batch in same_kind if batch.identity == occasion), default=None
+            )
+        if not same_kind or self._request.again:
+            return None
+        last = same_kind[-1]
+        if kind == Kind.REMINDER and is_over(
+            last.counts, self._queue.last_sent(last.id), time.time()
+        ):
+            return None
+        return last.id if last.identity in {"", occasion} else None
 
     def compare(self, audience: Audience) -> Comparison:
         """Return what the batch should have for an audience. Raises LocalError."""
-        known = self._queue.deliveries(self.batch or 0, audience.only)
-        others = [each.id for each in self.batches if each.id != self.batch]
-        chosen = _chosen(self._request, known, audience, is_checked=self._is_first_look)
+        stored = self._queue.deliveries(self.batch or 0, audience.only)
+        resend_to = _resend_logins(self._request, stored)
+        repeat: Collection[str] = ()
+        if resend_to and not self._has_begun:  # later rounds of the run must not repeat it again
+            _check_recipients(self._request.resend, audience)
+            repeat = resend_to
+        other_batches = [batch.id for batch in self.batches if batch.id != self.batch]
+        failures = failed_addresses(self._queue.troubled_deliveries(other_batches, audience.only))
         deliveries = list(
             reconcile(
-                known,
-                audience.letters,
-                self._request.kind,
-                repeat=chosen if self._is_first_look and chosen else (),
-                failures=failed_addresses(self._queue.of_the_troubled(others, audience.only)),
+                stored, audience.letters, self._request.kind, repeat=repeat, failures=failures
             )
         )
-        listed = {letter.name for letter in audience.letters}
-        wanted = listed if chosen is None else listed & chosen
-        pending = [each for each in deliveries if each.state in PENDING and each.voter in wanted]
+        wanted = {letter.name for letter in audience.letters}
+        if resend_to is not None:
+            wanted &= resend_to
+        pending = [
+            delivery
+            for delivery in deliveries
+            if delivery.state in PENDING and delivery.voter in wanted
+        ]
         return Comparison(deliveries, pending)
 
     def summary(self, book: AddressBook) -> tuple[Audience, Counter[State]]:
-        """Return the audience to `compare`, and the states of all other voters."""
+        """Return the few voters whom `compare` has to look at, and the states of all others."""
         subject = self._subject
-        request = self._request
         queue = self._queue
-        excluded = set[str]()
-        voted = who_has_voted(book, subject, request.kind)
+        voted = who_has_voted(book, subject, self._request.kind)
         book.catch_up()
-        if subject.election.sealed is not None or subject.election.codes:
-            key = (subject.election.name, "late")
-            scope = f"{subject.identity} {book.directory.list}"
-            excluded = standing_out(book.store, key, scope, book.excluded)
-        only = {*excluded, *(voted or ()), *subject.on_paper, *request.resend}
+        excluded = self._excluded_voters(book)
+        only = {*excluded, *(voted or ()), *subject.on_paper, *self._request.resend}
         if self.batch is None:
-            only.update(each.voter for each in queue.of_the_troubled([b.id for b in self.batches]))
-            with_email, without = book.counts()
-            others = Counter({State.WAITING: with_email, State.NO_ADDRESS: without})
+            troubled = queue.troubled_deliveries([batch.id for batch in self.batches])
+            only.update(delivery.voter for delivery in troubled)
+            with_email, without_email = book.counts()
+            unseen = Counter({State.WAITING: with_email, State.NO_ADDRESS: without_email})
             letters = book.letters(only)
-            others -= Counter(State.WAITING if of.email else State.NO_ADDRESS for of in letters)
+            unseen -= Counter(
+                State.WAITING if letter.email else State.NO_ADDRESS for letter in letters
+            )
         else:
-            only |= self.differing(book, self.batch)
+            only |= self.outdated_voters(book, self.batch)
             with queue.store.reading():
-                known = queue.deliveries(self.batch, only)
-                others = queue.counts(self.batch) - Counter(each.state for each in known)
+                seen = queue.deliveries(self.batch, only)
+                unseen = queue.counts(self.batch) - Counter(delivery.state for delivery in seen)
             letters = book.letters(only)
-        letters = [each for each in letters if each.name not in excluded]
+        letters = [letter for letter in letters if letter.name not in excluded]
         audience = with_voters(subject, letters, book.without_code(excluded), voted)
-        return replace(audience, only=only), others
+        return replace(audience, only=only), unseen
 
-    def differing(self, book: AddressBook, batch: int) -> set[str]:
+    def _excluded_voters(self, book: AddressBook) -> set[str]:
+        """Return the login ids that an election with a fixed list of voters does not have."""
+        election = self._subject.election
+        if election.sealed is None and not election.codes:
+            return set()
+        scope = f"{self._subject.identity} {book.directory.list}"
+        return find_with_mark(book.store, (election.name, "late"), scope, book.excluded)
+
+    def outdated_voters(self, book: AddressBook, batch: int) -> set[str]:
         """Return the login ids of the voters whose delivery no longer fits them, or is missing."""
-        kind = self._request.kind
-
-        def compare(only: Collection[str]) -> Iterator[str]:
-            known = {each.voter: each for each in self._queue.deliveries(batch, only)}
-            for letter in book.letters(only):
-                old = known.pop(letter.name, None)
-                if old is None or old.name != letter.display_name or not agrees(old, letter, kind):
-                    yield letter.name
-            yield from (of.voter for of in known.values() if of.state not in {State.SENT, *FAILED})
 
         def find(only: Only) -> Iterator[str]:
             logins = {*book.logins(), *self._queue.voters(batch)} if only is None else only
-            return chain.from_iterable(map(compare, in_pages(sorted(logins))))
+            for page in in_pages(sorted(logins)):
+                yield from self._outdated_among(book, batch, page)
 
         book.catch_up()
+        key = (self._subject.election.name, self._request.kind)
         scope = repr((batch, book.directory.list, book.groups))
-        return standing_out(book.store, (self._subject.election.name, kind), scope, find)
+        return find_with_mark(book.store, key, scope, find)
+
+    def _outdated_among(
+        self, book: AddressBook, batch: int, logins: Collection[str]
+    ) -> Iterator[str]:
+        stored = {delivery.voter: delivery for delivery in self._queue.deliveries(batch, logins)}
+        for letter in book.letters(logins):
+            delivery = stored.pop(letter.name, None)
+            if (
+                delivery is None
+                or delivery.name != letter.display_name
+                or not agrees(delivery, letter, self._request.kind)
+            ):
+                yield letter.name
+        for delivery in stored.values():  # these voters no longer get the mail
+            if delivery.state != State.SENT and delivery.state not in FAILED:
+                yield delivery.voter
 
 
-def _chosen(
-    request: Request, known: Sequence[Delivery], audience: Audience, *, is_checked: bool
-) -> set[str] | None:
+def _resend_logins(request: Request, stored: Sequence[Delivery]) -> set[str] | None:
     """Return the login ids that a resend is for, or None if the request is for everybody."""
     if not request.resend and not request.resend_failed:
         return None
+    logins = set(request.resend)
+    if request.resend_failed:
+        unfinished = FAILED | PENDING
+        logins.update(delivery.voter for delivery in stored if delivery.state in unfinished)
+    return logins
+
+
+def _check_recipients(logins: Collection[str], audience: Audience) -> None:
+    """Raise LocalError unless each of these voters is in the audience, with an address."""
     addresses = {letter.name: letter.email for letter in audience.letters}
-    for voter in request.resend:
-        if is_checked and not addresses.get(voter):
+    for voter in logins:
+        if not addresses.get(voter):
             text = (
                 f"{voter} has no e-mail address or no valid code, or may not vote in this election"
             )
             raise local_error(text, code="mail-not-a-recipient", name=voter)
-    unfinished = (each.voter for each in known if each.state in FAILED | PENDING)
-    return {*request.resend, *(unfinished if request.resend_failed else ())}

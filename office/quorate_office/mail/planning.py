@@ -1,4 +1,4 @@
-"""Decides which batch a mail belongs to, and which voters still have to get it. No I/O."""
+"""The rules by which `planner` decides who still has to get a mail. They need no I/O."""
 
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from hashlib import sha256
@@ -19,19 +19,22 @@ from quorate_office.roll.credentials import Letter
 REMINDER_GAP_S = 12 * 3600
 """A reminder that is asked for within this time of the last one continues that one."""
 _STALLED_ATTEMPTS = 7
-"""As many as one run makes before it gives up."""
+"""The number of attempts that one run makes before it gives up."""
 _UNSENT = frozenset({State.WAITING, State.DEFERRED, State.NO_ADDRESS})
 
 
 def is_over(reminder: Mapping[State, int], last_sent: float, now: float) -> bool:
-    """Return whether another reminder is a new one, rather than the rest of this one."""
+    """Return whether a reminder is finished and old, so that another one begins a new batch.
+
+    `reminder` has the number of its deliveries in each state.
+    """
     is_interrupted = any(reminder.get(state) for state in PENDING - {State.DEFERRED})
     return not is_interrupted and now - last_sent >= REMINDER_GAP_S
 
 
 def agrees(delivery: Delivery, letter: Letter, kind: Kind) -> bool:
     """Return whether a delivery has the voter's present address and code."""
-    return (delivery.address, delivery.code_hash) == (letter.email, _hash(letter, kind))
+    return delivery.address == letter.email and delivery.code_hash == _code_hash(letter, kind)
 
 
 def reconcile(
@@ -52,46 +55,62 @@ def reconcile(
         failures: by login id and address, deliveries that failed in the election's other batches.
             Writing to a wrong address again would harm the sender's reputation.
     """
-    former = {delivery.voter: delivery for delivery in known}
+    stored = {delivery.voter: delivery for delivery in known}
     for letter in letters:
-        old = former.pop(letter.name, None)
-        is_same = old is not None and agrees(old, letter, kind)
+        former = stored.pop(letter.name, None)
         is_repeated = letter.name in repeat
-        if old is not None and is_same and (old.state in PENDING or not is_repeated):
-            yield old._replace(name=letter.display_name)
-            continue
-        failure = None if is_repeated else failures.get((letter.name, letter.email))
-        if failure is not None and failure.state in WRONG_ADDRESS:
-            state = failure.state
-            reply = failure.reply
+        is_valid = former is not None and agrees(former, letter, kind)
+        if former is not None and is_valid and (former.state in PENDING or not is_repeated):
+            yield former._replace(name=letter.display_name)
         else:
-            state, reply = _first_state(letter.email)
-        code_hash = _hash(letter, kind)
-        yield Delivery(
-            letter.name, letter.display_name, letter.email, code_hash, new_token(), state, reply
-        )
-    for old in former.values():  # who has voted or left since; what was sent stays on record
-        if old.state not in _UNSENT:
-            yield old
+            failure = None if is_repeated else failures.get((letter.name, letter.email))
+            yield _new_delivery(letter, kind, failure)
+    # The remaining voters have voted or left since. What may have been sent stays on record.
+    for former in stored.values():
+        if former.state not in _UNSENT:
+            yield former
+
+
+def _new_delivery(letter: Letter, kind: Kind, earlier_failure: Delivery | None) -> Delivery:
+    if earlier_failure is not None and earlier_failure.state in WRONG_ADDRESS:
+        state = earlier_failure.state
+        reply = earlier_failure.reply
+    else:
+        state, reply = _first_state(letter.email)
+    return Delivery(
+        voter=letter.name,
+        name=letter.display_name,
+        address=letter.email,
+        code_hash=_code_hash(letter, kind),
+        token=new_token(),
+        state=state,
+        reply=reply,
+    )
 
 
 def failed_addresses(deliveries: Iterable[Delivery]) -> dict[tuple[str, str], Delivery]:
     """Return the addresses whose latest mail failed, by login id and address."""
-    settled = (each for each in deliveries if each.state in {*FAILED, State.SENT})
-    in_order = sorted(settled, key=lambda each: each.changed)
-    latest = {(each.voter, each.address): each for each in in_order}
-    return {key: each for key, each in latest.items() if each.state in FAILED}
+    latest: dict[tuple[str, str], Delivery] = {}
+    for delivery in sorted(deliveries, key=lambda delivery: delivery.changed):
+        if delivery.state == State.SENT or delivery.state in FAILED:
+            latest[delivery.voter, delivery.address] = delivery
+    return {key: delivery for key, delivery in latest.items() if delivery.state in FAILED}
 
 
 def stalled_addresses(deliveries: Sequence[Delivery]) -> set[tuple[str, str]]:
     """Return the login ids and addresses that the server keeps deferring, and no code reached."""
-    deferred = (each for each in deliveries if each.state == State.DEFERRED)
-    reached = (each for each in deliveries if each.state == State.SENT and each.code_hash)
-    stalled = {(d.voter, d.address) for d in deferred if d.attempts >= _STALLED_ATTEMPTS}
-    return stalled - {(each.voter, each.address) for each in reached}
+    stalled: set[tuple[str, str]] = set()
+    reached: set[tuple[str, str]] = set()
+    for delivery in deliveries:
+        if delivery.state == State.DEFERRED and delivery.attempts >= _STALLED_ATTEMPTS:
+            stalled.add((delivery.voter, delivery.address))
+        elif delivery.state == State.SENT and delivery.code_hash:
+            reached.add((delivery.voter, delivery.address))
+    return stalled - reached
 
 
 def _first_state(address: str) -> tuple[State, str]:
+    """Return the state of a new delivery to an address, and the reason if it is refused."""
     if not address:
         return State.NO_ADDRESS, ""
     try:
@@ -101,6 +120,8 @@ def _first_state(address: str) -> tuple[State, str]:
     return State.WAITING, ""
 
 
-def _hash(letter: Letter, kind: Kind) -> str:
-    code = letter.code if kind.has_code else ""
-    return code and sha256(b"quorate/mail/1\0" + code.encode()).hexdigest()[:12]
+def _code_hash(letter: Letter, kind: Kind) -> str:
+    """Return a short hash that shows when a mail's code has changed, or "" if it has none."""
+    if not (kind.has_code and letter.code):
+        return ""
+    return sha256(b"quorate/mail/1\0" + letter.code.encode()).hexdigest()[:12]

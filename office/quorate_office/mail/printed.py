@@ -1,7 +1,8 @@
 """Remembers who has a printed letter, so that nobody counts as invited without one.
 
-The members' roll numbers are kept among the election's words, under kinds that no mail has. So they
-are shared, backed up and forgotten with its mail, and an earlier release passes over them.
+The members' roll numbers are kept in the table of the organisation's words, `mail_words`, under
+kinds that no mail has: `printed-0`, `printed-50000` and so on. So they are shared, backed up and
+forgotten with the election's mail, and an earlier release passes over them.
 """
 
 import json
@@ -15,11 +16,15 @@ from quorate_office.store.database import Store
 from quorate_office.store.schema.mail import CATEGORY_OF
 from quorate_proto.v1.election_pb2 import Election
 
-_PER_ROW = 50_000  # a shared row must fit a record
+_NUMBERS_PER_ROW = 50_000  # in a shared store, a row must fit into one record of the cluster
 _UNREACHED = """SELECT number FROM mail_deliveries d CROSS JOIN members m ON m.login = d.voter
     WHERE batch = ? AND category IN (?, ?) AND m.voter IS NOT NULL AND +email = address
     AND NOT (? AND EXISTS (
         SELECT 1 FROM member_accounts a WHERE a.login = m.login AND +account_key != ''))"""
+"""The roll numbers of a batch's members in two categories, whose address has not changed since.
+
+The last parameter leaves out those who have an account to sign in with.
+"""
 
 
 class Printed(NamedTuple):
@@ -33,11 +38,12 @@ class Printed(NamedTuple):
         """Add them to those that were printed before. Raises LocalError."""
         with Store(folder, create=True) as store, store.transaction() as database:
             sql = "SELECT number FROM json_each(?) CROSS JOIN members ON login = value"
-            new = {number for (number,) in store.query(sql, (json.dumps([*self.logins]),))}
-            numbers = sorted(new | _read(store, self.election, self.identity))
-            for at in range(0, len(numbers), _PER_ROW):
-                text = " ".join(map(str, numbers[at : at + _PER_ROW]))
-                row = self.election, f"printed-{at}", self.identity, text
+            rows = store.query(sql, (json.dumps(list(self.logins)),))
+            new_numbers = {number for (number,) in rows}
+            numbers = sorted(new_numbers | _printed_numbers(store, self.election, self.identity))
+            for start in range(0, len(numbers), _NUMBERS_PER_ROW):
+                text = " ".join(map(str, numbers[start : start + _NUMBERS_PER_ROW]))
+                row = (self.election, f"printed-{start}", self.identity, text)
                 database.execute("REPLACE INTO mail_words VALUES (?, ?, ?, ?)", row)
 
 
@@ -49,13 +55,18 @@ def count_letters(
     With `signs_in`, a member who has an account needs none. Raises LocalError.
     """
     with Store(folder, create=False) as store:
-        printed = _read(store, election.name, identity_of(election))
-        missed = CATEGORY_OF[State.NO_ADDRESS], CATEGORY_OF[State.REFUSED]
-        rows = store.query(_UNREACHED, (invitation.id, *missed, signs_in)) if invitation else ()
-    return len(printed), len({number for (number,) in rows} - printed)
+        printed = _printed_numbers(store, election.name, identity_of(election))
+        unreached: set[int] = set()
+        if invitation:
+            categories = (CATEGORY_OF[State.NO_ADDRESS], CATEGORY_OF[State.REFUSED])
+            rows = store.query(_UNREACHED, (invitation.id, *categories, signs_in))
+            unreached = {number for (number,) in rows}
+    return len(printed), len(unreached - printed)
 
 
-def _read(store: Store, election: str, identity: str) -> set[int]:
+def _printed_numbers(store: Store, election: str, identity: str) -> set[int]:
     sql = "SELECT text FROM mail_words WHERE (election, subject) = (?, ?) AND kind LIKE 'printed-%'"
-    rows = store.query(sql, (election, identity))
-    return {int(each) for (text,) in rows for each in text.split() if each.isdecimal()}
+    numbers: set[int] = set()
+    for (text,) in store.query(sql, (election, identity)):
+        numbers.update(int(word) for word in text.split() if word.isdecimal())
+    return numbers

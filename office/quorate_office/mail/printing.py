@@ -3,7 +3,6 @@
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime, tzinfo
-from itertools import chain, count
 from pathlib import Path
 
 from quorate_client import Client, LocalError
@@ -74,17 +73,25 @@ class Order:
 
 @dataclass(frozen=True, slots=True)
 class Letters:
-    """Prepared letters. `is_verified` is false if somebody must compare their fingerprint."""
+    """Letters that are ready to be written.
+
+    Attributes:
+        order: what the officer has asked for.
+        mailing: the sender, the election and the voting site.
+        recipients: who gets a letter, and who does not.
+        is_verified: false if somebody must compare a sealed election's fingerprint.
+        list_unit: the unit of the member list's shares, for letters without an election.
+        printed: to save once the officer has the letters, for an election of the cluster.
+        languages: each letter's language by login id, if any member has their own.
+    """
 
     order: Order
     mailing: Mailing
-    found: Recipients
+    recipients: Recipients
     is_verified: bool
     list_unit: str = ""
     printed: Printed | None = None
-    """To save once the officer has the letters, if they are for an election of the cluster."""
     languages: Mapping[str, str] = field(default_factory=dict[str, str])
-    """Each letter's language by login id, if any member has their own."""
 
     @property
     def is_practice(self) -> bool:
@@ -99,8 +106,8 @@ class Letters:
     @property
     def omits_words(self) -> bool:
         """Whether the organisation's own words are too long for a sheet, and are left out."""
-        used = set(self.languages.values()) or {self.order.language}
-        return not all(has_room_for_words(self.mailing, Wording(each)) for each in used)
+        languages = set(self.languages.values()) or {self.order.language}
+        return not all(has_room_for_words(self.mailing, Wording(tag)) for tag in languages)
 
     @property
     def exceeds_frozen_roll(self) -> bool:
@@ -108,11 +115,12 @@ class Letters:
         sealed = self.mailing.ballot.sealed if self.mailing.ballot else None
         if sealed is None or sealed.codes:
             return False
-        return len(self.found.letters) > sum(each.holders for each in sealed.classes)
+        voters = sum(weight_class.holders for weight_class in sealed.classes)
+        return len(self.recipients.letters) > voters
 
     def pages(self, part: Iterable[Letter] | None = None) -> Iterator[str]:
         """Yield all letters, or some of them, as HTML."""
-        letters = self.found.letters if part is None else part
+        letters = self.recipients.letters if part is None else part
         order = self.order
         return write_pages(
             self.mailing, letters, language=order.language, paper=order.paper, own=self.languages
@@ -120,14 +128,17 @@ class Letters:
 
     def table(self) -> Iterator[str]:
         """Yield the letters as CSV."""
-        return write_table(self.mailing, self.found.letters, self.list_unit, self.languages)
+        return write_table(self.mailing, self.recipients.letters, self.list_unit, self.languages)
 
     def write_new_folder(self, codes: CodeList) -> Path:
         """Write the letters beside their code list, named after the time. Raises LocalError."""
         stem = f"letters-{datetime.now(UTC):%Y%m%d-%H%M%S}"
-        names = chain([stem], (f"{stem}-{serial}" for serial in count(2)))  # for a double click
         with codes.locked():  # against an erasure, and another officer's choice of a name
-            folder = next(each for each in map(codes.path.with_name, names) if not each.exists())
+            folder = codes.path.with_name(stem)
+            serial = 1
+            while folder.exists():  # after a double click
+                serial += 1
+                folder = codes.path.with_name(f"{stem}-{serial}")
             write_folder(folder, {PAGES_FILE: self.pages(), TABLE_FILE: self.table()})
         return folder
 
@@ -137,16 +148,19 @@ class Letters:
         if self.has_local_links or site.startswith("http://") or site == lan_url(folder):
             site = ""
 
-        def learn(known: Organisation) -> Organisation:
+        def fill_gaps(stored: Organisation) -> Organisation:
             return replace(
-                known,
-                name=known.name or self.mailing.organisation,
-                contact=known.contact or self.mailing.contact,
-                site=known.site or site,
+                stored,
+                name=stored.name or self.mailing.organisation,
+                contact=stored.contact or self.mailing.contact,
+                site=stored.site or site,
             )
 
-        if not self.is_practice and learn(known := Organisation.load(folder)) != known:
-            change_settings(folder, learn)
+        if self.is_practice:
+            return
+        stored = Organisation.load(folder)
+        if fill_gaps(stored) != stored:
+            change_settings(folder, fill_gaps)
 
 
 class NoLettersError(LocalError):
@@ -167,50 +181,76 @@ def prepare_letters(client: Client | None, codes: CodeList, order: Order) -> Let
     check_line("contact", order.contact)
     with checking("sites"):
         sites = tuple(parse_root_url(site, allow_lan=True) for site in order.sites)
-    only = {_as_listed(codes, name) for name in order.only} or None
-    ballot = order.election
-    is_verified = True
-    if isinstance(ballot, str):
-        if client is None:
-            raise ValueError("an election's name needs a client")
-        ballot, is_verified = election_from_cluster(client, ballot)
-        is_verified = is_verified or is_set_up_in(codes.path.parent, ballot)
-    mailer = Mailer(codes.path.parent)
-    name = ballot.name if ballot else None
-    if client is None:
-        listed = (each for each in codes if only is None or each.name in only)
-        found = Recipients(in_groups(listed, ballot.groups if ballot else ()))
-        has_voters = bool(found.letters)
-    elif order.not_mailed and only is None:
-        book = address_book(client, codes, ballot)
-        chosen = {*book.without_email(), *(login for login, _ in mailer.missed(name))}
-        late = book.excluded()
-        letters = [each for each in book.letters(chosen) if each.name not in late]
-        found = Recipients(letters, book.skipped(late))
-        has_voters = any(book.counts())
-    else:
-        found = address_book(client, codes, ballot).recipients(only)
-        has_voters = bool(found.letters)
+    only = {_listed_login(codes, typed) for typed in order.only} or None
+    folder = codes.path.parent
+    election, is_verified = _find_election(client, order, folder)
+    name = election.name if election else None
+    mailer = Mailer(folder)
+
+    recipients, has_voters = _find_candidates(client, codes, election, only, order, mailer)
     if order.not_mailed:
-        found = replace(found, letters=mailer.unreachable(name, found.letters))
-    if not found.letters:
+        recipients = replace(recipients, letters=mailer.unreachable(name, recipients.letters))
+    if not recipients.letters:
         problem = f"{codes.path}: nobody on this list gets a letter; nothing was written"
         if has_voters:
-            raise NoLettersError(Message(problem, code="letter-all-mailed"), found.others)
-        raise NoLettersError(Message(problem, code="letter-nobody", file=codes.path), found.others)
-    text = (order.words or mailer.words(name or "", Kind.INVITATION)).text
-    mailing = Mailing(order.organisation, order.contact, sites, order.zone, ballot, text)
-    mailing = with_portal(mailing, codes.path.parent)
+            message = Message(problem, code="letter-all-mailed")
+        else:
+            message = Message(problem, code="letter-nobody", file=codes.path)
+        raise NoLettersError(message, recipients.others)
+
+    words = order.words or mailer.words(name or "", Kind.INVITATION)
+    mailing = Mailing(order.organisation, order.contact, sites, order.zone, election, words.text)
+    mailing = with_portal(mailing, folder)
+    logins = [letter.name for letter in recipients.letters]
     printed = None
     if client is not None and name and isinstance(order.election, str):
-        identity = identity_of(election_or_meeting(client, name))
-        printed = Printed(name, identity, [each.name for each in found.letters])
-    logins = [each.name for each in found.letters] if has_languages(codes) else []
-    languages = {login: language_of(codes, login) or order.language for login in logins}
-    return Letters(order, mailing, found, is_verified, weight_unit(codes).text, printed, languages)
+        printed = Printed(name, identity_of(election_or_meeting(client, name)), logins)
+    languages: dict[str, str] = {}
+    if has_languages(codes):
+        languages = {login: language_of(codes, login) or order.language for login in logins}
+    list_unit = weight_unit(codes).text
+    return Letters(order, mailing, recipients, is_verified, list_unit, printed, languages)
 
 
-def _as_listed(codes: CodeList, typed: str) -> str:
+def _find_election(
+    client: Client | None, order: Order, folder: Path
+) -> tuple[LetterElection | None, bool]:
+    """Return an order's election, and whether its fingerprint needs no comparison."""
+    if not isinstance(order.election, str):
+        return order.election, True
+    if client is None:
+        raise ValueError("an election's name needs a client")
+    election, is_verified = election_from_cluster(client, order.election)
+    return election, is_verified or is_set_up_in(folder, election)
+
+
+def _find_candidates(  # noqa: PLR0913, PLR0917 - the order, and where to look
+    client: Client | None,
+    codes: CodeList,
+    election: LetterElection | None,
+    only: set[str] | None,
+    order: Order,
+    mailer: Mailer,
+) -> tuple[Recipients, bool]:
+    """Return who may get a letter, and whether there are voters at all, reached by mail or not."""
+    if client is None:
+        listed = (letter for letter in codes if only is None or letter.name in only)
+        letters = in_groups(listed, election.groups if election else ())
+        return Recipients(letters), bool(letters)
+    book = address_book(client, codes, election)
+    if only is not None or not order.not_mailed:
+        recipients = book.recipients(only)
+        return recipients, bool(recipients.letters)
+    # Look only at the few whom mail may have missed, so that a large roll costs no more.
+    logins = set(book.without_email())
+    logins.update(login for login, _ in mailer.missed(election.name if election else None))
+    excluded = book.excluded()
+    letters = [letter for letter in book.letters(logins) if letter.name not in excluded]
+    return Recipients(letters, book.skipped(excluded)), any(book.counts())
+
+
+def _listed_login(codes: CodeList, typed: str) -> str:
+    """Return a typed login id as the code list spells it. Raises LocalError."""
     for name in spellings(typed):
         if codes.get(name) is not None:
             return name

@@ -3,7 +3,7 @@
 from collections.abc import Mapping
 from typing import NamedTuple
 
-from quorate_office.organisation.mail_account import MailAccount, parse_server
+from quorate_office.organisation.mail_account import MailAccount
 from quorate_office.organisation.microsoft_account import Cloud
 
 
@@ -22,13 +22,13 @@ _GOOGLE = ("smtp://smtp.gmail.com", "imaps://imap.gmail.com")
 PROVIDERS: Mapping[str, Provider] = {
     "gmail": Provider("Gmail", *_GOOGLE, daily_limit=500),
     "workspace": Provider("Google Workspace", *_GOOGLE, daily_limit=2000),
-    MICROSOFT: Provider("Microsoft 365", Cloud().smtp, Cloud().imap, 30, 10_000),
+    MICROSOFT: Provider("Microsoft 365", Cloud().smtp, Cloud().imap, rate=30, daily_limit=10_000),
     "icloud": Provider("iCloud", "smtp://smtp.mail.me.com", "imaps://imap.mail.me.com"),
     "gmx": Provider("GMX", "smtp://mail.gmx.net", "imaps://imap.gmx.net"),
     "webde": Provider("WEB.DE", "smtp://smtp.web.de", "imaps://imap.web.de"),
 }
 
-_KEEP_SENT_MAIL = (
+_DOMAINS_THAT_KEEP_SENT_MAIL = (
     "gmail.com",
     "googlemail.com",
     "office365.com",
@@ -40,10 +40,10 @@ _KEEP_SENT_MAIL = (
 
 def keeps_sent_mail(account: MailAccount) -> bool:
     """Return whether the account's server puts each mail, with its code, into the Sent folder."""
-    host = parse_server(account.server).host.lower() if account.server else ""
-    return host.startswith(("smtp.", "smtp-mail.")) and host.endswith(
-        tuple(f".{it}" for it in _KEEP_SENT_MAIL)
-    )
+    host = account.host.lower()
+    if not host.startswith(("smtp.", "smtp-mail.")):
+        return False
+    return any(host.endswith(f".{domain}") for domain in _DOMAINS_THAT_KEEP_SENT_MAIL)
 
 
 def provider_in(cloud: Cloud) -> Provider:
@@ -55,5 +55,8 @@ def provider_of(account: MailAccount) -> str:
     """Return the key of the provider that an account is with, or "" for any other."""
     if account.user != account.sender:
         return ""
-    keys = [key for key, each in PROVIDERS.items() if each.server == account.server]
-    return min(keys, key=lambda key: PROVIDERS[key].daily_limit != account.daily_limit, default="")
+    keys = [key for key, provider in PROVIDERS.items() if provider.server == account.server]
+    for key in keys:  # Gmail and Google Workspace differ only in their limit
+        if PROVIDERS[key].daily_limit == account.daily_limit:
+            return key
+    return keys[0] if keys else ""

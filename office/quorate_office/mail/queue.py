@@ -1,6 +1,8 @@
 """The durable mail queue: the store's tables with a state for each voter's mail.
 
-A batch is one mail to many voters: an election's invitation, notice or result, or one reminder.
+A batch is one mail to many voters: an election's invitation, notice or result, or one reminder. A
+delivery is one voter's mail in a batch. A handover is the time of a mail that the server may have
+taken; the daily limit counts them.
 
 Rule 1. SENDING is synced to disk before a mail's body leaves. If the process dies then, the outcome
         is UNKNOWN, and the mail is sent again with the same Message-ID.
@@ -45,14 +47,16 @@ from quorate_proto.store_limits import MAX_STORE_BYTES
 
 DAY_S = 86_400
 SAVED_AT_ONCE = 2000
+# What their records take of a shared store's quota. They are padded to 512 and 256 bytes.
 MAIL_BYTES = 812
 HANDOVER_BYTES = 556
-"""What their records take of the store's quota. They are padded to 512 and 256 bytes."""
 QUEUE_FILE = Path(RELEASED_QUEUE).name
 _LOCK_TIMEOUT_S = 0.5  # outlasts a reader's look at the lock
 _SELECT = f"SELECT {DELIVERY_COLUMNS} FROM mail_deliveries"
 _MAX_SEARCH_WORDS = 20
 _IN_LIST = "IN (SELECT value FROM json_each(?))"
+_CATEGORY_NUMBERS = {name: number for number, name in enumerate(CATEGORIES)}
+_INSERT_HANDOVER = "INSERT INTO mail_handovers VALUES (?)"
 _REUSE_HANDOVER = """UPDATE mail_handovers SET at = ?
     WHERE rowid = (SELECT rowid FROM mail_handovers ORDER BY at LIMIT 1)"""
 _UPSERT = """
@@ -165,10 +169,10 @@ class Batch(NamedTuple):
 
 
 class Search(NamedTuple):
-    """The deliveries that have every word of `text` in a name or address, in one or any category.
+    """A page of the deliveries that have every word of `text` in a name or address.
 
-    The categories are "failed", "pending", "post" and "sent". Lists are in that order, and then by
-    name.
+    `category` is "failed", "pending", "post" (no address), "sent", or "" for any. Lists are in that
+    order, and then by name.
     """
 
     text: str = ""
@@ -186,7 +190,18 @@ class Listing(NamedTuple):
 
 def by_category(counts: Counter[State]) -> dict[str, int]:
     """Return counts by the categories of `Search`."""
-    return {name: sum(counts[State(each)] for each in of) for name, of in CATEGORIES.items()}
+    return {
+        category: sum(counts[State(state)] for state in states)
+        for category, states in CATEGORIES.items()
+    }
+
+
+class _Changes(NamedTuple):
+    """How a batch's stored deliveries differ from those that are to be saved."""
+
+    changed: list[Delivery]
+    new: list[Delivery]
+    removed_voters: list[str]
 
 
 class MailQueue:
@@ -211,45 +226,49 @@ class MailQueue:
             (election,),
         )
         return [
-            Batch(id_, name, Kind(kind), identity, created, self.counts(id_))
-            for id_, name, kind, identity, created in rows
+            Batch(batch, name, Kind(kind), identity, created, self.counts(batch))
+            for batch, name, kind, identity, created in rows
         ]
 
     def counts(self, batch: int) -> Counter[State]:
         """Return the number of a batch's deliveries in each state."""
         query = "SELECT state, mails FROM mail_counts WHERE batch = ? AND mails"
-        return Counter({State(state): n for state, n in self.store.query(query, (batch,))})
+        return Counter({State(state): mails for state, mails in self.store.query(query, (batch,))})
 
     def last_sent(self, batch: int) -> float:
         """Return the Unix time of a batch's last mail, or 0."""
         query = "SELECT changed FROM mail_counts WHERE batch = ? AND state = ? AND mails"
-        return max((at for (at,) in self.store.query(query, (batch, State.SENT))), default=0.0)
+        rows = self.store.query(query, (batch, State.SENT))
+        return max((changed for (changed,) in rows), default=0.0)
 
     def deliveries(self, batch: int, only: Collection[str] | None = None) -> list[Delivery]:
         """Return a batch's deliveries to all or some voters, in the order in which they joined."""
         if only is None:
             return _read(self.store.query(f"{_SELECT} WHERE batch = ? ORDER BY rowid", (batch,)))
+        # The `+` keeps SQLite from using the batch's index, so it looks up only these voters.
         query = f"{_SELECT} WHERE voter {_IN_LIST} AND +batch = ? ORDER BY rowid"
-        return _read(self.store.query(query, (json.dumps([*only]), batch)))
+        return _read(self.store.query(query, (json.dumps(list(only)), batch)))
 
     def voters(self, batch: int) -> list[str]:
         """Return the login ids in a batch."""
         query = "SELECT voter FROM mail_deliveries WHERE batch = ?"
         return [voter for (voter,) in self.store.query(query, (batch,))]
 
-    def of_the_troubled(
+    def troubled_deliveries(
         self, batches: Sequence[int], only: Collection[str] | None = None
     ) -> list[Delivery]:
         """Return the batches' deliveries to `only`, or to those with a failed or deferred one."""
-        if only is None:
-            query = "SELECT voter FROM mail_deliveries WHERE (batch, category, state) = (?, ?, ?)"
-            only = {
-                voter
-                for batch in batches
-                for state in self.counts(batch).keys() & {*FAILED, State.DEFERRED}
-                for (voter,) in self.store.query(query, (batch, CATEGORY_OF[state], state))
-            }
-        return [row for batch in batches for row in self.deliveries(batch, only)]
+        voters = self._troubled_voters(batches) if only is None else only
+        return [delivery for batch in batches for delivery in self.deliveries(batch, voters)]
+
+    def _troubled_voters(self, batches: Sequence[int]) -> set[str]:
+        query = "SELECT voter FROM mail_deliveries WHERE (batch, category, state) = (?, ?, ?)"
+        voters: set[str] = set()
+        for batch in batches:
+            for state in self.counts(batch).keys() & {*FAILED, State.DEFERRED}:
+                rows = self.store.query(query, (batch, CATEGORY_OF[state], state))
+                voters.update(voter for (voter,) in rows)
+        return voters
 
     def listing(
         self,
@@ -260,44 +279,34 @@ class MailQueue:
     ) -> Listing:
         """Return a page of a batch, with `added` in place of the `hidden` voters' deliveries."""
         words = name_key(search.text).split()[:_MAX_SEARCH_WORDS]
-        where = " AND (instr(search_text, ?) OR instr(search_text, ?))" * len(words)
-        shown: list[object] = [each for word in words for each in (word, fold(word))]
-        if search.category:
-            where += " AND category = ?"
-            shown.append({name: at for at, name in enumerate(CATEGORIES)}.get(search.category))
-        keys = [(*listing(each.name, each.address, each.state), each.voter) for each in added]
-        query = f"""
-            SELECT category, search_text, voter FROM mail_deliveries INDEXED BY mail_order
-            WHERE batch = ? {where} AND voter NOT {_IN_LIST}
-            UNION ALL SELECT * FROM (
-                SELECT json_extract(value, '$[0]') AS category,
-                json_extract(value, '$[1]') AS search_text, json_extract(value, '$[2]')
-                FROM json_each(?)
-            ) WHERE true {where}"""
-        values = (batch, *shown, json.dumps([*hidden]), json.dumps(keys), *shown)
+        query, values = _listing_query(batch, words, search.category, hidden, added)
         with self.store.reading():
-            page = f"{query} ORDER BY 1, 2, 3 LIMIT ? OFFSET ?"
-            found = self.store.query(page, (*values, search.limit, search.offset))
-            if len(found) < search.limit and (found or not search.offset):
-                total = search.offset + len(found)
+            page_query = f"{query} ORDER BY 1, 2, 3 LIMIT ? OFFSET ?"
+            page = self.store.query(page_query, (*values, search.limit, search.offset))
+            # Counting the matches reads the whole batch, so it is the last resort.
+            is_past_end = not page and search.offset > 0
+            if len(page) < search.limit and not is_past_end:
+                total = search.offset + len(page)
             elif words:
                 [(total,)] = self.store.query(f"SELECT count(*) FROM ({query})", values)
             else:
-                states = self.counts(batch) + Counter(each.state for each in added)
-                states -= Counter(each.state for each in self.deliveries(batch, hidden))
-                total = by_category(states).get(search.category, 0 if shown else states.total())
-            voters = [voter for _, _, voter in found]
-            rows = {each.voter: each for each in (*self.deliveries(batch, voters), *added)}
-        return Listing([rows[voter] for voter in voters], total)
+                counts = self.counts(batch) + Counter(delivery.state for delivery in added)
+                counts -= Counter(delivery.state for delivery in self.deliveries(batch, hidden))
+                total = _count_in_category(counts, search.category)
+            voters = [voter for _, _, voter in page]
+            deliveries = (*self.deliveries(batch, voters), *added)
+        by_voter = {delivery.voter: delivery for delivery in deliveries}
+        return Listing([by_voter[voter] for voter in voters], total)
 
     def room(self, mails: int, daily_limit: int = 0) -> int:
         """Return how many more deliveries a shared store takes, beside the handovers of `mails`."""
-        [(stored,)] = self.store.query("SELECT count(*) FROM mail_handovers")
-        handovers = min(mails, max(daily_limit, KEPT_HANDOVERS, stored) - stored)
-        free = MAX_STORE_BYTES - connection_of(self.store.folder).read_head().used_bytes
-        return max(free - handovers * HANDOVER_BYTES, 0) // MAIL_BYTES
+        [(stored_handovers,)] = self.store.query("SELECT count(*) FROM mail_handovers")
+        most_handovers = max(daily_limit, KEPT_HANDOVERS, stored_handovers)  # see `claim`
+        new_handovers = min(mails, most_handovers - stored_handovers)
+        free_bytes = MAX_STORE_BYTES - connection_of(self.store.folder).read_head().used_bytes
+        return max(free_bytes - new_handovers * HANDOVER_BYTES, 0) // MAIL_BYTES
 
-    def _total(self) -> int:
+    def _count_deliveries(self) -> int:
         return sum(mails for (mails,) in self.store.query("SELECT mails FROM mail_counts"))
 
     def save(  # noqa: PLR0913 - a batch has that many parts
@@ -321,57 +330,51 @@ class MailQueue:
         New deliveries are stored in parts, so that they hold up neither the desk nor the nodes.
         After an interruption, the next plan adds the rest. None is stored unless all will fit.
         """
-        former = {each.voter: each for each in self.deliveries(batch or 0, only)}
-        changed = list[Delivery]()
-        new = list[Delivery]()
-        for each in deliveries:
-            if (old := former.pop(each.voter, None)) != each:
-                (changed if old else new).append(each)
-        rows = ((*each, *listing(each.name, each.address, each.state)) for each in changed + new)
-        first = [*islice(rows, len(changed) + SAVED_AT_ONCE)]
-        is_checked = self.store.is_shared and len(new) > SAVED_AT_ONCE  # one part fails as a whole
-        most = self._total() + self.room(len(new)) if is_checked else 0
+        changed, new, removed_voters = self._compare(batch, deliveries, only)
+        rows = ((*delivery, *_sort_key(delivery)) for delivery in changed + new)
+        first_part = list(islice(rows, len(changed) + SAVED_AT_ONCE))
+        # A single part needs no check, since its transaction fails as a whole.
+        needs_room_check = self.store.is_shared and len(new) > SAVED_AT_ONCE
+        capacity = self._count_deliveries() + self.room(len(new)) if needs_room_check else 0
         with self.store.transaction() as database:
-            execute = database.execute
             if batch is None:
-                execute(
-                    "DELETE FROM mail_batches WHERE election = ?1 AND ?2 != '' "
-                    "AND substr(identity, 1, length(?2)) NOT IN ('', ?2)",
-                    (election, identity.partition(" ")[0]),
-                )
-                execute(
-                    "DELETE FROM mail_deliveries WHERE state IN (?, ?) AND batch IN "
-                    "(SELECT id FROM mail_batches WHERE election = ? AND kind = ?)",
-                    (State.WAITING, State.DEFERRED, election, kind),
-                )
-                insert = "INSERT INTO mail_batches VALUES (NULL, ?, ?, ?, ?)"
-                batch = execute(insert, (election, kind, identity, now)).lastrowid
+                batch = _begin_batch(database, election, kind, identity, now)
             if kind == Kind.REMINDER:
                 delete = "DELETE FROM mail_reminders WHERE election = ? AND due <= ?"
-                execute(delete, (election, now))
+                database.execute(delete, (election, now))
             database.executemany(
                 "DELETE FROM mail_deliveries WHERE batch = ? AND voter = ?",
-                ((batch, voter) for voter in former),
+                ((batch, voter) for voter in removed_voters),
             )
-            if is_checked and (mails := len(new)) > (room := most - self._total()):
-                problem = (
-                    f"the servers have room to record only {room} of these {mails} e-mails; delete "
-                    "a finished election's e-mail records on its page at the desk, and send again"
-                )
-                raise local_error(problem, code="mail-no-room", mails=mails, room=room)
-            database.executemany(_UPSERT, ((batch, *row) for row in first))
+            if needs_room_check:  # only now, since the deletions above make room
+                _check_room(mails=len(new), room=capacity - self._count_deliveries())
+            database.executemany(_UPSERT, ((batch, *row) for row in first_part))
             also()
-        while part := [*islice(rows, SAVED_AT_ONCE)]:
+        while part := list(islice(rows, SAVED_AT_ONCE)):
             with self.store.transaction() as database:
                 database.executemany(_UPSERT, ((batch, *row) for row in part))
-        return batch or 0
+        return batch
+
+    def _compare(
+        self, batch: int | None, deliveries: Iterable[Delivery], only: Collection[str] | None
+    ) -> _Changes:
+        stored = {delivery.voter: delivery for delivery in self.deliveries(batch or 0, only)}
+        changed: list[Delivery] = []
+        new: list[Delivery] = []
+        for delivery in deliveries:
+            former = stored.pop(delivery.voter, None)
+            if former is None:
+                new.append(delivery)
+            elif former != delivery:
+                changed.append(delivery)
+        return _Changes(changed, new, removed_voters=list(stored))
 
     def begin_sending(self, token: str, now: float) -> None:
         """Record, durably, that a mail's body is about to leave. It counts towards the limits."""
         with self.store.transaction() as database:
             update = "UPDATE mail_deliveries SET state = ? WHERE token = ?"
             database.execute(update, (State.SENDING, token))
-            database.execute("INSERT INTO mail_handovers VALUES (?)", (now,))
+            database.execute(_INSERT_HANDOVER, (now,))
 
     def finish(self, token: str, state: State, reply: str, now: float, *, refund: bool) -> None:
         """Record an attempt's outcome. `refund` takes the mail off the daily limit again.
@@ -393,30 +396,29 @@ class MailQueue:
     def claim(self, tokens: Iterable[str], handovers: Iterable[float], limit: int = 0) -> None:
         """Like `begin_sending`, for several mails that are about to be tried.
 
-        A handover is a record of a shared store. So those that the daily `limit` cannot need go.
+        Each handover takes room in a shared store. So once there are more than the daily `limit`
+        can need, the oldest are overwritten.
         """
         with self.store.transaction() as database:
             update = "UPDATE mail_deliveries SET state = ?, category = ? WHERE token = ?"
             sending = State.SENDING, CATEGORY_OF[State.SENDING]
             database.executemany(update, ((*sending, token) for token in tokens))
-            new = [*handovers]
-            [(known,)] = database.execute("SELECT count(*) FROM mail_handovers")
-            is_full = known - len(new) >= max(limit, KEPT_HANDOVERS)
-            insert = "INSERT INTO mail_handovers VALUES (?)"
-            database.executemany(_REUSE_HANDOVER if is_full else insert, zip(new))
+            rows = [(handed_over_at,) for handed_over_at in handovers]
+            [(stored,)] = database.execute("SELECT count(*) FROM mail_handovers")
+            is_full = stored - len(rows) >= max(limit, KEPT_HANDOVERS)
+            database.executemany(_REUSE_HANDOVER if is_full else _INSERT_HANDOVER, rows)
 
     def record(self, deliveries: Iterable[Delivery], *, refunded: Iterable[float]) -> None:
         """Record where claimed mails stand, and take some handovers off the daily limit again."""
         with self.store.transaction() as database:
-            database.executemany(
-                "UPDATE mail_deliveries SET state = ?, category = ?, reply = ?, attempts = ?, "
-                "changed = ? WHERE token = ?",
-                (
-                    (of.state, CATEGORY_OF[of.state], of.reply, of.attempts, of.changed, of.token)
-                    for of in deliveries
-                ),
-            )
-            database.executemany("DELETE FROM mail_handovers WHERE at = ?", zip(refunded))
+            for delivery in deliveries:
+                database.execute(
+                    "UPDATE mail_deliveries SET state = :state, category = :category, "
+                    "reply = :reply, attempts = :attempts, changed = :changed WHERE token = :token",
+                    delivery._asdict() | {"category": CATEGORY_OF[delivery.state]},
+                )
+            rows = [(handed_over_at,) for handed_over_at in refunded]
+            database.executemany("DELETE FROM mail_handovers WHERE at = ?", rows)
 
     def recover(self, now: float) -> None:
         """Clean up after a sender that died. Call it with the lock."""
@@ -449,12 +451,13 @@ class MailQueue:
     def tokens_by_provider_id(self) -> dict[str, str]:
         """Return the tokens of sent mails by the last word of the reply, where SES puts its id."""
         rows = self.store.query("SELECT reply, token FROM mail_deliveries WHERE state = 'sent'")
-        return {reply.rpartition(" ")[2].strip("<>").partition("@")[0]: at for reply, at in rows}
+        return {_provider_id(reply): token for reply, token in rows}
 
     def mailbox_failure(self, mailbox: str) -> tuple[float, str] | None:
         """Return the time and reason, if the last attempt to read a mailbox has failed."""
         query = "SELECT at, reason FROM mail_mailbox_failures WHERE mailbox = ?"
-        return next(iter(self.store.query(query, (mailbox,))), None)
+        rows = self.store.query(query, (mailbox,))
+        return rows[0] if rows else None
 
     def note_mailbox(self, mailbox: str, failure: tuple[float, str] | None) -> None:
         """Record the outcome of an attempt to read a mailbox."""
@@ -465,11 +468,15 @@ class MailQueue:
                 database.execute(insert, (mailbox, *failure))
 
     def handovers(self, now: float, most: int = -1) -> list[float]:
-        """Return the times of the mails of the last 24 hours, or of the `most` last, in order."""
+        """Return the times of the mails of the last 24 hours, or of the `most` last, in order.
+
+        A time in the future, as a claim stores it, counts as `now`.
+        """
         query = (
             "SELECT min(at, ?1) FROM mail_handovers WHERE at > ?1 - ?2 ORDER BY at DESC LIMIT ?3"
         )
-        return [at for (at,) in reversed(self.store.query(query, (now, DAY_S, most)))]
+        latest_first = self.store.query(query, (now, DAY_S, most))
+        return [handed_over_at for (handed_over_at,) in reversed(latest_first)]
 
     def words(self, election: str, kind: Kind) -> tuple[str, str]:
         """Return the stored subject and text of a mail; both may be empty."""
@@ -519,7 +526,85 @@ class MailQueue:
 
 
 def _read(rows: Iterable[Sequence[Any]]) -> list[Delivery]:
-    return [Delivery._make((*row[:5], State(row[5]), *row[6:])) for row in rows]
+    """Return the deliveries in rows of `DELIVERY_COLUMNS`."""
+    return [
+        Delivery(voter, name, address, code_hash, token, State(state), reply, attempts, changed)
+        for voter, name, address, code_hash, token, state, reply, attempts, changed in rows
+    ]
+
+
+def _sort_key(delivery: Delivery) -> tuple[int, str]:
+    """Return a delivery's columns `category` and `search_text`."""
+    return listing(delivery.name, delivery.address, delivery.state)
+
+
+def _listing_query(
+    batch: int,
+    words: Sequence[str],
+    category: str,
+    hidden: Collection[str],
+    added: Sequence[Delivery],
+) -> tuple[str, tuple[object, ...]]:
+    """Return the query and the values that find the sort keys and voters of `MailQueue.listing`."""
+    conditions = ""
+    condition_values: list[object] = []
+    for word in words:
+        conditions += " AND (instr(search_text, ?) OR instr(search_text, ?))"
+        condition_values += [word, fold(word)]
+    if category:
+        conditions += " AND category = ?"
+        condition_values.append(_CATEGORY_NUMBERS.get(category))
+    query = f"""
+        SELECT category, search_text, voter FROM mail_deliveries INDEXED BY mail_order
+        WHERE batch = ? {conditions} AND voter NOT {_IN_LIST}
+        UNION ALL SELECT * FROM (
+            SELECT json_extract(value, '$[0]') AS category,
+            json_extract(value, '$[1]') AS search_text, json_extract(value, '$[2]')
+            FROM json_each(?)
+        ) WHERE true {conditions}"""
+    added_rows = [(*_sort_key(delivery), delivery.voter) for delivery in added]
+    stored_values = (batch, *condition_values, json.dumps(list(hidden)))
+    added_values = (json.dumps(added_rows), *condition_values)
+    return query, stored_values + added_values
+
+
+def _count_in_category(counts: Counter[State], category: str) -> int:
+    return by_category(counts).get(category, 0) if category else counts.total()
+
+
+def _begin_batch(
+    database: sqlite3.Connection, election: str, kind: Kind, identity: str, now: float
+) -> int:
+    """Store a new batch, and return its id."""
+    # Drop the batches of an earlier election of the same name.
+    database.execute(
+        "DELETE FROM mail_batches WHERE election = ?1 AND ?2 != '' "
+        "AND substr(identity, 1, length(?2)) NOT IN ('', ?2)",
+        (election, identity.partition(" ")[0]),
+    )
+    # End the earlier batches of this kind.
+    database.execute(
+        "DELETE FROM mail_deliveries WHERE state IN (?, ?) AND batch IN "
+        "(SELECT id FROM mail_batches WHERE election = ? AND kind = ?)",
+        (State.WAITING, State.DEFERRED, election, kind),
+    )
+    insert = "INSERT INTO mail_batches VALUES (NULL, ?, ?, ?, ?)"
+    return database.execute(insert, (election, kind, identity, now)).lastrowid or 0
+
+
+def _check_room(*, mails: int, room: int) -> None:
+    if mails > room:
+        problem = (
+            f"the servers have room to record only {room} of these {mails} e-mails; delete "
+            "a finished election's e-mail records on its page at the desk, and send again"
+        )
+        raise local_error(problem, code="mail-no-room", mails=mails, room=room)
+
+
+def _provider_id(reply: str) -> str:
+    """Return the id in a reply such as `250 Ok <ID@example.org>` or `250 Ok ID`."""
+    last_word = reply.rpartition(" ")[2]
+    return last_word.strip("<>").partition("@")[0]
 
 
 class ReleasedQueue:
@@ -543,7 +628,7 @@ class ReleasedQueue:
         self._scrub()
 
     def forget(self, election: str) -> None:
-        """Likewise erase all about an election."""
+        """Erase all about an election, also from free pages and the write-ahead log."""
         for table in ("batches", "words", "reminders"):
             self._query(f"DELETE FROM {table} WHERE election = ?", election)
         self._scrub()

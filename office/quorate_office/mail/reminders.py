@@ -1,4 +1,4 @@
-"""The schedule of reminders."""
+"""Schedules reminders, and finds those that are due. The desk's job in `jobs.mail` sends them."""
 
 import time
 from collections.abc import Callable, Collection
@@ -9,10 +9,7 @@ from quorate_client import Client, ElectionState
 from quorate_client.errors import local_error
 from quorate_common.messages import Message
 from quorate_office.mail.planner import Request
-from quorate_office.mail.queue import (
-    Kind,
-    MailQueue,
-)
+from quorate_office.mail.queue import Kind, MailQueue
 from quorate_office.organisation.mail_account import SettingError
 
 MAX_REMINDERS = 10
@@ -31,30 +28,28 @@ class Reminders:
 
     def set_reminders(self, election: str, times: Collection[datetime]) -> None:
         """Replace an election's scheduled reminders. The times must have a zone."""
-        self._change_reminders(election, lambda _: {each.timestamp() for each in times})
+        self._change_reminders(election, lambda _: {due.timestamp() for due in times})
 
     def add_reminders(
         self, client: Client, election: str, times: Collection[datetime], *, clear: bool = False
     ) -> None:
         """Schedule reminders, with `clear` instead of the others. Raises SettingError too."""
         ends = client.get_election(election).end_time.ToDatetime(UTC)
-        for at in times:
-            if not (now := datetime.now(UTC)) < at < ends:
-                why = (
-                    "has passed" if at <= now else f"is too late: voting ends at {ends.isoformat()}"
-                )
-                problem = Message(f"{at.isoformat()} {why}", code="mail-reminder-time")
-                raise SettingError("at", problem)
-        added = {each.timestamp() for each in times}
-        self._change_reminders(election, lambda known: added if clear else known | added)
+        for due in times:
+            _check_reminder_time(due, ends)
+        added = {due.timestamp() for due in times}
+        self._change_reminders(election, lambda scheduled: added if clear else scheduled | added)
 
     def drop_reminder(self, election: str, at: datetime) -> None:
         """Take one reminder off the schedule."""
-        self._change_reminders(
-            election, lambda known: {due for due in known if datetime.fromtimestamp(due, UTC) != at}
-        )
+
+        def without_it(scheduled: set[float]) -> set[float]:
+            return {due for due in scheduled if datetime.fromtimestamp(due, UTC) != at}
+
+        self._change_reminders(election, without_it)
 
     def _change_reminders(self, election: str, change: Callable[[set[float]], set[float]]) -> None:
+        """Replace the Unix times of an election's reminders, in one transaction."""
         with MailQueue.open(self._folder) as queue, queue.store.transaction():
             times = change({due for name, due in queue.reminders() if name == election})
             if len(times) > MAX_REMINDERS:
@@ -68,10 +63,22 @@ class Reminders:
         The schedule of an election that is over is dropped.
         """
         with MailQueue.open(self._folder, create=False) as queue:
-            due = dict.fromkeys(name for name, at in queue.reminders() if at <= time.time())
-            states = {each.name: each.state for each in client.list_elections()} if due else {}
-            for name in due:
+            names = dict.fromkeys(name for name, due in queue.reminders() if due <= time.time())
+            if not names:
+                return []
+            states = {election.name: election.state for election in client.list_elections()}
+            for name in names:
                 if states.get(name) not in {ElectionState.OPEN, ElectionState.ANNOUNCED}:
                     queue.set_reminders(name, [])
-        is_open = [name for name in due if states.get(name) == ElectionState.OPEN]
-        return [Request(name, Kind.REMINDER, again=True) for name in is_open]
+        open_names = [name for name in names if states.get(name) == ElectionState.OPEN]
+        return [Request(name, Kind.REMINDER, again=True) for name in open_names]
+
+
+def _check_reminder_time(due: datetime, voting_ends: datetime) -> None:
+    if due <= datetime.now(UTC):
+        why = "has passed"
+    elif due >= voting_ends:
+        why = f"is too late: voting ends at {voting_ends.isoformat()}"
+    else:
+        return
+    raise SettingError("at", Message(f"{due.isoformat()} {why}", code="mail-reminder-time"))

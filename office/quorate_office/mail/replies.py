@@ -1,4 +1,9 @@
-"""What an SMTP reply means for a mail, and for the run (RFC 5321 section 4.2, RFC 3463)."""
+"""Decides what an SMTP reply means for a mail, and for the run.
+
+A reply has a three-digit code (RFC 5321 section 4.2), often an enhanced status such as 5.1.1
+(RFC 3463), and free text. Servers use them so differently that all three are looked at. Addresses
+are taken out of the text first, so that one such as `spam@example.org` matches no keyword.
+"""
 
 import re
 from enum import Enum, auto
@@ -12,9 +17,13 @@ _MAX_BOUNCE_CHARS = 3000
 _MAILBOX_FULL = "5.2.2"
 _CLOSING = 421
 _PERMANENT = 500
+"""Codes below this report a temporary failure."""
 _TRANSACTION_FAILED = 554
-_ENHANCED = re.compile(r"(?<![\d.])5\.\d{1,3}\.\d{1,3}(?!\.?\d)")
-_ABOUT_ADDRESS = re.compile(r"5\.1\.([1-46]|10)|5\.2\.[12]|5\.4\.[14]|5\.6\.7")
+
+# These find whom or what a negative reply blames.
+_PERMANENT_STATUS = re.compile(r"(?<![\d.])5\.\d{1,3}\.\d{1,3}(?!\.?\d)")
+_ADDRESS_STATUS = re.compile(r"5\.1\.([1-46]|10)|5\.2\.[12]|5\.4\.[14]|5\.6\.7")
+"""The statuses of a bad address, a disabled or full mailbox, or a domain without a route."""
 _ADDRESS_CODES = frozenset({501, 550, 551, 552, 553, 556})
 _ABOUT_SENDER = re.compile(r"(?i)\b(sender|from address|mail from)\b|[ #][45]\.1\.[78]\b")
 _ABOUT_ACCOUNT = re.compile(
@@ -27,6 +36,8 @@ _NO_SUCH_ADDRESS = re.compile(
     r"(?i)[ #]4\.(1\.[1-3]|4\.4)\b|\b(no such|unknown|unroute?able) (domain|host|user|address)"
     r"|\b(domain|host|user) (name )?(not found|unknown|does not exist)"
 )
+
+# These are for the text of a bounce.
 _STATUS = re.compile(r"(?<![\d.])[45]\.\d{1,3}\.\d{1,3}(?!\.?\d)")
 _VAGUE_STATUS = re.compile(r"5\.\d\.0")
 _FULL = re.compile(r"(?i)\b(quota|full(?! (message|header))|storage|voll)\b|overquota")
@@ -34,11 +45,12 @@ _MAY_PASS = re.compile(
     r"(?i)\b(spam|polic(y|ies)|block|(black|deny)list|reputation|dmarc|spf\b|virus|too (large|big)"
     r"|expired|time(d |)out|retry time|try again later|temporar)|\bsmtp; *4\d\d\b"
 )
+
 _LOCAL_CHARACTER = r"""[^\s<>()\[\]"=:;,]"""
 _ADDRESS = re.compile(rf"(?<!{_LOCAL_CHARACTER}){_LOCAL_CHARACTER}+@[\w.-]*\w")
 _SMTP_AUTH_OFF = re.compile(r"(?i)SmtpClientAuthentication is disabled")
 _SEND_AS_DENIED = re.compile(r"(?i)SendAsDenied|[ #]5\.7\.60\b")
-_CODE = re.compile(r"(?i)(code(=|%3D))[\w-]+")
+_VOTING_CODE = re.compile(r"(?i)(code(=|%3D))[\w-]+")
 
 
 class Outcome(Enum):
@@ -52,6 +64,7 @@ class Outcome(Enum):
     REFUSED = auto()
     """The address is wrong."""
     UNKNOWN = auto()
+    """The body was sent, and no reply came."""
     BLOCKED = auto()
     """Not sent, and no other mail would be: the login, a policy or a quota is at fault."""
     REJECTED = auto()
@@ -84,17 +97,21 @@ def classify(step: Step, code: int, text: str, sender: str = "", recipient: str 
     if step == Step.SESSION:
         return Outcome.BLOCKED
     words = _ADDRESS.sub("", text)
-    blames_sender = _ABOUT_SENDER.search(words) or (sender != recipient and names(text, sender))
-    if blames_sender and not (names(text, recipient) or "recipient" in words.lower()):
-        return Outcome.BLOCKED
-    if not blames_sender and _is_about_address(step, code, words):
+    names_recipient = quotes_address(text, recipient)
+    names_sender = sender != recipient and quotes_address(text, sender)
+    if _ABOUT_SENDER.search(words) or names_sender:
+        if not (names_recipient or "recipient" in words.lower()):
+            return Outcome.BLOCKED
+    elif _is_about_address(step, code, words):
         return Outcome.REFUSED
-    is_general = denies_relaying(text) and not names(text, recipient)
-    return Outcome.BLOCKED if is_general or _ABOUT_ACCOUNT.search(words) else Outcome.REJECTED
+    denies_all_relaying = denies_relaying(text) and not names_recipient
+    if denies_all_relaying or _ABOUT_ACCOUNT.search(words):
+        return Outcome.BLOCKED
+    return Outcome.REJECTED
 
 
 def exchange_problem(reply: str, sender: str) -> Message | None:
-    """Return the cure, if a reply is one with which Microsoft Exchange refuses the account."""
+    """Return what to do, if a reply is one with which Microsoft Exchange refuses the account."""
     if _SMTP_AUTH_OFF.search(reply):
         problem = (
             "Microsoft 365 lets no program send from this mailbox yet; in the Microsoft 365 admin "
@@ -112,12 +129,12 @@ def exchange_problem(reply: str, sender: str) -> Message | None:
 
 
 def _is_about_address(step: Step, code: int, words: str) -> bool:
-    if enhanced := _ENHANCED.search(words):
+    if status := _PERMANENT_STATUS.search(words):
         # A mailbox that is full or disabled after the whole transaction may be the sender's own.
-        is_unclear = code == _TRANSACTION_FAILED and enhanced[0].startswith("5.2.")
-        return _ABOUT_ADDRESS.fullmatch(enhanced[0]) is not None and not is_unclear
+        is_unclear = code == _TRANSACTION_FAILED and status[0].startswith("5.2.")
+        return _ADDRESS_STATUS.fullmatch(status[0]) is not None and not is_unclear
     has_other_cause = any(
-        each.search(words) for each in (_ABOUT_ACCOUNT, _ABOUT_RELAYING, _ABOUT_POLICY)
+        cause.search(words) for cause in (_ABOUT_ACCOUNT, _ABOUT_RELAYING, _ABOUT_POLICY)
     )
     return step == Step.RECIPIENT and code in _ADDRESS_CODES and not has_other_cause
 
@@ -125,18 +142,20 @@ def _is_about_address(step: Step, code: int, words: str) -> bool:
 def is_wrong_address(bounce: str) -> bool:
     """Return whether a bounce's text reports a permanent failure of the address (RFC 3463).
 
-    The first precise status decides. Without one it does, unless it names another cause.
+    The first precise status decides. Without one, the address is blamed unless the text names
+    another cause.
     """
     words = _ADDRESS.sub("", bounce[:_MAX_BOUNCE_CHARS])
-    precise = (each for each in _STATUS.findall(words) if not _VAGUE_STATUS.fullmatch(each))
-    if status := next(precise, ""):
-        return status != _MAILBOX_FULL and _ABOUT_ADDRESS.fullmatch(status) is not None
+    for status in _STATUS.findall(words):
+        if not _VAGUE_STATUS.fullmatch(status):
+            return status != _MAILBOX_FULL and _ADDRESS_STATUS.fullmatch(status) is not None
     return not (_FULL.search(words) or _MAY_PASS.search(words))
 
 
-def names(reply: str, address: str) -> bool:
-    """Return whether a reply quotes an address."""
-    return address.lower() in (each.lstrip("'") for each in _ADDRESS.findall(reply.lower()))
+def quotes_address(reply: str, address: str) -> bool:
+    """Return whether a reply quotes an address, in any case."""
+    quoted = _ADDRESS.findall(reply.lower())
+    return any(candidate.lstrip("'") == address.lower() for candidate in quoted)
 
 
 def denies_relaying(reply: str) -> bool:
@@ -152,5 +171,5 @@ def finds_no_recipient(reply: str) -> bool:
 
 def clean_reply(text: str) -> str:
     """Return a server's text as one short line, without the code of a link that it quotes."""
-    line = _CODE.sub(r"\1...", " ".join(text.split()))
+    line = _VOTING_CODE.sub(r"\1...", " ".join(text.split()))
     return visible(line[:MAX_REPLY_CHARS])

@@ -1,6 +1,7 @@
-"""The runs that desks have noted in the store, so that any desk can show, pause and continue them.
+"""Notes runs in the store, so that any desk can show, pause and continue them.
 
-A run is noted before it begins, and until it ends or is paused. Backups leave the notes out.
+A run is the job that sends one mail to its voters. It is noted before it begins, and until it ends
+or is paused. Backups leave the notes out.
 """
 
 import json
@@ -17,6 +18,8 @@ class Note(NamedTuple):
 
     Attributes:
         id: tells it from an earlier run of the same mail.
+        election: the name of the election or meeting.
+        kind: what the mail is for.
         is_resend: it is for the voters that `Runs.voters` names, and not for everybody.
         again: as in `Request`.
         has_begun: its batch is saved, so `again` and a resend have had their effect.
@@ -46,15 +49,25 @@ class Runs:
             "SELECT id, election, kind, resend != '', again, has_begun, is_left, resume_at "
             "FROM mail_runs ORDER BY rowid"
         )
+        known_kinds = set(Kind)  # a desk of a later release may have noted others
         return [
-            Note._make((id_, election, Kind(kind), *map(bool, flags), resume_at))
-            for id_, election, kind, *flags, resume_at in rows
-            if kind in set(Kind)
+            Note(
+                id=run,
+                election=election,
+                kind=Kind(kind),
+                is_resend=bool(is_resend),
+                again=bool(again),
+                has_begun=bool(has_begun),
+                is_left=bool(is_left),
+                resume_at=resume_at,
+            )
+            for run, election, kind, is_resend, again, has_begun, is_left, resume_at in rows
+            if kind in known_kinds
         ]
 
     def find(self, run: str) -> Note | None:
         """Return a run's note, unless it has ended or was paused."""
-        return next((each for each in self.all() if each.id == run), None)
+        return next((note for note in self.all() if note.id == run), None)
 
     def voters(self, run: str) -> tuple[str, ...]:
         """Return the login ids of a resend."""
@@ -70,9 +83,13 @@ class Runs:
         resend: Collection[str] = (),
         is_left: bool = False,
     ) -> str:
-        """Note a run, and return its id. A mail has at most one run for everybody."""
+        """Note a run, and return its id.
+
+        A mail has at most one run for everybody. If that exists, its id is returned.
+        """
         run = new_token()
-        key = election, kind, run if resend else ""
+        resend_key = run if resend else ""  # so that each resend gets a row of its own
+        key = (election, kind, resend_key)
         with self.store.transaction() as database:
             database.execute(
                 "INSERT INTO mail_runs (election, kind, resend, id, again, is_left) "
@@ -83,8 +100,8 @@ class Runs:
             database.executemany("INSERT INTO mail_resends VALUES (?, ?)", rows)
             self.set_problem(election, kind, "")
             query = "SELECT id FROM mail_runs WHERE (election, kind, resend) = (?, ?, ?)"
-            [(run,)] = database.execute(query, key)
-        return str(run)
+            [(noted_run,)] = database.execute(query, key)
+        return str(noted_run)
 
     def begin(self, run: str) -> None:
         """Record that a run is sending. Call it in the transaction that saves its batch."""
@@ -101,31 +118,36 @@ class Runs:
         """Ask another desk to continue a run at once."""
         with self.store.transaction() as database:
             database.execute("UPDATE mail_runs SET is_left = 1 WHERE id = ?", (run,))
-            if problem and (note := self.find(run)):
-                self.set_problem(note.election, note.kind, problem)
+            self._keep_problem(run, problem)
 
     def end(self, run: str, problem: str = "") -> None:
         """Delete a run's note, and keep why it has ended early."""
         with self.store.transaction() as database:
-            if problem and (note := self.find(run)):
-                self.set_problem(note.election, note.kind, problem)
+            self._keep_problem(run, problem)
             database.execute("DELETE FROM mail_resends WHERE run = ?", (run,))
             database.execute("DELETE FROM mail_runs WHERE id = ?", (run,))
+
+    def _keep_problem(self, run: str, problem: str) -> None:
+        note = self.find(run) if problem else None
+        if note:
+            self.set_problem(note.election, note.kind, problem)
 
     def pause(self, election: str, kind: Kind) -> None:
         """End every run of a mail."""
         with self.store.transaction():
             for note in self.all():
-                if (note.election, note.kind) == (election, kind):
+                if note.election == election and note.kind == kind:
                     self.end(note.id)
             self.set_problem(election, kind, "")
 
     def problem(self, election: str, kind: Kind) -> str:
         """Return why a mail's last run has ended early or cannot begin, or an empty string."""
         query = "SELECT text, code, params FROM mail_problems WHERE (election, kind) = (?, ?)"
-        for text, code, params in self.store.query(query, (election, kind)):
-            return Message(text, code, **json.loads(params))
-        return ""
+        rows = self.store.query(query, (election, kind))
+        if not rows:
+            return ""
+        text, code, params = rows[0]
+        return Message(text, code, **json.loads(params))
 
     def set_problem(self, election: str, kind: Kind, problem: str) -> None:
         """Replace a mail's problem. An empty one deletes it."""
@@ -134,5 +156,6 @@ class Runs:
             database.execute("DELETE FROM mail_problems WHERE (election, kind) = (?, ?)", key)
             if problem:
                 message = problem if isinstance(problem, Message) else Message(problem)
-                row = *key, str(message), message.code, json.dumps(message.params, default=str)
+                params = json.dumps(message.params, default=str)
+                row = (election, kind, str(message), message.code, params)
                 database.execute("INSERT INTO mail_problems VALUES (?, ?, ?, ?, ?)", row)

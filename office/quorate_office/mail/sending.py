@@ -1,5 +1,7 @@
 """The send loop: it works through a batch's pending mails, with pacing and retries.
 
+A pass tries each pending mail once. It makes progress if some mail is sent, or refused for good.
+
 Rule 1. A mail that fails for now goes to the back, so no address holds up the others.
 Rule 2. Each pass without progress is followed by a longer pause. After the last, the run ends.
 Rule 3. A mail of unknown outcome is repeated once in a run. A server that keeps every mail and
@@ -24,7 +26,13 @@ from quorate_client.errors import LocalError
 from quorate_office.mail.ledger import CLAIM_S, Ledger, PausedError
 from quorate_office.mail.pacing import Pacer
 from quorate_office.mail.queue import Delivery, State
-from quorate_office.mail.replies import Attempt, Outcome, denies_relaying, finds_no_recipient, names
+from quorate_office.mail.replies import (
+    Attempt,
+    Outcome,
+    denies_relaying,
+    finds_no_recipient,
+    quotes_address,
+)
 
 RETRY_PAUSES_S = (1, 2, 4, 8, 15, 30)
 """Together a minute, which outlasts a provider's limit per minute."""
@@ -32,10 +40,12 @@ MAX_DEFERRALS_IN_A_ROW = 50
 """More than that means that the server is throttling, so the pass ends."""
 MAX_UNKNOWN_IN_A_RUN = 2
 MAX_REFUSALS_IN_A_ROW = 20
-"""So many that may be the sender's fault end the run."""
+"""The run ends after so many refusals that may be the sender's fault."""
 _MAX_WRONG_ADDRESSES = 2
 """If a server refuses more, and takes none, it objects to the sender whatever it says."""
-_STATES = {
+_FINAL_OUTCOMES = frozenset({Outcome.SENT, Outcome.REFUSED, Outcome.REJECTED})
+"""After these, the run does not try the mail again."""
+_STATE_AFTER = {
     Outcome.SENT: State.SENT,
     Outcome.DEFERRED: State.DEFERRED,
     Outcome.UNAVAILABLE: State.DEFERRED,
@@ -106,12 +116,13 @@ class SendLoop:
         self._transport = transport
         self._stop = stop
         self._report = report
-        self._unknown = Counter[str]()
+        self._unknown_outcomes: Counter[str] = Counter()  # rule 3, by token
         self._fruitless_passes = 0
         self._sent_in_batch = 0
-        self._held = dict[Delivery, Attempt]()  # rule 4: refused since the last mail was sent
-        self._not_found = dict[Delivery, Attempt]()  # rule 5
-        self._unrelayed = dict[Delivery, Attempt]()  # rule 6
+        self._last_outcome: Outcome | None = None
+        self._held: dict[Delivery, Attempt] = {}  # rule 4: refused since the last mail was sent
+        self._not_found: dict[Delivery, Attempt] = {}  # rule 5
+        self._unrelayed: dict[Delivery, Attempt] = {}  # rule 6
 
     def run(  # noqa: PLR0913 - the parts of a plan
         self,
@@ -130,11 +141,12 @@ class SendLoop:
         """
         ordered = sorted(deliveries, key=lambda delivery: delivery.attempts)
         self._update(left=len(ordered), resume_at=0.0)
-        pending = deque(each for each in ordered if self._may_repeat(each))
+        pending = deque(delivery for delivery in ordered if self._may_repeat(delivery))
         self._sent_in_batch = already_sent
+        self._last_outcome = None
         self._held = {}
         self._not_found = {}
-        self._unrelayed.clear()
+        self._unrelayed = {}
         try:
             ending = self._send_all(ledger, pending, write, pacer, until)
             if ending in {Ending.DONE, Ending.DEFERRED}:
@@ -150,14 +162,15 @@ class SendLoop:
 
     def _conclude(self, ledger: Ledger) -> Ending:
         """Judge the doubtful addresses, once every mail has been tried."""
-        if len(self._not_found) <= self._sent_in_batch:
+        if len(self._not_found) <= self._sent_in_batch:  # rule 5
             self._refuse(ledger, self._not_found)
-        if len(self._unrelayed) <= min(_MAX_WRONG_ADDRESSES, self._sent_in_batch):
+        if len(self._unrelayed) <= min(_MAX_WRONG_ADDRESSES, self._sent_in_batch):  # rule 6
             self._refuse(ledger, self._unrelayed)
-        if self._are_addresses_at_fault():
+        if self._are_addresses_at_fault():  # rule 4
             self._refuse(ledger, self._held)
         if unexplained := self._held or self._unrelayed:
-            self._update(reason=next(iter(unexplained.values())).reply)
+            first_attempt = next(iter(unexplained.values()))
+            self._update(reason=first_attempt.reply)
             return Ending.BLOCKED
         return Ending.DEFERRED if self.progress.left else Ending.DONE
 
@@ -169,41 +182,56 @@ class SendLoop:
         pacer: Pacer,
         until: float,
     ) -> Ending | None:
-        outcome = None
+        """Make passes until no mail is pending. Returns None for the caller to plan again."""
         while pending:
-            settled = False
-            deferrals = 0
+            has_progressed = False
+            deferrals_in_a_row = 0
             for _ in range(len(pending)):
-                if (allowed := pacer.limit_allows_at()) > time.time():
-                    self._update(resume_at=allowed)
-                    return Ending.DAILY_LIMIT
-                if pacer.rate_allows_at() > time.time() + CLAIM_S:
-                    ledger.settle()
-                if self._stop.wait(max(pacer.rate_allows_at() - time.time(), 0)):
-                    return Ending.STOPPED
-                is_due = time.time() >= until and not self._held and outcome != Outcome.REJECTED
-                if is_due or ledger.is_stale:
+                if ending := self._wait_for_turn(ledger, pacer):
+                    return ending
+                if self._is_replan_due(until) or ledger.is_stale:
                     return None
                 ledger.prepare(pending, pacer)
-                if (mail := write(delivery := pending.popleft())) is None:
+                delivery = pending.popleft()
+                mail = write(delivery)
+                if mail is None:
                     return None
-                outcome = self._attempt(ledger, delivery, *mail, pacer)
+                recipient, content = mail
+                outcome = self._attempt(ledger, delivery, recipient, content, pacer)
                 doubtful = len(self._held) + len(self._unrelayed)
                 if outcome == Outcome.BLOCKED or doubtful >= MAX_REFUSALS_IN_A_ROW:
                     return Ending.BLOCKED
-                if outcome in {Outcome.SENT, Outcome.REFUSED, Outcome.REJECTED}:
-                    settled = True
-                    deferrals = 0
+                if outcome in _FINAL_OUTCOMES:
+                    has_progressed = True
+                    deferrals_in_a_row = 0
                     continue
                 if self._may_repeat(delivery):
-                    pending.append(delivery)
-                deferrals += 1
-                if outcome != Outcome.DEFERRED or deferrals >= MAX_DEFERRALS_IN_A_ROW:
-                    break
-            self._fruitless_passes = 0 if settled else self._fruitless_passes + 1
-            if pending and not settled and (ending := self._back_off(ledger)):
-                return ending
+                    pending.append(delivery)  # rule 1
+                deferrals_in_a_row += 1
+                if outcome != Outcome.DEFERRED or deferrals_in_a_row >= MAX_DEFERRALS_IN_A_ROW:
+                    break  # the trouble is the server's, so the next mail would fail too
+            self._fruitless_passes = 0 if has_progressed else self._fruitless_passes + 1
+            if pending and not has_progressed:
+                ending = self._back_off(ledger)
+                if ending:
+                    return ending
         return Ending.DONE
+
+    def _wait_for_turn(self, ledger: Ledger, pacer: Pacer) -> Ending | None:
+        """Wait until the rate allows the next mail. Returns the ending if the run ends instead."""
+        limit_allows_at = pacer.limit_allows_at()
+        if limit_allows_at > time.time():
+            self._update(resume_at=limit_allows_at)
+            return Ending.DAILY_LIMIT
+        if pacer.rate_allows_at() > time.time() + CLAIM_S:
+            ledger.settle()  # a claim would not outlast the wait
+        is_stopped = self._stop.wait(max(pacer.rate_allows_at() - time.time(), 0))
+        return Ending.STOPPED if is_stopped else None
+
+    def _is_replan_due(self, until: float) -> bool:
+        """Return whether the time is up. A new plan would forget the refusals of rules 4 and 6."""
+        is_judging = bool(self._held) or self._last_outcome == Outcome.REJECTED
+        return time.time() >= until and not is_judging
 
     def wait(self, seconds: float) -> bool:
         """Wait for the cluster or another sender. Returns false if the run is stopped meanwhile."""
@@ -219,6 +247,7 @@ class SendLoop:
         return not is_stopped
 
     def _back_off(self, ledger: Ledger) -> Ending | None:
+        """Apply rule 2. Returns the ending if the run ends instead."""
         ledger.settle()
         if self._fruitless_passes > len(RETRY_PAUSES_S):
             self._fruitless_passes = 0
@@ -229,47 +258,63 @@ class SendLoop:
     def _attempt(
         self, ledger: Ledger, delivery: Delivery, recipient: str, content: bytes, pacer: Pacer
     ) -> Outcome:
-        began = time.time()
-        has_left = False
+        """Try one mail, and record its outcome."""
+        began_at = time.time()
+        has_body_left = False
 
         def before_body() -> None:
-            nonlocal began, has_left
-            began = time.time()
-            has_left = True
-            ledger.begin(delivery, began)
+            nonlocal began_at, has_body_left
+            began_at = time.time()
+            has_body_left = True
+            ledger.begin(delivery, began_at)
 
-        outcome, reply = attempt = self._transport.send(recipient, content, before_body)
+        attempt = self._transport.send(recipient, content, before_body)
+        outcome = attempt.outcome
         if outcome == Outcome.REFUSED and not self._sent_in_batch:
-            outcome = Outcome.REJECTED
-        handed_over = outcome in {Outcome.SENT, Outcome.UNKNOWN}
-        pacer.record(began, handed_over=handed_over)
-        own_reply = "" if _STATES[outcome] == State.WAITING else reply  # no fault of the voter
-        refund = has_left and not handed_over
-        ledger.finish(delivery, _STATES[outcome], own_reply, refund=refund)
-        self._unknown[delivery.token] += outcome == Outcome.UNKNOWN
+            outcome = Outcome.REJECTED  # rule 4
+        is_handed_over = outcome in {Outcome.SENT, Outcome.UNKNOWN}
+        pacer.record(began_at, handed_over=is_handed_over)
+        state = _STATE_AFTER[outcome]
+        # A mail that stays WAITING has failed through no fault of its voter, so it gets no reply.
+        reply = "" if state == State.WAITING else attempt.reply
+        ledger.finish(delivery, state, reply, refund=has_body_left and not is_handed_over)
+        self._note_doubts(delivery, attempt, outcome)
+        self._count(ledger, outcome, attempt.reply)
+        self._last_outcome = outcome
+        return outcome
+
+    def _note_doubts(self, delivery: Delivery, attempt: Attempt, outcome: Outcome) -> None:
+        """Keep the failures that rules 3 to 6 judge later."""
         self._not_found.pop(delivery, None)
-        if outcome == Outcome.REJECTED:
-            is_denied = attempt.outcome == outcome and denies_relaying(reply)
-            (self._unrelayed if is_denied else self._held)[delivery] = attempt
-        elif outcome == Outcome.DEFERRED and finds_no_recipient(reply):
+        if outcome == Outcome.UNKNOWN:
+            self._unknown_outcomes[delivery.token] += 1
+        elif attempt.outcome == Outcome.REJECTED and denies_relaying(attempt.reply):
+            self._unrelayed[delivery] = attempt
+        elif outcome == Outcome.REJECTED:
+            self._held[delivery] = attempt
+        elif outcome == Outcome.DEFERRED and finds_no_recipient(attempt.reply):
             self._not_found[delivery] = attempt
-        sent, refused, left, *_ = self.progress
+
+    def _count(self, ledger: Ledger, outcome: Outcome, reply: str) -> None:
+        progress = self.progress
         if outcome == Outcome.SENT:
-            self._update(sent=sent + 1, left=left - 1)
+            self._update(sent=progress.sent + 1, left=progress.left - 1)
             self._sent_in_batch += 1
-            self._refuse(ledger, self._held)
+            self._refuse(ledger, self._held)  # the sender is not at fault (rule 4)
         elif outcome == Outcome.REFUSED:
-            self._update(refused=refused + 1, left=left - 1)
+            self._update(refused=progress.refused + 1, left=progress.left - 1)
         else:
             self._update(reason=reply)
-        return outcome
 
     def _are_addresses_at_fault(self) -> bool:
         """Judge the refusals at the end of a run, which no later mail can explain."""
         held = self._held
         if self._sent_in_batch:
-            return len(held) == 1 or all(names(held[each].reply, each.address) for each in held)
-        are_clear = all(each.outcome == Outcome.REFUSED for each in held.values())
+            return len(held) == 1 or all(
+                quotes_address(attempt.reply, delivery.address)
+                for delivery, attempt in held.items()
+            )
+        are_clear = all(attempt.outcome == Outcome.REFUSED for attempt in held.values())
         return are_clear and len(held) <= _MAX_WRONG_ADDRESSES
 
     def _refuse(self, ledger: Ledger, attempts: dict[Delivery, Attempt]) -> None:
@@ -280,7 +325,7 @@ class SendLoop:
             self._update(refused=self.progress.refused + 1, left=self.progress.left - 1)
 
     def _may_repeat(self, delivery: Delivery) -> bool:
-        return self._unknown[delivery.token] < MAX_UNKNOWN_IN_A_RUN
+        return self._unknown_outcomes[delivery.token] < MAX_UNKNOWN_IN_A_RUN
 
     def _update(self, **changes: Any) -> None:  # noqa: ANN401 - fields' values
         self.progress = self.progress._replace(**changes)

@@ -33,19 +33,22 @@ from quorate_office.store.database import Store
 class PendingSignIn:
     """A sign-in whose `code` the user has yet to enter at Microsoft. Raises LocalError.
 
-    `is_hosted` is as for `save_account`.
+    At a hosted desk, `is_hosted`, officers cannot replace an account that has a token command.
     """
 
     def __init__(self, folder: Path, application: Application, *, is_hosted: bool = False) -> None:
         if is_hosted and Organisation.load(folder).mail.token_command:
             raise LocalError(OPERATORS_ACCOUNT)
-        self.application, self._folder, self._cloud = application, folder, load_cloud(folder)
+        self.application = application
+        self._folder = folder
+        self._cloud = load_cloud(folder)
         self._entra = Entra(self._cloud, application)
         self.code = self._entra.request_code()
 
     def finish(self, stop: Event) -> None:
         """Wait for the user, and make theirs the mail account, unless `stop` is set first."""
-        if (granted := self._entra.wait_for_user(stop)) is None:
+        granted = self._entra.wait_for_user(stop)
+        if granted is None:
             return
         user, tokens = granted
         sign_in = SignIn(secrets.token_hex(16), self._cloud, self.application, user, tokens)
@@ -57,7 +60,7 @@ class PendingSignIn:
             return replace(stored, mail=_account(sign_in, stored.mail))
 
         saved = sharing.retrying(lambda: change_settings(self._folder, change, sign_in=sign_in))
-        if "://" in saved.mail.bounces:
+        if saved.mail.has_imap_mailbox:
             with suppress(LocalError):  # it is noted, and the mail pages show it
                 Mailer(self._folder, saved).check_mailbox()
 
@@ -76,8 +79,10 @@ def sign_out(folder: Path) -> None:
 
 
 def _check_login(sign_in: SignIn) -> None:
+    """Raise LocalError unless the mail server accepts a new sign-in's token."""
     account = _account(sign_in, MailAccount())
     token = sign_in.tokens.access
+    # With `renew`, a refusal is reported as that of a sign-in, and not of a password.
     login = Login(sign_in.user, token=lambda: token, renew=lambda _: token)
     try:
         SmtpTransport(account, login).check(CONNECT_TIMEOUT_S)
@@ -87,11 +92,15 @@ def _check_login(sign_in: SignIn) -> None:
 
 def _account(sign_in: SignIn, former: MailAccount) -> MailAccount:
     """Return a sign-in's account. The same user keeps their sender, limits and mailbox."""
-    usual = provider_in(sign_in.cloud)
-    user = sign_in.user
-    ca = sign_in.cloud.ca
     if former.sender and sign_in.serves(former):
-        return replace(former, token_command="", ca=ca)
+        return replace(former, token_command="", ca=sign_in.cloud.ca)
+    preset = provider_in(sign_in.cloud)
     return MailAccount(
-        usual.server, user, user, usual.rate, usual.daily_limit, bounces=usual.bounces, ca=ca
+        server=preset.server,
+        user=sign_in.user,
+        sender=sign_in.user,
+        rate=preset.rate,
+        daily_limit=preset.daily_limit,
+        bounces=preset.bounces,
+        ca=sign_in.cloud.ca,
     )

@@ -27,9 +27,9 @@ from quorate_office.mail.replies import (
 from quorate_office.organisation.mail_account import MailAccount, parse_email, parse_server
 
 CONNECT_TIMEOUT_S = 30
+# These two are from RFC 5321 section 4.5.3.2.
 COMMAND_TIMEOUT_S = 300
 FINAL_REPLY_TIMEOUT_S = 600
-"""This and the one before are those of RFC 5321 section 4.5.3.2."""
 MAILS_PER_CONNECTION = 100
 """Providers limit a session's length, and tokens expire."""
 _QUIT_TIMEOUT_S = 2
@@ -40,11 +40,16 @@ _OK = 250
 _WILL_FORWARD = 251
 _CHALLENGE = 334
 _SEND_BODY = 354
+_FAILURE_CODES = range(400, 600)
 _LEADING_DOT = re.compile(rb"(?m)^\.")
+"""A line with only a dot ends the body, so leading dots are doubled (RFC 5321 section 4.5.2)."""
+
+Reply = tuple[int, bytes | str]
+"""A server's code and text, as smtplib returns them."""
 
 
 class _NegativeReplyError(Exception):
-    """Ends an attempt."""
+    """The server has refused a step, which ends the attempt."""
 
     def __init__(self, attempt: Attempt) -> None:
         self.attempt = attempt
@@ -60,7 +65,7 @@ class SmtpTransport:
         self._ca = account.ca
         self._smtp: smtplib.SMTP | None = None
         self._timeout_s: float = CONNECT_TIMEOUT_S
-        self._mails = 0
+        self._mails_on_connection = 0
         self._was_reached = False
         self._body_sent = False
         self._recipient = ""
@@ -69,13 +74,14 @@ class SmtpTransport:
         """Try once to send a mail. `before_body` is called at the last moment to back out."""
         self._body_sent = False
         self._recipient = recipient
-        if self._mails >= MAILS_PER_CONNECTION:
+        if self._mails_on_connection >= MAILS_PER_CONNECTION:
             self.close()
         may_have_expired = self._smtp is not None and self._login.renew is not None
         try:
             return self._transact(self._smtp or self._open(), recipient, content, before_body)
         except _NegativeReplyError as negative:
-            self._reset(outcome := negative.attempt.outcome)
+            outcome = negative.attempt.outcome
+            self._reset(outcome)
             if outcome == Outcome.BLOCKED and may_have_expired and not self._body_sent:
                 return self.send(recipient, content, before_body)  # with a new login
             return negative.attempt
@@ -112,20 +118,24 @@ class SmtpTransport:
             outcome = Outcome.REFUSED if self._sender.isascii() else Outcome.BLOCKED
             problem = "the mail server takes no address with special characters before the @"
             return Attempt(outcome, Message(problem, code="mail-no-smtputf8"))
-        self._mails += 1
+        self._mails_on_connection += 1
         _set_timeout(smtp, COMMAND_TIMEOUT_S)
-        sender = f"FROM:<{self._sender}>{' SMTPUTF8' if needs_utf8 else ''}"
-        self._expect(Step.SESSION, smtp.docmd("MAIL", sender), _OK)
+        extension = " SMTPUTF8" if needs_utf8 else ""
+        self._expect(Step.SESSION, smtp.docmd("MAIL", f"FROM:<{self._sender}>{extension}"), _OK)
         self._expect(Step.RECIPIENT, smtp.docmd("RCPT", f"TO:<{recipient}>"), _OK, _WILL_FORWARD)
         self._expect(Step.DATA, smtp.docmd("DATA"), _SEND_BODY)
         before_body()
         self._body_sent = True
         _set_timeout(smtp, FINAL_REPLY_TIMEOUT_S)
         smtp.send(_LEADING_DOT.sub(b"..", content) + b".\r\n")
-        return Attempt(Outcome.SENT, self._expect(Step.DATA, smtp.getreply(), _OK))
+        reply = self._expect(Step.DATA, smtp.getreply(), _OK)
+        return Attempt(Outcome.SENT, reply)
 
     def _open(self, *, plain: bool = False, is_retry: bool = False) -> smtplib.SMTP:
-        """Connect, secure the connection, and log in."""
+        """Connect, secure the connection unless it is to be `plain`, and log in.
+
+        With `is_retry`, the server has refused the first token.
+        """
         server = self._server
         try:
             smtp = self._connect()
@@ -136,19 +146,21 @@ class SmtpTransport:
                 return self._open(is_retry=True)
         except ssl.SSLCertVerificationError:
             # A mail server on this machine often has a certificate that it made for itself.
-            if server.scheme != "smtp" or not server.is_loopback or self._login.user or self._ca:
+            is_local_relay = server.scheme == "smtp" and server.is_loopback
+            if not is_local_relay or self._login.user or self._ca:
                 raise
             self._drop()
             return self._open(plain=True)
         except LocalError as error:
-            may_pass = isinstance(error, TokenUnavailableError)
-            outcome = Outcome.UNAVAILABLE if may_pass else Outcome.BLOCKED
+            is_temporary = isinstance(error, TokenUnavailableError)
+            outcome = Outcome.UNAVAILABLE if is_temporary else Outcome.BLOCKED
             raise _NegativeReplyError(Attempt(outcome, message_of(error))) from None
         return smtp
 
     def _connect(self) -> smtplib.SMTP:
         scheme, host, port, _ = self._server
-        name = self._sender.rpartition("@")[2]  # this machine's name is slow to find, and private
+        # We greet with the sender's domain: this machine's name is slow to find, and private.
+        name = self._sender.rpartition("@")[2]
         try:
             if scheme == "smtps":
                 context = tls_context(self._ca)
@@ -168,7 +180,7 @@ class SmtpTransport:
 
     def _greet(self, smtp: smtplib.SMTP) -> None:
         reply = smtp.ehlo()
-        if classify(Step.SESSION, reply[0], "") == Outcome.BLOCKED:
+        if _is_permanent_failure(reply):  # an old server, without extensions
             reply = smtp.helo()
         self._expect(Step.SESSION, reply, _OK)
 
@@ -191,15 +203,15 @@ class SmtpTransport:
         offered = smtp.esmtp_features.get("auth", "").upper().split()
         mechanism, responses = self._login.sasl(offered, is_retry=is_retry)
         encoded = [b64encode(response).decode() for response in responses]
-        waits = mechanism == "LOGIN" or len(encoded[0]) > _MAX_INITIAL_RESPONSE
-        initial = "" if waits else f" {encoded.pop(0)}"
-        reply = smtp.docmd("AUTH", mechanism + initial)
+        if mechanism == "LOGIN" or len(encoded[0]) > _MAX_INITIAL_RESPONSE:
+            reply = smtp.docmd("AUTH", mechanism)
+        else:
+            reply = smtp.docmd("AUTH", f"{mechanism} {encoded.pop(0)}")
         for response in (*encoded, ""):  # XOAUTH2 reports a failure as one more challenge
             if reply[0] == _CHALLENGE:
                 reply = smtp.docmd(response)
-        is_refused = classify(Step.SESSION, reply[0], "") == Outcome.BLOCKED
         text = self._text(reply)
-        if not is_refused or exchange_problem(text, self._sender):
+        if not _is_permanent_failure(reply) or exchange_problem(text, self._sender):
             self._expect(Step.SESSION, reply, _AUTHENTICATED)
             return True
         if self._login.renew is None:
@@ -213,20 +225,21 @@ class SmtpTransport:
         )
         raise LocalError(Message(problem, code="mail-token-refused", reply=text))
 
-    def _expect(self, step: Step, reply: tuple[int, bytes | str], *codes: int) -> str:
+    def _expect(self, step: Step, reply: Reply, *codes: int) -> str:
         """Return the reply as a line if it has one of `codes`, or else end the attempt."""
         code = reply[0]
         text = self._text(reply)
         if code in codes:
             return text
-        if code // 100 not in {4, 5}:
+        if code not in _FAILURE_CODES:
             raise smtplib.SMTPException(f"unexpected reply: {text}")
         if problem := exchange_problem(text, self._sender):
             raise _NegativeReplyError(Attempt(Outcome.BLOCKED, problem))
         outcome = classify(step, code, text, self._sender, self._recipient)
         raise _NegativeReplyError(Attempt(outcome, text))
 
-    def _text(self, reply: tuple[int, bytes | str]) -> str:
+    def _text(self, reply: Reply) -> str:
+        """Return a reply as one line, without secrets (rule 3)."""
         code, text = reply
         decoded = text if isinstance(text, str) else text.decode(errors="replace")
         return clean_reply(self._login.redact(f"{code} {decoded}"))
@@ -243,7 +256,9 @@ class SmtpTransport:
         if self._body_sent:
             return Attempt(Outcome.UNKNOWN, reason)
         has_hung_up = isinstance(error, smtplib.SMTPServerDisconnected | ConnectionResetError)
-        if self._was_reached or (has_hung_up and not isinstance(error.__context__, TimeoutError)):
+        # smtplib reports a timeout as a disconnection, but a silent port is no mail server.
+        has_timed_out = isinstance(error.__context__, TimeoutError)
+        if self._was_reached or (has_hung_up and not has_timed_out):
             return Attempt(Outcome.UNAVAILABLE, reason)
         problem = f"{server} cannot be reached ({reason}); check its address and port"
         message = Message(problem, code="mail-unreachable", server=server, reason=reason)
@@ -258,10 +273,15 @@ class SmtpTransport:
         self.close()
 
     def _drop(self) -> None:
+        """Close the connection without QUIT."""
         if self._smtp is not None:
             self._smtp.close()
         self._smtp = None
-        self._mails = 0
+        self._mails_on_connection = 0
+
+
+def _is_permanent_failure(reply: Reply) -> bool:
+    return classify(Step.SESSION, reply[0], "") == Outcome.BLOCKED
 
 
 def _set_timeout(smtp: smtplib.SMTP, seconds: float) -> None:

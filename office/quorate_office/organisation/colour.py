@@ -8,9 +8,18 @@ _LINEAR_BELOW = 0.04045  # the sRGB curve is linear below this value
 
 
 def contrast_with_white(colour: str) -> float:
-    """Return the contrast ratio of white on `#rrggbb`, from 1 to 21 (WCAG 2.2)."""
-    parts = [int(colour[at : at + 2], 16) / 255 for at in (1, 3, 5)]
-    red, green, blue = (
-        part / 12.92 if part <= _LINEAR_BELOW else ((part + 0.055) / 1.055) ** 2.4 for part in parts
-    )
-    return 1.05 / (0.2126 * red + 0.7152 * green + 0.0722 * blue + 0.05)
+    """Return the contrast ratio of white on `#rrggbb`, from 1 to 21.
+
+    The formulas and their constants are those of WCAG 2.2.
+    """
+    red, green, blue = (_linear(channel) for channel in bytes.fromhex(colour.removeprefix("#")))
+    luminance = 0.2126 * red + 0.7152 * green + 0.0722 * blue
+    return 1.05 / (luminance + 0.05)
+
+
+def _linear(channel: int) -> float:
+    """Return the intensity of light, from 0 to 1, for an sRGB value from 0 to 255."""
+    value = channel / 255
+    if value <= _LINEAR_BELOW:
+        return value / 12.92
+    return float(((value + 0.055) / 1.055) ** 2.4)

@@ -16,14 +16,16 @@ from quorate_counting.display import quoted
 
 KEPT_HANDOVERS = 10_000
 """The times of so many mails are kept, so that a daily limit also holds if it is entered late."""
+# For estimates only: the time for one mail at a provider, and at a server on this machine.
 ASSUMED_REMOTE_S = 0.3
 ASSUMED_LOCAL_S = 0.005
-"""For estimates only: the time for one mail at a provider, and at a server on this machine."""
 MAX_TEXT_CHARS = 500
 MAX_COUNT = 1_000_000
 SMTP_PORTS: Mapping[str, int] = {"smtp": 587, "smtps": 465}
 IMAP_PORTS: Mapping[str, int] = {"imaps": 993}
 _RESERVED_DOMAINS = (".invalid", ".local", ".test", "@localhost")
+_MAX_QUOTED_CHARS = 80
+_DAY_S = 86_400
 
 
 class SettingError(LocalError):
@@ -60,16 +62,17 @@ def parse_email(typed: str) -> str:
     # The library refuses reserved domains, which an internal server or a practice may well use.
     suffix = ".org" if typed.lower().endswith(_RESERVED_DOMAINS) else ""
     try:
-        found = email_validator.validate_email(
+        address = email_validator.validate_email(
             typed[:MAX_TEXT_CHARS] + suffix, check_deliverability=False
         )
     except (email_validator.EmailNotValidError, UnicodeError):
+        excerpt = typed[:_MAX_QUOTED_CHARS]
         raise local_error(
-            f"{quoted(typed[:80])} is not an e-mail address such as ann@example.org",
+            f"{quoted(excerpt)} is not an e-mail address such as ann@example.org",
             code="mail-address-invalid",
-            address=typed[:80],
+            address=excerpt,
         ) from None
-    return f"{found.local_part}@{found.ascii_domain.removesuffix(suffix)}"
+    return f"{address.local_part}@{address.ascii_domain.removesuffix(suffix)}"
 
 
 class Server(NamedTuple):
@@ -95,24 +98,31 @@ class Server(NamedTuple):
 def parse_server(typed: str, ports: Mapping[str, int] = SMTP_PORTS) -> Server:
     """Parse a URL with a scheme of `ports`, or `HOST[:PORT]`. Raises LocalError.
 
-    The error does not quote the URL, which might contain a password.
+    Without a scheme, the port decides, or else it is the first of `ports`. The error does not quote
+    the URL, which might contain a password.
     """
-    usual = next(iter(ports))
+    default_scheme = next(iter(ports))
     try:
         parts = urlsplit(typed if "://" in typed else f"//{typed}")
-        by_port = (name for name, port in ports.items() if port == parts.port)
-        scheme = parts.scheme or next(by_port, usual)
+        schemes_by_port = {port: scheme for scheme, port in ports.items()}
+        scheme = schemes_by_port.get(parts.port or 0, default_scheme)
+        scheme = parts.scheme or scheme
         port = ports.get(scheme, 0) if parts.port is None else parts.port
         server = Server(scheme, parts.hostname or "", port, unquote(parts.path).strip("/"))
     except ValueError:
-        server = Server("", "", 0)
-    has_extras = set(typed) & set("@?#") or (server.path and server.scheme not in IMAP_PORTS)
-    is_valid = server.scheme in ports and not address_problem(str(server).partition("://")[2])
-    if has_extras or not is_valid or not server.path.isprintable():
-        example = f"{usual}://mail.example.org:{ports[usual]}"
+        server = None
+    has_extras = any(char in typed for char in "@?#")  # a login, a query or a fragment
+    if server is None or has_extras or not _is_usable(server, ports):
+        example = f"{default_scheme}://mail.example.org:{ports[default_scheme]}"
         text = f"write the mail server as {example}, without user or password"
         raise local_error(text, code="mail-server-invalid", example=example)
     return server
+
+
+def _is_usable(server: Server, ports: Mapping[str, int]) -> bool:
+    if server.scheme not in ports or address_problem(format_address(server.host, server.port)):
+        return False
+    return not server.path or (server.scheme in IMAP_PORTS and server.path.isprintable())
 
 
 @dataclass(frozen=True, slots=True)
@@ -153,7 +163,7 @@ class MailAccount:
         if self.sender:
             with checking("sender"):
                 parse_email(self.sender)
-        if "://" in self.bounces:
+        if self.has_imap_mailbox:
             with checking("bounces"):
                 parse_server(self.bounces, IMAP_PORTS)
         try:
@@ -168,14 +178,23 @@ class MailAccount:
         return ASSUMED_LOCAL_S if is_local else ASSUMED_REMOTE_S
 
     def span_s(self, later: int) -> float:
-        """Return the least time from one mail to that so many places behind it."""
-        step_s = max(self.one_mail_s, 60 / self.rate if self.rate else 0.0)
-        days, rest = divmod(later, self.daily_limit) if self.daily_limit else (0, later)
-        return days * max(86_400, self.daily_limit * step_s) + rest * step_s
+        """Return the least time from one mail to the one that comes `later` places after it."""
+        interval_s = 60 / self.rate if self.rate else 0.0
+        step_s = max(self.one_mail_s, interval_s)
+        if not self.daily_limit:
+            return later * step_s
+        full_days, rest = divmod(later, self.daily_limit)
+        day_s = max(_DAY_S, self.daily_limit * step_s)  # a low rate may need more than a day
+        return full_days * day_s + rest * step_s
+
+    @property
+    def has_imap_mailbox(self) -> bool:
+        """Whether bounces are read from a server, and not from a file."""
+        return "://" in self.bounces
 
     @property
     def is_set_up(self) -> bool:
-        """Whether it has what sending needs at least."""
+        """Whether the account has a server and a sender, which is the least that sending needs."""
         return bool(self.server and self.sender)
 
     @property

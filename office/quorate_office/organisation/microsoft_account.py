@@ -7,6 +7,7 @@ Rule 2. A sign-in has its own copy of the servers. Its tokens go to no others.
 
 import json
 import re
+from collections.abc import Mapping
 from dataclasses import asdict, dataclass, field, replace
 from pathlib import Path
 from typing import Any
@@ -64,19 +65,30 @@ class Cloud:
                 parse_server(self.imap, IMAP_PORTS)
 
     def changed(self, authority: str | None = None, **servers: str | None) -> "Cloud":
-        """Return it with the values that are not None. Another authority starts without servers.
+        """Return a copy with the values that are not None.
 
-        An empty authority stands for the worldwide cloud.
+        Another authority starts without servers. An empty one stands for the worldwide cloud.
         """
-        values = asdict(Cloud() if authority == "" else self)
-        if authority and (authority := authority.rstrip("/")) != self.authority:
-            is_worldwide = authority == Cloud().authority
-            values = {} if is_worldwide else {"authority": authority, "smtp": "", "imap": ""}
-        return Cloud(**values | {name: it for name, it in servers.items() if it is not None})
+        base = self._values_for(authority)
+        given = {name: value for name, value in servers.items() if value is not None}
+        return Cloud(**(base | given))
+
+    def _values_for(self, authority: str | None) -> dict[str, str]:
+        if authority is None:
+            return asdict(self)
+        worldwide = Cloud()
+        if not authority:
+            return asdict(worldwide)
+        authority = authority.rstrip("/")
+        if authority == self.authority:
+            return asdict(self)
+        if authority == worldwide.authority:
+            return asdict(worldwide)
+        return {"authority": authority, "smtp": "", "imap": ""}
 
     def has_mailbox(self, bounces: str) -> bool:
         """Return whether a mailbox is on the incoming server."""
-        return _is_same_server(self.imap, bounces, is_imap=True)
+        return _is_same_server(self.imap, bounces, IMAP_PORTS)
 
 
 @dataclass(frozen=True, slots=True)
@@ -103,7 +115,7 @@ class Application:
 
 @dataclass(frozen=True, slots=True)
 class Tokens:
-    """What Microsoft has granted. Times are Unix times. After signing out, it is empty."""
+    """The tokens that Microsoft has granted, with Unix times. They are empty after signing out."""
 
     refresh: str = field(default="", repr=False)
     access: str = field(default="", repr=False)
@@ -113,7 +125,7 @@ class Tokens:
 
 @dataclass(frozen=True, slots=True)
 class SignIn:
-    """A user's sign-in.
+    """A user's sign-in to Microsoft 365.
 
     Attributes:
         id: tells it from an earlier or later sign-in.
@@ -135,10 +147,12 @@ class SignIn:
 
     def serves(self, account: MailAccount) -> bool:
         """Return whether an account has this user and outgoing server."""
-        return account.user == self.user and _is_same_server(self.cloud.smtp, account.server)
+        if account.user != self.user:
+            return False
+        return _is_same_server(self.cloud.smtp, account.server, SMTP_PORTS)
 
     def signed_out(self) -> "SignIn":
-        """Return it without tokens. The rest makes it easy to sign in again."""
+        """Return a copy without tokens. The rest makes it easy to sign in again."""
         return replace(self, id="", tokens=Tokens(), refusal="")
 
     @property
@@ -159,13 +173,13 @@ class SignIn:
 def load_cloud(folder: Path) -> Cloud:
     """Return the servers that the next sign-in uses. Raises LocalError."""
     with Store(folder, create=False) as store:
-        return Cloud(**_get(store, _CLOUD))
+        return Cloud(**_read_document(store, _CLOUD))
 
 
 def save_cloud(folder: Path, cloud: Cloud) -> None:
     """Store the servers that the next sign-in uses. Raises LocalError."""
     with Store(folder) as store:
-        _put(store, _CLOUD, cloud)
+        _write_document(store, _CLOUD, cloud)
 
 
 def load_sign_in(folder: Path) -> SignIn | None:
@@ -176,27 +190,29 @@ def load_sign_in(folder: Path) -> SignIn | None:
 
 def get_sign_in(store: Store) -> SignIn | None:
     """Return a store's sign-in, if it has one. Raises LocalError."""
-    values = _get(store, _SIGN_IN)
-    parts = {"cloud": Cloud, "application": Application, "tokens": Tokens}
+    values = _read_document(store, _SIGN_IN)
     try:
-        return SignIn(**values | {name: part(**values[name]) for name, part in parts.items()})
-    except (KeyError, TypeError):
+        values["cloud"] = Cloud(**values["cloud"])
+        values["application"] = Application(**values["application"])
+        values["tokens"] = Tokens(**values["tokens"])
+        return SignIn(**values)
+    except (KeyError, TypeError):  # there is none, or it has other fields
         return None
 
 
 def put_sign_in(store: Store, sign_in: SignIn | None) -> None:
     """Replace or delete a store's sign-in. Raises LocalError."""
-    _put(store, _SIGN_IN, sign_in)
+    _write_document(store, _SIGN_IN, sign_in)
 
 
-def _get(store: Store, name: str) -> dict[str, Any]:
+def _read_document(store: Store, name: str) -> dict[str, Any]:
     try:
         return dict(json.loads(Documents(store, MAIL_PASSWORD).get(name) or b"{}"))
     except ValueError:  # damaged; signing in again replaces it
         return {}
 
 
-def _put(store: Store, name: str, value: Cloud | SignIn | None) -> None:
+def _write_document(store: Store, name: str, value: Cloud | SignIn | None) -> None:
     documents = Documents(store, MAIL_PASSWORD)
     if value is None:
         documents.delete(name)
@@ -205,6 +221,7 @@ def _put(store: Store, name: str, value: Cloud | SignIn | None) -> None:
 
 
 def _is_origin(url: str) -> bool:
+    """Return whether a URL is `https://HOST[:PORT]`, and nothing more."""
     try:
         parts = urlsplit(url)
         address = format_address(parts.hostname or "", parts.port or 443)
@@ -213,6 +230,8 @@ def _is_origin(url: str) -> bool:
     return url == f"https://{parts.netloc}" and "@" not in url and not address_problem(address)
 
 
-def _is_same_server(own: str, other: str, *, is_imap: bool = False) -> bool:
-    ports = IMAP_PORTS if is_imap else SMTP_PORTS
-    return bool(own and other) and str(parse_server(own, ports)) == str(parse_server(other, ports))
+def _is_same_server(first: str, second: str, ports: Mapping[str, int]) -> bool:
+    """Return whether two URLs have the same scheme, host and port. IMAP folders may differ."""
+    if not first or not second:
+        return False
+    return str(parse_server(first, ports)) == str(parse_server(second, ports))

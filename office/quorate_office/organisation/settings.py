@@ -1,7 +1,8 @@
 """The organisation's settings, which are asked once and kept in the officer's folder.
 
-Rule 1. `organisation.toml` and the logo are carried documents: their files are what counts. So
-        reading them needs no store. They have mode 0600, except by rule 4.
+Rule 1. `organisation.toml` and the logo are carried documents: the store carries them to other
+        desks and into backups, but their files are what counts. So reading them needs no store.
+        They have mode 0600, except by rule 4.
 Rule 2. The mail password is a document of its own, so `organisation.toml` can be shown and copied.
 Rule 3. Saving another mail host deletes the password first: it must not reach a different server.
         An account has a password or a sign-in to Microsoft, so saving one deletes the other.
@@ -48,7 +49,7 @@ LOGO_SUFFIXES = (".svg", ".png", ".webp", ".jpg", ".jpeg")
 
 @dataclass(frozen=True, slots=True)
 class Organisation:
-    """Who holds the elections. Empty means not set. Raises SettingError.
+    """The organisation that holds the elections. Empty means not set. Raises SettingError.
 
     Attributes:
         name: the name on pages, letters and mail.
@@ -104,8 +105,10 @@ class Organisation:
         try:
             if not isinstance(mail, dict):
                 raise SettingError("mail", "must be a table: [mail]")  # noqa: TRY301
-            account = MailAccount(**_typed(mail, MailAccount()))
-            return cls(**_typed(table, cls()), mail=account)
+            _check_types(mail, MailAccount())
+            account = MailAccount(**mail)
+            _check_types(table, cls())
+            return cls(**table, mail=account)
         except SettingError as error:
             raise LocalError(f"{path}: {error.field}: {error}") from None
 
@@ -122,7 +125,10 @@ class Organisation:
         _save(folder, lambda: self)
 
     def document_language(self, officers: str = SOURCE_LANGUAGE) -> str:
-        """Return the language of titles and documents: ours if the desk lacks it, or `officers`."""
+        """Return the language of titles and documents.
+
+        It is the officer's, `officers`, unless members have one that the desk does not speak.
+        """
         return officers if self.language in DESK_LANGUAGES else self.language
 
     @property
@@ -133,24 +139,24 @@ class Organisation:
     @property
     def public_settings(self) -> bytes:
         """The content of a settings file that has only what the voting site shows."""
-        shown = (name for name in PUBLIC_SETTINGS if name != "sign_in" or self.sign_in)
-        return tomli_w.dumps({name: getattr(self, name) for name in shown}).encode()
+        table = {name: getattr(self, name) for name in PUBLIC_SETTINGS}
+        if not self.sign_in:
+            del table["sign_in"]
+        return tomli_w.dumps(table).encode()
 
     def publish(self, folder: Path) -> None:
         """Bring the public copy up to date, if the folder has one (rule 4). Raises LocalError."""
         if (folder / PUBLIC_FOLDER).is_dir():
-            has_logo = (logo := folder / self.logo).is_file()
-            content = read_file(logo, limit=MAX_LOGO_BYTES) if has_logo else b""
-            self.save_public(folder / PUBLIC_FOLDER, content)
+            logo_file = folder / self.logo
+            logo = read_file(logo_file, limit=MAX_LOGO_BYTES) if logo_file.is_file() else b""
+            self.save_public(folder / PUBLIC_FOLDER, logo)
 
     def save_public(self, copy: Path, logo: bytes) -> None:
         """Write the public settings and the logo's content into `copy`. Raises LocalError."""
-        shown = self if logo else replace(self, logo="")
-        files = {shown.logo: logo} if shown.logo else {}
-        for name, content in (files | {FILE_NAME: shown.public_settings}).items():
-            path = copy / name
-            if not path.exists() or read_file(path, limit=MAX_LOGO_BYTES) != content:
-                write_file(path, content, mode=PUBLIC)
+        public = self if logo else replace(self, logo="")
+        if public.logo:  # first, so that the settings never name a missing file
+            _write_if_changed(copy / public.logo, logo)
+        _write_if_changed(copy / FILE_NAME, public.public_settings)
 
     @property
     def zone(self) -> ZoneInfo | None:
@@ -166,6 +172,11 @@ class Organisation:
         return Mailing(self.name, self.contact, (site,), self.zone, ballot)
 
 
+def _write_if_changed(path: Path, content: bytes) -> None:
+    if not path.exists() or read_file(path, limit=MAX_LOGO_BYTES) != content:
+        write_file(path, content, mode=PUBLIC)
+
+
 def change_settings(
     folder: Path,
     change: Callable[[Organisation], Organisation],
@@ -177,29 +188,32 @@ def change_settings(
     """Change the settings in one transaction, and return them. Raises LocalError.
 
     Args:
-        folder: the officer's.
+        folder: the officer's folder.
         change: makes the new settings from the stored ones. It may be called twice.
         logo: the name and the content of a new logo's file.
         password: the mail account's new password. An empty one deletes it.
         sign_in: the mail account's new sign-in to Microsoft.
     """
     check_line("password", password or "")
-    name = logo and _logo_name(*logo)
+    logo_name = _logo_name(*logo) if logo else ""
+    logo_content = logo[1] if logo else None
 
-    def changed() -> Organisation:
+    def new_settings() -> Organisation:
         new = change(Organisation.load(folder))
         if new.site:
             with checking("site"):
                 parse_root_url(new.site)  # a hall's plain address is never stored
-        return replace(new, logo=name) if name else new
+        return replace(new, logo=logo_name) if logo_name else new
 
-    changed()  # a refusal makes no store
-    return _save(folder, changed, logo and logo[1], "" if sign_in else password, sign_in)
+    new_settings()  # raises before the store is opened, so that a refusal creates none
+    if sign_in:
+        password = ""  # rule 3
+    return _save(folder, new_settings, logo_content, password, sign_in)
 
 
 def _save(
     folder: Path,
-    changed: Callable[[], Organisation],
+    new_settings: Callable[[], Organisation],
     logo: bytes | None = None,
     password: str | None = None,
     sign_in: SignIn | None = None,
@@ -209,33 +223,41 @@ def _save(
         passwords = Documents(store, MAIL_PASSWORD)
         while True:
             with store.transaction():
-                new = changed()
+                new = new_settings()
                 is_stale = _outdates_password(folder, new.mail, is_replaced=password is not None)
                 if is_stale and passwords.get(PASSWORD_FILE_NAME) is not None:
                     passwords.delete(PASSWORD_FILE_NAME)
-                    continue  # commit that first: a file is not rolled back
-                table = asdict(new)
-                for name in ("colour", "sign_in"):
-                    if not table[name]:
-                        del table[name]  # earlier versions refuse a setting that they do not know
+                    continue  # commit that first (rule 3): the settings' file is not rolled back
                 if logo:
                     settings.put(new.logo, logo)
-                settings.put(FILE_NAME, tomli_w.dumps(table).encode())
+                settings.put(FILE_NAME, _to_toml(new))
                 if password is not None:
                     _put_password(passwords, password)
-                former = get_sign_in(store)
-                if sign_in or (former and (password or not former.serves(new.mail))):
+                former_sign_in = get_sign_in(store)
+                if sign_in:
                     put_sign_in(store, sign_in)
+                elif former_sign_in and (password or not former_sign_in.serves(new.mail)):
+                    put_sign_in(store, None)
                 new.publish(folder)
                 return new
 
 
+def _to_toml(organisation: Organisation) -> bytes:
+    table = asdict(organisation)
+    for name in ("colour", "sign_in"):
+        if not table[name]:
+            del table[name]  # earlier versions refuse a setting that they do not know
+    return tomli_w.dumps(table).encode()
+
+
 def _outdates_password(folder: Path, account: MailAccount, *, is_replaced: bool) -> bool:
+    """Return whether the stored password must be gone before this account is saved."""
     try:
         former = Organisation.load(folder).mail
-    except LocalError:
+    except LocalError:  # nobody can tell which server it was for
         return True
-    return former.host not in {"", account.host} or (is_replaced and former != account)
+    has_other_host = former.host not in {"", account.host}
+    return has_other_host or (is_replaced and former != account)
 
 
 def store_logo(folder: Path, file_name: str, content: bytes) -> str:
@@ -276,16 +298,15 @@ def _put_password(passwords: Documents, password: str) -> None:
         passwords.delete(PASSWORD_FILE_NAME)
 
 
-def _typed(table: Mapping[str, Any], defaults: Organisation | MailAccount) -> Mapping[str, Any]:
-    """Return `table` if its keys are fields of `defaults`, with values of the same types."""
-    types = {each.name: type(getattr(defaults, each.name)) for each in fields(defaults)}
+def _check_types(table: Mapping[str, Any], defaults: Organisation | MailAccount) -> None:
+    """Raise SettingError unless each key is a field of `defaults`, with a value of its type."""
+    types = {setting.name: type(getattr(defaults, setting.name)) for setting in fields(defaults)}
     for name, value in table.items():
         if name not in types:
             raise SettingError(name, f"there is no such setting; there are {', '.join(types)}")
         if type(value) is not types[name]:
             expected = "a whole number" if types[name] is int else "a text in quotation marks"
             raise SettingError(name, f"must be {expected}")
-    return table
 
 
 def _is_legible(colour: str) -> bool:

@@ -1,5 +1,8 @@
 """The tellers' count: typed papers, their summary, the confirmation, and sending.
 
+A `Papers` is any number of equal papers, and a stack is a list of those. The outbox has what a
+confirmed count is still to send to the cluster.
+
 Rule 1. Typed papers are in the store until they are confirmed, and nowhere afterwards.
 Rule 2. Confirming stores every byte that will be sent, in one transaction. Sending sends only
         those, so any desk can repeat it.
@@ -9,7 +12,7 @@ Rule 4. Sealed papers go to marks of their weight at random. Their seeds are nev
 """
 
 import sqlite3
-from collections import Counter
+from collections import Counter, defaultdict
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
@@ -33,6 +36,7 @@ from quorate_office.store.locks import retrying
 from quorate_proto.signing.actions import ID_BYTES
 from quorate_proto.signing.confusables import name_key, tidy
 from quorate_proto.signing.encoding import from_json
+from quorate_proto.v1.office_pb2 import PaperMark
 from quorate_proto.v1.sealed_pb2 import CastSealedBallotRequest
 from quorate_record.anonymity import ONLINE_CODES, papers_warning
 from quorate_record.crypto.onion import SEED_BYTES, seal_ballot
@@ -43,9 +47,14 @@ from quorate_record.offline_votes import SALT_BYTES, Papers, PaperStack
 TELLERS = 2
 MAX_TELLER_CHARS = 100
 _STACK_BYTES = 12 << 10
+"""A stack is sent once it has about this size, so that it fits into one action."""
 _PAPER_OVERHEAD_BYTES = 80
-_MAY_PASS = {"LOG_FULL", "ACT_REFUSED", "ELECTION_OPEN", "ELECTION_NOT_OPEN"}
+_TEMPORARY_REFUSALS = {"LOG_FULL", "ACT_REFUSED", "ELECTION_OPEN", "ELECTION_NOT_OPEN"}
 """After these outcomes a confirmed count stays, to be sent again."""
+
+
+class UnconfirmedError(Exception):
+    """The tellers have not stated that they have checked the summary."""
 
 
 class Entry(NamedTuple):
@@ -55,9 +64,14 @@ class Entry(NamedTuple):
     position: int
     papers: tuple[Papers, ...]
 
+    @property
+    def answers(self) -> list[tuple[int, list[Given]]]:
+        """For each kind of paper, how many there are, and its answer to each question."""
+        return [(papers.ballots, answers_of(papers)) for papers in self.papers]
+
 
 class Line(NamedTuple):
-    """The numbers of one weight. `papers` includes those that the cluster has already."""
+    """The marks and papers of one weight. `papers` includes those that the cluster has already."""
 
     weight: int
     marks: int
@@ -65,10 +79,10 @@ class Line(NamedTuple):
 
 
 class Totals(NamedTuple):
-    """What the papers say on one question, by heads.
+    """The papers' answers to one question, without weights.
 
-    `votes` has for each choice its marks, its first places or its points. With grades, it has how
-    often the choice got each.
+    `votes` has for each choice one number: its crosses, its first places or its points. With
+    grades, it has a number for each grade.
     """
 
     question: Question
@@ -79,15 +93,18 @@ class Totals(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class Summary:
-    """What confirming would make final.
+    """Everything that confirming would make final.
 
     Attributes:
         stack: the papers that it would send.
         entries: the same as they were typed at a desk, the latest first.
-        seen: differs whenever a paper or a mark has changed.
+        lines: the marks and papers of each weight.
+        totals: the papers' answers to each question.
+        warnings: what the tellers should know about secrecy and the count.
+        seen: the count's revision and a digest of the marks. It changes with any paper or mark.
         needs_comparison: marks may be lost, because the cluster was restored or recovered.
         is_confirmed: only `send` is left to do.
-        tellers: of this count, or else of the meeting's last one.
+        tellers: the tellers of this count, or else of the meeting's last one.
     """
 
     stack: tuple[Papers, ...]
@@ -103,17 +120,36 @@ class Summary:
     @property
     def marks(self) -> int:
         """The number of marks."""
-        return sum(each.marks for each in self.lines)
+        return sum(line.marks for line in self.lines)
 
     @property
     def papers(self) -> int:
         """The number of papers."""
-        return sum(each.papers for each in self.lines)
+        return sum(line.papers for line in self.lines)
 
     @property
     def missing(self) -> int:
         """The number of marks without a paper."""
         return self.marks - self.papers
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Confirmation:
+    """The tellers' statement about a summary that they were shown earlier.
+
+    Attributes:
+        seen: that summary's `seen`.
+        is_sure: they have checked its numbers.
+        tellers: their names.
+        accepts_missing: they accept that some marks have no paper.
+        has_compared: after a restore, they have compared the marks with the return slips.
+    """
+
+    seen: str
+    is_sure: bool
+    tellers: Sequence[str]
+    accepts_missing: bool
+    has_compared: bool
 
 
 class Finished(NamedTuple):
@@ -124,12 +160,25 @@ class Finished(NamedTuple):
     is_new: bool = True
 
 
-class _Count(NamedTuple):
+class _StoredCount(NamedTuple):
+    """A poll's row in `paper_counts`. `marks` and `papers` are set by the confirmation."""
+
     cluster: str = ""
     revision: int = 0
     tellers: str = ""
     marks: int | None = None
     papers: int = 0
+
+    @property
+    def is_confirmed(self) -> bool:
+        return self.marks is not None
+
+
+class _Response(NamedTuple):
+    """The name of the cluster's outcome, and its reason if it is a refusal."""
+
+    outcome: str = ""
+    reason: str = ""
 
 
 # ------------------------------------------------------------------ entering
@@ -139,12 +188,13 @@ def add(poll: Poll, entry_id: bytes, papers: Sequence[Papers]) -> None:
     """Store typed papers, once for each id. Raises Refused if they are more than the marks."""
 
     def insert(database: sqlite3.Connection) -> None:
-        entries = _entries(poll)
-        if all(each.id != entry_id for each in entries):
-            _check_against_marks(poll, [*_papers_of(entries), *papers])
-            position = max((each.position for each in entries), default=0) + 1
-            row = poll.subject, entry_id, position, _stack(papers).written
-            database.execute("INSERT INTO paper_entries VALUES (?, ?, ?, ?)", row)
+        entries = _read_entries(poll)
+        if any(entry.id == entry_id for entry in entries):
+            return
+        _check_against_marks(poll, [*_papers_of(entries), *papers])
+        position = max((entry.position for entry in entries), default=0) + 1
+        row = (poll.subject, entry_id, position, _salted_stack(papers).written)
+        database.execute("INSERT INTO paper_entries VALUES (?, ?, ?, ?)", row)
 
     _change(poll, insert)
 
@@ -155,16 +205,23 @@ def remove(poll: Poll, entry_id: bytes) -> None:
     _change(poll, lambda database: database.execute(sql, (poll.subject, entry_id)))
 
 
+def remove_if_present(poll: Poll, entry_hex: str) -> None:
+    """Delete the entry with this id in hex. Without one, the count's revision stays."""
+    for entry in summarize(poll).entries:
+        if entry.id.hex() == entry_hex:
+            remove(poll, entry.id)
+
+
 def _change(poll: Poll, change: Callable[[sqlite3.Connection], object]) -> None:
-    """Apply rule 3."""
+    """Change an unconfirmed count in one transaction, and raise its revision (rule 3)."""
     if not poll.is_awaited:
         raise poll.refusal()
-    _ = poll.marks  # a transaction must not wait for them
+    _ = poll.marks  # fetch them now: a transaction must not wait for the cluster
     poll.register()
 
     def attempt() -> None:
         with poll.store.transaction() as database:
-            if _count(poll).marks is not None:
+            if _read_count(poll).is_confirmed:
                 raise marking.already_confirmed()
             change(database)
             sql = "UPDATE paper_counts SET revision = revision + 1 WHERE subject = ?"
@@ -173,35 +230,39 @@ def _change(poll: Poll, change: Callable[[sqlite3.Connection], object]) -> None:
     retrying(attempt)
 
 
-def _check_against_marks(poll: Poll, papers: Sequence[Papers]) -> None:
+def _check_against_marks(poll: Poll, stack: Sequence[Papers]) -> None:
+    """Raise Refused unless each paper has a mark of its weight, or in a roll call its member's."""
     if poll.definition.roll_call:
-        waiting = {each.member for each in poll.marks if not each.counted}
-        for each in papers:
-            if each.member not in waiting or each.ballots != 1:
+        waiting = {mark.member for mark in poll.marks if not mark.counted}
+        for papers in stack:
+            if papers.member not in waiting or papers.ballots != 1:
                 problem = "this member is not marked, or has a paper already"
                 raise Refused("TOO_MANY_PAPERS", Message(problem, code="paper-member"))
-            waiting.remove(each.member)
-    for line in _lines(poll, papers):
-        if line.papers <= line.marks:
-            continue
-        if len(_lines(poll, papers)) == 1:
-            message = Message(
-                f"that makes {line.papers} papers for {line.marks} marks; count again, or mark "
-                "the member whose mark is missing",
-                code="paper-too-many",
-                papers=line.papers,
-                marks=line.marks,
-            )
-        else:
-            message = Message(
-                f"that makes {line.papers} papers of {poll.unit.format(line.weight)} for "
-                f"{line.marks} marks; check the weight or share, and count again",
-                code="paper-too-many-of",
-                papers=line.papers,
-                marks=line.marks,
-                weight=poll.unit.format(line.weight),
-            )
-        raise Refused("TOO_MANY_PAPERS", message)
+            waiting.remove(papers.member)
+    lines = _lines(poll, stack)
+    for line in lines:
+        if line.papers > line.marks:
+            message = _too_many_papers(poll, line, names_weight=len(lines) > 1)
+            raise Refused("TOO_MANY_PAPERS", message)
+
+
+def _too_many_papers(poll: Poll, line: Line, *, names_weight: bool) -> Message:
+    if not names_weight:
+        return Message(
+            f"that makes {line.papers} papers for {line.marks} marks; count again, or mark "
+            "the member whose mark is missing",
+            code="paper-too-many",
+            papers=line.papers,
+            marks=line.marks,
+        )
+    return Message(
+        f"that makes {line.papers} papers of {poll.unit.format(line.weight)} for "
+        f"{line.marks} marks; check the weight or share, and count again",
+        code="paper-too-many-of",
+        papers=line.papers,
+        marks=line.marks,
+        weight=poll.unit.format(line.weight),
+    )
 
 
 # ------------------------------------------------------------------ the summary
@@ -212,11 +273,11 @@ def summarize(poll: Poll, papers: Sequence[Papers] | None = None) -> Summary:
     if not poll.is_awaited:
         raise poll.refusal()
     with poll.store.reading():
-        count = _count(poll)
-        entries = _entries(poll)
+        count = _read_count(poll)
+        entries = _read_entries(poll)
     if papers is None:
         papers = _papers_of(entries)
-    elif count.marks is not None:
+    elif count.is_confirmed:
         raise marking.already_confirmed()
     elif entries:
         raise local_error(
@@ -226,30 +287,31 @@ def summarize(poll: Poll, papers: Sequence[Papers] | None = None) -> Summary:
     else:
         _check_against_marks(poll, papers)
     stack = tuple(merged(papers))
-    numbers = [(each.number, each.counted) for each in poll.marks]
+    mark_states = [(mark.number, mark.counted) for mark in poll.marks]
+    marks_digest = sha256(repr(mark_states).encode()).hexdigest()[:16]
+    questions = poll.definition.questions
     return Summary(
         stack=stack,
         entries=tuple(reversed(entries)),
         lines=tuple(_lines(poll, stack)),
-        totals=tuple(
-            totals_of(at, each, stack) for at, each in enumerate(poll.definition.questions)
-        ),
+        totals=tuple(totals_of(index, question, stack) for index, question in enumerate(questions)),
         warnings=tuple(_warnings(poll, stack)),
-        seen=f"{count.revision}-{sha256(repr(numbers).encode()).hexdigest()[:16]}",
+        seen=f"{count.revision}-{marks_digest}",
         needs_comparison=may_lack_marks(poll),
-        is_confirmed=count.marks is not None,
+        is_confirmed=count.is_confirmed,
         tellers=tuple((count.tellers or _last_tellers(poll)).splitlines()),
     )
 
 
 def may_lack_marks(poll: Poll) -> bool:
     """Return whether the cluster was restored or recovered, or lacks a mark that it has had."""
+    # Each mark is noted for its mail. The numbers from 0 down are the officer's mails.
     sql = "SELECT number FROM paper_notices WHERE subject = ? AND number > 0"
-    lacking = {number for (number,) in poll.store.query(sql, (poll.subject,))}
-    lacking -= {each.number for each in poll.marks}
-    if lacking:  # it may be newer than `poll`
-        lacking -= {each.number for each in poll.client.list_paper_marks(poll.name)}
-    return bool(lacking) or _count(poll).cluster not in {"", poll.cluster_id()}
+    noted = {number for (number,) in poll.store.query(sql, (poll.subject,))}
+    lacking = noted - {mark.number for mark in poll.marks}
+    if lacking:  # these marks may be newer than `poll`
+        lacking -= {mark.number for mark in poll.client.list_paper_marks(poll.name)}
+    return bool(lacking) or _read_count(poll).cluster not in {"", poll.cluster_id()}
 
 
 def answers_of(papers: Papers) -> list[Given]:
@@ -257,42 +319,45 @@ def answers_of(papers: Papers) -> list[Given]:
     return cast("list[Given]", from_json(papers.vote))
 
 
-def _lines(poll: Poll, papers: Sequence[Papers]) -> list[Line]:
-    marks = Counter(each.weight for each in poll.marks)
-    entered = Counter(each.weight for each in poll.marks if each.counted)
-    for each in papers:
-        entered[each.weight] += each.ballots
+def _lines(poll: Poll, stack: Sequence[Papers]) -> list[Line]:
+    marks = Counter(mark.weight for mark in poll.marks)
+    entered = Counter(mark.weight for mark in poll.marks if mark.counted)
+    for papers in stack:
+        entered[papers.weight] += papers.ballots
     return [Line(weight, marks[weight], entered[weight]) for weight in sorted({*marks, *entered})]
 
 
-def totals_of(at: int, question: Question, stack: Sequence[Papers]) -> Totals:
-    """Return what papers say on the question with this index."""
-    votes = [[0] * (len(question.grades) or 1) for _ in question.choices]
+def totals_of(index: int, question: Question, stack: Sequence[Papers]) -> Totals:
+    """Add up the papers' answers to the question with this index."""
+    columns = len(question.grades) or 1
+    votes = [[0] * columns for _ in question.choices]
     blank = 0
     spoilt = 0
     for papers in stack:
-        answer = answers_of(papers)[at]
+        answer = answers_of(papers)[index]
         if answer == SPOILT:
             spoilt += papers.ballots
         elif not answer:
             blank += papers.ballots
         elif question.kind == "scoring":
             for choice, score in enumerate(cast("Sequence[int]", answer)):
-                if score >= 0 and question.grades:
+                if score < 0:  # its box is empty
+                    continue
+                if question.grades:
                     votes[choice][score] += papers.ballots
-                elif score >= 0:
+                else:
                     votes[choice][0] += score * papers.ballots
         else:
-            first = answer[:1] if question.kind == "ranking" else answer
-            for choice in named_choices(question, first):
+            counted_part = answer[:1] if question.kind == "ranking" else answer
+            for choice in named_choices(question, counted_part):
                 votes[choice][0] += papers.ballots
     return Totals(question, tuple(map(tuple, votes)), blank, spoilt)
 
 
 def _warnings(poll: Poll, stack: Sequence[Papers]) -> Iterator[Message]:
     yield from warnings_of(poll.election, ONLINE_CODES)
-    yield from _spoilt_papers(poll, stack)
-    ballots = poll.election.turnout.voted + sum(each.ballots for each in stack)
+    yield from _spoilt_paper_warnings(poll, stack)
+    ballots = poll.election.turnout.voted + sum(papers.ballots for papers in stack)
     if poll.sealed and poll.sealed.withheld({1: ballots}):
         yield Message(
             f"with fewer than {poll.sealed.min_cast} ballots, online and on paper together, none "
@@ -302,35 +367,42 @@ def _warnings(poll: Poll, stack: Sequence[Papers]) -> Iterator[Message]:
         )
 
 
-def _spoilt_papers(poll: Poll, stack: Sequence[Papers]) -> Iterator[Message]:
+def _spoilt_paper_warnings(poll: Poll, stack: Sequence[Papers]) -> Iterator[Message]:
     """Warn of spoilt answers that would let the record's readers tell whose paper it is."""
-    spoilt = {each.weight for each in stack if poll.sealed and SPOILT in answers_of(each)}
-    arrived = [
-        mark
-        for line in _lines(poll, stack)
-        if line.weight in spoilt
-        for mark in [it for it in poll.marks if it.weight == line.weight][: line.papers]
-    ]
-    if exposed := marking.exposed_weights(poll, arrived):
+    if not poll.sealed:
+        return
+    spoilt_weights = {papers.weight for papers in stack if SPOILT in answers_of(papers)}
+    with_paper: list[PaperMark] = []
+    for line in _lines(poll, stack):
+        if line.weight in spoilt_weights:
+            marks = [mark for mark in poll.marks if mark.weight == line.weight]
+            with_paper += marks[: line.papers]  # a mark whose paper is missing hides nobody
+    if exposed := marking.exposed_weights(poll, with_paper):
         yield papers_warning(exposed, marking.unit_of(poll), spoilt=True)
 
 
 def _last_tellers(poll: Poll) -> str:
-    """Return the tellers of the meeting's last count."""
+    """Return the tellers of the meeting's last count, one on each line."""
     if not poll.election.meeting:
         return ""
-    votes = {each.name for each in poll.client.get_meeting(poll.election.meeting).votes}
-    rows = poll.store.query("SELECT name, tellers FROM paper_counts ORDER BY rowid DESC LIMIT 200")
-    return next((str(tellers) for name, tellers in rows if tellers and name in votes), "")
+    vote_names = {vote.name for vote in poll.client.get_meeting(poll.election.meeting).votes}
+    sql = "SELECT name, tellers FROM paper_counts ORDER BY rowid DESC LIMIT 200"
+    for name, tellers in poll.store.query(sql):
+        if tellers and name in vote_names:
+            return str(tellers)
+    return ""
 
 
 # ------------------------------------------------------------------ confirming and sending
 
 
 def _check_tellers(names: Sequence[str]) -> list[str]:
-    tellers = [tidy(each) for each in names]
-    is_valid = all(0 < len(each) <= MAX_TELLER_CHARS and each.isprintable() for each in tellers)
-    if not is_valid or not len(tellers) == len(set(map(name_key, tellers))) == TELLERS:
+    tellers = [tidy(name) for name in names]
+    are_printable = all(
+        0 < len(name) <= MAX_TELLER_CHARS and name.isprintable() for name in tellers
+    )
+    distinct = {name_key(name) for name in tellers}
+    if not are_printable or len(tellers) != TELLERS or len(distinct) != TELLERS:
         raise local_error(
             f"name two different tellers with --teller, in at most {MAX_TELLER_CHARS} "
             "characters each",
@@ -343,7 +415,7 @@ def _check_tellers(names: Sequence[str]) -> list[str]:
 def check(
     summary: Summary, tellers: Sequence[str], *, accepts_missing: bool, has_compared: bool
 ) -> list[str]:
-    """Raise what `confirm` would. Return the tellers' names, of which no marks need none."""
+    """Raise what `confirm` would, and return the tellers' names. Without marks, none are needed."""
     if summary.needs_comparison and not has_compared:
         problem = (
             "the cluster was restored, so marks may be lost; compare `quorate paper marks` with "
@@ -369,7 +441,7 @@ def confirm(
     accepts_missing: bool = False,
     has_compared: bool = False,
 ) -> None:
-    """Make a summary's papers final, by rule 2, unless they are. Raises LocalError.
+    """Make a summary's papers final (rule 2), unless they already are. Raises LocalError.
 
     `send` must follow.
     """
@@ -380,8 +452,8 @@ def confirm(
     outbox = _seal(poll, poll.sealed, summary.stack) if poll.sealed else _split(poll, summary.stack)
     rows = [(poll.subject, position, content) for position, content in sorted(outbox)]
 
-    def store(database: sqlite3.Connection) -> None:
-        if not summary.seen.startswith(f"{_count(poll).revision}-"):
+    def save(database: sqlite3.Connection) -> None:
+        if not summary.seen.startswith(f"{_read_count(poll).revision}-"):
             raise changed()
         database.execute("DELETE FROM paper_entries WHERE subject = ?", (poll.subject,))
         database.executemany("INSERT INTO paper_outbox VALUES (?, ?, ?)", rows)
@@ -390,7 +462,37 @@ def confirm(
             ("\n".join(names), summary.marks, summary.papers, poll.subject),
         )
 
-    _change(poll, store)
+    _change(poll, save)
+
+
+def finish(poll: Poll, confirmation: Confirmation) -> Finished:
+    """Confirm the papers that were typed at a desk, and send them. Safe to repeat.
+
+    Raises UnconfirmedError, and what `confirm` and `send` do.
+    """
+    try:
+        if poll.is_awaited:
+            _confirm_as_seen(poll, confirmation)
+    except Refused as refusal:  # a second click, or another desk, may have confirmed it
+        if refusal.outcome != "ALREADY_CONFIRMED":
+            raise
+    return send(poll)
+
+
+def _confirm_as_seen(poll: Poll, confirmation: Confirmation) -> None:
+    summary = summarize(poll)
+    if summary.marks and not summary.is_confirmed:
+        if summary.seen != confirmation.seen:
+            raise changed()
+        if not confirmation.is_sure:
+            raise UnconfirmedError
+    confirm(
+        poll,
+        summary,
+        tellers=confirmation.tellers,
+        accepts_missing=confirmation.accepts_missing,
+        has_compared=confirmation.has_compared,
+    )
 
 
 def changed() -> Refused:
@@ -402,16 +504,16 @@ def changed() -> Refused:
 def _seal(
     poll: Poll, definition: SealedDefinition, stack: Sequence[Papers]
 ) -> Iterator[tuple[int, bytes]]:
-    """Apply rule 4."""
-    free = [each for each in poll.marks if not each.counted]
-    SystemRandom().shuffle(free)
-    by_weight = {weight: list[int]() for weight in {each.weight for each in free}}
-    for at, each in enumerate(free):
-        by_weight[each.weight].append(at)
+    """Yield each paper as a sealed ballot, with the number of its random mark (rule 4)."""
+    free_marks = [mark for mark in poll.marks if not mark.counted]
+    SystemRandom().shuffle(free_marks)
+    marks_by_weight: defaultdict[int, list[PaperMark]] = defaultdict(list)
+    for mark in free_marks:
+        marks_by_weight[mark.weight].append(mark)
     secret = poll.secret() if stack else b""
     for papers in stack:
         for _ in range(papers.ballots):
-            mark = free[by_weight[papers.weight].pop()]
+            mark = marks_by_weight[papers.weight].pop()
             key = marking.key_of(poll, secret, mark.number, mark.key)
             seed = token_bytes(SEED_BYTES)
             sealed = seal_ballot(definition, mark.weight, mark.key, answers_of(papers), seed).cast
@@ -422,17 +524,17 @@ def _seal(
 
 def _split(poll: Poll, stack: Sequence[Papers]) -> Iterator[tuple[int, bytes]]:
     """Yield stacks that each fit into one action, with the number of papers before them."""
-    before = sum(each.counted for each in poll.marks)
-    part = list[Papers]()
-    size = 0
-    for at, papers in enumerate(stack, 1):
+    papers_before = sum(mark.counted for mark in poll.marks)
+    part: list[Papers] = []
+    part_bytes = 0
+    for position, papers in enumerate(stack, 1):
         part.append(papers)
-        size += len(papers.vote) + _PAPER_OVERHEAD_BYTES
-        if size >= _STACK_BYTES or at == len(stack):
-            yield before, _stack(part).written
-            before = before + sum(each.ballots for each in part)
+        part_bytes += len(papers.vote) + _PAPER_OVERHEAD_BYTES
+        if part_bytes >= _STACK_BYTES or position == len(stack):
+            yield papers_before, _salted_stack(part).written
+            papers_before += sum(included.ballots for included in part)
             part = []
-            size = 0
+            part_bytes = 0
 
 
 def send(poll: Poll) -> Finished:
@@ -441,28 +543,24 @@ def send(poll: Poll) -> Finished:
     Raises LocalError if not all of it is counted, or the deadline has come first.
     """
     with poll.store.reading():
-        count = _count(poll)
+        count = _read_count(poll)
         sql = "SELECT position, content FROM paper_outbox WHERE subject = ? ORDER BY 1"
         outbox = poll.store.query(sql, (poll.subject,))
-    outcome = because = ""
+    response = _Response()
     if count.marks is not None and poll.is_awaited:
-        outcome, because = _send_outbox(poll, outbox)
-        if not outcome:
-            act_id = _action_id(poll.subject + f"{count.marks} {count.papers}".encode())
-            act = poll.client.finish_paper(
-                poll.name, marks=count.marks, papers=count.papers, act_id=act_id
-            )
-            outcome = act.outcome.name
-            because = act.refused_because
-    now = poll.again()
-    if now.is_over:
-        clear(now.store, now.subject, is_secret=bool(now.sealed))
-        return _final_numbers(now, is_new=poll.is_awaited)
-    if not now.is_awaited:
-        raise now.refusal()
-    if outcome in _MAY_PASS:
-        raise unexpected(outcome, because)
-    if count.marks is None:
+        refusal = _send_outbox(poll, outbox)
+        response = refusal or _send_final_numbers(poll, count.marks, count.papers)
+
+    # The poll's state decides, and not the response: another desk may have finished it.
+    current = poll.again()
+    if current.is_over:
+        clear(current.store, current.subject, is_secret=bool(current.sealed))
+        return _final_numbers(current, is_new=poll.is_awaited)
+    if not current.is_awaited:
+        raise current.refusal()
+    if response.outcome in _TEMPORARY_REFUSALS:
+        raise unexpected(response.outcome, response.reason)
+    if not count.is_confirmed:
         raise changed()
     _reopen(poll, count.revision)
     problem = (
@@ -472,35 +570,53 @@ def send(poll: Poll) -> Finished:
     raise Refused("PAPERS_DIFFER", Message(problem, code="paper-overtaken"))
 
 
-def _send_outbox(poll: Poll, outbox: Sequence[tuple[int, bytes]]) -> tuple[str, str]:
-    """Return the name of the first outcome that is a refusal, and its reason."""
-    if poll.sealed is None:
-        for before, written in outbox:
-            stack = PaperStack.read(written)
-            act_id = _action_id(stack.digest)
-            act = poll.client.count_papers(poll.name, stack, before=before, act_id=act_id)
-            if act.outcome != ActionOutcome.DONE:
-                return act.outcome.name, act.refused_because
-        return "", ""
-    requests = (CastSealedBallotRequest.FromString(content) for _, content in outbox)
-    ballots = [Envelope(poll.sealed, it.number, it.key, it.ballot, it.signature) for it in requests]
+def _send_outbox(poll: Poll, outbox: Sequence[tuple[int, bytes]]) -> _Response | None:
+    """Send the papers, and return the cluster's first refusal, if any."""
+    if poll.sealed is not None:
+        return _cast_sealed(poll, poll.sealed, [content for _, content in outbox])
+    for papers_before, content in outbox:
+        stack = PaperStack.read(content)
+        action_id = _action_id(stack.digest)
+        result = poll.client.count_papers(poll.name, stack, before=papers_before, act_id=action_id)
+        if result.outcome != ActionOutcome.DONE:
+            return _Response(result.outcome.name, result.refused_because)
+    return None
+
+
+def _cast_sealed(
+    poll: Poll, definition: SealedDefinition, contents: Sequence[bytes]
+) -> _Response | None:
+    requests = [CastSealedBallotRequest.FromString(content) for content in contents]
+    ballots = [
+        Envelope(definition, request.number, request.key, request.ballot, request.signature)
+        for request in requests
+    ]
     # The first goes alone. If a copy of this folder has counted too, no other is then cast.
-    for part in filter(None, (ballots[:1], ballots[1:])):
+    for part in (ballots[:1], ballots[1:]):
+        if not part:
+            continue
         for result in poll.client.cast_sealed_ballots(part, repeated=True):
             if result.outcome != CastSealedBallotOutcome.ACCEPTED:
-                return result.outcome.name, ""
+                return _Response(result.outcome.name)
             if not result.is_cast:
                 raise Unknown("too few nodes have signed for the papers; repeat it", poll.subject)
-    return "", ""
+    return None
+
+
+def _send_final_numbers(poll: Poll, marks: int, papers: int) -> _Response:
+    action_id = _action_id(poll.subject + f"{marks} {papers}".encode())
+    result = poll.client.finish_paper(poll.name, marks=marks, papers=papers, act_id=action_id)
+    return _Response(result.outcome.name, result.refused_because)
 
 
 def expected_papers(poll: Poll) -> int:
     """Return the number of papers that the tellers have confirmed, or else that of the marks."""
-    count = _count(poll)
-    return poll.election.paper.marks if count.marks is None else count.papers
+    count = _read_count(poll)
+    return count.papers if count.is_confirmed else poll.election.paper.marks
 
 
 def _final_numbers(poll: Poll, *, is_new: bool) -> Finished:
+    """Return the numbers of a poll that is over. Raises Refused if papers were lost."""
     paper = poll.election.paper
     expected = expected_papers(poll)
     if poll.election.annulled_because:
@@ -532,11 +648,12 @@ def clear(store: Store, subject: bytes, *, is_secret: bool) -> None:
     """Delete what is left of a count that is over, and of secret papers every trace."""
 
     def delete() -> int:
+        deleted_rows = 0
         with store.transaction() as database:
-            return sum(
-                database.execute(f"DELETE FROM {table} WHERE subject = ?", (subject,)).rowcount  # noqa: S608
-                for table in ("paper_entries", "paper_outbox")
-            )
+            for table in ("paper_entries", "paper_outbox"):
+                sql = f"DELETE FROM {table} WHERE subject = ?"  # noqa: S608
+                deleted_rows += database.execute(sql, (subject,)).rowcount
+        return deleted_rows
 
     with suppress(LocalError):  # the desk's job tries again
         if retrying(delete) and is_secret:
@@ -545,28 +662,32 @@ def clear(store: Store, subject: bytes, *, is_secret: bool) -> None:
 
 def is_confirmed(poll: Poll) -> bool:
     """Return whether the tellers have confirmed a count."""
-    return _count(poll).marks is not None
+    return _read_count(poll).is_confirmed
 
 
-def _count(poll: Poll) -> _Count:
+def _read_count(poll: Poll) -> _StoredCount:
     sql = """SELECT cluster, revision, tellers, marks, coalesce(papers, 0) FROM paper_counts
         WHERE subject = ?"""
-    return next(map(_Count._make, poll.store.query(sql, (poll.subject,))), _Count())
-
-
-def _entries(poll: Poll) -> list[Entry]:
-    sql = "SELECT id, position, stack FROM paper_entries WHERE subject = ? ORDER BY position"
     rows = poll.store.query(sql, (poll.subject,))
-    return [Entry(entry_id, at, PaperStack.read(stack).papers) for entry_id, at, stack in rows]
+    return _StoredCount(*rows[0]) if rows else _StoredCount()
+
+
+def _read_entries(poll: Poll) -> list[Entry]:
+    sql = "SELECT id, position, stack FROM paper_entries WHERE subject = ? ORDER BY position"
+    return [
+        Entry(entry_id, position, PaperStack.read(stack).papers)
+        for entry_id, position, stack in poll.store.query(sql, (poll.subject,))
+    ]
 
 
 def _papers_of(entries: Sequence[Entry]) -> list[Papers]:
-    return [papers for each in entries for papers in each.papers]
+    return [papers for entry in entries for papers in entry.papers]
 
 
-def _stack(papers: Sequence[Papers]) -> PaperStack:
+def _salted_stack(papers: Sequence[Papers]) -> PaperStack:
     return PaperStack(tuple(papers), token_bytes(SALT_BYTES))
 
 
 def _action_id(content: bytes) -> bytes:
+    """Derive an action's id from its content, so that every desk repeats the same action."""
     return sha256(content).digest()[:ID_BYTES]

@@ -1,5 +1,8 @@
 """Finds the members of a poll, and marks them for a paper ballot.
 
+A mark lets a member vote on paper, and blocks their online ballot. An entry is a member's place in
+the poll's electorate. A return slip comes back with a postal vote, and names an entry.
+
 Rule 1. Only the outcome DONE allows a paper. After any exception, hand out nothing.
 Rule 2. One attempt is one signed action, however often it is sent. Another attempt for the same
         member gets ALREADY_MARKED.
@@ -48,15 +51,15 @@ MAX_FOUND = 50
 # A scanner that types with another keyboard layout changes the punctuation.
 _SLIP = re.compile(r"quorate.slip.([0-9a-f]{8}).([0-9]{1,18})", re.IGNORECASE)
 _NUMBER = re.compile(r"[0-9]{1,18}")
-_KEY = tag("paper-key")
-_ABOUT_THE_MEMBER = {
+_KEY_TAG = tag("paper-key")
+_OUTCOMES_ABOUT_MEMBER = {
     ActionOutcome.DONE,
     ActionOutcome.HAS_CAST,
     ActionOutcome.ALREADY_MARKED,
     ActionOutcome.HAS_OWN_KEYS,
     ActionOutcome.NOT_ENTITLED,
 }
-_NOT_NOW = {
+_OUTCOMES_ABOUT_POLL = {
     ActionOutcome.ELECTION_ANNULLED,
     ActionOutcome.ELECTION_CLOSED,
     ActionOutcome.ELECTION_DELETED,
@@ -68,9 +71,13 @@ class Person(NamedTuple):
     """A member of a poll's electorate.
 
     Attributes:
+        login: the login id.
+        name: the display name.
+        member_number: the organisation's own number for them, or empty.
+        email: their address, or empty.
         member: the number of their entry.
-        number: that of their ballot: `member`, their voting card's, or 0 if they have none.
-        weight: of their ballot.
+        number: the number of their ballot: `member`, their voting card's, or 0 if they have none.
+        weight: the weight of their ballot.
         holder: the name of whoever holds their proxy in this vote.
     """
 
@@ -104,42 +111,49 @@ def by_members(poll: Poll, members: Collection[int]) -> list[Person]:
 
 def marked_earlier(poll: Poll, votes: Iterable[MeetingVote]) -> set[int]:
     """Return the members who had a mark in one of these votes of the poll's meeting, before it."""
-    held = sorted(votes, key=lambda each: each.opened_us)
-    earlier = takewhile(lambda each: each.name != poll.name, held)
-    names = (each.name for each in earlier if each.paper_marks and not each.deleted)
-    return {each.member for name in names for each in poll.client.list_paper_marks(name)}
+    in_order = sorted(votes, key=lambda vote: vote.opened_us)
+    members: set[int] = set()
+    for vote in takewhile(lambda vote: vote.name != poll.name, in_order):
+        if vote.paper_marks and not vote.deleted:
+            members.update(mark.member for mark in poll.client.list_paper_marks(vote.name))
+    return members
 
 
 def likely_takers(poll: Poll, meeting: Meeting) -> list[list[Person]]:
-    """Return who had a paper earlier in the meeting and has no mark yet, by who casts the ballot.
+    """Return the members who will probably want a paper, grouped by who casts their ballot.
 
-    Their proxies are included. Who casts must be present, so `meeting` needs its `numbers`.
+    They had a paper earlier in the meeting, or their proxy holder had, and have no mark yet. The
+    person who casts must be present, so `meeting` needs its `numbers`.
     """
-    holders = {it.member: it.holder for it in poll.entitled.proxies} if poll.entitled else {}
-    by_caster = dict[int, list[Person]]()
-    earlier = marked_earlier(poll, meeting.votes)
-    for each in by_members(poll, earlier | {it for it in holders if holders[it] in earlier}):
-        caster = holders.get(each.member, each.member)
-        if each.number and each.number not in meeting.on_paper and caster in meeting.present:
-            by_caster.setdefault(caster, []).append(each)
+    holder_of = _proxy_holders(poll)
+    had_paper = marked_earlier(poll, meeting.votes)
+    represented = {member for member, holder in holder_of.items() if holder in had_paper}
+    by_caster: dict[int, list[Person]] = {}
+    for person in by_members(poll, had_paper | represented):
+        caster = holder_of.get(person.member, person.member)
+        if person.number and person.number not in meeting.on_paper and caster in meeting.present:
+            by_caster.setdefault(caster, []).append(person)
     return list(by_caster.values())
 
 
 def search(poll: Poll, text: str) -> list[Person]:
     """Return the first members who match part of a name, a number or an address."""
     directory = Directory(poll.client, poll.codes)
-    groups = poll.election.groups
-    within = groups if poll.election.meeting else None  # an election keeps who has changed groups
-    logins = [each.login_id for each in directory.search(text, groups=within).members]
-    logins += [each.name for each in directory.former(text)]
-    digits = text.replace("-", "").replace(" ", "")
-    found = {it.number: it for it in _entries(poll, map(int, _NUMBER.findall(digits)[:1]))}
-    found = found if digits.isdecimal() else {}
+    # An election keeps the members who have changed groups since it was announced.
+    groups = poll.election.groups if poll.election.meeting else None
+    logins = [member.login_id for member in directory.search(text, groups=groups).members]
+    logins += [former.name for former in directory.former(text)]
+
+    digits = text.replace("-", "").replace(" ", "")  # the number on a slip
+    number = _NUMBER.search(digits) if digits.isdecimal() else None
+    entries = _entries(poll, [int(number[0])]) if number else []
+    matches = {entry.number: entry for entry in entries}
     for names in in_pages(logins):
-        if len(found) <= MAX_FOUND:
-            entries = poll.client.list_entries(poll.election.electorate, names=names)
-            found |= {each.number: each for each in entries}
-    return _people(poll, found.values())
+        if len(matches) > MAX_FOUND:
+            break
+        for entry in poll.client.list_entries(poll.election.electorate, names=names):
+            matches[entry.number] = entry
+    return _people(poll, matches.values())
 
 
 def find(poll: Poll, text: str) -> Person:
@@ -154,22 +168,29 @@ def find(poll: Poll, text: str) -> Person:
         login = find_login(require_electorate(poll.client, poll.codes, name), text)
     except NotFound:
         digits = text.replace("-", "")  # the number on a slip
-        if _NUMBER.fullmatch(digits) and (found := by_members(poll, [int(digits)])):
-            return found[0]
-        raise
+        people = by_members(poll, [int(digits)]) if _NUMBER.fullmatch(digits) else []
+        if not people:
+            raise
+        return people[0]
     return by_login(poll, login)
 
 
 def by_login(poll: Poll, login: str) -> Person:
     """Return the member with exactly this login id. Raises NotFound."""
-    for person in _by_login(poll, login) if login else ():
-        return person
-    raise NotFound(f"{quoted(login)} is not among the voters of {poll.name}")
+    people = _by_login(poll, login) if login else []
+    if not people:
+        raise NotFound(f"{quoted(login)} is not among the voters of {poll.name}")
+    return people[0]
 
 
 def slip_code(poll: Poll, member: int) -> str:
     """Return the text of a return slip's QR code. It names an entry, and is no secret."""
-    return f"quorate-slip:{poll.subject[:4].hex()}:{member}"
+    return f"quorate-slip:{_slip_tag(poll)}:{member}"
+
+
+def _slip_tag(poll: Poll) -> str:
+    """Return the part of a slip's code that tells it from another poll's."""
+    return poll.subject[:4].hex()
 
 
 def is_scanned(text: str) -> bool:
@@ -179,28 +200,32 @@ def is_scanned(text: str) -> bool:
 
 def scanned(poll: Poll, text: str) -> Person:
     """Return the member whose slip, invitation or door code this is. Raises LocalError."""
-    found = list[Person]()
-    election = poll.election
-    if slip := _SLIP.search(text):
-        if slip[1].lower() == poll.subject[:4].hex():
-            found = by_members(poll, [int(slip[2])])
-    elif election.meeting:
-        terms = poll.client.get_meeting(election.meeting).terms
-        members = meeting_members.MeetingMembers(Directory(poll.client, poll.codes), terms)
-        found = _by_login(poll, member.login_id) if (member := members.scanned(text)) else []
-    elif code := meeting_members.code_in(text):
-        with suppress(Unauthenticated):
-            key = poll.client.voter_by_code(code=code)
-            found = (
-                _by_login(poll, key.name) if key.electorate in {b"", election.electorate} else []
-            )
-    if not found:
+    people = _find_scanned(poll, text)
+    if not people:
         raise local_error(
             "this QR code belongs to none of these voters; it may be from another election; "
             "search by name instead",
             code="paper-scan-unknown",
         )
-    return found[0]
+    return people[0]
+
+
+def _find_scanned(poll: Poll, text: str) -> list[Person]:
+    election = poll.election
+    if slip := _SLIP.search(text):
+        poll_tag, number = slip.groups()
+        return by_members(poll, [int(number)]) if poll_tag.lower() == _slip_tag(poll) else []
+    if election.meeting:
+        terms = poll.client.get_meeting(election.meeting).terms
+        members = meeting_members.MeetingMembers(Directory(poll.client, poll.codes), terms)
+        member = members.scanned(text)
+        return _by_login(poll, member.login_id) if member else []
+    if code := meeting_members.code_in(text):
+        with suppress(Unauthenticated):
+            voter = poll.client.voter_by_code(code=code)
+            if voter.electorate in {b"", election.electorate}:  # a lasting code, or this poll's
+                return _by_login(poll, voter.name)
+    return []
 
 
 def mark(poll: Poll, person: Person, *, attempt: bytes) -> Marked:
@@ -217,30 +242,37 @@ def mark(poll: Poll, person: Person, *, attempt: bytes) -> Marked:
     sql = "SELECT 1 FROM paper_counts WHERE subject = ? AND marks IS NOT NULL"
     if poll.is_awaited and poll.store.query(sql, (poll.subject,)):
         raise already_confirmed()
-    key = b""
-    if poll.sealed:
-        key = (
-            _derive_key(poll, secret[-SECRET_BYTES:], person.number).public_key().public_bytes_raw()
-        )
-    act_id = sha256(poll.subject + u64(person.number) + attempt).digest()[:ID_BYTES]
-    act = poll.client.mark_paper(poll.name, person.number, key=key, act_id=act_id)
-    if act.outcome in _NOT_NOW:
+
+    public_key = b""
+    if poll.sealed:  # rule 3
+        latest_secret = secret[-SECRET_BYTES:]
+        public_key = _derive_key(poll, latest_secret, person.number).public_key().public_bytes_raw()
+    action_id = sha256(poll.subject + u64(person.number) + attempt).digest()[:ID_BYTES]  # rule 2
+    result = poll.client.mark_paper(poll.name, person.number, key=public_key, act_id=action_id)
+    if result.outcome in _OUTCOMES_ABOUT_POLL:
         raise poll.again().refusal()
-    if act.outcome not in _ABOUT_THE_MEMBER:
-        raise unexpected(act.outcome, act.refused_because)
-    times = list[int]()
+    if result.outcome not in _OUTCOMES_ABOUT_MEMBER:
+        raise unexpected(result.outcome, result.refused_because)
+
+    marked_at = None
     with suppress(QuorateError):  # the outcome stands, and the desk's job notes every mark too
-        if act.outcome == ActionOutcome.DONE:
+        if result.outcome == ActionOutcome.DONE:
             note_marks(poll, [person.number])
-        elif act.outcome == ActionOutcome.ALREADY_MARKED:
-            marks = poll.client.list_paper_marks(poll.name)
-            times = [each.at_us for each in marks if each.number == person.number]
-    return Marked(act.outcome, person, from_microseconds(times[0]) if times else None)
+        elif result.outcome == ActionOutcome.ALREADY_MARKED:
+            marked_at = _time_of_mark(poll, person)
+    return Marked(result.outcome, person, marked_at)
+
+
+def _time_of_mark(poll: Poll, person: Person) -> datetime | None:
+    for paper_mark in poll.client.list_paper_marks(poll.name):
+        if paper_mark.number == person.number:
+            return from_microseconds(paper_mark.at_us)
+    return None
 
 
 def exposed_weights(poll: Poll, marks: Iterable[PaperMark]) -> list[int]:
     """Return the weights whose papers, with these marks, would show the tellers whose they are."""
-    ballots = [Ballot(each.number, each.weight, on_paper=True) for each in marks]
+    ballots = [Ballot(mark.number, mark.weight, on_paper=True) for mark in marks]
     if poll.definition.roll_call or not ballots:
         return []
     return exposed_papers(anonymity_sets(ballots, poll.entitled))
@@ -248,17 +280,22 @@ def exposed_weights(poll: Poll, marks: Iterable[PaperMark]) -> list[int]:
 
 def secrecy_warning(poll: Poll, people: Collection[Person]) -> Message | None:
     """Return a warning if these members' papers, marked or about to be, would not be secret."""
-    marks = {it.number: PaperMark(number=it.number, weight=it.weight) for it in people if it.number}
-    weights = {each.weight for each in marks.values()}
-    if weights:
-        marks |= {each.number: each for each in poll.marks}
-    exposed = [each for each in exposed_weights(poll, marks.values()) if each in weights]
+    new_marks = {
+        person.number: PaperMark(number=person.number, weight=person.weight)
+        for person in people
+        if person.number
+    }
+    if not new_marks:
+        return None
+    weights = {mark.weight for mark in new_marks.values()}
+    all_marks = new_marks | {mark.number: mark for mark in poll.marks}
+    exposed = [weight for weight in exposed_weights(poll, all_marks.values()) if weight in weights]
     return papers_warning(exposed, unit_of(poll)) if exposed else None
 
 
 def unit_of(poll: Poll) -> str | None:
     """Return the unit in which a warning names weights, or None if the ballots have none."""
-    has_weights = poll.sealed.classes[1:] if poll.sealed else poll.uses_weights
+    has_weights = len(poll.sealed.classes) > 1 if poll.sealed else poll.uses_weights
     return poll.unit.text if has_weights else None
 
 
@@ -284,7 +321,10 @@ def note_marks(poll: Poll, numbers: Iterable[int]) -> None:
 
 
 def key_of(poll: Poll, secret: bytes, number: int, public: bytes) -> Ed25519PrivateKey:
-    """Return the private key of a sealed mark. Raises LocalError if it is not this folder's."""
+    """Return the private key of a sealed mark. Raises LocalError if it is not this folder's.
+
+    `secret` grows by one part whenever an officer is shut out. The mark may be from any part.
+    """
     for end in range(len(secret), 0, -SECRET_BYTES):
         key = _derive_key(poll, secret[end - SECRET_BYTES : end], number)
         if key.public_key().public_bytes_raw() == public:
@@ -297,44 +337,55 @@ def key_of(poll: Poll, secret: bytes, number: int, public: bytes) -> Ed25519Priv
 
 
 def _derive_key(poll: Poll, secret: bytes, number: int) -> Ed25519PrivateKey:
-    seed = derive(secret, poll.election.sealed, _KEY + u64(number))
+    seed = derive(secret, poll.election.sealed, _KEY_TAG + u64(number))
     return Ed25519PrivateKey.from_private_bytes(seed)
 
 
 def _entries(poll: Poll, numbers: Iterable[int]) -> list[Voter]:
-    pages = in_pages(sorted(set(numbers) - {0}))
-    electorate = poll.election.electorate
-    return [it for page in pages for it in poll.client.list_entries(electorate, numbers=page)]
+    entries: list[Voter] = []
+    for page in in_pages(sorted(set(numbers) - {0})):
+        entries += poll.client.list_entries(poll.election.electorate, numbers=page)
+    return entries
 
 
 def _by_login(poll: Poll, login: str) -> list[Person]:
     return _people(poll, poll.client.list_entries(poll.election.electorate, names=[login]))
 
 
+def _proxy_holders(poll: Poll) -> dict[int, int]:
+    """Return who holds each represented member's proxy, by the numbers of their entries."""
+    if not poll.entitled:
+        return {}
+    return {proxy.member: proxy.holder for proxy in poll.entitled.proxies}
+
+
 def _people(poll: Poll, entries: Iterable[Voter]) -> list[Person]:
-    known = [each for each in entries if each.salt]
+    """Return the members of these entries, by name. Erased ones, without a salt, are left out."""
+    unerased = [entry for entry in entries if entry.salt]
     entitled = poll.entitled
-    numbers = {each.number for each in known}
-    ballots = {member: number for number, member in entitled.voters.items()} if entitled else {}
-    held = {it.member: it.holder for it in entitled.proxies} if entitled else {}
-    holders = _entries(poll, (held[each] for each in numbers & held.keys()))
-    holder_names = {each.number: each.display_name or each.name for each in holders}
-    people = list[Person]()
-    for entry in known:
+    ballot_of = {member: ballot for ballot, member in entitled.voters.items()} if entitled else {}
+    holder_of = _proxy_holders(poll)
+    holders = _entries(poll, (holder_of.get(entry.number, 0) for entry in unerased))
+    holder_names = {holder.number: holder.display_name or holder.name for holder in holders}
+
+    people: list[Person] = []
+    for entry in unerased:
         listed = poll.codes.get(entry.name)
-        number = entry.number
-        ballot = ballots.get(number, 0) if entitled else number
-        weight = (entitled and entitled.weight_of(ballot)) or entry.weight or 1
-        people.append(
-            Person(
-                login=entry.name,
-                name=(listed and listed.display_name) or entry.display_name or entry.name,
-                member_number=listed.member_number if listed else "",
-                email=listed.email if listed else "",
-                member=number,
-                number=ballot,
-                weight=weight if poll.uses_weights else 1,
-                holder=holder_names.get(held.get(number, 0), ""),
-            )
+        listed_name = listed.display_name if listed else ""
+        ballot = entry.number
+        weight = entry.weight or 1
+        if entitled:
+            ballot = ballot_of.get(entry.number, 0)
+            weight = entitled.weight_of(ballot) or weight
+        person = Person(
+            login=entry.name,
+            name=listed_name or entry.display_name or entry.name,
+            member_number=listed.member_number if listed else "",
+            email=listed.email if listed else "",
+            member=entry.number,
+            number=ballot,
+            weight=weight if poll.uses_weights else 1,
+            holder=holder_names.get(holder_of.get(entry.number, 0), ""),
         )
-    return sorted(people, key=lambda each: (name_key(each.name), each.login))
+        people.append(person)
+    return sorted(people, key=lambda person: (name_key(person.name), person.login))

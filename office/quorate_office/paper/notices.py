@@ -1,4 +1,4 @@
-"""The mail to a member who was marked, and those that keep the officer from missing the deadline.
+"""Mails each member who was marked, and keeps the officer from missing the deadline for papers.
 
 A false mark takes a member's vote, so they must hear of it. A mail is claimed in the store before
 it is sent. If it fails, or its sender dies, it is tried again after RETRY_S.
@@ -7,7 +7,7 @@ In a meeting, only a member's first mark gets a mail. Their phone shows the late
 """
 
 import time
-from collections.abc import Iterable, Iterator
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import replace
 from functools import partial
 
@@ -25,12 +25,17 @@ from quorate_office.paper.poll import Poll
 from quorate_office.relay.turn_mail import compose_note
 from quorate_office.roll.languages import language_of
 from quorate_office.store.locks import retrying
+from quorate_proto.v1.office_pb2 import PaperMark
 
 RETRY_S = 300
 MAX_ATTEMPTS = 12
 LAST_CALL_S = 2 * 86_400
 """How long before the deadline the officer is reminded; at most half of the time for papers."""
-_AWAITED, _LAST_CALL, _MISSED = 0, -1, -2  # the officer's mails, in place of a mark's number
+
+# A row of `paper_notices` has the number of a mark, or one of these for a mail to the officer.
+_AWAITED = 0
+_LAST_CALL = -1
+_MISSED = -2
 
 
 def send_due(poll: Poll, mailer: Mailer, *, to_officer: bool = False) -> int:
@@ -38,90 +43,124 @@ def send_due(poll: Poll, mailer: Mailer, *, to_officer: bool = False) -> int:
 
     Without a mail account, none is ever sent. Raises LocalError if the store fails.
     """
-    marks = {each.number: each for each in poll.marks}
-    wanted = {*marks, *(_officers_mails(poll) if to_officer else ())}
-    marking.note_marks(poll, wanted - _noted(poll).keys())
-    pending = {number: at for number, at in _noted(poll).items() if at is not None}
-    due = [number for number in wanted & pending.keys() if pending[number] <= time.time()]
-    members = {marks[number].member for number in due if number in marks}
-    meeting = None
-    if members and poll.election.meeting:
-        meeting = poll.client.get_meeting(poll.election.meeting)
-        members -= marking.marked_earlier(poll, meeting.votes)
-    people = {each.member: each for each in marking.by_members(poll, members)}
+    marks = {mark.number: mark for mark in poll.marks}
+    wanted = set(marks)
+    if to_officer:
+        wanted.update(_officers_mails(poll))
+    marking.note_marks(poll, wanted - _due_times(poll).keys())
+    pending = _pending(poll, wanted)
+    due = [number for number, due_at in pending.items() if due_at <= time.time()]
+
     organisation = mailer.organisation
-    exposed = marking.exposed_weights(poll, poll.marks) if members else []
+    member_mails = _MemberMails(poll, [marks[number] for number in due if number in marks])
     for number in due:
-        mail = None
-        if number not in marks:
+        if number in marks:
+            mail = member_mails.compose(organisation, marks[number])
+        else:
             mail = _to_officer(poll, organisation.for_officers, number)
-        elif (person := people.get(marks[number].member)) and person.email:
-            at_us = marks[number].at_us
-            is_exposed = marks[number].weight in exposed
-            language = language_of(poll.codes, person.login) or organisation.language
-            sender = replace(organisation, language=language)
-            gettext = translations(language).gettext
-            texts = (
-                _in_meeting(gettext, person)
-                if meeting
-                else _in_election(gettext, poll, is_exposed=is_exposed)
-            )
-            title = meeting.terms.title if meeting else poll.title
-            mail = _to_member(sender, one_line(title), person, at_us, texts)
-        if not retrying(partial(_claim, poll, number, pending[number])):
-            continue
-        try:
-            if mail and organisation.mail.is_set_up:
-                mailer.send_one(mail)
-        except TRANSIENT:
-            raise
-        except LocalError:
-            continue
-        sql = "UPDATE paper_notices SET due = NULL WHERE subject = ? AND number = ?"
-        retrying(partial(poll.store.query, sql, (poll.subject, number)))
-    return sum(at is not None for number, at in _noted(poll).items() if number in wanted)
+        if retrying(partial(_claim, poll, number, pending[number])) and _try_to_send(mailer, mail):
+            sql = "UPDATE paper_notices SET due = NULL WHERE subject = ? AND number = ?"
+            retrying(partial(poll.store.query, sql, (poll.subject, number)))
+    return len(_pending(poll, wanted))
+
+
+def _try_to_send(mailer: Mailer, mail: Mail | None) -> bool:
+    """Return whether the matter is settled: the mail was sent, or there is none to send."""
+    try:
+        if mail and mailer.organisation.mail.is_set_up:
+            mailer.send_one(mail)
+    except TRANSIENT:
+        raise
+    except LocalError:
+        return False
+    return True
+
+
+class _MemberMails:
+    """Writes the mails about some marks, after one look at their members."""
+
+    def __init__(self, poll: Poll, marks: Sequence[PaperMark]) -> None:
+        self._poll = poll
+        self._meeting = None
+        members = {mark.member for mark in marks}
+        if members and poll.election.meeting:
+            self._meeting = poll.client.get_meeting(poll.election.meeting)
+            members -= marking.marked_earlier(poll, self._meeting.votes)
+        self._people = {person.member: person for person in marking.by_members(poll, members)}
+        self._exposed_weights = marking.exposed_weights(poll, poll.marks) if members else []
+
+    def compose(self, organisation: Organisation, mark: PaperMark) -> Mail | None:
+        """Return a mark's mail in its member's language, or None if they get none."""
+        person = self._people.get(mark.member)
+        if person is None or not person.email:
+            return None
+        language = language_of(self._poll.codes, person.login) or organisation.language
+        gettext = translations(language).gettext
+        if self._meeting:
+            title = self._meeting.terms.title
+            facts = _meeting_facts(gettext, person)
+        else:
+            title = self._poll.title
+            is_exposed = mark.weight in self._exposed_weights
+            facts = _election_facts(gettext, self._poll, is_exposed=is_exposed)
+        sender = replace(organisation, language=language)
+        return _to_member(sender, one_line(title), person, mark.at_us, facts)
 
 
 def _officers_mails(poll: Poll) -> list[int]:
+    """Return the mail that the officer should have had by now, if any."""
     if poll.is_over:
-        return [_MISSED] * (poll.election.paper.ballots < counting.expected_papers(poll))
+        has_lost_papers = poll.election.paper.ballots < counting.expected_papers(poll)
+        return [_MISSED] if has_lost_papers else []
     if not poll.is_awaited:
         return []
     left_s = poll.deadline.timestamp() - time.time()
-    if left_s < min(LAST_CALL_S, (poll.deadline - poll.ends).total_seconds() / 2):
+    allowed_s = (poll.deadline - poll.ends).total_seconds()
+    if left_s < min(LAST_CALL_S, allowed_s / 2):
         return [_LAST_CALL]
     return [] if poll.election.meeting else [_AWAITED]
 
 
-def _noted(poll: Poll) -> dict[int, float | None]:
+def _due_times(poll: Poll) -> dict[int, float | None]:
+    """Return when each noted mail is due. It is None for one that was sent or given up."""
     sql = "SELECT number, due FROM paper_notices WHERE subject = ?"
     return dict(poll.store.query(sql, (poll.subject,)))
 
 
+def _pending(poll: Poll, wanted: Collection[int]) -> dict[int, float]:
+    """Return when each of the wanted mails is due, if it is still to be sent."""
+    return {
+        number: due_at
+        for number, due_at in _due_times(poll).items()
+        if number in wanted and due_at is not None
+    }
+
+
 def _claim(poll: Poll, number: int, due: float) -> bool:
+    """Postpone a mail by RETRY_S, or give it up. Returns false if another desk was first."""
     sql = """UPDATE paper_notices SET attempts = attempts + 1, due = iif(attempts + 1 < ?, ?, NULL)
         WHERE subject = ? AND number = ? AND due = ?"""
     with poll.store.transaction() as database:
-        values = MAX_ATTEMPTS, time.time() + RETRY_S, poll.subject, number, due
+        values = (MAX_ATTEMPTS, time.time() + RETRY_S, poll.subject, number, due)
         return bool(database.execute(sql, values).rowcount)
 
 
-def _in_election(gettext: Translate, poll: Poll, *, is_exposed: bool) -> Iterator[str]:
+def _election_facts(gettext: Translate, poll: Poll, *, is_exposed: bool) -> Iterator[str]:
     yield gettext(
         "%(name)s, your vote in “%(title)s” is cast on paper. The election officers noted "
         "that on %(when)s. You can no longer vote online in it."
     )
-    exposed = gettext(
-        "So far, too few papers are like yours to hide it. Unless more arrive, the tellers can "
-        "tell how you voted."
-    )
-    if poll.sealed:
-        exposed += " " + gettext("If you spoil an answer, so can anybody who checks the count.")
     if is_exposed:
-        yield exposed
+        warning = gettext(
+            "So far, too few papers are like yours to hide it. Unless more arrive, the tellers can "
+            "tell how you voted."
+        )
+        if poll.sealed:
+            warning += " " + gettext("If you spoil an answer, so can anybody who checks the count.")
+        yield warning
 
 
-def _in_meeting(gettext: Translate, person: marking.Person) -> Iterator[str]:
+def _meeting_facts(gettext: Translate, person: marking.Person) -> Iterator[str]:
     yield gettext(
         "%(name)s, a paper ballot was handed out for you at “%(title)s” on %(when)s. A paper "
         "replaces your online ballot in that one vote. You get no e-mail about further papers at "
@@ -139,15 +178,21 @@ def _to_member(
     organisation: Organisation, title: str, person: marking.Person, at_us: int, facts: Iterable[str]
 ) -> Mail:
     gettext = translations(organisation.language).gettext
-    values = {"title": title, "name": one_line(person.name), "when": _time(organisation, at_us)}
-    values |= {"holder": one_line(person.holder), "contact": one_line(organisation.contact)}
+    values = {
+        "title": title,
+        "name": one_line(person.name),
+        "when": _format_local_time(organisation, at_us),
+        "holder": one_line(person.holder),
+        "contact": one_line(organisation.contact),
+    }
     texts = [
         *facts,
         gettext("If that is right, there is nothing to do. If not, tell the officers at once."),
-        *([gettext("Contact: %(contact)s")] if organisation.contact else []),
     ]
+    if organisation.contact:
+        texts.append(gettext("Contact: %(contact)s"))
     subject = gettext("%(name)s votes on paper: %(title)s") % values
-    mail = compose_note(organisation, subject, title, [each % values for each in texts])
+    mail = compose_note(organisation, subject, title, [text % values for text in texts])
     return mail._replace(to=person.email)
 
 
@@ -155,8 +200,12 @@ def _to_officer(poll: Poll, organisation: Organisation, kind: int) -> Mail:
     gettext = translations(organisation.language).gettext
     title = one_line(poll.title)
     paper = poll.election.paper
-    values = {"title": title, "when": _time(organisation, paper.deadline.ToMicroseconds())}
-    values |= {"marks": str(paper.marks), "papers": str(paper.ballots)}
+    values = {
+        "title": title,
+        "when": _format_local_time(organisation, paper.deadline.ToMicroseconds()),
+        "marks": str(paper.marks),
+        "papers": str(paper.ballots),
+    }
     texts = [
         gettext("Online voting in “%(title)s” has ended. The count waits for the paper ballots."),
         gettext(
@@ -176,11 +225,12 @@ def _to_officer(poll: Poll, organisation: Organisation, kind: int) -> Mail:
                 "result says whether they could change the outcome."
             ),
         ]
-    button = gettext("Open the desk"), AccountStore(poll.store.folder).current().public_url
-    texts = [each % values for each in texts]
-    return compose_note(organisation, subject % values, title, texts, button)
+    desk_url = AccountStore(poll.store.folder).current().public_url
+    button = (gettext("Open the desk"), desk_url)
+    paragraphs = [text % values for text in texts]
+    return compose_note(organisation, subject % values, title, paragraphs, button)
 
 
-def _time(organisation: Organisation, at_us: int) -> str:
-    at = from_microseconds(at_us).astimezone(organisation.zone)
-    return format_time(at, organisation.language)
+def _format_local_time(organisation: Organisation, at_us: int) -> str:
+    local_time = from_microseconds(at_us).astimezone(organisation.zone)
+    return format_time(local_time, organisation.language)

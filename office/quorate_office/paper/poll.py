@@ -1,6 +1,5 @@
 """An election, or a meeting's vote, that takes paper ballots."""
 
-from contextlib import suppress
 from dataclasses import dataclass, field
 from datetime import UTC, datetime
 from functools import cached_property
@@ -31,11 +30,14 @@ from quorate_record.formats.definition import Definition as SealedDefinition
 
 @dataclass(frozen=True)
 class Poll:
-    """What takes the papers, as it was when it was read.
+    """An election or a meeting's vote that takes paper ballots, as it was when it was read.
 
     Attributes:
+        client: an officer's client.
+        codes: the officer's code list, whose store has the count.
         election: with the numbers that officers see. A meeting's unopened vote is ANNOUNCED.
-        sealed: its definition, if its ballots are sealed.
+        definition: its questions and rules.
+        sealed: its sealed definition, if its ballots are sealed.
     """
 
     client: Client = field(repr=False)
@@ -50,7 +52,8 @@ class Poll:
         try:
             details = client.get_election_details(name, as_officer=True)
         except NotFound:
-            if (unopened := _find_unopened(client, name)) is None:
+            unopened = _find_unopened_vote(client, name)
+            if unopened is None:
                 raise
             election, definition = unopened
         else:
@@ -62,11 +65,12 @@ class Poll:
         sealed = client.get_sealed_election(name, e=election.sealed) if election.sealed else None
         if sealed and election.meeting:  # its sealed definition has only its name for a title
             vote = client.get_meeting(election.meeting).vote(name)
-            election.title = vote.draft.title if vote else election.title
+            if vote:
+                election.title = vote.draft.title
         return cls(client, codes, election, definition, sealed.definition if sealed else None)
 
     def again(self) -> Self:
-        """Return it as it is now."""
+        """Read the poll from the cluster again."""
         return self.of(self.client, self.codes, self.name)
 
     @property
@@ -76,12 +80,12 @@ class Poll:
 
     @property
     def title(self) -> str:
-        """What members call it."""
+        """The title that members see."""
         return self.election.title or self.definition.title
 
     @property
     def subject(self) -> bytes:
-        """Its key in the store."""
+        """The poll's key in the store."""
         return subject_of(self.election)
 
     @property
@@ -101,22 +105,22 @@ class Poll:
 
     @property
     def is_over(self) -> bool:
-        """Whether it takes nothing any more."""
+        """Whether the poll takes no more marks or papers."""
         return not self.is_marking and self.election.state != ElectionState.ANNOUNCED
 
     @property
     def ends(self) -> datetime:
-        """When online voting ends."""
+        """The end of online voting."""
         return self.election.end_time.ToDatetime(UTC)
 
     @property
     def deadline(self) -> datetime:
-        """When it stops waiting for papers."""
+        """The time at which the count stops waiting for papers."""
         return self.election.paper.deadline.ToDatetime(UTC)
 
     @property
     def unit(self) -> WeightUnit:
-        """How people read its weights."""
+        """The unit in which people read weights, such as percent. It is false if there is none."""
         return WeightUnit((self.sealed or self.definition).weight_unit)
 
     @property
@@ -128,15 +132,16 @@ class Poll:
 
     @cached_property
     def entitled(self) -> EntitledSet | None:
-        """Who takes part, if it is a meeting's vote."""
+        """The members who take part, if this is a meeting's vote."""
         meeting = self.election.meeting
         return self.client.get_entitled(meeting, self.name) if meeting else None
 
     @cached_property
     def marks(self) -> list[PaperMark]:
-        """Its marks, by number."""
-        has_none = self.election.state == ElectionState.ANNOUNCED
-        return [] if has_none else list(self.client.list_paper_marks(self.name))
+        """The marks, by ballot number. The first use asks the cluster."""
+        if self.election.state == ElectionState.ANNOUNCED:
+            return []
+        return list(self.client.list_paper_marks(self.name))
 
     def withdrawn(self, question: str) -> tuple[int, ...]:
         """Return the candidates who have withdrawn from the question with this id."""
@@ -152,11 +157,11 @@ class Poll:
         return cluster_id(self.client)
 
     def register(self) -> None:
-        """Give it a row in the store, unless its announcement has."""
+        """Give the poll a row in the store, unless it has one."""
         register_paper(self.client, self.codes, self.election)
 
     def refusal(self) -> Refused:
-        """Return why it takes no marks, or no papers, now."""
+        """Return why the poll takes no marks, or no papers, now."""
         match self.election.state:
             case ElectionState.ANNOUNCED:
                 text = Message("voting has not opened yet", code="paper-not-open")
@@ -176,24 +181,28 @@ class Poll:
 
 def unexpected(outcome: ActionOutcome | str, because: str = "") -> LocalError:
     """Return the error for a refusal by the cluster that has no wording of its own."""
-    reason = " ".join(filter(None, (getattr(outcome, "name", str(outcome)), because)))
+    name = outcome.name if isinstance(outcome, ActionOutcome) else outcome
+    reason = f"{name} {because}" if name and because else name or because
     text = f"the servers have refused that ({reason})"
     return local_error(text, code="paper-refused", reason=reason)
 
 
-def _find_unopened(client: Client, name: str) -> tuple[Election, Definition] | None:
+def _find_unopened_vote(client: Client, name: str) -> tuple[Election, Definition] | None:
+    """Find a vote on some meeting's agenda. It is no election until the chair opens it."""
     for listed in client.list_meetings():
-        with suppress(NotFound):
-            is_over = listed.state == MeetingState.ENDED
-            meeting = None if is_over else client.get_meeting(listed.name)
-            if meeting and (vote := meeting.vote(name)):
-                terms = meeting.terms
-                election = Election(
-                    name=name,
-                    meeting=meeting.name,
-                    groups=terms.groups,
-                    electorate=terms.meeting_id,
-                    state=ELECTION_STATE_ANNOUNCED,
-                )
-                return election, vote.draft.definition(terms, 0)
+        if listed.state == MeetingState.ENDED:
+            continue
+        try:
+            meeting = client.get_meeting(listed.name)
+        except NotFound:
+            continue
+        if vote := meeting.vote(name):
+            election = Election(
+                name=name,
+                meeting=meeting.name,
+                groups=meeting.terms.groups,
+                electorate=meeting.terms.meeting_id,
+                state=ELECTION_STATE_ANNOUNCED,
+            )
+            return election, vote.draft.definition(meeting.terms, 0)
     return None

@@ -1,4 +1,4 @@
-"""Pages to print: ballot papers, return slips, and the list of marks.
+"""Renders the pages to print: ballot papers, return slips, and the list of marks.
 
 Ballots and slips are separate documents, so that no printer puts a name on the back of a vote.
 """
@@ -14,7 +14,8 @@ from markupsafe import Markup
 from quorate_client.validation import from_microseconds
 from quorate_counting.paper import offered
 from quorate_counting.publishing.rule_wording import describe_rules
-from quorate_counting.publishing.sentences import display_names
+from quorate_counting.publishing.sentences import Translate, display_names
+from quorate_counting.questions import Question
 from quorate_office.i18n import format_time, translations
 from quorate_office.organisation.settings import Organisation
 from quorate_office.paper import marking
@@ -28,7 +29,9 @@ from quorate_office.roll.languages import language_of
 from quorate_record import anonymity
 
 MAX_PAGES = 2000
-"""Ballots or slips in one document."""
+"""The most ballots or slips in one document."""
+NO_WEIGHT = 0
+"""Stands for the weight of a ballot paper that shows none."""
 _template = partial(print_template, "paper/printed.html")
 
 
@@ -42,84 +45,101 @@ class Mark(NamedTuple):
     is_late: bool
 
 
+class _PrintedQuestion(NamedTuple):
+    """A question as the ballot paper shows it. `withdrawn` has indexes of `names`."""
+
+    question: Question
+    names: Sequence[str]
+    grades: Sequence[str]
+    rules: Sequence[str]
+    withdrawn: Sequence[int]
+
+
 def list_marks(poll: Poll) -> list[Mark]:
-    """Return the marks by name."""
-    people = marking.by_members(poll, [each.member for each in poll.marks])
-    places = {each.member: at for at, each in enumerate(people)}
+    """Return the marks by name. Those of erased members come last."""
+    people = marking.by_members(poll, [mark.member for mark in poll.marks])
+    person_of = {person.member: person for person in people}
+    place_of = {person.member: place for place, person in enumerate(people)}
+    in_order = sorted(poll.marks, key=lambda mark: place_of.get(mark.member, len(people)))
     return [
         Mark(
-            each.member,
-            people[places[each.member]] if each.member in places else None,
-            each.weight,
-            from_microseconds(each.at_us),
-            each.late,
+            member=mark.member,
+            person=person_of.get(mark.member),
+            weight=mark.weight,
+            at=from_microseconds(mark.at_us),
+            is_late=mark.late,
         )
-        for each in sorted(poll.marks, key=lambda it: places.get(it.member, len(people)))
+        for mark in in_order
     ]
 
 
 def rare_weights(poll: Poll, people: Iterable[Person]) -> list[int]:
     """Return the weights that show the tellers whose paper it is. A roll call shows that anyway."""
-    ballots = (anonymity.Ballot(each.number or each.member, each.weight) for each in people)
-    sets = {} if poll.definition.roll_call else anonymity.anonymity_sets(ballots, poll.entitled)
-    return anonymity.rare_weights({weight: each.people for weight, each in sets.items()})
+    if poll.definition.roll_call:
+        return []
+    papers = (anonymity.Ballot(person.number or person.member, person.weight) for person in people)
+    sets = anonymity.anonymity_sets(papers, poll.entitled)
+    return anonymity.rare_weights({weight: group.people for weight, group in sets.items()})
 
 
 def ballots(poll: Poll, organisation: Organisation, weights: Sequence[int]) -> bytes:
-    """Return a ballot paper for each of these weights. For a weight of 0, it shows none."""
+    """Return a ballot paper for each of these weights, which may be `NO_WEIGHT`."""
     gettext = translations(organisation.language).gettext
-    questions = [
-        {
-            "question": offered(each, poll.withdrawn(each.id)),
-            "names": display_names(each, gettext),
-            "grades": grade_names(each, gettext),
-            "rules": describe_rules(
-                each,
-                weighted=bool(each.weighted),
-                gettext=gettext,
-                names=display_names(each, gettext),
-                weight_unit=poll.unit.text,
-            ),
-            "withdrawn": poll.withdrawn(each.id),
-        }
-        for each in poll.definition.questions
-    ]
+    questions = [_as_printed(poll, question, gettext) for question in poll.definition.questions]
     return _render("ballots", poll, organisation, questions=questions, weights=weights[:MAX_PAGES])
+
+
+def _as_printed(poll: Poll, question: Question, gettext: Translate) -> _PrintedQuestion:
+    withdrawn = poll.withdrawn(question.id)
+    names = display_names(question, gettext)
+    rules = describe_rules(
+        question,
+        weighted=bool(question.weighted),
+        gettext=gettext,
+        names=names,
+        weight_unit=poll.unit.text,
+    )
+    grades = grade_names(question, gettext)
+    return _PrintedQuestion(offered(question, withdrawn), names, grades, rules, withdrawn)
 
 
 def slips(
     poll: Poll, organisation: Organisation, people: Sequence[Person], *, weighted: bool
 ) -> bytes:
     """Return a return slip for each of these members, in their own language."""
-    codes = [
-        (each, Markup(qr_svg(marking.slip_code(poll, each.member))))  # noqa: S704 - segno's own
-        for each in people[:MAX_PAGES]
+    with_qr_codes = [
+        (person, Markup(qr_svg(marking.slip_code(poll, person.member))))  # noqa: S704 - segno's own
+        for person in people[:MAX_PAGES]
     ]
-    return _render("slips", poll, organisation, slips=codes, weighted=weighted)
+    return _render("slips", poll, organisation, slips=with_qr_codes, weighted=weighted)
 
 
 def marks(poll: Poll, organisation: Organisation) -> bytes:
     """Return the list of marks, to compare with the return slips."""
-    weighted = any(each.weight != 1 for each in poll.marks)
+    weighted = any(mark.weight != 1 for mark in poll.marks)
     return _render("marks", poll, organisation, marks=list_marks(poll), weighted=weighted)
 
 
 def _render(part: str, poll: Poll, organisation: Organisation, **variables: object) -> bytes:
-    language = organisation.language
+    """Render one part of `printed.html`. Its helpers take a language, since slips differ in it."""
+    default_language = organisation.language
 
-    def time(at: datetime, language: str = language, *, brief: bool = False) -> str:
-        return format_time(at.astimezone(organisation.zone), language, brief=brief)
+    def time(moment: datetime, language: str = default_language, *, brief: bool = False) -> str:
+        return format_time(moment.astimezone(organisation.zone), language, brief=brief)
 
-    page = _template(language).render(
+    def share(weight: int, language: str = default_language) -> str:
+        return poll.unit.format(weight, get_decimal_symbol(language))
+
+    page = _template(default_language).render(
         variables,
         part=part,
         poll=poll,
-        language=language,
+        language=default_language,
         organisation=organisation,
-        share=lambda weight, tag=language: poll.unit.format(weight, get_decimal_symbol(tag)),
-        language_of=lambda person: language_of(poll.codes, person.login) or language,
-        gettext_in=lambda tag: _template(tag).globals["gettext"],
-        time=time,
+        language_of=lambda person: language_of(poll.codes, person.login) or default_language,
+        gettext_in=lambda language: _template(language).globals["gettext"],
         number=format_roll_number,
+        share=share,
+        time=time,
     )
     return page.encode()

@@ -1,17 +1,18 @@
 """Finds the header of a sheet of paper ballots, and what each column holds.
 
-A question has one of three layouts, as in the sheets of `quorate count`:
+A question has one of three shapes, as in the sheets of `quorate count`:
 
-    one cell     a cell for each choice    a name in each cell
-    board        Ann,Ben,Cy                board,    or: 1st choice,2nd choice
-    Ann; Cy      x,,x                      Ann,Cy
+    "cell": one cell    "choices": a cell for each    "names": a name in each cell
+    board               Ann,Ben,Cy                    board,    or: 1st choice,2nd choice
+    Ann; Cy             x,,x                          Ann,Cy
+
+Other columns have a role, such as the paper's weight. A place is the index of a column.
 """
 
 from collections import Counter, defaultdict
-from collections.abc import Collection, Container, Iterator, Sequence
+from collections.abc import Collection, Container, Sequence
 from dataclasses import dataclass, field
 from difflib import get_close_matches
-from itertools import compress, count
 from typing import Literal, NamedTuple
 
 from quorate_client import LocalError
@@ -32,11 +33,12 @@ _ROLES = {
     "unread": vocabulary.Headings("<paper_headings.unread>|<ballot_headings.comment>"),
 }
 _VOTE = vocabulary.Headings("<paper_headings.vote>")
+_MIN_SIMILARITY = 0.8
 Shape = Literal["cell", "choices", "names"]
 
 
 class _Heading(NamedTuple):
-    """A column of a question. `position` is the index of its choice, or of its rank."""
+    """A column of the question with an index. `position` is the index of its choice or rank."""
 
     question: int
     shape: Shape
@@ -64,79 +66,69 @@ class Headings:
 
     def __init__(self, questions: Sequence[Question]) -> None:
         self._questions = questions
-        self._known = dict[str, _Heading]()
-        texts = [heading_key(each.text) for each in questions]
-        for at, question in enumerate(questions):
-            labels = [question.id, *[question.text] * (texts.count(texts[at]) == 1)]
-            for label in labels:
-                for choice, name in enumerate(question.choices):
-                    self._known[heading_key(f"{label} {name}")] = _Heading(at, "choices", choice)
-        for at, text in enumerate(texts):
-            if texts.count(text) == 1:
-                self._known[text] = _Heading(at, "cell")
-        self._known |= {heading_key(it.id): _Heading(at, "cell") for at, it in enumerate(questions)}
-        self._known.pop("", None)
-        keys = [list(map(heading_key, each.choices)) for each in questions]
-        self._names = [
-            {key: at for at, key in enumerate(each) if key and each.count(key) == 1}
-            for each in keys
-        ]
+        self._known = _known_headings(questions)
+        self._choices_by_key = [_choices_by_key(question) for question in questions]
 
     def find_header(self, rows: Sequence[Row]) -> int | None:
-        """Return the first row with the most headings. A title may be a question's text too."""
-        best = None
-        most = 0
-        above = set[_Heading]()
-        for at, row in enumerate(rows[:MAX_HEADER_ROW]):
-            read = self._read(row.cells)
-            asked = set(filter(None, read))
-            roles = {  # "No", "blank" and "spoilt" are answers too, and so is the id "1"
-                _role(title)
-                for place, title in enumerate(row.cells)
-                if not read[place] and not (place and heading_key(title) == "no")
-            }
-            found = len(asked) + len(roles - {"", "blank", "spoilt"})
-            is_under_title = best == at - 1 and asked == above and found == most == 1
-            is_under_title &= not any(map(str.isdigit, row.filled))
-            is_better = asked and (found > most or is_under_title)
-            if is_better and (best is None or not self._is_paper(asked, rows[at + 1 :], most)):
-                best = at
-                most = found
-                above = asked
-        return best
+        """Return the index of the first row with the most headings.
 
-    def _is_paper(self, asked: set[_Heading], below: Sequence[Row], most: int) -> bool:
-        """Return whether a row of choices' names, under a row of `most` headings, is a paper."""
-        shapes = {each.shape for each in asked}
+        The sheet's title may be a question's text too. Then the same heading below it wins.
+        """
+        best_index = None
+        best_score = 0
+        best_headings: set[_Heading] = set()
+        for index, row in enumerate(rows[:MAX_HEADER_ROW]):
+            by_place = self._read(row.cells)
+            headings = {heading for heading in by_place if heading}
+            if not headings:
+                continue
+            score = len(headings) + _count_roles(row, by_place)
+            is_under_title = (
+                best_index == index - 1
+                and headings == best_headings
+                and score == best_score == 1
+                and not any(cell.isdigit() for cell in row.filled)  # the id "1" is an answer too
+            )
+            if score <= best_score and not is_under_title:
+                continue
+            if best_index is None or not self._is_paper(headings, rows[index + 1 :], best_score):
+                best_index = index
+                best_score = score
+                best_headings = headings
+        return best_index
+
+    def _is_paper(self, headings: set[_Heading], below: Sequence[Row], header_score: int) -> bool:
+        """Return whether a row of choices' names, under a possible header, is a paper."""
+        shapes = {heading.shape for heading in headings}
         if "cell" in shapes or "choices" not in shapes:
             return False
-        named = Counter(each.question for each in asked if each.shape == "choices")
-        if most > 1 or any(named[at] < len(self._questions[at].choices) for at in named):
-            return True
-        answers = (
-            [it for it in row.filled if not typed.is_blank(it) and not typed.is_spoilt(it)]
-            for row in below
+        named = Counter(heading.question for heading in headings if heading.shape == "choices")
+        lacks_choices = any(
+            count < len(self._questions[index].choices) for index, count in named.items()
         )
-        first = next(filter(None, answers), None)  # under a header, it has marks and no names
-        return not first or any(
-            typed.named_choices(self._questions[at], cell) for at in named for cell in first
+        if header_score > 1 or lacks_choices:
+            return True
+        # The row names every choice, as a header would. But below a header come marks, not names.
+        cells = _first_answers(below)
+        return not cells or any(
+            typed.named_choices(self._questions[index], cell) for index in named for cell in cells
         )
 
     def columns(self, header: Row, rows: Sequence[Row]) -> Columns:
         """Return what the columns hold. Raises LocalError."""
-        filled = defaultdict[int, set[str]](set)
-        for row in rows:
-            for place in compress(count(), row.cells):
-                filled[place].add(row.cells[place])
-        titles = header.cells + [""] * (max(filled, default=0) + 1 - len(header.cells))
+        cells_at = _distinct_cells(rows)
+        width = max(cells_at, default=0) + 1
+        titles = header.cells + [""] * (width - len(header.cells))
         columns = Columns()
         headings = self._read(titles)
         for place, title in enumerate(titles):
-            role = _role(title, filled[place])
+            cells = cells_at[place]
+            left = headings[place - 1] if place else None
+            role = _role(title, cells)
             if not title:
-                cells = filled[place]
-                headings[place] = self._read_untitled(place, cells, headings)
-                columns.unread += [place] * (bool(cells) and not headings[place])
+                headings[place] = self._read_untitled(place, cells, left)
+                if cells and not headings[place]:
+                    columns.unread.append(place)
             elif headings[place]:
                 continue
             elif not role:
@@ -144,27 +136,36 @@ class Headings:
                     f"the column {excerpt(title)} is no question or choice; rename or delete it"
                 )
             elif role == "unread":
-                self._check_unread(place, filled[place], headings)
+                self._check_unread(place, cells, left)
                 columns.unread.append(place)
-            elif columns.roles.setdefault(role, place) != place:
+            elif role in columns.roles:
                 raise LocalError(f"the column {excerpt(title)} is there twice")
-        for at, question in enumerate(self._questions):
-            own = [(it, place) for place, it in enumerate(headings) if it and it.question == at]
-            columns.answers.append(_answer(question, own))
+            else:
+                columns.roles[role] = place
+        for index, question in enumerate(self._questions):
+            of_question = {
+                place: heading
+                for place, heading in enumerate(headings)
+                if heading and heading.question == index
+            }
+            columns.answers.append(_answer_columns(question, of_question))
         return columns
 
     def _read(self, titles: Sequence[str]) -> list[_Heading | None]:
-        """Return a row's headings. A bare name or rank is of a question that has no other."""
-        found = [self._read_known(title) for title in titles]
-        taken = {each.question for each in found if each and each.shape == "cell"}
+        """Return the heading of each title, or None if it is about no question.
+
+        A bare name or rank can only be of a question that has no column of its own.
+        """
+        headings = [self._read_known(title) for title in titles]
+        taken = {heading.question for heading in headings if heading and heading.shape == "cell"}
         for place, title in enumerate(titles):
-            if title and not found[place]:
-                found[place] = self._read_choice(title, taken) or self._read_rank(title, taken)
-        for place, title in enumerate(titles):  # "No" also numbers the papers
-            is_first_of_two = found[place] and found[place] in found[place + 1 :]
-            if is_first_of_two and heading_key(title) == "no":
-                found[place] = None
-        return found
+            if title and not headings[place]:
+                headings[place] = self._read_choice(title, taken) or self._read_rank(title, taken)
+        for place, title in enumerate(titles):  # of two columns "No", the first numbers the papers
+            comes_again = headings[place] and headings[place] in headings[place + 1 :]
+            if comes_again and heading_key(title) == "no":
+                headings[place] = None
+        return headings
 
     def _read_known(self, title: str) -> _Heading | None:
         """Return the question that a title names. "Vote" names a ballot's only one."""
@@ -175,68 +176,134 @@ class Headings:
         return None if is_choice else _Heading(0, "cell")
 
     def _read_choice(self, title: str, taken: Container[int] = ()) -> _Heading | None:
-        found = list[_Heading]()
-        for at, question in enumerate(self._questions):
-            named = self._names[at].get(heading_key(title))
-            choice = typed.named_choice(question, title) if named is None else named
-            is_number = title in {"#", "No."} and title not in question.choices
-            if choice is not None and at not in taken and not is_number:
-                found.append(_Heading(at, "choices", choice))
-        return found[0] if len(found) == 1 else None
+        """Return the choice that a title names, if just one of the free questions has it."""
+        matches: list[_Heading] = []
+        for index, question in enumerate(self._questions):
+            numbers_the_papers = title in {"#", "No."} and title not in question.choices
+            if index in taken or numbers_the_papers:
+                continue
+            choice = self._choices_by_key[index].get(heading_key(title))
+            if choice is None:
+                choice = typed.named_choice(question, title)
+            if choice is not None:
+                matches.append(_Heading(index, "choices", choice))
+        return matches[0] if len(matches) == 1 else None
 
     def _read_rank(self, title: str, taken: Container[int]) -> _Heading | None:
-        if title.isdigit() or (rank := rank_in_heading(title)) is None:
+        """Return the rank that a title such as "1st choice" names, if its question is clear."""
+        rank = None if title.isdigit() else rank_in_heading(title)
+        if rank is None:
             return None
-        number = rank.number
-        rest = rank.rest
-        if (named := self._read_known(rest)) and named.shape == "cell":
-            return _Heading(named.question, "names", number - 1)
-        for kind in () if heading_key(rest) else ("ranking", "choosing"):
+        position = rank.number - 1
+        named = self._read_known(rank.rest)
+        if named and named.shape == "cell":
+            return _Heading(named.question, "names", position)
+        if heading_key(rank.rest):
+            return None
+        for kind in ("ranking", "choosing"):
             free = [
-                at for at, it in enumerate(self._questions) if it.kind == kind and at not in taken
+                index
+                for index, question in enumerate(self._questions)
+                if question.kind == kind and index not in taken
             ]
             if free:
-                return _Heading(free[0], "names", number - 1) if len(free) == 1 else None
+                return _Heading(free[0], "names", position) if len(free) == 1 else None
         return None
 
-    def _check_unread(
-        self, place: int, cells: set[str], headings: Sequence[_Heading | None]
-    ) -> None:
+    def _check_unread(self, place: int, cells: set[str], left: _Heading | None) -> None:
         """Raise LocalError if a list of names has run on into a column such as that of notes."""
-        left = headings[place - 1] if place else None
-        question = self._questions[left.question] if left and left.shape != "choices" else None
-        names = (cell for cell in cells if not cell.isdigit())
-        if question and question.max > 1 and any(typed.named_choices(question, it) for it in names):
+        if left is None or left.shape == "choices":
+            return
+        question = self._questions[left.question]
+        texts = (cell for cell in cells if not cell.isdigit())
+        if question.max > 1 and any(typed.named_choices(question, text) for text in texts):
             raise LocalError(
                 f"column {place + 1} names a choice, but is not read; put quotes around a list of "
                 "choices, or delete the column"
             )
 
-    def _read_untitled(
-        self, place: int, cells: set[str], headings: Sequence[_Heading | None]
-    ) -> _Heading | None:
+    def _read_untitled(self, place: int, cells: set[str], left: _Heading | None) -> _Heading | None:
         """Return the question whose names go on in a column without a heading, if any."""
-        left = headings[place - 1] if place else None
         if left and left.shape != "choices":
             question = self._questions[left.question]
             if any(_is_meant_as_choice(question, cell) for cell in cells):
                 return _Heading(left.question, "names", left.position + 1)
-        are_numbers = all(cell.removesuffix(".").isdigit() for cell in cells)
-        numbers_the_rows = not place and are_numbers
-        if not numbers_the_rows and any(self._answers_among(cells)):
+        numbers_the_rows = place == 0 and all(cell.removesuffix(".").isdigit() for cell in cells)
+        if not numbers_the_rows and self._has_answers(cells):
             raise LocalError(
                 f"column {place + 1} has answers, but no heading: a row has more cells than the "
                 "header names. Name or delete the column, or put quotes around a list of choices"
             )
         return None
 
-    def _answers_among(self, cells: set[str]) -> Iterator[str]:
+    def _has_answers(self, cells: set[str]) -> bool:
+        """Return whether some cell has a number, a mark or a choice's name."""
         for question in self._questions:
-            marks = CellReader(question)
+            reader = CellReader(question)
             for cell in cells:
-                has_number = any(map(str.isdigit, cell)) and not any(map(str.isalpha, cell))
-                if has_number or marks[cell] or typed.named_choices(question, cell):
-                    yield cell
+                is_number = any(map(str.isdigit, cell)) and not any(map(str.isalpha, cell))
+                if is_number or reader[cell] or typed.named_choices(question, cell):
+                    return True
+        return False
+
+
+def _known_headings(questions: Sequence[Question]) -> dict[str, _Heading]:
+    """Return the headings that name their question, by `heading_key`.
+
+    A question is named by its id, or by its text if no other has the same. If two headings have
+    the same key, an id beats a text, and both beat a label with a choice's name.
+    """
+    text_uses = Counter(heading_key(question.text) for question in questions)
+    by_choice: dict[str, _Heading] = {}
+    by_text: dict[str, _Heading] = {}
+    by_id: dict[str, _Heading] = {}
+    for index, question in enumerate(questions):
+        labels = [question.id]
+        by_id[heading_key(question.id)] = _Heading(index, "cell")
+        if text_uses[heading_key(question.text)] == 1:
+            labels.append(question.text)
+            by_text[heading_key(question.text)] = _Heading(index, "cell")
+        for label in labels:
+            for choice, name in enumerate(question.choices):
+                by_choice[heading_key(f"{label} {name}")] = _Heading(index, "choices", choice)
+    known = by_choice | by_text | by_id
+    known.pop("", None)
+    return known
+
+
+def _choices_by_key(question: Question) -> dict[str, int]:
+    """Return the index of each choice by its `heading_key`, unless two choices share that."""
+    keys = [heading_key(name) for name in question.choices]
+    return {key: choice for choice, key in enumerate(keys) if key and keys.count(key) == 1}
+
+
+def _count_roles(row: Row, headings: Sequence[_Heading | None]) -> int:
+    """Count the roles that a row names. "No", "blank" and "spoilt" may be answers, and do not."""
+    roles: set[str] = set()
+    for place, title in enumerate(row.cells):
+        may_be_answer = place > 0 and heading_key(title) == "no"
+        if not headings[place] and not may_be_answer:
+            roles.add(_role(title))
+    return len(roles - {"", "blank", "spoilt"})
+
+
+def _first_answers(rows: Sequence[Row]) -> list[str]:
+    """Return the filled cells of the first row that is neither blank nor spoilt."""
+    for row in rows:
+        cells = [cell for cell in row.filled if not (typed.is_blank(cell) or typed.is_spoilt(cell))]
+        if cells:
+            return cells
+    return []
+
+
+def _distinct_cells(rows: Sequence[Row]) -> defaultdict[int, set[str]]:
+    """Return the texts that occur in each column, by place."""
+    cells_at: defaultdict[int, set[str]] = defaultdict(set)
+    for row in rows:
+        for place, cell in enumerate(row.cells):
+            if cell:
+                cells_at[place].add(cell)
+    return cells_at
 
 
 def _role(title: str, cells: Collection[str] = ()) -> str:
@@ -244,25 +311,32 @@ def _role(title: str, cells: Collection[str] = ()) -> str:
     roles = [role for role, headings in _ROLES.items() if title in headings]
     if roles == ["member", "count"]:  # "Nombre" is a name in Spanish, and a number in French
         return "count" if all(plain_digits(cell).isdecimal() for cell in cells) else "member"
-    return roles[0] if roles else "unread" * is_bookkeeping(title)
+    if roles:
+        return roles[0]
+    return "unread" if is_bookkeeping(title) else ""
 
 
 def _is_meant_as_choice(question: Question, cell: str) -> bool:
     """Return whether a cell is a choice's name or, where a paper has several, nearly one."""
     if typed.named_choice(question, cell) is not None:
         return True
-    words = [word for name in map(fold, question.choices) for word in (name, *name.split())]
-    return question.max > 1 and bool(get_close_matches(fold(cell), words, cutoff=0.8))
+    if question.max <= 1:
+        return False
+    names_and_parts: list[str] = []
+    for name in map(fold, question.choices):
+        names_and_parts += [name, *name.split()]
+    return bool(get_close_matches(fold(cell), names_and_parts, cutoff=_MIN_SIMILARITY))
 
 
-def _answer(question: Question, found: Sequence[tuple[_Heading, int]]) -> Answer:
-    """Return a question's columns, if they are complete. Raises LocalError."""
-    shapes = {heading.shape for heading, _ in found}
-    ordered = sorted((heading.position, place) for heading, place in found)
-    positions = [at for at, _ in ordered]
-    places = [place for _, place in ordered]
-    if shapes == {"cell"} and (len(found) == 1 or question.kind == "choosing"):
-        return Answer("cell" if len(found) == 1 else "names", places)
+def _answer_columns(question: Question, headings: dict[int, _Heading]) -> Answer:
+    """Return a question's columns from its headings by place. Raises LocalError if any lacks."""
+    shapes = {heading.shape for heading in headings.values()}
+    places = sorted(headings, key=lambda place: (headings[place].position, place))
+    positions = [headings[place].position for place in places]
+    if shapes == {"cell"} and len(places) == 1:
+        return Answer("cell", places)
+    if shapes == {"cell"} and question.kind == "choosing":  # the same heading for each cross
+        return Answer("names", places)
     if shapes == {"choices"} and positions == list(range(len(question.choices))):
         return Answer("choices", places)
     are_ranks = "names" in shapes and "choices" not in shapes and question.kind != "scoring"

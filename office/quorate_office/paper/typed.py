@@ -10,10 +10,10 @@
 """
 
 import re
+from collections import Counter
 from collections.abc import Collection, Sequence
 from typing import Literal
 
-from quorate_client import LocalError
 from quorate_client.errors import local_error
 from quorate_counting.answer_words import meaning_of, meaning_of_initial
 from quorate_counting.answers import SPOILT, Answer, check
@@ -34,6 +34,10 @@ Given = Answer | Literal[0]
 MAX_TYPED_CHARS = 2000
 _NUMBER = re.compile(r"[0-9]{1,9}")
 _MAX_ANSWER_WORDS = 4
+_MAX_LISTED_WEIGHTS = 20
+_COMPARED_LETTERS = 4
+_NO_SCORE = -1
+_NO_PLACE = 0
 _ANSWER = Words("<answers.yes>|<answers.no>|<answers.abstain>")
 _BLANK = Words("<marks.blank>")
 _VALID = Words("<paper_headings.valid>")
@@ -49,9 +53,10 @@ def as_sign(question: Question, text: str) -> str:
     sign = next((sign for sign, words in _SIGNS.items() if text in words), None)
     if sign is None:
         return text
-    start = without_accents(fold(text))[:4]
+    beginning = without_accents(fold(text))[:_COMPARED_LETTERS]
     names = (without_accents(fold(name)) for name in (*question.choices, *question.grades))
-    return text if any(re.search(rf"\b{start}", name) for name in names) else sign
+    may_be_name = any(re.search(rf"\b{beginning}", name) for name in names)
+    return text if may_be_name else sign
 
 
 def is_blank(text: str) -> bool:
@@ -69,14 +74,15 @@ def read_answer(question: Question, text: str, withdrawn: Collection[int] = ()) 
     word = fold(as_sign(question, text[:MAX_TYPED_CHARS]))
     if is_spoilt(word):
         return SPOILT
-    parts = _entries(word)
+    parts = _split_entries(word)
     if not parts:
         raise local_error(
             "type the answer, or - for blank, or / for spoilt", code="paper-no-answer"
         )
-    is_named = question.kind == "choosing" and not any(map(str.isdigit, word))
-    if is_named and (choice := named_choice(question, word)) is not None:
-        return checked(question, (choice,), withdrawn)
+    if question.kind == "choosing" and not any(char.isdigit() for char in word):
+        choice = named_choice(question, word)
+        if choice is not None:
+            return checked(question, (choice,), withdrawn)
     if is_blank(word) and named_grade(question, word) is None:
         return checked(question, (), withdrawn)
     if question.kind == "choosing":
@@ -84,17 +90,24 @@ def read_answer(question: Question, text: str, withdrawn: Collection[int] = ()) 
     return read_boxes(question, parts, withdrawn)
 
 
-def _entries(text: str) -> list[str]:
+def _split_entries(text: str) -> list[str]:
     """Split what is typed at spaces and commas, but not inside an answer such as "a favor"."""
-    entries = list[str]()
+    entries: list[str] = []
     for part in re.split("[,;+]", text):
         words = part.split()
         while words:
-            lengths = range(min(_MAX_ANSWER_WORDS, len(words)), 1, -1)
-            length = next((n for n in lengths if " ".join(words[:n]) in _ANSWER), 1)
+            length = _entry_length(words)
             entries.append(" ".join(words[:length]))
             del words[:length]
     return entries
+
+
+def _entry_length(words: Sequence[str]) -> int:
+    """Return how many of the first words are one entry: the longest known answer, or else 1."""
+    for length in range(min(_MAX_ANSWER_WORDS, len(words)), 1, -1):
+        if " ".join(words[:length]) in _ANSWER:
+            return length
+    return 1
 
 
 def _usual_word(text: str, names: Sequence[str]) -> str:
@@ -111,53 +124,64 @@ def read_boxes(question: Question, boxes: Sequence[str], withdrawn: Collection[i
         )
         raise local_error(text, code="paper-boxes", count=len(question.choices))
     if question.kind == "scoring":
-        scores = tuple(_read_score(question, each) for each in boxes)
-        return checked(question, scores if max(scores) >= 0 else (), withdrawn)
-    places = [0 if is_blank(each) else _number(each, 1, len(boxes)) for each in boxes]
-    used = sorted(set(places) - {0})
-    ranks = list[tuple[int, ...]]()
-    for place in used:  # after two first places, the next is 2 or 3
-        if place not in {len(ranks) + 1, sum(map(len, ranks)) + 1}:
+        scores = tuple(_read_score(question, box) for box in boxes)
+        is_empty = all(score == _NO_SCORE for score in scores)
+        return checked(question, () if is_empty else scores, withdrawn)
+    return checked(question, _read_ranking(boxes), withdrawn)
+
+
+def _read_ranking(boxes: Sequence[str]) -> tuple[tuple[int, ...], ...]:
+    """Return the choices of each rank, from the place in each choice's box."""
+    places = [_NO_PLACE if is_blank(box) else _number(box, 1, len(boxes)) for box in boxes]
+    ranks: list[tuple[int, ...]] = []
+    for place in sorted(set(places) - {_NO_PLACE}):
+        ranked_choices = sum(len(rank) for rank in ranks)
+        if place not in {len(ranks) + 1, ranked_choices + 1}:  # after two firsts comes 2 or 3
             problem = "the ranking skips a number; correct it, or type / for spoilt"
             raise local_error(problem, code="paper-rank-gap")
-        ranks.append(tuple(at for at, each in enumerate(places) if each == place))
-    return checked(question, tuple(ranks), withdrawn)
+        ranks.append(tuple(choice for choice, given in enumerate(places) if given == place))
+    return tuple(ranks)
 
 
 def checked(question: Question, answer: Answer, withdrawn: Collection[int]) -> Answer:
-    """Return an answer as the count takes it. Raises LocalError if the rules do not allow it."""
-    if not check(question, answer):
+    """Return an answer as the count takes it. Raises LocalError if the rules do not allow it.
+
+    After a withdrawal, the paper may ask for fewer choices than the question does. Such an answer
+    is completed with withdrawn candidates.
+    """
+    if not check(question, answer):  # `check` returns the problem, if there is one
         return answer
-    shown = offered(question, withdrawn)
-    if not check(shown, answer) and not check(
-        question, full := complete(question, answer, withdrawn)
-    ):
-        return full
+    printed = offered(question, withdrawn)
+    if not check(printed, answer):
+        completed = complete(question, answer, withdrawn)
+        if not check(question, completed):
+            return completed
     if not answer:
         problem = "this question cannot be left blank; enter it as spoilt"
         raise local_error(problem, code="paper-not-blank")
     if question.kind == "ranking" and "same rank" in check(question, answer):
         problem = "two choices have the same number; correct it, or type / for spoilt"
         raise local_error(problem, code="paper-equal-ranks")
-    if shown.max == 1:
+    if printed.max == 1:
         problem = "only one choice is allowed; correct it, or type / for spoilt"
         raise local_error(problem, code="paper-one-choice")
-    text = f"{shown.min} to {shown.max} choices are allowed; correct it, or type / for spoilt"
-    raise local_error(text, code="paper-choices", least=shown.min, most=shown.max)
+    text = f"{printed.min} to {printed.max} choices are allowed; correct it, or type / for spoilt"
+    raise local_error(text, code="paper-choices", least=printed.min, most=printed.max)
 
 
 def _read_choices(question: Question, parts: Sequence[str]) -> tuple[int, ...]:
-    chosen = [_number(each, 1, len(question.choices)) - 1 for each in parts]
+    chosen = [_number(part, 1, len(question.choices)) - 1 for part in parts]
     if len(set(chosen)) < len(chosen):
         raise local_error("you have typed a number twice", code="paper-twice")
     return tuple(sorted(chosen))
 
 
 def _read_score(question: Question, text: str) -> int:
-    if (grade := named_grade(question, text)) is not None:
+    grade = named_grade(question, text)
+    if grade is not None:
         return grade
     if is_blank(text):
-        return -1
+        return _NO_SCORE
     if question.grades:
         return _number(text, 1, len(question.grades)) - 1
     return _number(text, 0, question.best)
@@ -167,8 +191,16 @@ def named_grade(question: Question, text: str) -> int | None:
     """Return the grade that has this name or initial. A number names none."""
     if not question.grades or _NUMBER.fullmatch(text):
         return None
-    same = [at for at, name in enumerate(question.grades) if fold(name) == fold(text)]
-    return same[0] if len(same) == 1 else find_grade(question, _usual_word(text, question.grades))
+    grade = _only_index(question.grades, text)
+    if grade is not None:
+        return grade
+    return find_grade(question, _usual_word(text, question.grades))
+
+
+def _only_index(names: Sequence[str], text: str) -> int | None:
+    """Return the index of the name that equals a text in any case, if exactly one does."""
+    indexes = [index for index, name in enumerate(names) if fold(name) == fold(text)]
+    return indexes[0] if len(indexes) == 1 else None
 
 
 def _number(text: str, least: int, most: int) -> int:
@@ -185,22 +217,39 @@ def read_count(text: str) -> int:
 
 def named_choice(question: Question, text: str) -> int | None:
     """Return the choice that has this name, in any case. Yes and no have usual words too."""
-    same = [at for at, name in enumerate(question.choices) if fold(name) == fold(text)]
-    return same[0] if len(same) == 1 else find_choice(question, _usual_word(text, question.choices))
+    choice = _only_index(question.choices, text)
+    if choice is not None:
+        return choice
+    return find_choice(question, _usual_word(text, question.choices))
 
 
 def named_choices(question: Question, text: str) -> list[list[int]]:
     """Return the choices that a text names, by rank. It is empty unless all are on the ballot."""
-    for whole in (text, plain_digits(text)):
-        if (choice := named_choice(question, whole)) is not None:
+    for spelling in (text, plain_digits(text)):
+        choice = named_choice(question, spelling)
+        if choice is not None:
             return [[choice]]
-    for separators in ("[;>|\n]", "[;>|\n,]"):  # a name may have a comma
-        ranks = [each.split("=") for each in re.split(separators, text) if each.strip()]
-        found = [[named_choice(question, name.strip()) for name in rank] for rank in ranks]
-        known = [[choice for choice in rank if choice is not None] for rank in found]
-        if known == found:
-            return known
+    for separators in ("[;>|\n]", "[;>|\n,]"):  # commas last, since a name may have one
+        ranks = _named_ranks(question, re.split(separators, text))
+        if ranks is not None:
+            return ranks
     return []
+
+
+def _named_ranks(question: Question, parts: Sequence[str]) -> list[list[int]] | None:
+    """Return the choices in each part, such as `Ann = Ben`. None if any name is unknown."""
+    ranks: list[list[int]] = []
+    for part in parts:
+        if not part.strip():
+            continue
+        rank: list[int] = []
+        for name in part.split("="):
+            choice = named_choice(question, name.strip())
+            if choice is None:
+                return None
+            rank.append(choice)
+        ranks.append(rank)
+    return ranks
 
 
 def total_label(question: Question, text: str) -> str:
@@ -218,12 +267,12 @@ def read_weight(poll: Poll, text: str) -> int:
 
     Raises LocalError.
     """
-    weights = {each.weight for each in poll.marks} or {1}
+    weights = {mark.weight for mark in poll.marks} or {1}
     if len(weights) == 1 and (not text.strip() or not poll.uses_weights):
         return weights.pop()
     if weight := find_weight(text, poll.unit, weights):
         return weight
-    listed = ", ".join(poll.unit.format(each) for each in sorted(weights)[:20])
+    listed = ", ".join(map(poll.unit.format, sorted(weights)[:_MAX_LISTED_WEIGHTS]))
     raise local_error(
         f"type the weight or share on the paper; those of the marked members are {listed}",
         code="paper-weight",
@@ -253,9 +302,12 @@ def expand_totals(  # noqa: PLR0913 - the lines of a tally sheet
             code="paper-no-totals",
         )
     [question] = poll.definition.questions
-    cast = [choice for choice, total in enumerate(votes) for _ in range(total)]
-    valid = valid or (len(cast) if question.max == 1 else 0)
-    if max(votes) > valid or not question.min * valid <= len(cast) <= question.max * valid:
+    crosses: list[int] = []
+    for choice, total in enumerate(votes):
+        crosses += [choice] * total
+    if not valid and question.max == 1:
+        valid = len(crosses)
+    if max(votes) > valid or not question.min * valid <= len(crosses) <= question.max * valid:
         raise local_error(
             f"{valid} valid papers with {question.min} to {question.max} votes each cannot have "
             "these totals; count again, and check the number of valid papers",
@@ -264,22 +316,19 @@ def expand_totals(  # noqa: PLR0913 - the lines of a tally sheet
             least=question.min,
             most=question.max,
         )
-    given: list[Given] = [tuple(cast[at::valid]) for at in range(valid)]  # dealt like cards
-    given += [checked(question, (), ())] * blank if blank else []
-    given += [SPOILT] * spoilt
-    if not given:
-        raise _no_papers()
-    return merged([Papers(to_json([each]), 1, weight) for each in given])
+    # The crosses are dealt like cards. No choice has more than `valid`, so no paper gets one twice.
+    answers: list[Given] = [tuple(crosses[paper::valid]) for paper in range(valid)]
+    if blank:
+        answers += [checked(question, (), ())] * blank
+    answers += [SPOILT] * spoilt
+    if not answers:
+        raise local_error("all totals are 0, so there is nothing to enter", code="paper-all-zero")
+    return merged([Papers(to_json([answer]), 1, weight) for answer in answers])
 
 
-def merged(papers: Sequence[Papers]) -> list[Papers]:
+def merged(stack: Sequence[Papers]) -> list[Papers]:
     """Add up equal papers, and sort them, so that nothing shows the order of entry."""
-    totals = dict[Papers, int]()
-    for each in papers:
-        kind = each._replace(ballots=1)
-        totals[kind] = totals.get(kind, 0) + each.ballots
-    return [kind._replace(ballots=count) for kind, count in sorted(totals.items())]
-
-
-def _no_papers() -> LocalError:
-    return local_error("all totals are 0, so there is nothing to enter", code="paper-all-zero")
+    copies: Counter[Papers] = Counter()
+    for papers in stack:
+        copies[papers._replace(ballots=1)] += papers.ballots
+    return [paper._replace(ballots=count) for paper, count in sorted(copies.items())]

@@ -1,15 +1,19 @@
 """Desk views of printed letters, and of their table for a mail merge.
 
 The local desk also writes them into the officer's folder. A hosted desk keeps only the form, and
-makes the letters anew for each download, so that no copies of the codes pile up on the server. Its
+makes the letters again for each download, so that no copies of the codes pile up on the server. Its
 account log names the officer of each download.
+
+A stored form is called a batch in the pages' queries, and is found by a random key.
 """
 
 import asyncio
 import re
 import secrets
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
 from itertools import islice
+from pathlib import Path
 from zoneinfo import ZoneInfo
 
 from starlette.responses import FileResponse, Response, StreamingResponse
@@ -22,6 +26,7 @@ from quorate_office.letters.mailing import PAPERS
 from quorate_office.mail.printed import Printed
 from quorate_office.mail.printing import PAGES_FILE, TABLE_FILE, Letters, Order, prepare_letters
 from quorate_office.organisation.mail_account import SettingError
+from quorate_proto.v1.election_pb2 import Election
 from quorate_web.desk.account_log import record
 from quorate_web.desk.fields import FieldError
 from quorate_web.desk.mail.mail_state import site_for, subject_of, uses_lasting_codes
@@ -29,21 +34,78 @@ from quorate_web.desk.paging import current_elections
 from quorate_web.desk.refusals import describe_error
 from quorate_web.desk.request import DeskContext, desk_page
 from quorate_web.desk.state import DeskSite, keep_recent
-from quorate_web.server.form import FormFields, form_value
-from quorate_web.server.i18n import lazy
+from quorate_web.server.form import Form, FormFields
+from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.i18n.errors import error_text
+from quorate_web.server.page import Page
 
 REQUIRED = {
     "organisation": lazy("Enter your organisation's name."),
     "entrances": lazy("Enter the address of the voting site."),
 }
+"""The error for each field that must not be empty."""
 _PARTS_PER_CHUNK = 1000
-_FOLDER = re.compile(r"letters-[0-9]{8}-[0-9]{6}(-[0-9]{1,9})?")
+_FOLDER_NAME = re.compile(r"letters-[0-9]{8}-[0-9]{6}(-[0-9]{1,9})?")
+"""The names that `Letters.write_new_folder` gives. No other folder is served."""
 _LETTER_POLICY = "default-src 'none'; style-src 'unsafe-inline'; frame-ancestors 'none'"
 
 
-class _Unopened(dict[str, Printed]):
-    """The letters that were written and not yet opened, by their folder's name."""
+class _UnopenedLetters(dict[str, Printed]):
+    """The letters that were written and not yet opened, by their folder's name.
+
+    They count as printed only once the officer opens them.
+    """
+
+
+@dataclass(frozen=True, kw_only=True)
+class LettersPage(Page):
+    """The form for printed letters."""
+
+    template = "desk/mail/letters.html"
+
+    election: Election | None
+    is_practice: bool
+    elections: Sequence[Election]
+    """The elections to choose from, if the request names none."""
+    has_lasting_codes: bool
+    """Whether to offer letters for all elections to come."""
+    only_name: str
+    """The name of the one member who gets a letter, or ""."""
+    errors: Sequence[FieldError]
+    filled: FormFields
+
+
+@dataclass(frozen=True, kw_only=True)
+class PrintedPage(Page):
+    """The links to the prepared letters, with their warnings."""
+
+    template = "desk/mail/printed.html"
+
+    prepared: Letters
+    election_name: str
+    batch: str
+    folder: Path | None
+    """Where the local desk has written them."""
+    skipped: Sequence[tuple[Text, Sequence[str]]]
+    """Each reason for getting no letter, with the voters' names."""
+
+
+def parse_order(form: Form, desk: DeskSite) -> Order:
+    """Read the form for letters. An unknown language or paper size gives the default."""
+    only = form.text("only")
+    language = form.value("language")
+    paper = form.value("paper")
+    return Order(
+        organisation=form.text("organisation"),
+        contact=form.text("contact"),
+        sites=form.value("entrances").split(),
+        election=form.value("election") or None,
+        only=[only] if only else [],
+        not_mailed=not only and form.value("who") == "not-mailed",
+        language=language if language in LANGUAGES else desk.organisation.language,
+        paper=paper if paper in PAPERS else "a4",
+        zone=ZoneInfo(desk.settings.time_zone),
+    )
 
 
 @desk_page
@@ -52,80 +114,85 @@ async def letters(ctx: DeskContext) -> Response:
     organisation = ctx.desk.organisation
     name = ctx.query("election")
     groups = (await subject_of(ctx, name)).groups if name else ()
+    who = ctx.query("who") or "not-mailed"
     fields = {
         "election": name,
         "only": ctx.query("only"),
-        "who": "everybody" if practice.is_practice(groups) else ctx.query("who") or "not-mailed",
+        "who": "everybody" if practice.is_practice(groups) else who,
         "organisation": organisation.name,
         "contact": organisation.contact,
         "entrances": site_for(ctx.desk, organisation, groups),
         "language": ctx.member_language,
     }
-    return await _form(ctx, {field: [value] for field, value in fields.items()})
+    return await _show_form(ctx, Form({field: [value] for field, value in fields.items()}))
 
 
-async def _form(ctx: DeskContext, filled: FormFields, *errors: FieldError) -> Response:
-    name = form_value(filled, "election")
-    only = form_value(filled, "only")
+async def _show_form(ctx: DeskContext, form: Form, *errors: FieldError) -> Response:
+    name = form.value("election")
     election = await subject_of(ctx, name) if name else None
-    letter = (await asyncio.to_thread(ctx.desk.codes)).get(only) if only else None
-    return ctx.render_desk(
-        "mail/letters.html",
-        422 if errors else 200,
+    page = LettersPage(
         election=election,
-        elections=await current_elections(ctx),
-        errors=errors,
-        filled=filled,
-        has_lasting_codes=not name and await uses_lasting_codes(ctx),
         is_practice=election is not None and practice.is_practice(election.groups),
-        only=letter.display_name if letter else only,
+        only_name=await _display_name(ctx, form.value("only")),
+        elections=await current_elections(ctx),
+        has_lasting_codes=not name and await uses_lasting_codes(ctx),
+        errors=errors,
+        filled=form.fields,
     )
+    return ctx.render_page(page, 422 if errors else 200)
+
+
+async def _display_name(ctx: DeskContext, login: str) -> str:
+    """Return a member's name, or the login id itself if the code list lacks it."""
+    if not login:
+        return ""
+    codes = await asyncio.to_thread(ctx.desk.codes)
+    letter = codes.get(login)
+    return letter.display_name if letter else login
 
 
 @desk_page
 async def write(ctx: DeskContext) -> Response:
     """Write the letters, and offer to print them."""
     desk = ctx.desk
-    filled = ctx.filled
-    if missing := [name for name in REQUIRED if not form_value(filled, name).strip()]:
-        return await _form(ctx, filled, *(FieldError(name, REQUIRED[name]) for name in missing))
+    form = ctx.form
+    errors = [FieldError(name, text) for name, text in REQUIRED.items() if not form.text(name)]
+    if errors:
+        return await _show_form(ctx, form, *errors)
+    folder = None
     try:
-        done = await _prepare(desk, filled)
-        folder = None
+        prepared = await _prepare(desk, form)
         if not desk.hosted:
-            folder = await asyncio.to_thread(lambda: done.write_new_folder(desk.codes()))
-    except LocalError as failure:
-        field = failure.field if isinstance(failure, SettingError) else "who"
-        error = FieldError("entrances" if field == "sites" else field, describe_error(failure))
-        return await _form(ctx, filled, error)
-    await asyncio.to_thread(done.remember_sender, desk.folder)
-    if folder and done.printed:
-        keep_recent(ctx.own.of(_Unopened), folder.name, done.printed)
-    keep_recent(ctx.own.letter_forms, batch := secrets.token_urlsafe(9), filled)
-    return ctx.render_desk(
-        "mail/printed.html",
+            folder = await asyncio.to_thread(lambda: prepared.write_new_folder(desk.codes()))
+    except LocalError as error:
+        return await _show_form(ctx, form, FieldError(_field_of(error), describe_error(error)))
+    await asyncio.to_thread(prepared.remember_sender, desk.folder)
+
+    if folder and prepared.printed:
+        keep_recent(ctx.own.of(_UnopenedLetters), folder.name, prepared.printed)
+    batch = secrets.token_urlsafe(9)
+    keep_recent(ctx.own.letter_forms, batch, form.fields)
+    skipped = prepared.recipients.others
+    page = PrintedPage(
+        prepared=prepared,
+        election_name=form.value("election"),
         batch=batch,
-        done=done,
         folder=folder,
-        election=form_value(filled, "election"),
-        others=[(error_text(reason), names) for reason, names in done.found.others.items()],
+        skipped=[(error_text(reason), names) for reason, names in skipped.items()],
     )
+    return ctx.render_page(page)
 
 
-async def _prepare(desk: DeskSite, filled: FormFields) -> Letters:
+def _field_of(error: LocalError) -> str:
+    """Return the form's field at which to show an error of `prepare_letters`."""
+    if not isinstance(error, SettingError):
+        return "who"
+    return "entrances" if error.field == "sites" else error.field
+
+
+async def _prepare(desk: DeskSite, form: Form) -> Letters:
     """Return the letters that a form asks for. Raises LocalError."""
-    only, language, paper = (form_value(filled, name) for name in ("only", "language", "paper"))
-    order = Order(
-        organisation=form_value(filled, "organisation").strip(),
-        contact=form_value(filled, "contact").strip(),
-        sites=form_value(filled, "entrances").split(),
-        election=form_value(filled, "election") or None,
-        only=[only.strip()] if only.strip() else [],
-        not_mailed=not only.strip() and form_value(filled, "who") == "not-mailed",
-        language=language if language in LANGUAGES else desk.organisation.language,
-        paper=paper if paper in PAPERS else "a4",
-        zone=ZoneInfo(desk.settings.time_zone),
-    )
+    order = parse_order(form, desk)
     return await desk.run(lambda client: prepare_letters(client, desk.codes(), order))
 
 
@@ -133,29 +200,33 @@ async def _prepare(desk: DeskSite, filled: FormFields) -> Letters:
 async def printable(ctx: DeskContext) -> Response:
     """Show the letters of a `batch` or in a `folder`, for the browser to print."""
     headers = {"Content-Security-Policy": _LETTER_POLICY}
-    if ctx.query("batch") not in {"", *ctx.own.letter_forms}:
-        return _forgotten(ctx)
-    if ctx.query("batch"):
-        return _streamed((await _batch(ctx)).pages(), "text/html", headers)
-    file = ctx.desk.folder / ctx.query("folder") / PAGES_FILE
-    if not _FOLDER.fullmatch(ctx.query("folder")) or not file.is_file():
+    if batch := ctx.query("batch"):
+        if batch not in ctx.own.letter_forms:
+            return _show_forgotten(ctx)
+        prepared = await _prepare_download(ctx, batch)
+        return _stream(prepared.pages(), "text/html", headers)
+    folder_name = ctx.query("folder")
+    file = ctx.desk.folder / folder_name / PAGES_FILE
+    if not _FOLDER_NAME.fullmatch(folder_name) or not file.is_file():
         raise NotFound("the letters were deleted")
     await record(ctx, EventKind.CODES_DOWNLOADED, ctx.officer)
-    await _note(ctx, ctx.own.of(_Unopened).pop(ctx.query("folder"), None))
+    await _note_as_printed(ctx, ctx.own.of(_UnopenedLetters).pop(folder_name, None))
     return FileResponse(file, headers=headers)
 
 
 @desk_page
 async def table(ctx: DeskContext) -> Response:
     """Download the letters of a `batch` as a table."""
-    if ctx.query("batch") not in ctx.own.letter_forms:
-        return _forgotten(ctx)
+    batch = ctx.query("batch")
+    if batch not in ctx.own.letter_forms:
+        return _show_forgotten(ctx)
+    prepared = await _prepare_download(ctx, batch)
     headers = {"Content-Disposition": f'attachment; filename="{TABLE_FILE}"'}
-    return _streamed((await _batch(ctx)).table(), "text/csv", headers)
+    return _stream(prepared.table(), "text/csv", headers)
 
 
-def _forgotten(ctx: DeskContext) -> Response:
-    """Answer for a form that is too old, or that another desk got."""
+def _show_forgotten(ctx: DeskContext) -> Response:
+    """Respond to a request for a batch that is too old, or that another desk has."""
     return ctx.show_message(
         lazy("This desk no longer has these letters"),
         lazy("Choose “Mail” and “Print letters” to make them again. The codes stay the same."),
@@ -163,19 +234,24 @@ def _forgotten(ctx: DeskContext) -> Response:
     )
 
 
-async def _batch(ctx: DeskContext) -> Letters:
-    prepared = await _prepare(ctx.desk, ctx.own.letter_forms[ctx.query("batch")])
+async def _prepare_download(ctx: DeskContext, batch: str) -> Letters:
+    """Make a batch's letters again, and record that the officer gets them."""
+    prepared = await _prepare(ctx.desk, Form(ctx.own.letter_forms[batch]))
     await record(ctx, EventKind.CODES_DOWNLOADED, ctx.officer)
-    await _note(ctx, prepared.printed)
+    await _note_as_printed(ctx, prepared.printed)
     return prepared
 
 
-async def _note(ctx: DeskContext, printed: Printed | None) -> None:
+async def _note_as_printed(ctx: DeskContext, printed: Printed | None) -> None:
     if printed:
         await asyncio.to_thread(printed.save, ctx.desk.folder)
 
 
-def _streamed(parts: Iterator[str], media_type: str, headers: dict[str, str]) -> Response:
-    """Respond in large chunks, since each is fetched in a thread."""
-    chunks = iter(lambda: "".join(islice(parts, _PARTS_PER_CHUNK)), "")
-    return StreamingResponse(chunks, media_type=media_type, headers=headers)
+def _stream(parts: Iterator[str], media_type: str, headers: dict[str, str]) -> Response:
+    """Respond in large chunks, since Starlette fetches each chunk in a thread."""
+
+    def chunks() -> Iterator[str]:
+        while chunk := "".join(islice(parts, _PARTS_PER_CHUNK)):
+            yield chunk
+
+    return StreamingResponse(chunks(), media_type=media_type, headers=headers)

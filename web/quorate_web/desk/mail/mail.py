@@ -1,48 +1,54 @@
 """Desk views of an election's mail: write, test, send, pause, resend and schedule it.
 
-`quorate_office.mail` does the work. Only the outbox of a practice election shows real codes.
+`quorate_office.mail` does the work, in a background job that is called a run. Only the outbox of a
+practice election shows real codes.
 """
 
 import asyncio
-from collections import Counter
-from datetime import UTC, datetime
-from typing import NamedTuple
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
 
 from starlette.responses import Response
 
 from quorate_client import ElectionState, LocalError
 from quorate_office.elections import practice
 from quorate_office.jobs.mail import Run
-from quorate_office.mail import Kind, Mailer, Plan, Request, Search, Words
-from quorate_office.mail.link_requests import usage
-from quorate_office.mail.queue import by_category
-from quorate_office.organisation.mail_account import SettingError
+from quorate_office.jobs.mail_status import MailState, MailStatus, read_mail_status
+from quorate_office.mail import Delivery, Kind, Mail, Mailer, Plan, Request, Search, Words
+from quorate_office.mail.link_requests import Usage, usage
+from quorate_office.mail.queue import Listing
+from quorate_office.organisation.mail_account import MailAccount, SettingError
 from quorate_proto.v1.election_pb2 import Election
-from quorate_web.desk.fields import FieldError, FormError, read_paragraphs, read_timestamp
+from quorate_web.desk.fields import DeskForm, FieldError, FormError
 from quorate_web.desk.mail.mail_state import (
     SAMPLE_SITE,
+    MailboxWarning,
     mail_state,
-    mailbox_failure,
+    mailbox_warning,
     mailer_for,
     sender_of,
     site_for,
     subject_of,
     uses_lasting_codes,
 )
-from quorate_web.desk.paging import CURRENT, PAGE_SIZE, fetch_page
+from quorate_web.desk.paging import CURRENT, PAGE_SIZE, TablePage, fetch_page
 from quorate_web.desk.refusals import describe_error
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
+from quorate_web.server.form import FormFields
 from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.i18n.errors import error_text
+from quorate_web.server.page import Page
 from quorate_web.server.request import redirect
 
-KINDS = tuple(each for each in Kind if each != Kind.NOTICE)
+KINDS = {kind.value: kind for kind in Kind if kind != Kind.NOTICE}
+"""The kinds of mail that the desk sends, by their name in a form or a query."""
 MAX_ELECTIONS_SHOWN = 30
 _SETTLE_S = 1.0
 """How long a response waits for a run. Short ones then show no progress bar."""
 
 
-class Topic(NamedTuple):
+@dataclass(frozen=True, slots=True)
+class Topic:
     """The mail that a request is about. `site` is where its links lead, or ""."""
 
     election: Election
@@ -51,13 +57,23 @@ class Topic(NamedTuple):
     site: str
 
     @property
+    def account(self) -> MailAccount:
+        """The organisation's mail account."""
+        return self.mailer.organisation.mail
+
+    @property
+    def is_current(self) -> bool:
+        """Whether the election is open, or will open."""
+        return self.election.state in CURRENT
+
+    @property
     def is_practice(self) -> bool:
         """Whether the mail is shown at the desk instead of being sent."""
         return practice.is_practice(self.election.groups)
 
     @property
     def has_account(self) -> bool:
-        """Whether there is a way to send it."""
+        """Whether there is a way to send the mail."""
         return self.mailer.has_account(self.election.groups)
 
     @property
@@ -70,234 +86,362 @@ class Topic(NamedTuple):
         """Whether real members would get links that only this machine can open."""
         return self.mailer.has_local_links(self.election.groups)
 
-    def page(self, **query: str) -> Response:
-        """Redirect to its page."""
+    def redirect(self, **query: str) -> Response:
+        """Redirect to the mail's page."""
         return redirect("/mail", election=self.election.name, kind=self.kind, **query)
 
 
+@dataclass(frozen=True, slots=True)
+class ElectionCard:
+    """One election on the overview."""
+
+    election: Election
+    is_current: bool
+    mail: MailState
+
+
+@dataclass(frozen=True, kw_only=True)
+class OverviewPage(Page):
+    """The mail of all elections, and the use of "Send my link again"."""
+
+    template = "desk/mail/overview.html"
+
+    account: MailAccount
+    cards: Sequence[ElectionCard]
+    offers_letters: bool
+    portal_url: str
+    usage: Usage
+    mailbox: MailboxWarning | None
+
+
+@dataclass(frozen=True, kw_only=True)
+class WritePage(Page):
+    """The form for a mail, with its preview."""
+
+    template = "desk/mail/write.html"
+
+    topic: Topic
+    mail_status: MailStatus
+    plan: Plan
+    words: Words
+    problem: Text | None
+    """Why the last run has stopped."""
+    tested_address: str
+    """Where a test has just been sent, or ""."""
+    done: str
+    """The outcome of the previous form, from the query."""
+    errors: Sequence[FieldError]
+    filled: FormFields
+
+
+@dataclass(frozen=True, kw_only=True)
+class StatusPage(Page):
+    """The progress of a mail that has begun, with each member's state."""
+
+    template = "desk/mail/status.html"
+
+    topic: Topic
+    mail_status: MailStatus
+    deliveries: TablePage[Delivery]
+    problem: Text | None
+    """Why the last run has stopped."""
+    obstacle: Text | None
+    """Why nothing can be sent."""
+    mailbox: MailboxWarning | None
+    done: str
+    """The outcome of the previous form, from the query."""
+    errors: Sequence[FieldError]
+    filled: FormFields
+
+
+@dataclass(frozen=True, kw_only=True)
+class ConfirmResendPage(Page):
+    """The question whether to resend a link that only this machine can open."""
+
+    template = "desk/mail/confirm_resend.html"
+
+    topic: Topic
+    login: str
+
+
+@dataclass(frozen=True, kw_only=True)
+class OutboxPage(Page):
+    """The mail of a practice election, as its sample members would get it."""
+
+    template = "desk/mail/outbox.html"
+
+    topic: Topic
+    mails: Mapping[str, Mail]
+    """By their number, which counts from "1" for the oldest."""
+    chosen_number: str
+    is_running: bool
+
+
+@dataclass(frozen=True, slots=True)
+class WriteForm:
+    """The submitted form of a mail.
+
+    Attributes:
+        action: the pressed button: "send", "test", "account", or "" for the preview.
+        words: the organisation's own words. None if the form has no fields for them.
+        test_address: where a test goes.
+        again: not empty if the officer has asked for another reminder.
+        latest_batch_id: the last batch of this kind when the form was shown.
+    """
+
+    action: str
+    words: Words | None
+    test_address: str
+    again: str
+    latest_batch_id: str
+
+
+def parse_write_form(form: DeskForm) -> WriteForm:
+    """Read the form of a mail. Raises SettingError for unusable words."""
+    words = Words(form.text("subject"), form.paragraphs("text")) if "text" in form else None
+    return WriteForm(
+        action=form.value("do"),
+        words=words,
+        test_address=form.text("test"),
+        again=form.value("again"),
+        latest_batch_id=form.value("after"),
+    )
+
+
 def _parameter(ctx: DeskContext, name: str) -> str:
+    """Return a value from the form, or else from the query."""
     return ctx.form.value(name) or ctx.query(name)
 
 
-async def _topic(ctx: DeskContext) -> Topic:
+async def _read_topic(ctx: DeskContext) -> Topic:
     election = await subject_of(ctx, _parameter(ctx, "election"))
-    is_decided = election.state == ElectionState.PUBLISHED and not ctx.filled
-    usual = Kind.RESULTS if is_decided else Kind.INVITATION
-    kind = next((each for each in KINDS if each == _parameter(ctx, "kind")), usual)
-    mailer = mailer_for(ctx.desk, election.groups, fallback_site=SAMPLE_SITE)
-    return Topic(election, kind, mailer, site_for(ctx.desk, ctx.desk.organisation, election.groups))
+    has_form = bool(ctx.form.fields)
+    offers_result = election.state == ElectionState.PUBLISHED and not has_form
+    default_kind = Kind.RESULTS if offers_result else Kind.INVITATION
+    return Topic(
+        election=election,
+        kind=KINDS.get(_parameter(ctx, "kind"), default_kind),
+        mailer=mailer_for(ctx.desk, election.groups, fallback_site=SAMPLE_SITE),
+        site=site_for(ctx.desk, ctx.desk.organisation, election.groups),
+    )
 
 
 @desk_page
 async def mail(ctx: DeskContext) -> Response:
     """Show one election's mail, or without an election the state of all."""
     if ctx.query("election"):
-        return await _show(ctx, await _topic(ctx))
-    listed = ctx.client.list_elections(page_size=PAGE_SIZE)
-    elections = [
-        each async for each in listed if each.state != ElectionState.ANNULLED and not each.meeting
-    ]
-    elections.sort(key=lambda each: (each.state not in CURRENT, -each.end_time.seconds))
-    return ctx.render_desk(
-        "mail/overview.html",
+        return await _show(ctx, await _read_topic(ctx))
+    elections = await _list_elections(ctx)
+    has_current = any(election.state in CURRENT for election in elections)
+    page = OverviewPage(
         account=ctx.desk.organisation.mail,
-        has_letters=any(e.state in CURRENT for e in elections) or await uses_lasting_codes(ctx),
+        offers_letters=has_current or await uses_lasting_codes(ctx),
         portal_url=ctx.desk.portal_url,
         usage=await asyncio.to_thread(usage, ctx.desk.folder),
-        mailbox=await asyncio.to_thread(mailbox_failure, mailer_for(ctx.desk)),
-        elections=[
-            (each, each.state in CURRENT, await mail_state(ctx, each))
-            for each in elections[:MAX_ELECTIONS_SHOWN]
+        mailbox=await asyncio.to_thread(mailbox_warning, mailer_for(ctx.desk)),
+        cards=[
+            ElectionCard(election, election.state in CURRENT, await mail_state(ctx, election))
+            for election in elections[:MAX_ELECTIONS_SHOWN]
         ],
     )
+    return ctx.render_page(page)
+
+
+async def _list_elections(ctx: DeskContext) -> list[Election]:
+    """Return the elections that can have mail: the current ones first, then by latest end."""
+    elections = [
+        election
+        async for election in ctx.client.list_elections(page_size=PAGE_SIZE)
+        if election.state != ElectionState.ANNULLED and not election.meeting
+    ]
+    elections.sort(key=lambda election: (election.state not in CURRENT, -election.end_time.seconds))
+    return elections
 
 
 async def _show(
-    ctx: DeskContext, topic: Topic, *errors: FieldError, tested: str = "", editing: bool = False
+    ctx: DeskContext,
+    topic: Topic,
+    *errors: FieldError,
+    tested_address: str = "",
+    is_editing: bool = False,
 ) -> Response:
     """Show the form for a mail that has not gone out, and else each member's state."""
-    election, kind, mailer, _ = topic
+    name = topic.election.name
+    again = topic.kind == Kind.REMINDER and bool(_parameter(ctx, "again"))
+    request = Request(name, topic.kind, again=again)
     sender = sender_of(ctx.desk)
-    active = await asyncio.to_thread(sender.runs, election.name, kind)
-    problem = await asyncio.to_thread(sender.problem, election.name, kind)
-    state = await mail_state(ctx, election)
-    batch = state.latest(kind)
-    again = kind == Kind.REMINDER and bool(_parameter(ctx, "again"))
-    plan, obstacle = (None, None) if active else await _plan(ctx, topic, again=again)
-    may_begin = again or batch is None or kind in {Kind.EXTENSION, Kind.RESTORE, Kind.CORRECTION}
-    is_new = plan is not None and plan.batch is None and may_begin
-    editing = editing or bool(ctx.query("edit"))
-    variables = {
-        "account": mailer.organisation.mail,
-        "after": batch.id if batch else 0,
-        "again": again,
-        "done": ctx.query("done"),
-        "errors": errors,
-        "filled": ctx.filled,
-        "mail": state,
-        "obstacle": obstacle,
-        "problems": [error_text(problem)] if problem else [],
-        "topic": topic,
-    }
-    status = 422 if errors else 200
-    if plan is not None and (is_new or editing):
-        is_first_step = kind == Kind.INVITATION and not (editing or _parameter(ctx, "kind"))
-        if is_first_step and plan.to_send and not topic.has_account and ctx.may("/settings/mail"):
-            asked = {"opened": ctx.query("opened"), "language": ctx.chosen}
-            return redirect("/settings/mail", election=election.name, **asked)
-        words = await asyncio.to_thread(mailer.words, election.name, kind)
-        return ctx.render_desk(
-            "mail/write.html", status, plan=plan, tested=tested, words=words, **variables
-        )
-    plan = plan if plan is not None and plan.batch is not None else None
-    shown = (plan.batch if plan else batch and batch.id) or 0
-    wanted = (ctx.query("q"), ctx.query("show"))
-    page = await asyncio.to_thread(
-        fetch_page, ctx, lambda *span: mailer.listing(shown, Search(*wanted, *span), plan)
+    mail_status = await ctx.desk.run(
+        lambda client: read_mail_status(client, topic.mailer, sender, topic.election, request)
     )
-    progress = next((run.progress for run in active if run.progress), None)
-    resume_at = progress.resume_at if progress else 0
-    return ctx.render_desk(
-        "mail/status.html",
-        status,
-        can_resend=topic.is_ready and (plan is not None or bool(active)),
-        counts=by_category(plan.counts if plan else batch.counts if batch else Counter()),
-        is_current=election.state in CURRENT,
-        mailbox=await asyncio.to_thread(mailbox_failure, mailer),
-        page=page,
+    plan = mail_status.plan
+    is_editing = is_editing or bool(ctx.query("edit"))
+    if plan is None or not (mail_status.is_new or is_editing):
+        return await _show_status(ctx, topic, mail_status, errors)
+
+    is_first_step = topic.kind == Kind.INVITATION and not (is_editing or _parameter(ctx, "kind"))
+    if is_first_step and plan.to_send and not topic.has_account and ctx.may("/settings/mail"):
+        opened = ctx.query("opened")
+        return redirect("/settings/mail", election=name, opened=opened, language=ctx.chosen)
+    page = WritePage(
+        topic=topic,
+        mail_status=mail_status,
         plan=plan,
-        progress=progress,
-        resumes=datetime.fromtimestamp(resume_at, UTC) if resume_at else None,
-        running=bool(active),
-        stopping=bool(active) and all(run.stop.is_set() for run in active),
-        **variables,
+        words=await asyncio.to_thread(topic.mailer.words, name, topic.kind),
+        problem=error_text(mail_status.problem) if mail_status.problem else None,
+        tested_address=tested_address,
+        done=ctx.query("done"),
+        errors=errors,
+        filled=ctx.filled,
     )
+    return ctx.render_page(page, 422 if errors else 200)
 
 
-async def _plan(ctx: DeskContext, topic: Topic, *, again: bool) -> tuple[Plan | None, Text | None]:
-    """Return what sending would do now, or why nothing can be sent."""
-    request = Request(topic.election.name, topic.kind, again=again)
-    try:
-        return await ctx.desk.run(lambda client: topic.mailer.summary(client, request)), None
-    except LocalError as error:
-        return None, describe_error(error)
+async def _show_status(
+    ctx: DeskContext, topic: Topic, mail_status: MailStatus, errors: Sequence[FieldError]
+) -> Response:
+    def list_deliveries(offset: int, limit: int) -> Listing:
+        search = Search(ctx.query("q"), ctx.query("show"), offset, limit)
+        return topic.mailer.listing(mail_status.batch_id, search, mail_status.continuation)
+
+    page = StatusPage(
+        topic=topic,
+        mail_status=mail_status,
+        deliveries=await asyncio.to_thread(fetch_page, ctx, list_deliveries),
+        problem=error_text(mail_status.problem) if mail_status.problem else None,
+        obstacle=describe_error(mail_status.obstacle) if mail_status.obstacle else None,
+        mailbox=await asyncio.to_thread(mailbox_warning, topic.mailer),
+        done=ctx.query("done"),
+        errors=errors,
+        filled=ctx.filled,
+    )
+    return ctx.render_page(page, 422 if errors else 200)
 
 
 @desk_page
 async def write(ctx: DeskContext) -> Response:
-    """Store the organisation's words. Then `do` a preview, a test, or the sending."""
-    topic = await _topic(ctx)
-    do = ctx.form.value("do")
-    election, kind, mailer, _ = topic
+    """Store the organisation's words. Then preview the mail, test it or send it."""
+    topic = await _read_topic(ctx)
+    name = topic.election.name
     try:
-        if "text" in ctx.filled:
-            subject, text = (ctx.form.value(name) for name in ("subject", "text"))
-            words = Words(subject.strip(), read_paragraphs(text))
-            await asyncio.to_thread(mailer.set_words, election.name, kind, words)
+        form = parse_write_form(ctx.form)
     except SettingError as error:
-        return await _show(ctx, topic, FieldError(error.field, describe_error(error)), editing=True)
-    if do == "account":
-        return redirect("/settings/mail", election=election.name, kind=kind)
-    if do == "test":
-        return await _test(ctx, topic)
-    if do != "send" or not topic.is_ready:
-        return topic.page(edit="yes", again=ctx.form.value("again"))
+        field_error = FieldError(error.field, describe_error(error))
+        return await _show(ctx, topic, field_error, is_editing=True)
+    if form.words is not None:
+        await asyncio.to_thread(topic.mailer.set_words, name, topic.kind, form.words)
+
+    if form.action == "account":
+        return redirect("/settings/mail", election=name, kind=topic.kind)
+    if form.action == "test":
+        return await _send_test(ctx, topic, form.test_address)
+    if form.action == "send" and topic.is_ready:
+        return await _send(ctx, topic, form)
+    return topic.redirect(edit="yes", again=form.again)
+
+
+async def _send(ctx: DeskContext, topic: Topic, form: WriteForm) -> Response:
     if not (confirmed(ctx) or topic.is_practice):
         unsure = FieldError("sure", lazy("Tick the box to confirm that you want to send it."))
-        return await _show(ctx, topic, unsure, editing="text" in ctx.filled)
-    latest = (await mail_state(ctx, election)).latest(kind)
-    is_fresh_form = ctx.form.value("after") == str(latest.id if latest else 0)
-    again = kind == Kind.REMINDER and is_fresh_form and ctx.form.is_set("again")
-    await _start(ctx, Request(election.name, kind, again=again))
-    return redirect("/mail/outbox", election=election.name) if topic.is_practice else topic.page()
+        return await _show(ctx, topic, unsure, is_editing=form.words is not None)
+    state = await mail_state(ctx, topic.election)
+    # A form that is submitted twice must continue its reminder, and not begin another.
+    is_fresh_form = form.latest_batch_id == str(state.latest_id(topic.kind))
+    again = topic.kind == Kind.REMINDER and is_fresh_form and bool(form.again)
+    await _start_run(ctx, Request(topic.election.name, topic.kind, again=again))
+    if topic.is_practice:
+        return redirect("/mail/outbox", election=topic.election.name)
+    return topic.redirect()
 
 
-async def _start(ctx: DeskContext, request: Request) -> Run:
+async def _start_run(ctx: DeskContext, request: Request) -> Run:
     run = await asyncio.to_thread(sender_of(ctx.desk).start, request)
     await asyncio.to_thread(run.ended.wait, _SETTLE_S)
     return run
 
 
-async def _test(ctx: DeskContext, topic: Topic) -> Response:
-    address = ctx.form.text("test")
+async def _send_test(ctx: DeskContext, topic: Topic, address: str) -> Response:
     request = Request(topic.election.name, topic.kind)
     try:
         await ctx.desk.run(lambda client: topic.mailer.send_preview(client, request, address))
     except LocalError as error:
-        return await _show(ctx, topic, FieldError("test", describe_error(error)), editing=True)
-    return await _show(ctx, topic, tested=address, editing=True)
+        return await _show(ctx, topic, FieldError("test", describe_error(error)), is_editing=True)
+    return await _show(ctx, topic, tested_address=address, is_editing=True)
 
 
 @desk_page
 async def pause(ctx: DeskContext) -> Response:
     """Stop sending after the current mail."""
-    topic = await _topic(ctx)
-    sender = sender_of(ctx.desk)
-    for run in await asyncio.to_thread(sender.pause, topic.election.name, topic.kind):
+    topic = await _read_topic(ctx)
+    runs = await asyncio.to_thread(sender_of(ctx.desk).pause, topic.election.name, topic.kind)
+    for run in runs:
         await asyncio.to_thread(run.ended.wait, _SETTLE_S)
-    return topic.page()
+    return topic.redirect()
 
 
 @desk_page
 async def resend(ctx: DeskContext) -> Response:
     """Send one member their mail once more, with the code that they have now."""
-    topic = await _topic(ctx)
+    topic = await _read_topic(ctx)
     login = ctx.form.value("name")
     if not topic.is_ready:
-        return topic.page()
+        return topic.redirect()
     if topic.is_local and not confirmed(ctx):
-        return ctx.render_desk("mail/confirm_resend.html", topic=topic, login=login)
-    run = await _start(ctx, Request(topic.election.name, topic.kind, resend=(login,)))
+        return ctx.render_page(ConfirmResendPage(topic=topic, login=login))
+    run = await _start_run(ctx, Request(topic.election.name, topic.kind, resend=(login,)))
     if topic.is_practice:
         return redirect("/mail/outbox", election=topic.election.name)
     voter = await ctx.client.get_voter(login)
     is_sent = run.progress is not None and run.progress.sent > 0
-    return topic.page(q=voter.display_name or voter.name, done="resent" if is_sent else "")
+    return topic.redirect(q=voter.display_name or voter.name, done="resent" if is_sent else "")
 
 
 @desk_page
 async def schedule(ctx: DeskContext) -> Response:
     """Schedule a reminder for the time `at`, or take the one at `drop` off the schedule."""
-    topic = await _topic(ctx)
+    topic = await _read_topic(ctx)
     name = topic.election.name
-    mailer = topic.mailer
-    dropped = ctx.form.value("drop")
     try:
-        if dropped:
-            for at in await asyncio.to_thread(mailer.reminders, name):
-                if at.isoformat() == dropped:
-                    await asyncio.to_thread(mailer.drop_reminder, name, at)
+        if ctx.form.is_set("drop"):
+            await asyncio.to_thread(_drop_reminder, topic, ctx.form.value("drop"))
         else:
-            at = datetime.fromisoformat(read_timestamp("at", ctx.form.value("at"), ctx.zone))
-            await ctx.desk.run(lambda client: mailer.add_reminders(client, name, [at]))
+            due = ctx.form.timestamp("at", ctx.zone)
+            await ctx.desk.run(lambda client: topic.mailer.add_reminders(client, name, [due]))
     except FormError as failure:
         return await _show(ctx, topic, *failure.errors)
     except LocalError as failure:
         return await _show(ctx, topic, FieldError("at", describe_error(failure)))
-    return topic.page()
+    return topic.redirect()
+
+
+def _drop_reminder(topic: Topic, iso_time: str) -> None:
+    for due in topic.mailer.reminders(topic.election.name):
+        if due.isoformat() == iso_time:
+            topic.mailer.drop_reminder(topic.election.name, due)
 
 
 @desk_page
 async def read_bounces(ctx: DeskContext) -> Response:
     """Look for returned mail in the account's mailbox now."""
-    topic = await _topic(ctx)
-    found = await asyncio.to_thread(topic.mailer.read_bounces)
-    return topic.page(show="failed") if found else topic.page(done="no-bounces")
+    topic = await _read_topic(ctx)
+    new_bounces = await asyncio.to_thread(topic.mailer.read_bounces)
+    if new_bounces:
+        return topic.redirect(show="failed")
+    return topic.redirect(done="no-bounces")
 
 
 @desk_page
 async def outbox(ctx: DeskContext) -> Response:
     """Show the mail of a practice election as its sample members would get it."""
-    topic = await _topic(ctx)
+    topic = await _read_topic(ctx)
     if not topic.is_practice:
-        return topic.page()
+        return topic.redirect()
     mails = await asyncio.to_thread(topic.mailer.outbox(topic.election.name).mails)
-    numbered = {str(number): each for number, each in enumerate(mails, 1)}
-    chosen = ctx.query("mail") if ctx.query("mail") in numbered else str(len(mails))
-    return ctx.render_desk(
-        "mail/outbox.html",
-        chosen=chosen,
-        mail=await mail_state(ctx, topic.election),
-        mails=numbered,
-        topic=topic,
+    by_number = {str(number): message for number, message in enumerate(mails, 1)}
+    chosen_number = ctx.query("mail")
+    if chosen_number not in by_number:
+        chosen_number = str(len(mails))
+    state = await mail_state(ctx, topic.election)
+    page = OutboxPage(
+        topic=topic, mails=by_number, chosen_number=chosen_number, is_running=state.running
     )
+    return ctx.render_page(page)

@@ -1,8 +1,13 @@
-"""Desk views of the mail account. The password is stored, and never put on a page."""
+"""Desk views of the mail account. The password is stored, and never put on a page.
+
+A known provider has a preset with its servers and limits. The form shows only the values that
+differ from the preset, and a field that is left empty takes the preset's value.
+"""
 
 import asyncio
 import re
-from dataclasses import replace
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, replace
 
 from starlette.responses import Response
 
@@ -13,18 +18,122 @@ from quorate_office.mail.providers import MICROSOFT, PROVIDERS, Provider, provid
 from quorate_office.organisation.mail_account import MailAccount, SettingError
 from quorate_office.organisation.microsoft_account import SignIn
 from quorate_office.organisation.settings import Organisation, load_password
-from quorate_web.desk.fields import FieldError, FormError, read_number
-from quorate_web.desk.mail.mail_state import mailbox_failure, mailer_for
+from quorate_web.desk.fields import DeskForm, FieldError, FormError
+from quorate_web.desk.mail.mail_state import MailboxWarning, mailbox_warning, mailer_for
 from quorate_web.desk.refusals import describe_error
 from quorate_web.desk.request import DeskContext, desk_page, offline_page
-from quorate_web.server.form import FormFields, form_value
+from quorate_web.server.form import FormFields
 from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.i18n.errors import error_text
+from quorate_web.server.page import Page
 from quorate_web.server.request import redirect
 
 OTHER = "other"
+"""The form's value for a provider without a preset."""
 _BARE_HOST = re.compile(r"[^/]+|\w[\w-]*\.[\w.:-]+/.*")
+"""A mailbox as `HOST` or `HOST/FOLDER`, which is neither a URL nor a path."""
 _NO_PRESET = Provider("", "", "")
+
+
+@dataclass(frozen=True, kw_only=True)
+class AccountPage(Page):
+    """The form of the mail account."""
+
+    template = "desk/mail/account.html"
+
+    account: MailAccount
+    has_password: bool
+    providers: Mapping[str, Provider]
+    sign_in: SignIn | None
+    """The sign-in to Microsoft 365, if the account uses one."""
+    sign_in_problem: Text | None
+    test_failure: Text | None
+    """Why the test of an account that was just saved has failed."""
+    mailbox: MailboxWarning | None
+    done: str
+    """The outcome of the previous form, from the query."""
+    errors: Sequence[FieldError]
+    filled: FormFields
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class AccountForm:
+    """The submitted account, completed from its provider's preset. See `MailAccount`."""
+
+    server: str
+    user: str
+    sender: str
+    rate: int
+    daily_limit: int
+    bounces: str
+
+    def apply(self, stored: Organisation) -> Organisation:
+        """Return the settings with this account. Raises SettingError."""
+        bounces = self.bounces
+        # A stored value stays: it may be the name of an mbox file, which looks like a host.
+        if bounces != stored.mail.bounces and _BARE_HOST.fullmatch(bounces):
+            bounces = f"imaps://{bounces}"
+        account = replace(
+            stored.mail,
+            server=self.server,
+            user=self.user,
+            sender=self.sender,
+            rate=self.rate,
+            daily_limit=self.daily_limit,
+            bounces=bounces,
+        )
+        return replace(stored, mail=account)
+
+
+def parse_account_form(
+    form: DeskForm, sign_in: SignIn | None, *, has_password: bool
+) -> AccountForm:
+    """Read the account's form. `sign_in` is the one that the account keeps. Raises FormError."""
+    preset = _preset(form.text("provider"), sign_in)
+    is_other = preset is _NO_PRESET
+    _check_required(form, is_other=is_other)
+
+    sender = form.text("sender")
+    if sign_in:
+        user = sign_in.user
+    elif is_other:
+        user = form.text("user")
+    else:
+        user = sender
+    if not user and has_password:
+        user = sender
+
+    bounces = ""
+    if form.text("read_bounces"):
+        bounces = form.text("bounces") or preset.bounces
+    return AccountForm(
+        server=preset.server or form.text("server"),
+        user=user,
+        sender=sender,
+        rate=form.number("rate", preset.rate),
+        daily_limit=form.number("daily_limit", preset.daily_limit),
+        bounces=bounces,
+    )
+
+
+def _check_required(form: DeskForm, *, is_other: bool) -> None:
+    required = {
+        "provider": lazy("Choose your provider."),
+        "sender": lazy("Enter your e-mail address."),
+    }
+    if is_other and form.text("provider"):
+        required["server"] = lazy("Enter the outgoing mail server.")
+    if is_other and form.text("read_bounces"):
+        required["bounces"] = lazy("Enter the incoming mail server.")
+    errors = [FieldError(name, text) for name, text in required.items() if not form.text(name)]
+    if errors:
+        raise FormError(*errors)
+
+
+def _preset(provider: str, sign_in: SignIn | None) -> Provider:
+    if sign_in:
+        return provider_in(sign_in.cloud)
+    return PROVIDERS.get(provider, _NO_PRESET)
 
 
 @offline_page
@@ -32,113 +141,84 @@ async def show(ctx: DeskContext) -> Response:
     """Show the account's form. `election` and `kind` name the mail page to return to."""
     account = ctx.desk.organisation.mail
     sign_in = mailer_for(ctx.desk).sign_in()
-    key = MICROSOFT if sign_in else provider_of(account)
-    usual = provider_in(sign_in.cloud) if sign_in else PROVIDERS.get(key, _NO_PRESET)
+    provider = MICROSOFT if sign_in else provider_of(account)
+    preset = _preset(provider, sign_in)
     fields = {
-        "provider": key or (OTHER if account.server else ""),
+        "provider": provider or (OTHER if account.server else ""),
         "sender": account.sender,
-        "server": "" if key else account.server,
-        "user": "" if key else account.user,
-        "rate": "" if account.rate == usual.rate else str(account.rate),
-        "daily_limit": "" if account.daily_limit == usual.daily_limit else str(account.daily_limit),
-        "bounces": "" if account.bounces == usual.bounces else account.bounces,
+        "server": "" if provider else account.server,
+        "user": "" if provider else account.user,
+        "rate": _unless_preset(account.rate, preset.rate),
+        "daily_limit": _unless_preset(account.daily_limit, preset.daily_limit),
+        "bounces": _unless_preset(account.bounces, preset.bounces),
         "read_bounces": "yes" if account.bounces else "",
         "election": ctx.query("election"),
         "kind": ctx.query("kind"),
     }
-    return _form(ctx, {name: [value] for name, value in fields.items()})
+    return _show_form(ctx, {name: [value] for name, value in fields.items()})
 
 
-def _form(
-    ctx: DeskContext, filled: FormFields, *errors: FieldError, failure: Text | None = None
+def _unless_preset(value: int | str, preset_value: int | str) -> str:
+    return "" if value == preset_value else str(value)
+
+
+def _show_form(
+    ctx: DeskContext, filled: FormFields, *errors: FieldError, test_failure: Text | None = None
 ) -> Response:
     mailer = mailer_for(ctx.desk)
     sign_in = mailer.sign_in()
-    return ctx.render_desk(
-        "mail/account.html",
-        422 if errors or failure else 200,
+    page = AccountPage(
         account=mailer.organisation.mail,
-        done=ctx.query("done"),
-        errors=errors,
-        failure=failure,
-        filled=filled,
         has_password=bool(load_password(ctx.desk.folder)),
-        mailbox=None if failure else mailbox_failure(mailer),
         providers=PROVIDERS,
         sign_in=sign_in,
-        sign_in_problem=sign_in and sign_in.problem and error_text(sign_in.problem),
+        sign_in_problem=error_text(sign_in.problem) if sign_in and sign_in.problem else None,
+        test_failure=test_failure,
+        mailbox=None if test_failure else mailbox_warning(mailer),
+        done=ctx.query("done"),
+        errors=errors,
+        filled=filled,
     )
+    return ctx.render_page(page, 422 if errors or test_failure else 200)
 
 
 @desk_page
 async def save(ctx: DeskContext) -> Response:
     """Store the account. With `do=test`, also send a mail to its own address."""
     password = ctx.form.value("password")
-    filled = ctx.filled = {name: value for name, value in ctx.filled.items() if name != "password"}
-    keeps_sign_in = form_value(filled, "provider") == MICROSOFT and not password
+    # Pages repeat `ctx.filled`, also the page that offers to try again after an error.
+    ctx.filled = {name: values for name, values in ctx.filled.items() if name != "password"}
+    keeps_sign_in = ctx.form.value("provider") == MICROSOFT and not password
     sign_in = mailer_for(ctx.desk).sign_in() if keeps_sign_in else None
-
-    def change(stored: Organisation) -> Organisation:
-        account = _read_account(filled, stored.mail, sign_in, has_password=bool(password))
-        return replace(stored, mail=account)
-
-    is_test = form_value(filled, "do") == "test"
     try:
-        problem = await asyncio.to_thread(
+        form = parse_account_form(ctx.form, sign_in, has_password=bool(password))
+        mailbox_problem = await asyncio.to_thread(
             save_account,
             ctx.desk.folder,
-            change,
+            form.apply,
             password=password or None,
             needs_password=True,
             is_hosted=ctx.desk.hosted,
             run_command=command_output,
         )
     except FormError as failure:
-        return _form(ctx, filled, *failure.errors)
+        return _show_form(ctx, ctx.filled, *failure.errors)
     except SettingError as failure:
-        return _form(ctx, filled, FieldError(failure.field, describe_error(failure)))
-    try:
-        if is_test:
+        return _show_form(ctx, ctx.filled, FieldError(failure.field, describe_error(failure)))
+
+    is_test = ctx.form.value("do") == "test"
+    if is_test:
+        try:
             await asyncio.to_thread(mailer_for(ctx.desk).send_test)
-    except LocalError as failure:
-        return _form(ctx, filled, failure=describe_error(failure))
-    if problem:
-        return _form(ctx, filled, failure=error_text(problem))
-    election = form_value(filled, "election")
-    kind = form_value(filled, "kind")
-    path = "/mail" if election else "/settings/mail"
-    return redirect(path, election=election, kind=kind, done="tested" if is_test else "saved")
+        except LocalError as failure:
+            return _show_form(ctx, ctx.filled, test_failure=describe_error(failure))
+    if mailbox_problem:
+        return _show_form(ctx, ctx.filled, test_failure=error_text(mailbox_problem))
 
-
-def _read_account(
-    filled: FormFields, former: MailAccount, sign_in: SignIn | None, *, has_password: bool
-) -> MailAccount:
-    """Return the form's account. What is left empty is the provider's usual value."""
-
-    def value(name: str) -> str:
-        return form_value(filled, name).strip()
-
-    usual = provider_in(sign_in.cloud) if sign_in else PROVIDERS.get(value("provider"), _NO_PRESET)
-    is_other = usual is _NO_PRESET
-    required = {
-        "provider": lazy("Choose your provider."),
-        "sender": lazy("Enter your e-mail address."),
-    }
-    if value("provider") and is_other:
-        required["server"] = lazy("Enter the outgoing mail server.")
-    if value("read_bounces") and is_other:
-        required["bounces"] = lazy("Enter the incoming mail server.")
-    if errors := [FieldError(name, text) for name, text in required.items() if not value(name)]:
-        raise FormError(*errors)
-    bounces = (value("bounces") or usual.bounces) if value("read_bounces") else ""
-    is_bare_host = bounces != former.bounces and _BARE_HOST.fullmatch(bounces) is not None
-    user = sign_in.user if sign_in else value("user" if is_other else "sender")
-    return replace(
-        former,
-        server=usual.server or value("server"),
-        user=user or (value("sender") if has_password else ""),
-        sender=value("sender"),
-        rate=read_number("rate", value("rate") or str(usual.rate)),
-        daily_limit=read_number("daily_limit", value("daily_limit") or str(usual.daily_limit)),
-        bounces=f"imaps://{bounces}" if is_bare_host else bounces,
+    election = ctx.form.value("election")
+    return redirect(
+        "/mail" if election else "/settings/mail",
+        election=election,
+        kind=ctx.form.value("kind"),
+        done="tested" if is_test else "saved",
     )

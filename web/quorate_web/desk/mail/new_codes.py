@@ -1,4 +1,8 @@
-"""What follows when members' codes were replaced: their invitations again, and a report."""
+"""Helpers for views that replace members' codes: they mail the new codes, and report failures.
+
+A member has a lasting code, and may have one for each election or meeting. A `Renewal` says what
+became of one of them.
+"""
 
 import asyncio
 from collections.abc import Callable, Collection
@@ -26,26 +30,28 @@ T = TypeVar("T")
 
 @dataclass(slots=True)
 class _Outcome:
-    """What a form has replaced, and which mailings of the new codes it has started."""
+    """The result of a form that has replaced codes, and the mailings that it has started."""
 
     report: Any
     mailings: set[str] = field(default_factory=set)
 
 
 class _Outcomes(dict[str, _Outcome]):
-    """The outcome of each recent form."""
+    """The outcome of each recent form, by its action id."""
 
 
 async def once(ctx: DeskContext, replace: Callable[[Client, CodeList], T]) -> T:
     """Run a form's replacement. A double click gets the same report, and no further codes."""
-    known = ctx.desk.state.of(_Outcomes)
-    key = ctx.action_id.hex()
+    outcomes = ctx.desk.state.of(_Outcomes)
+    action_id = ctx.action_id.hex()
 
     def run(client: Client) -> T:
-        with intents.changing(client, codes := ctx.desk.codes()):
-            if key not in known:
-                keep_recent(known, key, _Outcome(replace(client, codes)))
-            return cast("T", known[key].report)
+        codes = ctx.desk.codes()
+        with intents.changing(client, codes):
+            if action_id not in outcomes:
+                report = replace(client, codes)
+                keep_recent(outcomes, action_id, _Outcome(report))
+            return cast("T", outcomes[action_id].report)
 
     return await ctx.desk.run(run)
 
@@ -73,61 +79,79 @@ async def send_new_code(ctx: DeskContext, name: str, login: str) -> bool:
 async def send_new_codes(
     ctx: DeskContext, logins: Collection[str], without: str = "", *, done: Collection[Renewal] = ()
 ) -> bool:
-    """Start to resend the current invitations that are out. Returns whether there are any."""
+    """Start to resend the current invitations that are out. Returns whether there are any.
+
+    `without` and `done` are as in `BackgroundSender.send_new_codes`.
+    """
     start = partial(sender_of(ctx.desk).send_new_codes, logins, without, done=done)
     return await _mail_once(ctx, "everywhere", start)
 
 
 def problem_text(failed: Renewal, whose: str = "") -> Text:
     """Return which code could not be replaced, and why."""
-    which = ", ".join(filter(None, (whose, failed.name)))
-    return Text("%(text)s: %(error)s", {"text": which, "error": error_text(failed.problem)})
+    label = ", ".join(part for part in (whose, failed.name) if part)
+    return Text("%(text)s: %(error)s", {"text": label, "error": error_text(failed.problem)})
 
 
-def unreplaced_texts(done: Renewals, *more: Renewal) -> list[Text]:
-    """Return, for each code that still works and has not voted, why."""
-    texts = [problem_text(each) for each in (*more, *done) if each.name and not each.outcome]
-    if done.error or done.lasting.outcome != PutRollBatchOutcome.DONE:
+def unreplaced_texts(renewals: Renewals, *more: Renewal) -> list[Text]:
+    """Explain each old code that still works although it has not voted."""
+    failures = [renewal for renewal in (*more, *renewals) if renewal.name and not renewal.outcome]
+    texts = [problem_text(failure) for failure in failures]
+    if renewals.error or renewals.lasting.outcome != PutRollBatchOutcome.DONE:
         texts.append(lazy("The lasting code still works."))
-        texts += [describe_error(done.error)] if done.error else roll_error(done.lasting)[1:]
+        if renewals.error:
+            texts.append(describe_error(renewals.error))
+        else:
+            _title, *explanations = roll_error(renewals.lasting)
+            texts += explanations
     return texts
 
 
-def used_texts(done: Renewals) -> list[Text]:
+def used_texts(renewals: Renewals) -> list[Text]:
     """Name the codes that have voted."""
     return [
         lazy("The code for %(title)s was already used", title=name)
-        for name in done.names(Replaced.HAS_VOTED)
+        for name in renewals.names(Replaced.HAS_VOTED)
     ]
 
 
 def show_unreplaced(
-    ctx: DeskContext, title: Text, done: Renewals, *more: Renewal
+    ctx: DeskContext, title: Text, renewals: Renewals, *more: Renewal
 ) -> Response | None:
     """Return the page that names the codes which still work, if there are any."""
-    if not (texts := unreplaced_texts(done, *more)):
+    texts = unreplaced_texts(renewals, *more)
+    if not texts:
         return None
-    return ctx.show_message(title, *texts, *used_texts(done), status=409)
+    return ctx.show_message(title, *texts, *used_texts(renewals), status=409)
 
 
 async def report_on_member(
-    ctx: DeskContext, login: str, done: Renewals, outcome: str, **query: str
+    ctx: DeskContext, login: str, renewals: Renewals, outcome: str, **query: str
 ) -> Response:
-    """Mail the new codes if invitations are out, and show what became of each old one."""
-    is_sent = bool(done.logins) and await send_new_codes(ctx, done.logins, done=done)
-    title = {
-        "reissued": lazy("Not every code could be replaced"),
-        "readdressed": lazy("The address is saved, but the old link still works"),
-    }.get(
-        outcome, lazy("The change is saved, but the former account may still have a working link")
-    )
-    own = Renewals(each for each in done if each.login == login)
-    return show_unreplaced(ctx, title, done) or redirect(
+    """Mail the new codes if invitations are out, and show what became of each old one.
+
+    `outcome` names the change for the member's page, such as "reissued".
+    """
+    is_sent = False
+    if renewals.logins:
+        is_sent = await send_new_codes(ctx, renewals.logins, done=renewals)
+    if failure_page := show_unreplaced(ctx, _failure_title(outcome), renewals):
+        return failure_page
+    of_member = Renewals(renewal for renewal in renewals if renewal.login == login)
+    return redirect(
         "/voter",
         name=login,
         done=outcome,
         mailed="yes" if is_sent else "",
-        renewed="\n".join(own.names(Replaced.REPLACED)),
-        used="\n".join(own.names(Replaced.HAS_VOTED)),
+        renewed="\n".join(of_member.names(Replaced.REPLACED)),
+        used="\n".join(of_member.names(Replaced.HAS_VOTED)),
         **query,
     )
+
+
+def _failure_title(outcome: str) -> Text:
+    if outcome == "reissued":
+        return lazy("Not every code could be replaced")
+    if outcome == "readdressed":
+        return lazy("The address is saved, but the old link still works")
+    return lazy("The change is saved, but the former account may still have a working link")

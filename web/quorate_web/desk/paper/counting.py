@@ -1,6 +1,7 @@
-"""Desk views for the tellers: typing the papers, their summary, and finishing."""
+"""Desk views for the tellers: typing the papers, checking their summary, and finishing."""
 
 from collections.abc import Callable, Sequence
+from dataclasses import dataclass
 from functools import partial
 from typing import TypeVar
 
@@ -8,27 +9,63 @@ from starlette.responses import Response
 
 from quorate_client import LocalError, NotDone, Unknown
 from quorate_common.messages import message_of
-from quorate_counting.paper import offered
-from quorate_office.paper import Poll, counting, marking, typed
-from quorate_office.paper.counting import Summary
-from quorate_office.refusal import Refused
+from quorate_office.paper import Poll, counting, typed
+from quorate_office.paper.counting import Confirmation, Entry, Summary, UnconfirmedError
+from quorate_office.paper.overviews import CountOverview, read_count_overview
 from quorate_office.sharing import StoreConflictError
 from quorate_proto.signing.encoding import to_json
 from quorate_record.offline_votes import Papers
 from quorate_web.desk.fields import FieldError, FormError
-from quorate_web.desk.paging import paginate
-from quorate_web.desk.paper.paper_request import poll_name, show, with_poll
+from quorate_web.desk.paging import TablePage, paginate
+from quorate_web.desk.paper.paper_request import PollPage, poll_name, with_poll
 from quorate_web.desk.refusals import describe_error
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
-from quorate_web.server.form import form_value
-from quorate_web.server.i18n import lazy
+from quorate_web.server.form import Form, FormFields
+from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.i18n.errors import error_text
 from quorate_web.server.request import redirect
 
 T = TypeVar("T")
 MAX_CLICKED_PAPERS = 10
 _TO_REPEAT = (NotDone, Unknown, StoreConflictError)
-_FIELDS = {"paper-tellers": "teller1", "paper-missing": "missing", "paper-compare": "compared"}
+"""These errors are no fault of the form, so `desk_page` responds to them."""
+_TELLER_FIELDS = ("teller1", "teller2")
+_FIELD_BY_ERROR_CODE = {
+    "paper-tellers": "teller1",
+    "paper-missing": "missing",
+    "paper-compare": "compared",
+}
+_CODES_WITHOUT_SUMMARY = {"paper-too-late", "paper-annulled", "paper-still-open"}
+"""After these errors the poll does not wait for papers, so there is no summary to show again."""
+
+
+@dataclass(frozen=True, kw_only=True)
+class CountPage(PollPage):
+    """The form for a paper or for totals, and what has been typed so far."""
+
+    template = "desk/paper/count.html"
+
+    overview: CountOverview
+    entries: TablePage[Entry]
+    has_buttons: bool
+    """Whether the tellers click each paper's answer instead of typing it."""
+    wants_totals: bool
+    done: str
+    """The id of the entry that was just added, or "removed"."""
+    errors: Sequence[FieldError]
+    filled: FormFields
+
+
+@dataclass(frozen=True, kw_only=True)
+class SummaryPage(PollPage):
+    """The numbers that finishing would make final, and the form that confirms them."""
+
+    template = "desk/paper/summary.html"
+
+    summary: Summary
+    warnings: Sequence[Text]
+    errors: Sequence[FieldError]
+    filled: FormFields
 
 
 @desk_page
@@ -38,39 +75,22 @@ async def page(ctx: DeskContext) -> Response:
 
 
 async def _show_count(ctx: DeskContext, errors: Sequence[FieldError] = ()) -> Response:
-    def read(poll: Poll) -> tuple[Poll, Summary | None, dict[int, str]]:
-        if not poll.is_awaited:
-            return poll, None, {}
-        members = [each.member for each in poll.marks if poll.definition.roll_call]
-        names = {each.member: each.name for each in marking.by_members(poll, members)}
-        return poll, counting.summarize(poll), {each: str(each) for each in members} | names
-
-    poll, summary, names = await with_poll(ctx, read)
+    overview = await with_poll(ctx, read_count_overview)
+    poll = overview.poll
+    summary = overview.summary
     if summary and summary.is_confirmed:
         return redirect("/paper/summary", name=poll.name)
-    entered = {each.member for each in summary.stack} if summary else set[int]()
-    waiting = (
-        {it.member for it in poll.marks if not it.counted} - entered if summary else set[int]()
-    )
-    questions = poll.definition.questions
-    return show(
-        ctx,
-        "count.html",
-        poll,
-        422 if errors else 200,
-        answers_of=counting.answers_of,
+    count_page = CountPage(
+        poll=poll,
+        overview=overview,
+        entries=paginate(ctx, summary.entries if summary else ()),
+        has_buttons=summary is not None and not errors and _suits_buttons(poll, summary),
+        wants_totals="totals" in ctx.form or bool(ctx.query("totals")),
         done=ctx.query("done"),
         errors=errors,
         filled=ctx.filled,
-        has_buttons=summary and not errors and _suits_buttons(poll, summary),
-        names=names,
-        offered=[offered(each, poll.withdrawn(each.id)) for each in questions],
-        page=paginate(ctx, summary.entries if summary else ()),
-        summary=summary,
-        takes_totals=typed.takes_totals(poll),
-        uses_totals="totals" in ctx.filled or bool(ctx.query("totals")),
-        waiting=sorted(((each, names.get(each, "")) for each in waiting), key=lambda it: it[1]),
     )
+    return ctx.render_page(count_page, 422 if errors else 200)
 
 
 def _suits_buttons(poll: Poll, summary: Summary) -> bool:
@@ -80,98 +100,103 @@ def _suits_buttons(poll: Poll, summary: Summary) -> bool:
     return is_simple and bool(poll.election.meeting) and summary.marks <= MAX_CLICKED_PAPERS
 
 
-class _Fields:
-    """Reads a form's fields, and collects their errors."""
+class _FieldReader:
+    """Reads a form's fields and collects their errors, so that the page can show them all."""
 
-    def __init__(self, ctx: DeskContext) -> None:
-        self._filled, self._errors = ctx.filled, list[FieldError]()
+    def __init__(self, form: Form) -> None:
+        self._form = form
+        self._errors: list[FieldError] = []
 
-    def read(self, field: str, reader: Callable[[str], T], instead: T) -> T:
+    def read(self, field: str, parse: Callable[[str], T], fallback: T) -> T:
         try:
-            return reader(form_value(self._filled, field))
+            return parse(self._form.value(field))
         except LocalError as error:
             self._errors.append(FieldError(field, describe_error(error)))
-            return instead
+            return fallback
 
-    def check(self) -> None:
+    def raise_errors(self) -> None:
         if self._errors:
             raise FormError(*self._errors)
 
 
-def _read_paper(ctx: DeskContext, poll: Poll) -> list[Papers]:
-    fields = _Fields(ctx)
-    vote = list[typed.Given]()
-    weight = member = 0
+def parse_paper(form: Form, poll: Poll) -> list[Papers]:
+    """Read the form of one paper. Raises FormError."""
+    fields = _FieldReader(form)
     if poll.definition.roll_call:
-        marks = [it for it in poll.marks if str(it.member) == ctx.form.value("member")]
-        if not marks:
+        mark = next((mark for mark in poll.marks if str(mark.member) == form.value("member")), None)
+        if mark is None:
             raise FormError(FieldError("member", lazy("Choose the member named on the paper.")))
-        weight = marks[0].weight
-        member = marks[0].member
+        weight = mark.weight
+        member = mark.member
     else:
-        weight = fields.read("share", lambda text: typed.read_weight(poll, text), 1)
-    for at, question in enumerate(poll.definition.questions):
-        reader = partial(typed.read_answer, question, withdrawn=poll.withdrawn(question.id))
-        vote.append(fields.read(f"answer{at}", reader, ()))
-    fields.check()
-    return [Papers(to_json(vote), 1, weight, member)]
+        weight = fields.read("share", partial(typed.read_weight, poll), 1)
+        member = 0
+    answers: list[typed.Given] = []
+    for index, question in enumerate(poll.definition.questions):
+        read_answer = partial(typed.read_answer, question, withdrawn=poll.withdrawn(question.id))
+        answers.append(fields.read(f"answer{index}", read_answer, ()))
+    fields.raise_errors()
+    return [Papers(to_json(answers), 1, weight, member)]
 
 
-def _read_totals(ctx: DeskContext, poll: Poll) -> list[Papers]:
-    fields = _Fields(ctx)
-    choices = range(len(poll.definition.questions[0].choices))
-    weight = fields.read("share", lambda text: typed.read_weight(poll, text), 1)
-    votes = [fields.read(f"total{at}", typed.read_count, 0) for at in choices]
-    others = {key: fields.read(key, typed.read_count, 0) for key in ("blank", "spoilt", "valid")}
-    fields.check()
-    return typed.expand_totals(poll, votes, weight=weight, **others)
+def parse_totals(form: Form, poll: Poll) -> list[Papers]:
+    """Read the form of totals, as papers that add up to them. Raises FormError and LocalError."""
+    fields = _FieldReader(form)
+    choices = poll.definition.questions[0].choices
+    weight = fields.read("share", partial(typed.read_weight, poll), 1)
+    votes = [fields.read(f"total{index}", typed.read_count, 0) for index in range(len(choices))]
+    blank = fields.read("blank", typed.read_count, 0)
+    spoilt = fields.read("spoilt", typed.read_count, 0)
+    valid = fields.read("valid", typed.read_count, 0)
+    fields.raise_errors()
+    return typed.expand_totals(poll, votes, blank=blank, spoilt=spoilt, valid=valid, weight=weight)
 
 
 @desk_page
 async def add_paper(ctx: DeskContext) -> Response:
     """Store one paper."""
-    return await _add(ctx, _read_paper, "answer0")
+    return await _add(ctx, parse_paper, first_field="answer0")
 
 
 @desk_page
 async def add_totals(ctx: DeskContext) -> Response:
     """Store the totals of one weight."""
-    return await _add(ctx, _read_totals, "total0")
+    return await _add(ctx, parse_totals, first_field="total0")
 
 
 async def _add(
-    ctx: DeskContext, read: Callable[[DeskContext, Poll], list[Papers]], first: str
+    ctx: DeskContext, parse: Callable[[Form, Poll], list[Papers]], *, first_field: str
 ) -> Response:
+    """Store a form's papers. An error about the whole form is shown at `first_field`."""
+
     def add(poll: Poll) -> bool:
         """Return whether a meeting's vote has all its papers now."""
-        counting.add(poll, ctx.action_id, read(ctx, poll))
+        counting.add(poll, ctx.action_id, parse(ctx.form, poll))
         return bool(poll.election.meeting) and not counting.summarize(poll).missing
 
     try:
-        if await with_poll(ctx, add):
-            return redirect("/paper/summary", name=poll_name(ctx))
+        is_complete = await with_poll(ctx, add)
     except FormError as invalid:
         return await _show_count(ctx, invalid.errors)
     except _TO_REPEAT:
         raise
     except LocalError as error:
-        return await _show_count(ctx, [FieldError(first, describe_error(error))])
-    totals = ctx.form.value("totals")
-    return redirect("/paper/count", name=poll_name(ctx), totals=totals, done=ctx.action_id.hex())
+        return await _show_count(ctx, [FieldError(first_field, describe_error(error))])
+    if is_complete:
+        return redirect("/paper/summary", name=poll_name(ctx))
+    return _back_to_count(ctx, done=ctx.action_id.hex())
+
+
+def _back_to_count(ctx: DeskContext, *, done: str) -> Response:
+    return redirect("/paper/count", name=poll_name(ctx), totals=ctx.form.value("totals"), done=done)
 
 
 @desk_page
 async def remove(ctx: DeskContext) -> Response:
     """Delete a paper, or a set of totals."""
-
-    def delete(poll: Poll) -> None:
-        for each in counting.summarize(poll).entries:
-            if each.id.hex() == ctx.form.value("entry"):
-                counting.remove(poll, each.id)
-
-    await with_poll(ctx, delete)
-    totals = ctx.form.value("totals")
-    return redirect("/paper/count", name=poll_name(ctx), totals=totals, done="removed")
+    entry_hex = ctx.form.value("entry")
+    await with_poll(ctx, lambda poll: counting.remove_if_present(poll, entry_hex))
+    return _back_to_count(ctx, done="removed")
 
 
 @desk_page
@@ -181,67 +206,58 @@ async def summary_page(ctx: DeskContext) -> Response:
 
 
 async def _show_summary(ctx: DeskContext, errors: Sequence[FieldError] = ()) -> Response:
-    poll, summary = await with_poll(
-        ctx, lambda it: (it, counting.summarize(it) if it.is_awaited else None)
-    )
-    if summary is None:
-        return redirect("/paper/count", name=poll.name)
-    kept = {key: ctx.filled[key] for key in ("teller1", "teller2") if key in ctx.filled}
-    return show(
-        ctx,
-        "summary.html",
-        poll,
-        422 if errors else 200,
-        errors=errors,
-        filled=kept,
-        summary=summary,
-        warnings=[error_text(each) for each in summary.warnings],
+    def build_page(poll: Poll) -> SummaryPage | None:
+        if not poll.is_awaited:
+            return None
+        summary = counting.summarize(poll)
+        return SummaryPage(
+            poll=poll,
+            summary=summary,
+            warnings=[error_text(warning) for warning in summary.warnings],
+            errors=errors,
+            # The boxes come back empty, since the numbers that they confirm may have changed.
+            filled={name: ctx.form.values(name) for name in _TELLER_FIELDS if name in ctx.form},
+        )
+
+    built_page = await with_poll(ctx, build_page)
+    if built_page is None:
+        return redirect("/paper/count", name=poll_name(ctx))
+    return ctx.render_page(built_page, 422 if errors else 200)
+
+
+def parse_confirmation(form: Form, *, is_sure: bool) -> Confirmation:
+    """Read the form below the summary."""
+    return Confirmation(
+        seen=form.value("seen"),
+        is_sure=is_sure,
+        tellers=[form.value(name) for name in _TELLER_FIELDS],
+        accepts_missing=form.is_set("missing"),
+        has_compared=form.is_set("compared"),
     )
 
 
 @desk_page
 async def finish(ctx: DeskContext) -> Response:
     """Confirm the summary that the tellers have seen, send it, and let the count begin."""
+    confirmation = parse_confirmation(ctx.form, is_sure=confirmed(ctx))
 
-    def work(poll: Poll) -> Poll:
-        try:
-            if poll.is_awaited:
-                _confirm(ctx, poll)
-        except Refused as refusal:  # a second click, or another desk, has confirmed it
-            if refusal.outcome != "ALREADY_CONFIRMED":
-                raise
-        counting.send(poll)
+    def finish_poll(poll: Poll) -> Poll:
+        counting.finish(poll, confirmation)
         return poll
 
     try:
-        poll = await with_poll(ctx, work)
-    except FormError as invalid:
-        return await _show_summary(ctx, invalid.errors)
+        poll = await with_poll(ctx, finish_poll)
+    except UnconfirmedError:
+        unsure = lazy("Tick the box to confirm. This cannot be undone.")
+        return await _show_summary(ctx, [FieldError("finish", unsure)])
     except _TO_REPEAT:
         raise
     except LocalError as error:
         code = getattr(message_of(error), "code", "")
-        if code in {"paper-too-late", "paper-annulled", "paper-still-open"}:
+        if code in _CODES_WITHOUT_SUMMARY:
             raise
-        field = _FIELDS.get(code, "numbers")
+        field = _FIELD_BY_ERROR_CODE.get(code, "numbers")
         return await _show_summary(ctx, [FieldError(field, describe_error(error))])
-    if meeting := poll.election.meeting:
-        return redirect("/meeting", name=meeting)
+    if poll.election.meeting:
+        return redirect("/meeting", name=poll.election.meeting)
     return redirect("/election", name=poll.name)
-
-
-def _confirm(ctx: DeskContext, poll: Poll) -> None:
-    summary = counting.summarize(poll)
-    if summary.marks and not summary.is_confirmed:
-        if summary.seen != ctx.form.value("seen"):
-            raise counting.changed()
-        if not confirmed(ctx):
-            unsure = lazy("Tick the box to confirm. This cannot be undone.")
-            raise FormError(FieldError("finish", unsure))
-    counting.confirm(
-        poll,
-        summary,
-        tellers=[ctx.form.value(key) for key in ("teller1", "teller2")],
-        accepts_missing=ctx.form.is_set("missing"),
-        has_compared=ctx.form.is_set("compared"),
-    )

@@ -1,74 +1,101 @@
-"""Desk views for marking members. A scanned text may be a code, so it is posted and never shown."""
+"""Desk views for marking members. A mark lets a member vote on paper, and no longer online.
+
+A scanned text may be a voter's code, so it is posted and never shown.
+"""
 
 import secrets
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass
 from typing import NamedTuple
 
 from starlette.responses import Response
 
 from quorate_client import ActionOutcome, LocalError, NotDone, Unknown
-from quorate_office.paper import Poll, counting, marking
+from quorate_office.paper import Poll, marking
 from quorate_office.paper.marking import Marked, Person
+from quorate_office.paper.overviews import MarkOverview, read_mark_overview
 from quorate_record.meetings import MAX_PROXIES_HELD
 from quorate_web.desk.meetings.meeting_request import back_to
 from quorate_web.desk.meetings.scanner import allow_camera
-from quorate_web.desk.paper.paper_request import poll_name, show, with_poll
+from quorate_web.desk.paper.paper_request import MAX_SEARCH_CHARS, PollPage, poll_name, with_poll
 from quorate_web.desk.refusals import describe_error
 from quorate_web.desk.request import DeskContext, desk_page, offline_page
 from quorate_web.desk.state import keep_recent
+from quorate_web.server.form import FormFields
 from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.i18n.errors import error_text
+from quorate_web.server.page import Page
 from quorate_web.server.request import redirect
 
-MAX_SEARCH_CHARS = 1000
+Identify = Callable[[Poll], list[Person]]
+"""Finds the members whom a form is about."""
 
 
 class Answer(NamedTuple):
-    """What became of a mark, or why none was tried."""
+    """The outcome of a mark, or the reason why none was tried."""
 
     marked: Marked | None
     problem: Text | None = None
 
 
-class _Answers(dict[str, list[Answer]]):
-    """Those that no page has shown yet. Each is shown once, so a reload allows no second paper."""
+class _UnshownAnswers(dict[str, list[Answer]]):
+    """Answers by a random key. Each is shown only once, so a reload allows no second paper."""
 
 
 class _OpenAttempts(dict[str, bytes]):
-    """The attempts whose outcome is unknown. Scanning the member again repeats theirs."""
+    """The ids of attempts whose outcome is unknown, by poll and member.
+
+    Scanning the member again repeats the same attempt. A new one could get "already marked",
+    although the member has no paper yet.
+    """
+
+
+@dataclass(frozen=True, kw_only=True)
+class MarkPage(PollPage):
+    """The search for a member, and the answers to the last form."""
+
+    template = "desk/paper/mark.html"
+
+    overview: MarkOverview
+    search: str
+    answers: Sequence[Answer]
+    secrecy_warning: Text | None
+
+
+@dataclass(frozen=True, kw_only=True)
+class UnknownMarkPage(Page):
+    """The warning to hand out nothing, because the cluster has not answered."""
+
+    template = "desk/paper/unknown.html"
+
+    poll_name: str
+    member_names: str
+    retry_fields: FormFields
+    """The form that repeats the attempt. It is empty if the members are not known."""
 
 
 @desk_page
 async def page(ctx: DeskContext) -> Response:
     """Show the search, the members who match it, and the answer to the last mark."""
-    wanted = ctx.query("q").strip()[:MAX_SEARCH_CHARS]
-
-    just_marked = _marked_in(ctx.own.of(_Answers).get(ctx.query("answer"), []))
-
-    def read(poll: Poll) -> tuple[Poll, list[Person], dict[int, int], bool, str | None]:
-        found = marking.search(poll, wanted) if wanted and poll.is_marking else []
-        marked = {each.number: each.at_us for each in poll.marks} if found else {}
-        is_first = poll.is_marking and not (wanted or ctx.query("answer"))
-        takers = just_marked or [it for it in found if len(found) == 1 and it.number not in marked]
-        warning = marking.secrecy_warning(poll, takers)
-        return poll, found, marked, is_first and counting.may_lack_marks(poll), warning
-
-    poll, found, marked, may_lack_marks, warning = await with_poll(ctx, read)
+    search = ctx.query("q").strip()[:MAX_SEARCH_CHARS]
+    answer_key = ctx.query("answer")
+    just_marked = _newly_marked(ctx.own.of(_UnshownAnswers).get(answer_key, []))
+    is_first_visit = not (search or answer_key)
+    overview = await with_poll(
+        ctx,
+        lambda poll: read_mark_overview(poll, search, just_marked, is_first_visit=is_first_visit),
+    )
+    poll = overview.poll
     if not (poll.is_marking or poll.is_over):
         return redirect("/paper/print", name=poll.name)
-    response = show(
-        ctx,
-        "mark.html",
-        poll,
-        answers=ctx.own.of(_Answers).pop(ctx.query("answer"), []),
-        found=found[: marking.MAX_FOUND],
-        has_more=len(found) > marking.MAX_FOUND,
-        marked=marked,
-        may_lack_marks=may_lack_marks,
-        wanted=wanted,
-        warning=warning and error_text(warning),
+    mark_page = MarkPage(
+        poll=poll,
+        overview=overview,
+        search=search,
+        answers=ctx.own.of(_UnshownAnswers).pop(answer_key, []),
+        secrecy_warning=error_text(overview.secrecy_warning) if overview.secrecy_warning else None,
     )
-    return allow_camera(response)
+    return allow_camera(ctx.render_page(mark_page))
 
 
 @offline_page
@@ -77,67 +104,95 @@ async def find(ctx: DeskContext) -> Response:
     text = ctx.form.text("q")[:MAX_SEARCH_CHARS]
     if not marking.is_scanned(text):
         return redirect("/paper", name=poll_name(ctx), q=text)
-    return await _mark(ctx, lambda poll: [marking.scanned(poll, text)])
+    return await _MarkRequest(ctx, lambda poll: [marking.scanned(poll, text)]).respond()
 
 
 @offline_page
 async def mark(ctx: DeskContext) -> Response:
     """Mark the member whose button was pressed. On the chair's page, it has their proxies too."""
-    logins = list(dict.fromkeys(ctx.filled.get("member", [""])))[: 1 + MAX_PROXIES_HELD]
-    return await _mark(ctx, lambda poll: [marking.by_login(poll, each) for each in logins])
+    distinct_logins = list(dict.fromkeys(ctx.form.values("member") or [""]))
+    logins = distinct_logins[: 1 + MAX_PROXIES_HELD]
+
+    def identify(poll: Poll) -> list[Person]:
+        return [marking.by_login(poll, login) for login in logins]
+
+    return await _MarkRequest(ctx, identify).respond()
 
 
-def _marked_in(answers: list[Answer]) -> list[Person]:
-    return [it.person for it, _ in answers if it and it.outcome == ActionOutcome.DONE]
+def _newly_marked(answers: Sequence[Answer]) -> list[Person]:
+    return [
+        answer.marked.person
+        for answer in answers
+        if answer.marked and answer.marked.outcome == ActionOutcome.DONE
+    ]
 
 
-async def _mark(ctx: DeskContext, identify: Callable[[Poll], list[Person]]) -> Response:
-    name = poll_name(ctx)
-    attempts = ctx.own.of(_OpenAttempts)
-    people = list[Person]()
-    form_id = ctx.form.value("id") or secrets.token_hex()
-    answers = list[Answer]()
-    from_chair = ctx.form.value("then") == "meeting"
+class _MarkRequest:
+    """One form that marks members. It keeps how far it has come, to report that after an error."""
 
-    def work(poll: Poll) -> tuple[Poll, str | None]:
-        people.extend(identify(poll))
-        warning = marking.secrecy_warning(poll, people) if from_chair else None
-        keys = {each: f"{name}\0{each.login}" for each in people}
-        own = {key: attempts.get(key, form_id.encode()) for key in keys.values()}
+    def __init__(self, ctx: DeskContext, identify: Identify) -> None:
+        self._ctx = ctx
+        self._identify = identify
+        self._poll_name = poll_name(ctx)
+        self._form_id = ctx.form.value("id") or secrets.token_hex()
+        self._is_from_chair = ctx.form.value("then") == "meeting"
+        self._open_attempts = ctx.own.of(_OpenAttempts)
+        self._people: list[Person] = []
+        self._answers: list[Answer] = []
+        self._secrecy_warning: str | None = None
+
+    async def respond(self) -> Response:
+        """Mark the members, and tell the officer whether to hand out a paper."""
+        ctx = self._ctx
+        try:
+            if ctx.is_unreachable:
+                return self._show_unknown()
+            poll = await with_poll(ctx, self._mark_people)
+            if self._is_from_chair and _newly_marked(self._answers) == self._people:
+                return self._back_to_chair(poll)
+        except (NotDone, Unknown):
+            return self._show_unknown()
+        except LocalError as error:
+            self._answers.append(Answer(None, describe_error(error)))
+        answer_key = secrets.token_urlsafe(9)
+        keep_recent(ctx.own.of(_UnshownAnswers), answer_key, self._answers)
+        return redirect("/paper", name=self._poll_name, answer=answer_key)
+
+    def _mark_people(self, poll: Poll) -> Poll:
+        self._people = self._identify(poll)
+        if self._is_from_chair:
+            self._secrecy_warning = marking.secrecy_warning(poll, self._people)
+        keys = {person: f"{self._poll_name}\0{person.login}" for person in self._people}
+        new_attempt = self._form_id.encode()
+        attempts = {key: self._open_attempts.get(key, new_attempt) for key in keys.values()}
         try:
             for person, key in keys.items():
-                answers.append(Answer(marking.mark(poll, person, attempt=own[key])))
-                attempts.pop(key, None)
+                marked = marking.mark(poll, person, attempt=attempts[key])
+                self._answers.append(Answer(marked))
+                self._open_attempts.pop(key, None)
         except (NotDone, Unknown):  # no answer is shown, so all attempts stay open
-            for key, attempt in own.items():
-                keep_recent(attempts, key, attempt)
+            for key, attempt in attempts.items():
+                keep_recent(self._open_attempts, key, attempt)
             raise
-        return poll, warning
+        return poll
 
-    def unknown() -> Response:
-        logins = [each.login for each in people] or ctx.filled.get("member")
-        again = {"id": [form_id], "member": logins, "name": [name]} if logins else {}
-        person = ", ".join(each.name for each in people)
-        return ctx.render_desk("paper/unknown.html", 503, again=again, name=name, person=person)
+    def _show_unknown(self) -> Response:
+        logins = [person.login for person in self._people] or self._ctx.form.values("member")
+        retry_fields = {"id": [self._form_id], "member": logins, "name": [self._poll_name]}
+        unknown_page = UnknownMarkPage(
+            poll_name=self._poll_name,
+            member_names=", ".join(person.name for person in self._people),
+            retry_fields=retry_fields if logins else {},
+        )
+        return self._ctx.render_page(unknown_page, 503)
 
-    try:
-        if ctx.is_unreachable:
-            return unknown()
-        poll, warning = await with_poll(ctx, work)
-        if from_chair and _marked_in(answers) == people:
-            return _back_to_chair(ctx, poll, people, warning)
-    except (NotDone, Unknown):
-        return unknown()
-    except LocalError as error:
-        answers.append(Answer(None, describe_error(error)))
-    keep_recent(ctx.own.of(_Answers), key := secrets.token_urlsafe(9), answers)
-    return redirect("/paper", name=name, answer=key)
-
-
-def _back_to_chair(
-    ctx: DeskContext, poll: Poll, people: list[Person], warning: str | None
-) -> Response:
-    names = (it.name + f" ({poll.unit.format(it.weight)})" * poll.uses_weights for it in people)
-    texts = [lazy("Hand out one paper for %(name)s", name=each) for each in names]
-    texts += [error_text(warning)] if warning else []
-    return back_to(ctx, "/meeting", "good", texts, name=poll.election.meeting)
+    def _back_to_chair(self, poll: Poll) -> Response:
+        texts: list[Text] = []
+        for person in self._people:
+            label = person.name
+            if poll.uses_weights:
+                label += f" ({poll.unit.format(person.weight)})"
+            texts.append(lazy("Hand out one paper for %(name)s", name=label))
+        if self._secrecy_warning:
+            texts.append(error_text(self._secrecy_warning))
+        return back_to(self._ctx, "/meeting", "good", texts, name=poll.election.meeting)

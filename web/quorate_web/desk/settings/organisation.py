@@ -2,7 +2,7 @@
 
 import asyncio
 from collections.abc import Sequence
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from functools import cache, partial
 from zoneinfo import available_timezones
 
@@ -12,15 +12,15 @@ from quorate_office.i18n import SOURCE_LANGUAGE
 from quorate_office.organisation.colour import USUAL_COLOUR
 from quorate_office.organisation.mail_account import SettingError
 from quorate_office.organisation.settings import MAX_NAME_CHARS, Organisation, change_settings
-from quorate_web.desk.fields import FieldError
+from quorate_web.desk.fields import FieldError, FormError
 from quorate_web.desk.refusals import describe_error
 from quorate_web.desk.request import DeskContext, desk_page, offline_page
 from quorate_web.desk.settings import recovery
-from quorate_web.server.form import FormFields
+from quorate_web.server.form import Form, FormFields
 from quorate_web.server.i18n import lazy
+from quorate_web.server.page import Page
 from quorate_web.server.request import redirect
 
-_FIELDS = ("name", "contact", "time_zone", "language", "site", "colour")
 _AREAS = frozenset(
     {
         "Africa",
@@ -34,6 +34,70 @@ _AREAS = frozenset(
         "Pacific",
     }
 )
+"""The first parts of the names of time zones that are places. The others are aliases or offsets."""
+
+
+@dataclass(frozen=True, kw_only=True)
+class SettingsPage(Page):
+    """The form of the organisation's settings."""
+
+    template = "desk/settings/settings.html"
+
+    organisation: Organisation
+    zones: Sequence[tuple[str, str]]
+    default_colour: str
+    max_name_chars: int
+    has_recovery_file: bool
+    is_saved: bool
+    errors: Sequence[FieldError]
+    filled: FormFields
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class SettingsForm:
+    """The submitted settings. See `Organisation`."""
+
+    name: str
+    contact: str
+    time_zone: str
+    language: str
+    site: str
+    colour: str
+    removes_logo: bool
+
+    def apply(self, stored: Organisation) -> Organisation:
+        """Return the stored settings with these values. Raises SettingError."""
+        return replace(
+            stored,
+            name=self.name,
+            contact=self.contact,
+            time_zone=self.time_zone,
+            language=self.language,
+            site=self.site,
+            colour=self.colour,
+            logo="" if self.removes_logo else stored.logo,
+        )
+
+
+def parse_settings_form(form: Form) -> SettingsForm:
+    """Read the form of the settings. Raises FormError."""
+    if not form.text("name"):
+        raise FormError(FieldError("name", lazy("Enter your organisation's name.")))
+    colour = form.text("colour")
+    if colour == USUAL_COLOUR:  # a browser's colour field cannot be empty
+        colour = ""
+    site = form.text("site")
+    if site and "://" not in site:
+        site = f"https://{site}"
+    return SettingsForm(
+        name=form.text("name"),
+        contact=form.text("contact"),
+        time_zone=form.text("time_zone"),
+        language=form.text("language"),
+        site=site,
+        colour=colour,
+        removes_logo=form.is_set("remove_logo"),
+    )
 
 
 @cache
@@ -43,47 +107,45 @@ def _place_zones() -> frozenset[str]:
 
 def zone_options(chosen: str) -> list[tuple[str, str]]:
     """Return the time zones with their labels, by city, so that typing a city finds it."""
-
-    def label(zone: str) -> str:
-        area, _, city = zone.replace("_", " ").rpartition("/")
-        return f"{city} ({area})" if area else city
-
     zones = _place_zones() | {"UTC", chosen or "UTC"}
-    return sorted(((zone, label(zone)) for zone in zones), key=lambda option: option[1])
+    return [(zone, _zone_label(zone)) for zone in sorted(zones, key=_zone_label)]
+
+
+def _zone_label(zone: str) -> str:
+    """Return "New York (America)" for `America/New_York`."""
+    area, _, city = zone.replace("_", " ").rpartition("/")
+    return f"{city} ({area})" if area else city
 
 
 @offline_page
 async def settings(ctx: DeskContext) -> Response:
     """Show the settings as a form."""
     stored = Organisation.load(ctx.desk.folder)
-    filled = {field: [getattr(stored, field)] for field in _FIELDS} | {"time_zone": [ctx.zone]}
-    filled["colour"] = [stored.colour or USUAL_COLOUR]
-    filled["language"] = [ctx.member_language]
-    return _form(ctx, filled)
+    filled = {
+        "name": [stored.name],
+        "contact": [stored.contact],
+        "time_zone": [ctx.zone],
+        "language": [ctx.member_language],
+        "site": [stored.site],
+        "colour": [stored.colour or USUAL_COLOUR],
+    }
+    return _show_form(ctx, filled)
 
 
 @desk_page
 async def save(ctx: DeskContext) -> Response:
     """Store the settings. After the first time, go back to the first page."""
-    typed = {field: ctx.form.text(field) for field in _FIELDS}
-    if not typed["name"]:
-        return _form(ctx, ctx.filled, [FieldError("name", lazy("Enter your organisation's name."))])
-    if typed["colour"] == USUAL_COLOUR:  # the field cannot be empty
-        typed["colour"] = ""
-    if typed["site"] and "://" not in typed["site"]:
-        typed["site"] = f"https://{typed['site']}"
-    if ctx.form.value("remove_logo"):
-        typed["logo"] = ""
-    logo = (file.name, file.content) if (file := ctx.files.get("logo")) and file.name else None
-
-    def change(stored: Organisation) -> Organisation:
-        return replace(stored, mail=stored.mail, **typed)
-
+    is_first_time = not ctx.desk.organisation.name
+    upload = ctx.files.get("logo")
+    logo = (upload.name, upload.content) if upload and upload.name else None
     try:
-        await asyncio.to_thread(change_settings, ctx.desk.folder, change, logo=logo)
+        form = parse_settings_form(ctx.form)
+        await asyncio.to_thread(change_settings, ctx.desk.folder, form.apply, logo=logo)
+    except FormError as invalid:
+        return _show_form(ctx, ctx.filled, invalid.errors)
     except SettingError as error:
-        return _form(ctx, ctx.filled, [FieldError(error.field, describe_error(error))])
-    return redirect("/settings", saved="yes") if ctx.desk.organisation.name else redirect("/")
+        return _show_form(ctx, ctx.filled, [FieldError(error.field, describe_error(error))])
+    return redirect("/") if is_first_time else redirect("/settings", saved="yes")
 
 
 @desk_page
@@ -99,8 +161,10 @@ async def welcome(ctx: DeskContext) -> Response:
             time_zone=stored.time_zone if ctx.desk.hosted else ctx.zone,
         )
         await asyncio.to_thread(change_settings, ctx.desk.folder, change)
-    has_list = any(each.name for each in ctx.files.values())
-    return RedirectResponse("/roll/upload", 307) if has_list else redirect("/roll")
+    has_member_list = any(upload.name for upload in ctx.files.values())
+    if has_member_list:
+        return RedirectResponse("/roll/upload", 307)  # 307 makes the browser post the file again
+    return redirect("/roll")
 
 
 @desk_page
@@ -122,16 +186,15 @@ async def public_settings(ctx: DeskContext) -> Response:
     return Response(ctx.desk.organisation.public_settings, media_type="application/toml")
 
 
-def _form(ctx: DeskContext, filled: FormFields, errors: Sequence[FieldError] = ()) -> Response:
-    return ctx.render_desk(
-        "settings/settings.html",
-        422 if errors else 200,
+def _show_form(ctx: DeskContext, filled: FormFields, errors: Sequence[FieldError] = ()) -> Response:
+    page = SettingsPage(
+        organisation=ctx.desk.organisation,
+        zones=zone_options(ctx.zone),
+        default_colour=USUAL_COLOUR,
+        max_name_chars=MAX_NAME_CHARS,
+        has_recovery_file=recovery.is_offered(ctx),
+        is_saved=bool(ctx.query("saved")),
         errors=errors,
         filled=filled,
-        is_saved=bool(ctx.query("saved")),
-        has_recovery_file=recovery.is_offered(ctx),
-        max_name=MAX_NAME_CHARS,
-        organisation=ctx.desk.organisation,
-        usual_colour=USUAL_COLOUR,
-        zones=zone_options(ctx.zone),
     )
+    return ctx.render_page(page, 422 if errors else 200)

@@ -1,0 +1,145 @@
+"""The queries behind the desk's pages for printing, marking and counting. They change nothing."""
+
+from collections import Counter
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+
+from quorate_common.messages import Message
+from quorate_counting.paper import offered
+from quorate_counting.questions import Question
+from quorate_office.mail import Mailer
+from quorate_office.paper import counting, marking, printing, typed
+from quorate_office.paper.counting import Summary
+from quorate_office.paper.marking import Person
+from quorate_office.paper.poll import Poll
+from quorate_office.roll.languages import has_languages
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class PrintOverview:
+    """The facts that an officer needs to choose which papers to print.
+
+    Attributes:
+        members: the size of the electorate.
+        without_mail: how many members no e-mail reaches.
+        holders: each weight with its number of members, the lowest weight first.
+        rare_weights: the weights that would show the tellers whose paper it is.
+        has_languages: whether any member has a language of their own.
+    """
+
+    poll: Poll
+    members: int
+    without_mail: int
+    holders: Sequence[tuple[int, int]]
+    rare_weights: Sequence[int]
+    has_languages: bool
+
+
+def read_print_overview(poll: Poll, mailer: Mailer) -> PrintOverview:
+    """Return who can get a ballot paper, in numbers."""
+    people = marking.everybody(poll)
+    holders = Counter(person.weight for person in people)
+    return PrintOverview(
+        poll=poll,
+        members=len(people),
+        without_mail=len(without_mail(poll, mailer, people)),
+        holders=sorted(holders.items()),
+        rare_weights=printing.rare_weights(poll, people),
+        has_languages=has_languages(poll.codes),
+    )
+
+
+def without_mail(poll: Poll, mailer: Mailer, people: Sequence[Person]) -> list[Person]:
+    """Return the members who have no e-mail address, or whose address the poll's mail missed."""
+    missed = mailer.missed(poll.name)
+    return [
+        person for person in people if not person.email or (person.login, person.email) in missed
+    ]
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class MarkOverview:
+    """The result of a search for members to mark.
+
+    Attributes:
+        matches: the first `marking.MAX_FOUND` members who match.
+        has_more: whether further members match.
+        marked_at_us: the time of each mark, by ballot number. Empty if nobody matches.
+        may_lack_marks: see `counting.may_lack_marks`. It is checked only on the first visit.
+        secrecy_warning: set if the paper that is about to be handed out would not be secret.
+    """
+
+    poll: Poll
+    matches: Sequence[Person]
+    has_more: bool
+    marked_at_us: Mapping[int, int]
+    may_lack_marks: bool
+    secrecy_warning: Message | None
+
+
+def read_mark_overview(
+    poll: Poll, search: str, just_marked: Sequence[Person], *, is_first_visit: bool
+) -> MarkOverview:
+    """Search for members. The warning is about `just_marked`, or else about an only match."""
+    matches = marking.search(poll, search) if search and poll.is_marking else []
+    marked_at_us = {mark.number: mark.at_us for mark in poll.marks} if matches else {}
+    takers = just_marked
+    if not takers and len(matches) == 1 and matches[0].number not in marked_at_us:
+        takers = matches
+    return MarkOverview(
+        poll=poll,
+        matches=matches[: marking.MAX_FOUND],
+        has_more=len(matches) > marking.MAX_FOUND,
+        marked_at_us=marked_at_us,
+        secrecy_warning=marking.secrecy_warning(poll, takers),
+        may_lack_marks=is_first_visit and poll.is_marking and counting.may_lack_marks(poll),
+    )
+
+
+@dataclass(frozen=True, slots=True)
+class CountOverview:
+    """The state of the tellers' count.
+
+    Attributes:
+        summary: the papers that are typed so far. None unless the poll waits for papers.
+        names: in a roll call, the marked members' names by the number of their entry.
+    """
+
+    poll: Poll
+    summary: Summary | None
+    names: Mapping[int, str]
+
+    @property
+    def waiting(self) -> list[tuple[int, str]]:
+        """In a roll call, the numbers and names of the marked members without a paper, by name."""
+        if self.summary is None:
+            return []
+        uncounted = {mark.member for mark in self.poll.marks if not mark.counted}
+        entered = {papers.member for papers in self.summary.stack}
+        members = [(member, self.names.get(member, "")) for member in uncounted - entered]
+        return sorted(members, key=lambda member: member[1])
+
+    @property
+    def offered(self) -> list[Question]:
+        """The questions as the ballot paper offers them after any withdrawals."""
+        poll = self.poll
+        return [
+            offered(question, poll.withdrawn(question.id)) for question in poll.definition.questions
+        ]
+
+    @property
+    def takes_totals(self) -> bool:
+        """Whether the tellers may enter totals instead of single papers."""
+        return typed.takes_totals(self.poll)
+
+
+def read_count_overview(poll: Poll) -> CountOverview:
+    """Return what the tellers have typed so far."""
+    if not poll.is_awaited:
+        return CountOverview(poll, None, {})
+    marks = poll.marks  # read here, so that `waiting` needs no call to the cluster
+    members = [mark.member for mark in marks] if poll.definition.roll_call else []
+    names = {member: str(member) for member in members}  # an erased member has only a number
+    for person in marking.by_members(poll, members):
+        names[person.member] = person.name
+    return CountOverview(poll, counting.summarize(poll), names)
