@@ -58,7 +58,9 @@ def prepare(client):
     ("locale", "check"),
     [("en-GB", barriers), pytest.param("de-DE", too_wide, marks=pytest.mark.extended)],
 )
-def test_a_postal_election(tmp_path, monkeypatch, chromium, locale, check):  # noqa: PLR0915
+def test_postal_votes_are_counted(  # noqa: PLR0915
+    tmp_path, monkeypatch, chromium, locale, check
+):
     monkeypatch.chdir(tmp_path)
     with LocalCluster(tmp_path / "cluster", nodes=1):
         slip = at_cluster(prepare)

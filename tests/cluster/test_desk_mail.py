@@ -87,7 +87,7 @@ def change(folder, **settings):
     replace(Organisation.load(folder), **settings).save(folder)
 
 
-def test_the_invitation_to_a_meeting(folder, client, server):
+def test_meeting_invitation_is_sent_from_the_desk(folder, client, server):
     assert client.put_meeting("agm", MeetingTerms(bytes(16), "Assembly", ("members",)))
     about = {"election": "agm"}
     with browser_at_desk(folder) as desk:
@@ -102,7 +102,9 @@ def test_the_invitation_to_a_meeting(folder, client, server):
         assert "1 letter is ready" in desk.post("/letters", data=about | paper).text
 
 
-def test_inviting_is_done_once_the_letters_are_opened(folder, client, server, election):
+def test_members_without_mail_count_as_invited_once_their_letters_are_opened(
+    folder, client, server, election
+):
     definition = replace(client.get_election_details(election).definition, codes="election")
     client.put_draft(election := "with-own-codes", definition)
     seen = client.get_draft(election).definition_hash
@@ -123,7 +125,7 @@ def test_inviting_is_done_once_the_letters_are_opened(folder, client, server, el
 
 
 @pytest.mark.usefixtures("server")
-def test_letters_alone_invite_once_everybody_has_one(folder, election):
+def test_election_counts_as_invited_once_everybody_has_a_letter(folder, election):
     command = ["letters", str(folder / "letters.csv"), "--election", election]
     command += ["--cluster", str(folder / "cluster")]
     with browser_at_desk(folder) as desk:
@@ -133,7 +135,7 @@ def test_letters_alone_invite_once_everybody_has_one(folder, election):
             assert ("Invite the members" in page) == bool(some)
 
 
-def test_invitations_reminders_and_the_result(folder, client, server, election):
+def test_desk_sends_invitations_reminders_and_the_result(folder, client, server, election):
     about = {"election": election, "kind": "invitation"}
     words = about | {"subject": "Vote now", "text": "Our <b>words</b>"}
     send = {"do": "send", "sure": "yes"}
@@ -194,7 +196,7 @@ def test_invitations_reminders_and_the_result(folder, client, server, election):
         assert len(server.recipients) == 9
 
 
-def test_a_pause_outlasts_the_desk_and_a_run_and_a_schedule_continue(folder, server, election):
+def test_restarted_desk_keeps_a_pause_and_continues_runs_and_schedules(folder, server, election):
     about, mailer = {"election": election, "kind": "invitation"}, Mailer(folder)
     send, has_begun, may_answer = about | {"do": "send", "sure": "yes"}, Event(), Event()
     server.script["DATA", ADA].append(lambda: has_begun.set() or (may_answer.wait(60) and None))
@@ -262,7 +264,7 @@ def test_a_corrected_address_gets_a_new_code(folder, client, server, election):
 
 
 @pytest.mark.extended
-def test_microsoft_365_from_signing_in_to_signing_out(folder, server, election, tmp_path):
+def test_desk_signs_in_to_microsoft_365_sends_and_signs_out(folder, server, election, tmp_path):
     about, path = {"election": election, "kind": "invitation"}, "/settings/mail/microsoft"
     ids, send = {"application": APPLICATION, "tenant": TENANT}, {"do": "send", "sure": "yes"}
 

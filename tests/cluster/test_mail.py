@@ -142,7 +142,7 @@ def test_the_mail_has_the_logo_and_its_code_alone_makes_a_key_file(officer, serv
     assert officer.ask("key", "from-code", "ada.pem", "--code-from", "code.txt")["voter"] == "Ada"
 
 
-def test_each_kind_of_failure_costs_nobody_else_their_mail(officer, server, election):
+def test_failure_of_one_mail_does_not_hold_up_the_others(officer, server, election):
     server.script["MAIL", ""] = ["421 4.7.0 slow down", HANG_UP]
     server.script["RCPT", ADA] = ["451 4.7.1 try later", HANG_UP]
     server.script["RCPT", BEN] = ["550 5.1.1 no such user"]
@@ -201,7 +201,7 @@ def needs_paper(election):
         ("RCPT", "450 4.1.2 <{}>: domain not found", ["Ben"]),
     ],
 )
-def test_an_address_that_fails_while_others_work_gets_paper(  # noqa: PLR0913
+def test_address_that_fails_while_others_work_gets_a_printed_letter(  # noqa: PLR0913
     officer, server, election, *, step, reply, names
 ):
     for address in (f"{name.lower()}@example.org" for name in names):
@@ -223,7 +223,7 @@ def test_an_address_that_fails_while_others_work_gets_paper(  # noqa: PLR0913
         ("554 5.7.1 account suspended", 2),
     ],
 )
-def test_a_failure_that_everybody_meets_marks_nobody(officer, server, election, reply, taken):
+def test_failure_of_every_mail_marks_no_address_as_refused(officer, server, election, reply, taken):
     for address in ADDRESSES[taken:]:
         server.script["RCPT", address] = [reply.format(address)] * 99
     assert reply[:9] in officer.type("mail", "invite", election, "--yes", exit_code=4)
@@ -389,7 +389,7 @@ def test_a_new_election_with_an_old_name_invites_again(officer, server, client, 
     assert server.recipients == ADDRESSES * 2
 
 
-def test_fresh_codes_are_made_once_and_not_beside_another_election(officer, server, client):
+def test_fresh_codes_are_made_once_and_refused_during_another_election(officer, server, client):
     old = CodeList(Path("letters.csv")).get("Gus").code
     for name in ("guests", "more guests"):
         announce(client, name, define(client, name, "guests"))

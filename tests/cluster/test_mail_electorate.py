@@ -102,7 +102,7 @@ def add(client, name):
 
 
 @pytest.mark.parametrize("codes", ["election", pytest.param("lasting", marks=pytest.mark.extended)])
-def test_the_mail_follows_the_electorate_through_every_mishap(officer, client, server, codes):
+def test_mail_follows_changes_to_the_electorate(officer, client, server, codes):
     write(codes)
     officer.type("election", "draft", "board.toml")
     officer.type("election", "announce", "board", "--yes")

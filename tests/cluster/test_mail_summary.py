@@ -163,7 +163,7 @@ def little_work(client, monkeypatch):
     assert next(rows) < MEMBERS
 
 
-def test_pages_letters_and_a_resend_do_not_cost_the_whole_roll(client, server, monkeypatch):
+def test_pages_letters_and_a_resend_do_not_read_the_whole_roll(client, server, monkeypatch):
     mailer = Mailer(Path())
     mailer.plan(client, INVITE)
     with little_work(client, monkeypatch):
@@ -214,7 +214,7 @@ def test_a_code_that_is_replaced_during_a_run_is_not_sent(client, server):
     assert open_codes(CODES)["M001"].code in text_of(server.to("right@example.org")[0])
 
 
-def test_a_released_folder_goes_on_where_its_desk_was_killed(client, server, tmp_path):
+def test_interrupted_run_of_an_earlier_release_is_continued(client, server, tmp_path):
     (folder := tmp_path / "released" / "mail").mkdir(parents=True)
     for name in (CODES, "organisation.toml"):
         (folder.parent / name).write_bytes(Path(name).read_bytes())

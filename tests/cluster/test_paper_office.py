@@ -239,7 +239,7 @@ def test_a_roll_call_takes_a_represented_members_paper_by_name(client, officer):
     assert [each.vote for each in client.list_roll_call(vote) if each.member == gus] == [YES]
 
 
-def test_a_late_mark_and_a_restore_make_the_tellers_look_again(client, officer, monkeypatch):
+def test_late_mark_or_restore_requires_a_new_confirmation(client, officer, monkeypatch):
     club.announce(client, "late")
     poll = club.mark_and_close(client, "late", ADA)
     counting.confirm(poll, counting.summarize(poll, [Papers(YES)]), tellers=["Tia", "Tom"])
@@ -290,7 +290,7 @@ def test_a_restore_to_before_the_first_mark_asks_for_the_comparison(client, offi
     officer.type("paper", "finish", "early", "--yes", "--compared")
 
 
-def test_a_count_that_the_deadline_cuts_in_half_is_reported(client, officer):
+def test_count_that_the_deadline_interrupts_is_reported(client, officer):
     club.announce(client, "half")
     poll = club.mark_and_close(client, "half", ADA, BEN)
     counting.confirm(poll, counting.summarize(poll, [Papers(YES, 2)]), tellers=["Tia", "Tom"])
@@ -299,7 +299,7 @@ def test_a_count_that_the_deadline_cuts_in_half_is_reported(client, officer):
     assert "only 1 of the 2 papers" in officer.type("paper", "finish", "half", exit_code=3)
 
 
-def test_shares_heads_marks_and_a_restore_show_where_officers_look(client, officer):
+def test_officers_see_shares_heads_marks_and_a_restore(client, officer):
     both = 'majority = { more_than = "1/2", of = "yes+no", by = "both" }'
     club.announce(
         client, "both", club.MOTION + both, "sealed = false\nweight_unit = '0.01'\nweighted = true"
@@ -318,7 +318,7 @@ def test_shares_heads_marks_and_a_restore_show_where_officers_look(client, offic
         assert "Papers counted" not in page
 
 
-def test_without_marks_nothing_is_asked(client, officer):
+def test_finishing_without_marks_needs_no_tellers(client, officer):
     club.announce(client, "none")
     club.mark_and_close(client, "none")
     assert officer.ask("paper", "finish", "none", "--yes")["marks"] == 0

@@ -49,7 +49,7 @@ def test_a_wrong_setting_is_explained(tmp_path, settings, question, error):
         read_election_file(file_with(tmp_path, PLAIN + settings, question))
 
 
-def test_paper_gives_a_meeting_its_own_list(tmp_path):
+def test_meeting_with_paper_gets_its_own_electorate(tmp_path):
     question = 'roll_call = true\nmajority = { by = "both" }'
     meeting = read_meeting_file(file_with(tmp_path, "paper = true\nweighted = true", question))
     assert (meeting.terms.paper, meeting.terms.codes) == (True, LASTING_CODES)

@@ -109,7 +109,7 @@ def test_a_doubtful_sheet_is_refused_with_its_line(question, content, problem):
         read(question, content)
 
 
-def test_all_that_is_not_read_is_named():
+def test_unread_rows_and_columns_are_named_in_warnings():
     found = read(BOARD, "Spring election\nNo,board,,Note\n1,Ann,smudged,torn\nTotal,1\n")
     assert found.answers == [[0]]
     assert "not read: 'No', 'column 3', 'Note'" in found.warnings
@@ -129,7 +129,7 @@ def test_an_empty_row_is_a_blank_paper_while_a_mark_lacks_one(content):
     assert read(BOARD, content, marks=3, missing=1).answers == [[0], [0]]
 
 
-def test_empty_rows_at_the_end_are_papers_only_if_they_make_the_number():
+def test_trailing_empty_rows_are_papers_only_if_they_match_the_marks():
     assert read(BOARD, "Ann,Ben,Cy\nx,,\n,,\n", marks=2).answers == [[0], []]
     found = read(BOARD, "Ann,Ben,Cy\nx,,\n,,\n,,\n", marks=2)
     assert found.answers == [[0]]

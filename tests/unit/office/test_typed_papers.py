@@ -38,7 +38,7 @@ def asking(method, **more):
         (asking("majority-judgment", grades=["Bad", "Good"]), "2 1 -", (1, 0, -1)),
     ],
 )
-def test_a_paper_is_typed_as_it_looks(question, text, answer):
+def test_typed_numbers_and_words_become_the_answer(question, text, answer):
     assert typed.read_answer(question, text) == answer
 
 

@@ -55,7 +55,7 @@ def test_no_letters_are_written_for_an_address_that_cannot_be_served(
     assert not Path("codes").exists()
 
 
-def test_letters_come_in_files_of_so_many(terminal: Terminal, codes: CodeList) -> None:
+def test_split_limits_the_letters_in_each_file(terminal: Terminal, codes: CodeList) -> None:
     assert codes
     document = json.loads(terminal.run(*LETTERS, "--split", "2", "-o", "out", "--json")[0])
     assert document["files"] == ["letters-1.html", "letters-2.html", "merge.csv"]
@@ -75,7 +75,7 @@ def test_a_sealed_elections_letters_are_for_those_who_may_vote(
     assert "Bea" not in Path("codes/letters.html").read_text()
 
 
-def test_a_lost_letter_is_written_alone(terminal: Terminal, codes: CodeList) -> None:
+def test_only_writes_one_voters_letter(terminal: Terminal, codes: CodeList) -> None:
     assert codes
     terminal.run(*LETTERS, "--only", "Bea")
     assert Path("codes/letters.html").read_text().count("<article") == 1
@@ -83,7 +83,7 @@ def test_a_lost_letter_is_written_alone(terminal: Terminal, codes: CodeList) -> 
     assert "'Eve' is not on the list codes.csv" in err
 
 
-def test_the_roll_is_asked_about_an_election_on_the_cluster(
+def test_letters_for_an_announced_election_are_checked_against_the_roll(
     terminal: Terminal, codes: CodeList
 ) -> None:
     assert codes
@@ -96,7 +96,9 @@ def test_the_roll_is_asked_about_an_election_on_the_cluster(
     assert not Path("codes").exists()
 
 
-def test_a_sealed_draft_has_no_e_and_so_no_letters(terminal: Terminal, codes: CodeList) -> None:
+def test_sealed_draft_without_a_fingerprint_gets_no_letters(
+    terminal: Terminal, codes: CodeList
+) -> None:
     assert codes
     Path("b.toml").write_text(
         'name = "B"\ngroups = ["members"]\nends = 2030-01-01T00:00:00Z\ntrustees = ["Ann"]\n'

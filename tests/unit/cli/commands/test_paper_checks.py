@@ -10,7 +10,7 @@ from support.sealed.paper import VOTE, at_the_board
 from support.sealed.people import public, seed
 
 
-def test_a_trustee_is_told_the_numbers_and_warned(terminal, monkeypatch):
+def test_trustee_sees_the_paper_numbers_and_their_warning(terminal, monkeypatch):
     election, record = at_the_board()
     Path("d.json").write_bytes(election.definition.written)
     Path("board.qrecord").write_bytes(record)

@@ -54,7 +54,7 @@ def words(page: str) -> str:
 
 
 @pytest.mark.parametrize("name", ["Ada Lovelace", "Zoë & Ann+Bo #1?/%", "עדה", "x" * 256])
-def test_a_phone_reads_from_the_square_what_no_server_gets(name: str) -> None:
+def test_qr_code_has_the_voting_code_in_the_links_fragment(name: str) -> None:
     page = written(LetterElection.of_sealed(SEALED), ADA._replace(name=name))
     link = urlsplit(seen_in(page))
     assert (link.netloc, link.path, link.query) == ("one.example", "/booth/", "link=1")
@@ -66,7 +66,7 @@ def test_a_phone_reads_from_the_square_what_no_server_gets(name: str) -> None:
     }
 
 
-def test_a_letter_has_all_that_voting_takes() -> None:
+def test_letter_has_everything_needed_to_vote() -> None:
     told = words(written(LetterElection.of_sealed(SEALED)))
     for text in (
         "1TCHB-GTBYN-XBF8E-V18KC-MYP96A",
@@ -97,7 +97,7 @@ def small_print_of(ballot: LetterElection | None) -> str:
     return " ".join(each.text.striptags() for each in small_print(Wording("en"), ballot))
 
 
-def test_the_small_print_says_what_this_election_is_like() -> None:
+def test_small_print_states_the_elections_own_rules() -> None:
     told = small_print_of(LetterElection.of_sealed(SEALED))
     assert "We created it, so we know it" in told
     assert "Voters with weight 3: 2." in told
@@ -151,7 +151,7 @@ def test_a_voter_with_own_keys_gets_a_letter_without_a_code() -> None:
     assert "<svg" not in page
 
 
-def test_names_are_text_whatever_is_in_them() -> None:
+def test_names_with_markup_are_escaped() -> None:
     name = "<script>alert('{count}')</script> & Söhne"
     page = written(LetterElection.of_sealed(SEALED), ADA._replace(name=name))
     assert "<script" not in page
@@ -170,7 +170,7 @@ def on_roll(letter: Letter, **other: object) -> Voter:
     return voter
 
 
-def test_the_roll_says_who_gets_a_letter_and_which() -> None:
+def test_letters_are_filtered_and_updated_from_the_roll() -> None:
     letters = [ADA._replace(name=name, number=at) for at, name in enumerate("abcdef", 1)]
     a, b, c, d, _, f = letters
     roll = [
@@ -199,7 +199,7 @@ def test_a_table_without_an_election_has_the_lists_shares() -> None:
     assert (row["weight"], row["share"]) == ("125", "12.5")
 
 
-def test_the_table_has_the_same_and_no_cell_is_a_formula() -> None:
+def test_table_has_the_letters_data_and_no_cell_is_a_formula() -> None:
     ballot = LetterElection.of_sealed(SEALED)
     text = "".join(
         write_table(occasion(ballot), [ADA._replace(name="=cmd()"), ADA._replace(code="")])
@@ -212,7 +212,7 @@ def test_the_table_has_the_same_and_no_cell_is_a_formula() -> None:
     assert second["code"] == second["link"] == ""
 
 
-def test_a_folder_of_letters_is_there_as_a_whole_or_not_at_all(tmp_path: Path) -> None:
+def test_folder_of_letters_is_written_atomically(tmp_path: Path) -> None:
     def broken() -> Iterator[str]:
         yield "the first letter"
         raise KeyboardInterrupt

@@ -57,7 +57,7 @@ BOUNCE = Bounce(TOKEN, "550 5.1.1 no such user")
     ],
     ids=["delay", "another's mail", "reply", "delay in prose", "no mail"],
 )
-def test_other_mail_is_no_bounce(content):
+def test_reply_or_delay_report_is_not_read_as_a_bounce(content):
     assert parse_bounce(content) is None
 
 

@@ -16,7 +16,7 @@ ONE_CHANGE = [
 
 
 @pytest.mark.parametrize("mailed", ONE_CHANGE)
-def test_only_the_mailed_change_counts_as_sent(mailed):
+def test_correction_counts_as_sent_only_for_the_change_that_was_mailed(mailed):
     audience = Audience(Mock(), "board", (), {}, changes=digest_ballot_changes(mailed))
     batch = Mock(kind=Kind.CORRECTION, identity=audience.occasion(Kind.CORRECTION), pending=0)
     state = MailState("board", [batch])

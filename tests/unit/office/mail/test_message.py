@@ -94,7 +94,7 @@ def test_a_voter_with_own_keys_gets_no_code():
 @example('"Eve" <eve@example.org>, <b>\\ {title} {{ 1 }}')
 @example("Bcc: x\u2028\x85Zoë " * 14)
 @example("x" * 1200)
-def test_any_text_stays_text(text):
+def test_user_text_becomes_neither_markup_nor_a_header(text):
     mailing = replace(MAILING, organisation=text, contact=text, ballot=replace(BOARD, title=text))
     mail = compose(mailing, ADA._replace(shown_as=text), text=text)
     content = encode(mail, Sender(text, "vote@example.org"), "0" * 32, "en")
@@ -134,7 +134,7 @@ def test_a_logo_that_does_not_suit_mail_is_left_out(tmp_path):
 
 @pytest.mark.parametrize("language", LANGUAGES)
 @pytest.mark.parametrize("task", Task)
-def test_a_trustee_is_told_of_every_kind_of_turn(task, language):
+def test_every_kind_of_trustee_turn_has_a_mail_text(task, language):
     club, link = Organisation("Sailing club", language=language), "https://vote.example.org/t"
     mail = compose_turn(club, "The board", Turn("Ada", task), "ada@example.org", link)
     assert "The board" in mail.subject
@@ -143,7 +143,7 @@ def test_a_trustee_is_told_of_every_kind_of_turn(task, language):
         assert link in part
 
 
-def test_a_result_elects_nobody_unless_the_question_asks_who():
+def test_result_mail_says_elected_only_if_the_question_is_about_people():
     result = published(counted("plurality", {"0": 3}, text="Food", choices=["Pizza", "Soup"]))
     composer = Composer(MAILING, Kind.RESULTS, Words(), "en", result)
     letter = Letter(10**11, "Ada", "members", 1, "", "")
@@ -152,7 +152,7 @@ def test_a_result_elects_nobody_unless_the_question_asks_who():
 
 @pytest.mark.long
 @pytest.mark.parametrize(("stored", "own"), [*zip(LANGUAGES, reversed(LANGUAGES), strict=True)])
-def test_our_words_for_a_repeat_are_in_the_readers_language_unless_changed(stored, own):
+def test_standard_repeat_text_is_translated_unless_the_officer_changed_it(stored, own):
     words, wanted = (
         Words(*(Wording(tag).plain(f"repeat.{it}", title="A {b}") for it in ("subject", "text")))
         for tag in (stored, own)

@@ -146,7 +146,7 @@ def test_a_failed_sign_in_names_its_cause_and_changes_nothing(microsoft, folder,
 
 
 @pytest.mark.long
-def test_without_a_ca_of_its_own_the_system_decides(microsoft, folder, monkeypatch):
+def test_cloud_without_its_own_ca_is_verified_by_the_system(microsoft, folder, monkeypatch):
     save_cloud(folder, replace(microsoft.cloud, ca=""))
     with pytest.raises(LocalError, match="certificate"):
         sign_in(folder)
@@ -198,7 +198,7 @@ def test_a_sign_in_is_kept_alive_and_says_when_it_has_lapsed(microsoft, folder, 
     assert (send(folder, login).outcome, Organisation.load(folder).mail.rate) == (Outcome.SENT, 5)
 
 
-def test_a_lapsed_sign_in_is_a_trouble_before_any_mail_fails(microsoft, folder, monkeypatch):
+def test_lapsed_sign_in_is_reported_before_any_mail_fails(microsoft, folder, monkeypatch):
     sign_in(folder)
     later(monkeypatch, KEEP_ALIVE_S)
     microsoft.revoke()
@@ -234,7 +234,7 @@ def test_a_full_disk_stops_no_renewal(microsoft, folder, monkeypatch):
 
 
 @pytest.mark.long
-def test_a_sender_that_the_account_may_not_use(microsoft, folder):
+def test_sender_that_the_account_may_not_use_is_refused_with_advice(microsoft, folder):
     sign_in(folder)
     change(folder, sender="board@club.example.org")
     attempt = send(folder, login_in(folder))

@@ -28,7 +28,7 @@ def test_the_daily_limit_frees_one_mail_a_day_after_each_handover():
     ("limits", "before", "minutes"),
     [({"rate": 30}, 0, 40), ({"daily_limit": 500}, 0, 2881), ({"daily_limit": 500}, 400, 4320)],
 )
-def test_the_estimate_for_1200_mails(limits, before, minutes):
+def test_estimate_for_1200_mails_follows_rate_and_daily_limit(limits, before, minutes):
     assert round(estimate_s(MailAccount(**limits), [NOW] * before, 1200, NOW) / 60) == minutes
 
 

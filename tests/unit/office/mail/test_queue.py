@@ -53,7 +53,7 @@ def files(folder):
     return {path: path.read_bytes() for path in folder.rglob("*") if path.is_file()}
 
 
-def test_half_sent_mail_is_copied_and_no_file_changes(folder):
+def test_released_queue_is_copied_with_its_half_sent_mail_and_left_unchanged(folder):
     before = files(folder)
     with Store(folder, copy=True) as store:
         queue = MailQueue(store)
@@ -64,7 +64,7 @@ def test_half_sent_mail_is_copied_and_no_file_changes(folder):
     assert files(folder) == before
 
 
-def test_the_first_reader_creates_the_store_and_forgetting_covers_the_kept_file(folder):
+def test_reading_a_released_queue_creates_the_store_and_forgetting_erases_from_both(folder):
     mailer = Mailer(folder)
     assert mailer.batches()[0].counts == {State.SENT: 1, State.UNKNOWN: 1}
     assert mailer.deliveries(7)[1].state == State.UNKNOWN

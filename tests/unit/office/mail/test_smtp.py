@@ -58,7 +58,7 @@ def test_implicit_tls_verifies_the_ca_and_the_name(tls):
 
 
 @pytest.mark.skipif(sys.platform != "linux", reason="it replaces the trust store of Linux")
-def test_the_system_is_asked_if_openssl_knows_no_ca(tls, monkeypatch, tmp_path):
+def test_system_trust_store_is_used_if_openssl_knows_no_ca(tls, monkeypatch, tmp_path):
     monkeypatch.setenv("SSL_CERT_FILE", str(tmp_path / "missing"))
     monkeypatch.setenv("SSL_CERT_DIR", str(tmp_path))
     monkeypatch.setattr("truststore._openssl._CA_FILE_CANDIDATES", [tls.ca])
