@@ -38,11 +38,11 @@ from meeting_report import CAST, DEBATED, KILLED, OVERLOAD, PEAK, STEPS, WAYS, r
 from quorate_client import QuorateError, event_loop
 from quorate_office.meetings import votes
 from quorate_operations.cluster_folder import DESK_LINK
+from quorate_operations.demo.checker import NodeAnswer, VoterOutcomes
 from quorate_operations.demo.common import Demo, Ledger, find_leader, free_ports
 from quorate_operations.demo.hall import MEETING, Certificate, Hall, open_hall
 from quorate_operations.demo.http_client import Server
 from quorate_operations.demo.meeting import meeting_problems
-from quorate_operations.demo.plain import NodeAnswer, VoterOutcomes
 from quorate_operations.processes.process_table import Desk, running_nodes
 from quorate_operations.processes.spawn import ChildProcess, running, start_process
 from quorate_operations.supervisor.run import LOGS, Supervisor
@@ -144,7 +144,7 @@ class Benchmark(Demo):
             await hall.let_in(self._options.connections, within_s=CHECK_IN_TIMEOUT_S)
             self.figures["check_in_s"] = time.monotonic() - began
             self.figures["check_in"] = self._since(hall, before)
-            self._stage.show(f"checked in after {self.figures['check_in_s']:.1f} s")
+            self._display.show(f"checked in after {self.figures['check_in_s']:.1f} s")
             self.figures["nodes_idle_cpu_with_phones"] = await self._idle_cpu()
             async with running([chair.project()]):
                 await self._take_votes(hall, chair, supervisor)
@@ -259,7 +259,7 @@ class Benchmark(Demo):
         async with running([self._kill(hall, killer, leader, ledger)] if killer else []):
             cast_s = await hall.cast_all(ledger, rng, **pace)
         closed = time.monotonic()
-        self._stage.show(f"{kind}: acknowledged after {cast_s:.1f} s")
+        self._display.show(f"{kind}: acknowledged after {cast_s:.1f} s")
         await chair.click("/meeting/close", vote=name)
         explained = ""
         if "down" in kind:

@@ -29,10 +29,10 @@ import meeting
 from quorate_client import QuorateError, event_loop
 from quorate_node.sealed.attestation import COMPARE_TIMEOUT_S
 from quorate_office.meetings import votes
+from quorate_operations.demo.checker import NodeAnswer, VoterOutcomes
 from quorate_operations.demo.common import NODES, Demo, Ledger, find_leader
 from quorate_operations.demo.hall import MEETING, open_hall
 from quorate_operations.demo.meeting import meeting_problems
-from quorate_operations.demo.plain import NodeAnswer, VoterOutcomes
 from quorate_operations.processes.process_table import Desk, running_nodes
 from quorate_operations.processes.spawn import running, start_process
 from quorate_operations.supervisor.run import LOGS, Supervisor

@@ -25,11 +25,11 @@ from quorate_client import QuorateError, event_loop
 from quorate_client.validation import MAX_SECONDS
 from quorate_operations.demo import DemoOptions, run_in_temp_folder
 from quorate_operations.demo import demo as run_demo
+from quorate_operations.demo.checker import DemoReport, document
 from quorate_operations.demo.live import VOTERS_PER_S, LiveDemo
 from quorate_operations.demo.meeting import MeetingReport, meeting_document, run_meeting
-from quorate_operations.demo.plain import DemoReport, document
+from quorate_operations.demo.rehearsal import rehearse as run_rehearsal
 from quorate_operations.demo.sealed import SealedReport, run_sealed
-from quorate_operations.demo.sealed import rehearse as run_rehearsal
 
 VOTERS = 300
 LIVE_VOTERS = 2000

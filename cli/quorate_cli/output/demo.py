@@ -12,8 +12,8 @@ from rich.text import Text
 
 from quorate_cli.output.console import TolerantConsole
 from quorate_counting.display import visible
+from quorate_operations.demo.checker import CLOSED, DemoReport, NodeAnswer
 from quorate_operations.demo.meeting import MeetingReport
-from quorate_operations.demo.plain import CLOSED, DemoReport, NodeAnswer
 from quorate_operations.demo.sealed import SealedReport
 
 _TICK_S = 0.2

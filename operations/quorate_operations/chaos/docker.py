@@ -50,6 +50,20 @@ _INSPECT_FORMAT = "\t".join(
         f'{{{{range index .NetworkSettings.Ports "{CLIENT_PORT}/tcp"}}}}{_PUBLISHED} {{{{end}}}}',
     )
 )
+"""A template for `docker inspect` that prints a `Container`'s fields on one line."""
+
+CHAIN = "QUORATE-CHAOS-COMPOSE"
+_DEVICES = Path("/sys/class/net")
+_FILTERED = Path("/proc/sys/net/bridge/bridge-nf-call-iptables")
+_RULE = re.compile(r"-i (?P<device>\S+) .*--comment (?P<first>\w+)-(?P<second>\w+)")
+_ISOLATE_HINT = "cut one node off from all the others instead: `partition NODE`"
+
+# These two paths are inside a node's container.
+_CA = "/var/lib/quorate/node/ca.pem"
+_SETTINGS = "/var/lib/quorate/node/node.toml"
+_KILLED = 137  # the exit code of a container that SIGKILL ended
+_STATES: dict[str, State] = {"running": "running", "paused": "paused"}
+"""By Docker's status. Any other status means that the node is down."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -62,17 +76,24 @@ class Project:
     @property
     def flags(self) -> list[str]:
         """The flags that select this project in `docker compose`."""
-        given = {"--file": self.file, "--project-name": self.name}
-        return [part for flag, value in given.items() if value for part in (flag, str(value))]
+        flags = []
+        if self.file:
+            flags += ["--file", str(self.file)]
+        if self.name:
+            flags += ["--project-name", self.name]
+        return flags
 
     @property
     def label(self) -> str:
         """The label of this project's containers."""
-        name = self.name or ("" if self.file else os.environ.get("COMPOSE_PROJECT_NAME"))
+        name = self.name
+        if not name and not self.file:
+            name = os.environ.get("COMPOSE_PROJECT_NAME")
         if name:
             return f"{_LABEL}project={name}"
-        first = os.environ.get("COMPOSE_FILE", "").split(os.pathsep)[0]
-        folder = (self.file or Path(first or COMPOSE_FILE)).resolve().parent
+        first_file = os.environ.get("COMPOSE_FILE", "").split(os.pathsep)[0]
+        compose_file = self.file or Path(first_file or COMPOSE_FILE)
+        folder = compose_file.resolve().parent
         return f"{_LABEL}project.working_dir={folder}"
 
 
@@ -125,12 +146,15 @@ def docker_bytes(*arguments: str) -> bytes:
 
 def find_nodes(project: Project) -> dict[str, Container]:
     """Return the nodes' containers, sorted by name. Raises LocalError if there are none."""
-    found = docker(
+    container_ids = docker(
         *("ps", "--all", "--quiet", "--no-trunc"),
         *("--filter", f"label={project.label}", "--filter", f"label={_LABEL}oneoff=False"),
     ).split()
-    lines = docker("inspect", "--format", _INSPECT_FORMAT, *found).splitlines() if found else []
-    nodes = [node for node in map(_container, lines) if _NODE.fullmatch(node.service)]
+    lines = []
+    if container_ids:
+        lines = docker("inspect", "--format", _INSPECT_FORMAT, *container_ids).splitlines()
+    containers = [_parse_container(line) for line in lines]
+    nodes = [container for container in containers if _NODE.fullmatch(container.service)]
     projects = sorted({node.project for node in nodes})
     if not nodes:
         where = project.label.removeprefix(_LABEL)
@@ -150,27 +174,26 @@ def find_network(project: str) -> Network:
         *("--format", f'{{{{.ID}}}}\t{{{{.Name}}}}\t{{{{.Label "{_LABEL}network"}}}}'),
     )
     networks = [line.split("\t") for line in listed.splitlines()]
-    matching = [each for each in networks if each[2] == _NETWORK] or networks
+    matching = [fields for fields in networks if fields[-1] == _NETWORK]  # by Compose's label
+    if not matching:  # a project with only one network may call it otherwise
+        matching = networks
     if len(matching) != 1:
         raise LocalError(f"the project {project} has no network that is called {_NETWORK}")
-    identity, name, _ = matching[0]
+    network_id, name, _ = matching[0]
     option = '{{index .Options "com.docker.network.bridge.name"}}'
-    bridge = docker("network", "inspect", "--format", option, identity).strip()
-    return Network(name, bridge or f"br-{identity[:12]}")
+    bridge = docker("network", "inspect", "--format", option, network_id).strip()
+    return Network(name, bridge or f"br-{network_id[:12]}")  # the latter is Docker's default
 
 
-def _container(line: str) -> Container:
-    identity, project, service, status, exit_code, networks, published = line.split("\t")
-    addresses = {each.partition("=")[0]: each.partition("=")[2] for each in networks.split()}
-    port = next(iter(published.split()), None)
-    return Container(identity, project, service, status, int(exit_code), addresses, port)
-
-
-CHAIN = "QUORATE-CHAOS-COMPOSE"
-_DEVICES = Path("/sys/class/net")
-_FILTERED = Path("/proc/sys/net/bridge/bridge-nf-call-iptables")
-_RULE = re.compile(r"-i (?P<device>\S+) .*--comment (?P<one>\w+)-(?P<other>\w+)")
-_ISOLATE_HINT = "cut one node off from all the others instead: `partition NODE`"
+def _parse_container(line: str) -> Container:
+    container_id, project, service, status, exit_code, networks, published = line.split("\t")
+    addresses = {}
+    for attachment in networks.split():
+        network, _, address = attachment.partition("=")
+        addresses[network] = address
+    endpoints = published.split()
+    endpoint = endpoints[0] if endpoints else None
+    return Container(container_id, project, service, status, int(exit_code), addresses, endpoint)
 
 
 class Bridge:
@@ -192,28 +215,30 @@ class Bridge:
                 "iptables does not see bridged traffic on this machine (enable that with"
                 f" `modprobe br_netfilter`); {_ISOLATE_HINT}"
             )
-        one, other = sorted(ends)
-        there = (ends[one], ends[other])
-        back = (ends[other], ends[one])
-        self._chain.add(self._rule((one, other), *each) for each in (there, back))
+        first, second = sorted(ends)
+        outward = self._rule((first, second), source=ends[first], destination=ends[second])
+        back = self._rule((first, second), source=ends[second], destination=ends[first])
+        self._chain.add([outward, back])
 
     def join(self) -> None:
         """Remove the rules of this bridge and of bridges that no longer exist."""
         if not has_iptables():
             return
         rules = self._chain.rules()
-        gone = [rule for rule in rules if not (_DEVICES / _device_of(rule)).exists()]
-        own = [rule for rule in rules if _device_of(rule) == self._device]
-        self._chain.remove([*gone, *own])
+        stale = [rule for rule in rules if not (_DEVICES / _device_of(rule)).exists()]
+        ours = [rule for rule in rules if _device_of(rule) == self._device]
+        self._chain.remove([*stale, *ours])
 
     def cut_pairs(self) -> list[Pair]:
         """Return which of the nodes are cut off from each other."""
         if not has_iptables():
             return []
-        matches = [_RULE.search(rule) for rule in self._chain.rules()]
-        return sorted(
-            {(m["one"], m["other"]) for m in matches if m and m["device"] == self._device}
-        )
+        pairs = set[Pair]()
+        for rule in self._chain.rules():
+            match = _RULE.search(rule)
+            if match and match["device"] == self._device:
+                pairs.add((match["first"], match["second"]))
+        return sorted(pairs)
 
     def _rule(self, nodes: Pair, source: str, destination: str) -> str:
         where = f"-i {self._device} -o {self._device}"
@@ -224,12 +249,6 @@ class Bridge:
 def _device_of(rule: str) -> str:
     match = _RULE.search(rule)
     return match["device"] if match else ""
-
-
-_CA = "/var/lib/quorate/node/ca.pem"  # in a node's container
-_SETTINGS = "/var/lib/quorate/node/node.toml"
-_KILLED = 137  # the exit code of a container that SIGKILL ended
-_STATES: dict[str, State] = {"running": "running", "paused": "paused"}
 
 
 class ComposeTarget:
@@ -243,12 +262,14 @@ class ComposeTarget:
     def profile(self) -> Profile:
         """Return a profile that reaches the nodes from this machine. Raises LocalError."""
         nodes = self._nodes()
-        reached = {name: node.published for name, node in nodes.items()}
-        published = tuple(Node(name, where) for name, where in reached.items() if where)
+        published = tuple(
+            Node(name, node.published) for name, node in nodes.items() if node.published
+        )
         if not published:
             raise LocalError("no node's port for voters is published on this machine")
         container = next(iter(nodes.values()))
-        if tomllib.loads(_read_file(container, _SETTINGS).decode()).get("lab"):
+        settings = tomllib.loads(_read_file(container, _SETTINGS).decode())
+        if settings.get("lab"):
             return Profile(published, lab=True)
         return Profile(published, ca=_read_file(container, _CA))
 
@@ -281,18 +302,18 @@ class ComposeTarget:
         follows = f"it answers nothing and keeps its connections until: {self._heal_command}"
         return Fault("pause", (name,), f"paused {name}", follows)
 
-    def cut(self, one: str, other: str) -> Fault:
+    def cut(self, first: str, second: str) -> Fault:
         network = self._network()
         ends = {
             name: self._live_container(name).addresses.get(network.name) or ""
-            for name in (one, other)
+            for name in (first, second)
         }
         for name, address in ends.items():
             if not address:
                 raise NotDone(f"{name} is cut off from all the others already; nothing was done")
         Bridge(network.bridge).cut(ends)
         follows = f"clients reach all nodes as before; the cut stays until: {self._heal_command}"
-        return Fault("partition", (one, other), f"cut {one} off from {other}", follows)
+        return Fault("partition", (first, second), f"cut {first} off from {second}", follows)
 
     def cut_off(self, name: str) -> Fault:
         """Disconnect a container from the nodes' network."""
@@ -329,19 +350,17 @@ class ComposeTarget:
         nodes = self._nodes()
         isolated = {name for name, node in nodes.items() if network.name not in node.addresses}
         cut = [pair for pair in combinations(self.names, 2) if not isolated.isdisjoint(pair)]
-        seen = True
+        are_rules_known = True
         try:
             cut += Bridge(network.bridge).cut_pairs()
-        except LocalError:
-            seen = False
-        return [
-            NodeState(
-                name,
-                _STATES.get(node.status, "down"),
-                partners(name, cut) if seen or name in isolated else None,
-            )
-            for name, node in nodes.items()
-        ]
+        except LocalError:  # reading the firewall needs root
+            are_rules_known = False
+        states = []
+        for name, node in nodes.items():
+            is_known = are_rules_known or name in isolated
+            cut_off_from = partners(name, cut) if is_known else None
+            states.append(NodeState(name, _STATES.get(node.status, "down"), cut_off_from))
+        return states
 
     def _nodes(self) -> dict[str, Container]:
         return find_nodes(self._project)

@@ -24,11 +24,14 @@ from quorate_operations.chaos.model import (
     Pair,
     Repair,
     Restart,
+    State,
     partners,
 )
 from quorate_operations.cluster_folder import read_node_settings
 from quorate_operations.processes.process_table import is_stopped, quorate_command, running_nodes
 from quorate_operations.supervisor.start_requests import start_nodes
+
+CHAIN = "QUORATE-CHAOS"
 
 
 @dataclass(frozen=True, slots=True)
@@ -42,11 +45,13 @@ class Peer:
 def read_peers(config: Path) -> dict[str, Peer]:
     """Read all members' peer addresses from one node's `node.toml`. Raises LocalError."""
     try:
-        table = read_node_settings(config.parent)
-        members = table["members"]
-        return {str(each["name"]): Peer(*split_address(str(each["peer"]))) for each in members}
+        peers = {}
+        for node in read_node_settings(config.parent)["members"]:
+            host, port = split_address(str(node["peer"]))
+            peers[str(node["name"])] = Peer(host, port)
     except (ValueError, KeyError, TypeError) as error:
         raise LocalError(f"{config} does not list the members' peer addresses") from error
+    return peers
 
 
 def check_distinct(peers: Mapping[str, Peer], folder: Path) -> None:
@@ -62,21 +67,19 @@ def check_distinct(peers: Mapping[str, Peer], folder: Path) -> None:
     )
 
 
-def drop_rules(one: Peer, other: Peer) -> frozenset[str]:
+def drop_rules(first: Peer, second: Peer) -> frozenset[str]:
     """Return the rules that drop all traffic between two nodes; see `iptables.Chain`."""
-    return frozenset(
-        rule
-        for caller, called in ((one, other), (other, one))
-        for rule in (
-            f"-s {caller.host}/32 -d {called.host}/32 -p tcp -m tcp --dport {called.port}",
-            f"-s {called.host}/32 -d {caller.host}/32 -p tcp -m tcp --sport {called.port}",
-        )
-    )
+    rules = set()
+    # Either node may have opened the connection, and packets go both ways on it.
+    for caller, called in ((first, second), (second, first)):
+        rules.add(f"-s {caller.host}/32 -d {called.host}/32 -p tcp -m tcp --dport {called.port}")
+        rules.add(f"-s {called.host}/32 -d {caller.host}/32 -p tcp -m tcp --sport {called.port}")
+    return frozenset(rules)
 
 
 def cut_pairs(rules: Collection[str], possible: Mapping[Pair, frozenset[str]]) -> list[Pair]:
     """Return the pairs in `possible` for which any of `rules` is in place."""
-    return [pair for pair, own in possible.items() if not own.isdisjoint(rules)]
+    return [pair for pair, pair_rules in possible.items() if not pair_rules.isdisjoint(rules)]
 
 
 def _is_loopback(host: str) -> bool:
@@ -84,6 +87,12 @@ def _is_loopback(host: str) -> bool:
         return ipaddress.IPv4Address(host).is_loopback
     except ValueError:
         return False
+
+
+def _process_state(pid: int | None) -> State:
+    if pid is None:
+        return "down"
+    return "paused" if is_stopped(pid) else "running"
 
 
 def send_signal(name: str, pid: int, number: signal.Signals) -> None:
@@ -99,9 +108,6 @@ def send_signal(name: str, pid: int, number: signal.Signals) -> None:
         raise LocalError(
             f"{name} (pid {pid}) is another user's process; run this as that user or as root"
         ) from error
-
-
-CHAIN = "QUORATE-CHAOS"
 
 
 class LocalTarget:
@@ -152,9 +158,9 @@ class LocalTarget:
         follows = f"it answers nothing and keeps its connections until: {self._heal_command}"
         return Fault("pause", (name,), f"paused {name} (pid {pid})", follows)
 
-    def cut(self, one: str, other: str) -> Fault:
-        pair = next(pair for pair in self._rules if {one, other} == set(pair))
-        return self._drop([pair], (one, other), f"cut {one} off from {other}")
+    def cut(self, first: str, second: str) -> Fault:
+        pair = next(pair for pair in self._rules if {first, second} == set(pair))
+        return self._drop([pair], (first, second), f"cut {first} off from {second}")
 
     def cut_off(self, name: str) -> Fault:
         pairs = [pair for pair in self._rules if name in pair]
@@ -182,14 +188,11 @@ class LocalTarget:
             cut = self._cut_now()
         except LocalError:
             cut = None
-        return [
-            NodeState(
-                name,
-                "down" if name not in pids else "paused" if is_stopped(pids[name]) else "running",
-                None if cut is None else partners(name, cut),
-            )
-            for name in self.names
-        ]
+        states = []
+        for name in self.names:
+            cut_off_from = None if cut is None else partners(name, cut)
+            states.append(NodeState(name, _process_state(pids.get(name)), cut_off_from))
+        return states
 
     def _pid(self, name: str) -> int:
         self.check_running()
@@ -208,8 +211,8 @@ class LocalTarget:
     @cached_property
     def _rules(self) -> dict[Pair, frozenset[str]]:
         return {
-            (one, other): drop_rules(self._peers[one], self._peers[other])
-            for one, other in combinations(self.names, 2)
+            (first, second): drop_rules(self._peers[first], self._peers[second])
+            for first, second in combinations(self.names, 2)
         }
 
     def _drop(self, pairs: Sequence[Pair], nodes: tuple[str, ...], what: str) -> Fault:

@@ -16,6 +16,8 @@ Pair = tuple[str, str]
 """Two node names, in the cluster's order."""
 ALL_OTHERS = "all the others"
 State = Literal["running", "paused", "down"]
+_CALL_TIMEOUT_S = 5.0
+_POLL_INTERVAL_S = 0.2
 
 
 @dataclass(frozen=True, slots=True)
@@ -83,7 +85,7 @@ class ChaosTarget(Protocol):
         """Freeze a node until `heal`. It keeps its memory and its connections."""
         ...
 
-    def cut(self, one: str, other: str) -> Fault:
+    def cut(self, first: str, second: str) -> Fault:
         """Drop all traffic between two nodes."""
         ...
 
@@ -102,11 +104,11 @@ class ChaosTarget(Protocol):
 
 def partners(name: str, cut: Sequence[Pair]) -> tuple[str, ...]:
     """Return the nodes that `name` is cut off from, sorted."""
-    return tuple(sorted({other for pair in cut if name in pair for other in pair} - {name}))
-
-
-_CALL_TIMEOUT_S = 5.0
-_POLL_INTERVAL_S = 0.2
+    names = set[str]()
+    for pair in cut:
+        if name in pair:
+            names.update(pair)
+    return tuple(sorted(names - {name}))
 
 
 def find_leader(profile: Profile, timeout_s: float) -> str:
@@ -160,5 +162,5 @@ def followed_leader(status: GetClusterStatusResponse) -> str | None:
     For a moment after an election, the status may still show the former leader as ready.
     """
     leader = leader_of(status)
-    followed = [each.leader_name for each in status.nodes if each.name == status.answered_by]
+    followed = [node.leader_name for node in status.nodes if node.name == status.answered_by]
     return leader.name if leader is not None and followed == [leader.name] else None

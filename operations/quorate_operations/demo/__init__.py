@@ -7,8 +7,9 @@ from collections.abc import Callable, Coroutine
 from pathlib import Path
 from typing import Any, Protocol, TypeVar
 
+from quorate_operations.demo.checker import DemoReport
 from quorate_operations.demo.common import Display
-from quorate_operations.demo.plain import DemoOptions, DemoReport, run_demo
+from quorate_operations.demo.plain import DemoOptions, run_demo
 from quorate_operations.processes.spawn import handle_signals
 from quorate_operations.supervisor.run import LOGS
 
@@ -27,16 +28,16 @@ class DemoResult(Protocol):
 R = TypeVar("R", bound=DemoResult)
 
 
-async def demo(options: DemoOptions, stage: Display, *, keep: bool) -> DemoReport:
+async def demo(options: DemoOptions, display: Display, *, keep: bool) -> DemoReport:
     """Run the plain demo; see `run_in_temp_folder`."""
     return await run_in_temp_folder(
-        lambda folder: run_demo(folder, options, stage), stage, keep=keep
+        lambda folder: run_demo(folder, options, display), display, keep=keep
     )
 
 
 async def run_in_temp_folder(
     run: Callable[[Path], Coroutine[Any, Any, R]],
-    stage: Display,
+    display: Display,
     *,
     keep: bool,
     leave: Callable[[], bool] = lambda: False,
@@ -46,13 +47,13 @@ async def run_in_temp_folder(
     Raises QuorateError if the demo cannot run, and KeyboardInterrupt on SIGINT, SIGTERM or SIGHUP.
     No process is left running. SIGINT first calls `leave`, which may end the demo in good order.
     """
-    asked: list[str] = []
+    signals_received: list[str] = []
     task: asyncio.Task[R] | None = None
 
     def stop(name: str) -> None:
         if name == "SIGINT" and leave():
             return
-        asked.append(name)
+        signals_received.append(name)
         if task is not None:
             task.cancel()
 
@@ -65,13 +66,13 @@ async def run_in_temp_folder(
             removable = report.passed
         except asyncio.CancelledError:
             removable = True
-            if asked:
+            if signals_received:
                 raise KeyboardInterrupt from None
             raise
         finally:
             if keep or not removable:
                 folder = root / "cluster"
-                stage.show(f"the cluster's folder is {folder}, the logs are in {folder / LOGS}")
+                display.show(f"the cluster's folder is {folder}, the logs are in {folder / LOGS}")
             else:
                 shutil.rmtree(root, ignore_errors=True)
     return report

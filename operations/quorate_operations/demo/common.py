@@ -28,6 +28,10 @@ FIRST_PORT = 20_000
 LAST_PORT = 32_000
 _TRIES = 1000
 
+NODES = 3
+ELECTION = "demo"
+READY_WITHIN_S = 60.0
+
 
 def plan_on_free_ports(nodes: int) -> Plan:
     """Plan a local cluster with TLS. Raises LocalError if there are too few free ports."""
@@ -44,18 +48,18 @@ def plan_on_free_ports(nodes: int) -> Plan:
 
 def free_ports(count: int) -> list[int]:
     """Find `count` different ports that can be bound now. Raises LocalError if it cannot."""
-    found: list[int] = []
-    with ExitStack() as held:
+    ports: list[int] = []
+    with ExitStack() as listeners:
         for _ in range(_TRIES):
-            if len(found) == count:
-                return found
+            if len(ports) == count:
+                return ports
             port = random.randrange(FIRST_PORT, LAST_PORT)  # noqa: S311  no secret
-            listener = held.enter_context(socket.socket())
+            listener = listeners.enter_context(socket.socket())
             try:
                 listener.bind((HOST, port))
             except OSError:
                 continue
-            found.append(port)
+            ports.append(port)
     raise LocalError(f"no {count} free ports in {FIRST_PORT}..{LAST_PORT}")
 
 
@@ -116,13 +120,13 @@ class Ledger:
 
 
 async def kill_leader(
-    profile: Profile, supervisor: Supervisor, ledger: Ledger, voters: int, stage: Display
+    profile: Profile, supervisor: Supervisor, ledger: Ledger, voters: int, display: Display
 ) -> str:
     """Kill the leader after a third of the ballots, restart it at two thirds, and return it."""
     await ledger.reached(max(1, voters // 3))
     leader = await find_leader(profile)
     supervisor.kill(leader)
-    stage.show(f"killed the leader, {leader}, with SIGKILL", style="yellow")
+    display.show(f"killed the leader, {leader}, with SIGKILL", style="yellow")
     try:
         await ledger.reached(max(1, 2 * voters // 3))
     finally:
@@ -143,20 +147,15 @@ async def find_leader(profile: Profile) -> str:
             await asyncio.sleep(POLL_S)
 
 
-NODES = 3
-ELECTION = "demo"
-READY_WITHIN_S = 60.0
-
-
 class Demo:
     """A demo on a new cluster in `directory`. Subclasses `hold` the election."""
 
-    def __init__(self, directory: Path, stage: Display) -> None:
+    def __init__(self, directory: Path, display: Display) -> None:
         provision(directory, plan_on_free_ports(NODES))
         self.profile = Profile.load(directory)
         self._folder = directory
-        self._stage = stage
-        self._quiet = True  # about nodes that start, until all have started once
+        self._display = display
+        self._quiet = True  # the nodes' first starts are no news
 
     async def run(self) -> None:
         """Start the nodes, hold the election, and stop them."""
@@ -168,17 +167,17 @@ class Demo:
     def note(self, event: Event) -> None:
         """Show node deaths and restarts."""
         if isinstance(event, Died) or (isinstance(event, Started) and not self._quiet):
-            self._stage.show(event.line, style=event.style)
+            self._display.show(event.line, style=event.style)
 
     async def until_ready(self) -> None:
         """Wait until the nodes serve. Raises QuorateError."""
-        self._stage.show(f"starting {NODES} nodes")
+        self._display.show(f"starting {NODES} nodes")
         try:
             async with asyncio.timeout(READY_WITHIN_S):
                 ready = await wait_until_ready(self.profile, self.note)
         except TimeoutError as error:
             raise QuorateError(f"no leader served within {READY_WITHIN_S:.0f} s") from error
-        self._stage.show(ready.line, style=ready.style)
+        self._display.show(ready.line, style=ready.style)
         self._quiet = False
 
     async def with_progress(
@@ -189,8 +188,8 @@ class Demo:
         jobs: Sequence[Coroutine[None, None, object]],
     ) -> None:
         """Run the jobs while a progress bar shows how many of `total` steps are `done`."""
-        with self._stage.part(title, total) as show:
-            await wait_first(wait_all(jobs), self._stage.follow(done, show))
+        with self._display.part(title, total) as show:
+            await wait_first(wait_all(jobs), self._display.follow(done, show))
             show(done())
 
     async def hold(self, supervisor: Supervisor) -> None:

@@ -41,7 +41,7 @@ PHONES_PER_PROXY = 20
 ARRIVALS_AT_ONCE = 64
 STEP_TIMEOUT_S = 120.0
 """For all phones to arrive, to see a question, or to get their answers."""
-_CHOICE_WEIGHTS = (6, 3, 1)
+_CHOICE_WEIGHTS = (6, 3, 1)  # how often members choose Yes, No and Abstain
 _POLL_S = 0.1
 T = TypeVar("T")
 
@@ -62,7 +62,8 @@ class Hall:
     def __init__(self, cluster: Path, stack: AsyncExitStack) -> None:
         self.phones: list[Phone] = []
         self.web_servers: dict[str, ChildProcess] = {}
-        self.arrived = self.proxies = 0
+        self.arrived = 0
+        self.proxies = 0
         self.folder = cluster.parent / "officer"
         self._cluster = cluster
         self._stack = stack
@@ -71,9 +72,9 @@ class Hall:
         stack.push_async_callback(self.chair, Client.close)
         self._site: Callable[[], list[Server]] = list
 
-    async def chair(self, act: Callable[[Client], T]) -> T:
+    async def chair(self, action: Callable[[Client], T]) -> T:
         """Call one of the officers' blocking functions, in the one thread that has their client."""
-        return await asyncio.wrap_future(self._thread.submit(act, self._client))
+        return await asyncio.wrap_future(self._thread.submit(action, self._client))
 
     async def start_web_servers(self, https: Certificate | None = None, proxy: str = "") -> None:
         """Start the web servers with their default limits, and wait until all are ready.
@@ -108,29 +109,30 @@ class Hall:
         letters = await self.chair(lambda client: self._import(client, phones + self.proxies))
         await self.chair(lambda client: self._create(client, letters, secret_votes=secret_votes))
         cluster = await self.chair(lambda client: client.get_roll_head().cluster)
-        for place, letter in enumerate(letters[:phones]):
-            pools = self._servers(place), self._servers(place)
-            self.phones.append(Phone(letter, cluster, MEETING, *pools))
+        for index, letter in enumerate(letters[:phones]):
+            servers = self._servers(index)
+            anonymous_servers = self._servers(index)
+            self.phones.append(Phone(letter, cluster, MEETING, servers, anonymous_servers))
 
-    def _servers(self, place: int) -> list[Server]:
+    def _servers(self, index: int) -> list[Server]:
         """Return new connections to the site, in the order in which a phone tries them."""
         servers = self._site()
         for server in servers:
             self._stack.callback(server.close)
-        first = place % len(servers)
+        first = index % len(servers)
         return servers[first:] + servers[:first]
 
     def _import(self, client: Client, members: int) -> list[Letter]:
+        """Put members on the roll, and return their entries in the code list."""
         self.folder.mkdir(0o700)
-        sheet = "\n".join(
-            ("name,group", *(f"Member {number},{GROUP}" for number in range(1, members + 1)))
-        )
+        rows = [f"Member {number},{GROUP}" for number in range(1, members + 1)]
+        sheet = "\n".join(["name,group", *rows])
         entries = read_member_list(sheet.encode(), self.folder / "members.csv", ListOptions())
-        letters = CodeList(self.folder / "letters.csv")
-        result = RollUpdater(client, letters).apply(compare(entries, [], group=GROUP))
+        codes = CodeList(self.folder / "letters.csv")
+        result = RollUpdater(client, codes).apply(compare(entries, [], group=GROUP))
         if result.outcome != PutRollBatchOutcome.DONE:
             raise QuorateError(f"the roll was not accepted: {result.outcome}")
-        return list(letters)
+        return list(codes)
 
     def _create(self, client: Client, letters: list[Letter], *, secret_votes: bool) -> None:
         quorum = Quorum(Threshold(1, 2), counts="represented")
@@ -138,6 +140,7 @@ class Hall:
         require(client.put_meeting(MEETING, terms))
         if secret_votes:
             secret.prepare(client, self.folder, MEETING)
+        # The first members hold the proxies of the last ones, who get no phone.
         for holder, member in zip(letters[: self.proxies], reversed(letters), strict=False):
             require(
                 client.give_proxy(MEETING, member.number, holder.number, holder_code=holder.code)
@@ -179,10 +182,11 @@ class Hall:
         vote = await self.chair(lambda client: votes.opened_vote(client.get_meeting(MEETING), name))
         await self.chair(lambda client: votes.close_vote(client, vote))
 
+        def is_counted(client: Client) -> bool:
+            return secret.advance_secret_vote(client, self.folder, MEETING, name).done
+
         async def open_ballots() -> None:
-            while not await self.chair(  # noqa: ASYNC110 - the cluster is polled
-                lambda client: secret.advance_secret_vote(client, self.folder, MEETING, name).done
-            ):
+            while not await self.chair(is_counted):  # noqa: ASYNC110 - the cluster is polled
                 await asyncio.sleep(_POLL_S)
 
         if is_secret:
@@ -206,35 +210,41 @@ class Hall:
         async def vote(delay_s: float, ballots: list[tuple[int, Cast]]) -> None:
             await asyncio.sleep(delay_s)
             async with slots:
-                await cast_each(ballots)
+                for choice, cast in ballots:
+                    await _cast_and_record(choice, cast, ledger)
 
-        async def cast_each(ballots: list[tuple[int, Cast]]) -> None:
-            for choice, cast in ballots:
-                began = time.monotonic()
-                try:
-                    async with asyncio.timeout(STEP_TIMEOUT_S):
-                        outcome = await cast()
-                except TimeoutError:
-                    ledger.no_answer("timeout", indefinite=True)
-                else:
-                    if outcome == COUNTED:
-                        ledger.acknowledged[MOTION_CHOICES[choice]] += 1
-                    else:
-                        ledger.rejected[outcome] += 1
-                ledger.settle(time.monotonic() - began)
-
-        def fill_in(phone: Phone) -> list[tuple[int, Cast]]:
-            cards = phone.view.cards
-            choices = rng.choices(range(len(MOTION_CHOICES)), _CHOICE_WEIGHTS, k=len(cards))
-            return list(zip(choices, map(phone.fill_in, cards, choices), strict=True))
-
-        filled = []
+        votes_to_cast = []
         for phone in self.phones:
-            filled.append((rng.uniform(0, spread_s), fill_in(phone)))
+            delay_s = rng.uniform(0, spread_s)
+            votes_to_cast.append((delay_s, _fill_in(phone, rng)))
             await asyncio.sleep(0)  # the phones keep reading their streams
-        tapped = time.monotonic()
-        await wait_all(vote(delay_s, ballots) for delay_s, ballots in filled)
-        return time.monotonic() - tapped
+        began = time.monotonic()
+        await wait_all(vote(delay_s, ballots) for delay_s, ballots in votes_to_cast)
+        return time.monotonic() - began
+
+
+def _fill_in(phone: Phone, rng: random.Random) -> list[tuple[int, Cast]]:
+    """Fill in a phone's ballots at random. Returns each choice with the function that casts it."""
+    cards = phone.view.cards
+    choices = rng.choices(range(len(MOTION_CHOICES)), _CHOICE_WEIGHTS, k=len(cards))
+    return [
+        (choice, phone.fill_in(card, choice)) for card, choice in zip(cards, choices, strict=True)
+    ]
+
+
+async def _cast_and_record(choice: int, cast: Cast, ledger: Ledger) -> None:
+    began = time.monotonic()
+    try:
+        async with asyncio.timeout(STEP_TIMEOUT_S):
+            outcome = await cast()
+    except TimeoutError:
+        ledger.no_answer("timeout", indefinite=True)
+    else:
+        if outcome == COUNTED:
+            ledger.acknowledged[MOTION_CHOICES[choice]] += 1
+        else:
+            ledger.rejected[outcome] += 1
+    ledger.settle(time.monotonic() - began)
 
 
 @asynccontextmanager
@@ -246,6 +256,7 @@ async def open_hall(cluster: Path) -> AsyncGenerator[Hall]:
 
 
 async def _ready(server: Server) -> None:
+    """Wait until a web server says that it is ready."""
     while True:
         with suppress(OSError):
             if (await server.request("/ready")).status < HTTPStatus.BAD_REQUEST:

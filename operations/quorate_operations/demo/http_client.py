@@ -81,7 +81,9 @@ class Server:
     """
 
     def __init__(self, url: str, tls: ssl.SSLContext | None = None) -> None:
-        self.url, self._tls, self._address = url, tls, urlsplit(url)
+        self.url = url
+        self._tls = tls
+        self._address = urlsplit(url)
         self.opened = 0
         self._idle: list[_Connection] = []
 
@@ -126,7 +128,8 @@ class Server:
                 if is_reused:
                     continue
                 return None
-            exchange = connection.exchange = Exchange(on_data)
+            exchange = Exchange(on_data)
+            connection.exchange = exchange
             connection.transport.write(head.encode() + body)
             try:
                 response = await exchange.ended

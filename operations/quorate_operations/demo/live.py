@@ -20,17 +20,10 @@ from pathlib import Path
 from quorate_client import ActionOutcome, ActionResult, AsyncClient, QuorateError
 from quorate_counting.definition import Definition
 from quorate_operations.chaos.local import LocalTarget, send_signal
+from quorate_operations.demo.checker import DemoReport
 from quorate_operations.demo.common import ELECTION, NODES, Display
-from quorate_operations.demo.plain import (
-    AFTER_END_S,
-    CHOICES,
-    DemoOptions,
-    DemoReport,
-    PlainDemo,
-    Voter,
-    ask_every_node,
-    cast,
-)
+from quorate_operations.demo.node_answers import ask_every_node
+from quorate_operations.demo.plain import AFTER_END_S, CHOICES, DemoOptions, PlainDemo, Voter, cast
 from quorate_operations.demo.sealed import GROUP, enroll, make_voters
 from quorate_operations.processes.process_table import is_stopped
 from quorate_operations.processes.spawn import running, wait_first
@@ -56,8 +49,8 @@ class LiveDemo(PlainDemo):
         restarted: the nodes that the user has started again, and not paused since.
     """
 
-    def __init__(self, directory: Path, options: DemoOptions, stage: Display, view: View) -> None:
-        super().__init__(directory, options, stage)
+    def __init__(self, directory: Path, options: DemoOptions, display: Display, view: View) -> None:
+        super().__init__(directory, options, display)
         self.watcher = Watcher(self.profile)
         self.waiting = 0
         self.history: deque[int] = deque(maxlen=HISTORY_S)
@@ -111,10 +104,12 @@ class LiveDemo(PlainDemo):
 
     async def hold(self, supervisor: Supervisor) -> None:  # noqa: ARG002 - the keys need it too
         """Hold the election, from the roll to the results of every node."""
-        self._stage.show(f"registering {self._options.voters} voters")
+        self._display.show(f"registering {self._options.voters} voters")
         rng = random.Random(self._options.seed)  # noqa: S311 - it decides choices, not keys
         members = make_voters([rng.randrange(len(CHOICES)) for _ in range(self._options.voters)])
-        voters = [Voter(each.by.name, each.by.key, CHOICES[each.choice]) for each in members]
+        voters = [
+            Voter(member.by.name, member.by.key, CHOICES[member.choice]) for member in members
+        ]
         plain = Definition.of_one_choice(
             ELECTION, CHOICES, [GROUP], time.time_ns() // 1000 + OPEN_US
         )
@@ -123,36 +118,36 @@ class LiveDemo(PlainDemo):
             await enroll(client, members)
             _require_done(await client.put_draft(ELECTION, definition))
             _require_done(await client.announce_election(ELECTION, definition))
-        async with running([self._stream(voters), self._obey()]) as (stream, _):
+        async with running([self._send_voters(voters), self._obey_keys()]) as (stream, _):
             self._is_live = True
-            jobs = self._view(self), self.watcher.run(), self._count()
+            jobs = (self._view(self), self.watcher.run(), self._record_history())
             with suppress(TimeoutError):
                 async with asyncio.timeout(self._options.seconds):
                     await wait_first(*jobs, self._left.wait())
             self._is_live = False
             self._left.set()
-            self._stage.show("bringing every node back, and letting the waiting voters finish")
+            self._display.show("bringing every node back, and letting the waiting voters finish")
             self.press("r")  # after the keys that are still being obeyed
             with suppress(TimeoutError):
                 await asyncio.wait_for(self._keys.join(), AFTER_END_S)
                 await asyncio.wait_for(stream, AFTER_END_S)
             self._ledger.unknown += self.waiting
-        self._stage.show("closing the election, and asking each node for its result")
+        self._display.show("closing the election, and asking each node for its result")
         async with AsyncClient(self.profile) as client:
             _require_done(await client.close_election(ELECTION))
         self._answers = await ask_every_node(self.profile, ELECTION, within_s=AFTER_END_S)
 
-    async def _stream(self, voters: Sequence[Voter]) -> None:
+    async def _send_voters(self, voters: Sequence[Voter]) -> None:
         """Let voters come until the user leaves, and wait for their answers."""
 
-        async def one(voter: Voter) -> None:
+        async def vote(voter: Voter) -> None:
             await cast(self.profile, ELECTION, voter, self._ledger, give_up_at=math.inf)
             self.waiting -= 1
 
         async with asyncio.TaskGroup() as group:
             for voter in voters:
                 self.waiting += 1
-                group.create_task(one(voter))
+                group.create_task(vote(voter))
                 await asyncio.sleep(random.uniform(0, 2 / VOTERS_PER_S))  # noqa: S311 - no secret
                 while self.waiting >= MAX_WAITING:  # noqa: ASYNC110 - at the voters' pace
                     await asyncio.sleep(1 / VOTERS_PER_S)
@@ -160,38 +155,46 @@ class LiveDemo(PlainDemo):
                     return
         self.watcher.note("notice", "everybody has voted; leave to see the result")
 
-    async def _count(self) -> None:
+    async def _record_history(self) -> None:
         while True:
             before = self.acknowledged
             await asyncio.sleep(1)
             self.history.append(self.acknowledged - before)
 
-    async def _obey(self) -> None:
-        numbered = {str(number): name for number, name in enumerate(self._target.names, 1)}
+    async def _obey_keys(self) -> None:
         while True:
             key = await self._keys.get()
-            is_pausing = self.is_pausing
-            self.is_pausing = key == "p" and not self.is_pausing
-            name = numbered.get(key)
             try:
-                if is_pausing and (name or key == "p"):
-                    self._pause(name or self._leader())
-                elif name and self.fault(name):
-                    await self._bring_back(name)
-                elif name or key == "k":
-                    await self._kill(name or self._leader())
-                elif key == "r":
-                    for name in self._target.names:
-                        await self._bring_back(name)
+                await self._obey(key)
             except QuorateError as error:
                 self.watcher.note("notice", str(error))
             self._keys.task_done()
 
+    async def _obey(self, key: str) -> None:
+        """Act on one key.
+
+        A node's number kills that node, or brings it back. k kills the leader, and r brings all
+        back. p makes the next number pause its node, and a second p pauses the leader.
+        """
+        by_key = {str(number): name for number, name in enumerate(self._target.names, 1)}
+        name = by_key.get(key)
+        was_pausing = self.is_pausing
+        self.is_pausing = key == "p" and not was_pausing
+        if was_pausing and (name or key == "p"):
+            self._pause(name or self._leader())
+        elif name and self.fault(name):
+            await self._bring_back(name)
+        elif name or key == "k":
+            await self._kill(name or self._leader())
+        elif key == "r":
+            for node_name in self._target.names:
+                await self._bring_back(node_name)
+
     def _leader(self) -> str:
-        leader = self.watcher.snapshot and self.watcher.snapshot.leader
-        if not leader:
+        snapshot = self.watcher.snapshot
+        if snapshot is None or snapshot.leader is None:
             raise QuorateError("no node leads now; choose one by its number")
-        return leader.name
+        return snapshot.leader.name
 
     def _pause(self, name: str) -> None:
         self._target.pause(name)
@@ -217,6 +220,6 @@ class LiveDemo(PlainDemo):
             self.watcher.note("action", f"you brought {name} back", name)
 
 
-def _require_done(act: ActionResult) -> None:
-    if act.outcome is not ActionOutcome.DONE:
-        raise QuorateError(f"the cluster refused a step of the demo's election: {act.outcome}")
+def _require_done(result: ActionResult) -> None:
+    if result.outcome is not ActionOutcome.DONE:
+        raise QuorateError(f"the cluster refused a step of the demo's election: {result.outcome}")

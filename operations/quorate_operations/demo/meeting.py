@@ -15,17 +15,17 @@ from quorate_counting.publishing.sections import sections
 from quorate_counting.questions import MOTION_CHOICES
 from quorate_office.meetings.audit import audit_meeting
 from quorate_office.publishing import find_publication
-from quorate_operations.demo.common import Demo, Display, Ledger, kill_leader
-from quorate_operations.demo.hall import MEETING, WEB_SERVERS, Hall, open_hall
-from quorate_operations.demo.plain import (
-    AFTER_END_S,
+from quorate_operations.demo.checker import (
     DemoReport,
     NodeAnswer,
     VoterOutcomes,
-    ask_every_node,
     document,
     problems,
 )
+from quorate_operations.demo.common import Demo, Display, Ledger, kill_leader
+from quorate_operations.demo.hall import MEETING, WEB_SERVERS, Hall, open_hall
+from quorate_operations.demo.node_answers import ask_every_node
+from quorate_operations.demo.plain import AFTER_END_S
 from quorate_operations.supervisor.run import Supervisor
 
 MOTION = "Shall we put solar panels on the roof?"
@@ -63,20 +63,21 @@ def meeting_problems(
     members: int, outcomes: VoterOutcomes, answers: Mapping[str, NodeAnswer]
 ) -> list[str]:
     """Return the plain demo's problems, and one more unless each member had one ballot."""
-    found = problems(outcomes, answers)
-    if (acknowledged := sum(outcomes.acknowledged.values())) != members:
-        found.append(f"{acknowledged} ballots were acknowledged for {members} members")
-    return found
+    violations = problems(outcomes, answers)
+    acknowledged = sum(outcomes.acknowledged.values())
+    if acknowledged != members:
+        violations.append(f"{acknowledged} ballots were acknowledged for {members} members")
+    return violations
 
 
 async def run_meeting(
-    directory: Path, phones: int, seed: int, stage: Display, *, is_secret: bool = False
+    directory: Path, phones: int, seed: int, display: Display, *, is_secret: bool = False
 ) -> MeetingReport:
     """Create a cluster in the new folder `directory`, hold a meeting, and stop the cluster.
 
     Raises QuorateError if the demo cannot run.
     """
-    demo = _MeetingDemo(directory, stage, phones, seed, is_secret=is_secret)
+    demo = _MeetingDemo(directory, display, phones, seed, is_secret=is_secret)
     await demo.run()
     if demo.report is None:
         raise QuorateError("every node is down; the logs say why")
@@ -85,9 +86,9 @@ async def run_meeting(
 
 class _MeetingDemo(Demo):
     def __init__(
-        self, directory: Path, stage: Display, phones: int, seed: int, *, is_secret: bool
+        self, directory: Path, display: Display, phones: int, seed: int, *, is_secret: bool
     ) -> None:
-        super().__init__(directory, stage)
+        super().__init__(directory, display)
         self.report: MeetingReport | None = None
         self._phones = phones
         self._seed = seed
@@ -99,7 +100,7 @@ class _MeetingDemo(Demo):
         """Fill the hall, hold one vote, and compare the phones' answers with the nodes'."""
         await self.until_ready()
         async with open_hall(self._folder) as hall:
-            self._stage.show(f"starting {WEB_SERVERS} web servers, and importing the members")
+            self._display.show(f"starting {WEB_SERVERS} web servers, and importing the members")
             await hall.start_web_servers()
             await hall.convene(self._phones, secret_votes=self._is_secret)
             title = f"checking in {self._phones} phones"
@@ -110,7 +111,8 @@ class _MeetingDemo(Demo):
         ledger = self._ledger
         members = self._phones + hall.proxies
         name = await hall.prepare_vote(MOTION, is_secret=self._is_secret)
-        self._stage.show(f"the chair opens the {'secret ' * self._is_secret}vote: {MOTION}")
+        kind = "secret vote" if self._is_secret else "vote"
+        self._display.show(f"the chair opens the {kind}: {MOTION}")
         opened = time.monotonic()
         await hall.open_vote(name)
         question_s = await hall.all_show(name, "open") - opened
@@ -120,17 +122,19 @@ class _MeetingDemo(Demo):
             await ledger.reached(max(1, members // 3))
             url, process = next(iter(hall.web_servers.items()))
             process.kill()
-            self._stage.show(f"killed the web server at {url} with SIGKILL", style="yellow")
+            self._display.show(f"killed the web server at {url} with SIGKILL", style="yellow")
 
         async def kill_node() -> None:
-            killed.append(await kill_leader(self.profile, supervisor, ledger, members, self._stage))
+            killed.append(
+                await kill_leader(self.profile, supervisor, ledger, members, self._display)
+            )
 
         rng = random.Random(self._seed)  # noqa: S311  it decides choices, not keys
         jobs = [hall.cast_all(ledger, rng, spread_s=DECIDING_S), kill_web_server(), kill_node()]
         await self.with_progress(
             f"casting {members} ballots", members, lambda: ledger.settled, jobs
         )
-        self._stage.show("the chair closes the vote")
+        self._display.show("the chair closes the vote")
         await hall.close_vote(name, is_secret=self._is_secret)
         await hall.all_show(name, "result")
         answers = await ask_every_node(self.profile, name, within_s=AFTER_END_S)

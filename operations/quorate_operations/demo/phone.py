@@ -49,14 +49,14 @@ class View(NamedTuple):
     """What the page shows, and since when on the monotonic clock.
 
     `cards` has a number for each ballot: 0 for the member's own, and else a proxy's voting card.
-    `e` is the election hash of a secret vote, in base64.
+    `election_hash` is that of a secret vote, in base64.
     """
 
     present: bool = False
     vote: str = ""
     state: str = ""
     cards: tuple[int, ...] = ()
-    e: str = ""
+    election_hash: str = ""
     since: float = 0.0
 
 
@@ -83,7 +83,8 @@ class Phone:
         self._letter = letter
         self._cluster = cluster
         self._meeting = meeting
-        self._preferred = self._stream_failures = 0
+        self._preferred = 0  # the index of the server that has the stream
+        self._stream_failures = 0  # in a row
         self._session = ""
         self._definition: Definition | None = None
         self._changed = asyncio.Event()
@@ -119,9 +120,9 @@ class Phone:
             await asyncio.sleep(_backoff_s(self._stream_failures))
             self._stream_failures += 1
 
-    async def until(self, is_so: Callable[[View], bool]) -> View:
+    async def until(self, condition: Callable[[View], bool]) -> View:
         """Wait for a view, and return it."""
-        while not is_so(self.view):
+        while not condition(self.view):
             self._changed.clear()
             await self._changed.wait()
         return self.view
@@ -132,25 +133,30 @@ class Phone:
         The question of an open secret vote comes from its definition, which the page fetches.
         """
         view = await self.until(lambda view: (view.vote, view.state) == (vote, state))
-        if not view.e or state != "open":
+        if not view.election_hash or state != "open":
             return view.since
-        answer = await self._insist(f"/sealed/election?e={view.e}")
+        answer = await self._insist(f"/sealed/election?e={view.election_hash}")
         self._definition = _read_definition(answer.body)
         return time.monotonic()
 
     def fill_in(self, card: int, choice: int) -> Cast:
         """Fill in a ballot of the vote that the page `shows`, and seal it if the vote is secret."""
-        if not self.view.e:
+        if not self.view.election_hash:
             ballot = {"vote": self.view.vote, "card": str(card), "id": secrets.token_hex(16)}
             return partial(self._submit, "/meeting/cast", **ballot, q0=str(choice))
-        if self._definition is None or to_base64(self._definition.e) != self.view.e:
+        if self._definition is None or to_base64(self._definition.e) != self.view.election_hash:
             raise QuorateError("a phone does not show the secret vote's question")
         return partial(self._cast_sealed, self._seal(self._definition, card, choice))
 
     async def _cast_sealed(self, ballot: Envelope) -> str:
         """Send a ballot until a majority of the nodes has signed for it or refused."""
-        form = {"election": to_base64(ballot.definition.e), "number": str(ballot.number)}
-        form |= {name: to_base64(getattr(ballot, name)) for name in ("key", "ballot", "signature")}
+        form = {
+            "election": to_base64(ballot.definition.e),
+            "number": str(ballot.number),
+            "key": to_base64(ballot.key),
+            "ballot": to_base64(ballot.ballot),
+            "signature": to_base64(ballot.signature),
+        }
         evaluator = QuorumEvaluator(ballot, ())
         while True:
             response = await self._insist("/sealed/cast", form)
@@ -158,11 +164,13 @@ class Phone:
                 return f"status {response.status}"
             for answer in _json(response)["answers"]:
                 evaluator.add_response(answer["node"], _sealed_answer(answer))
-            if evaluator.is_decided and (result := evaluator.result) is not None:
+            result = evaluator.result
+            if evaluator.is_decided and result is not None:
                 return COUNTED if result.is_cast else result.outcome.name
             await asyncio.sleep(RETRY_S)
 
     def _seal(self, definition: Definition, card: int, choice: int) -> Envelope:
+        """Seal and sign a ballot: the member's own, or with a `card` that of a proxy."""
         name = self._letter.name
         code = self._letter.code
         number = card or self._letter.number
@@ -172,7 +180,7 @@ class Phone:
         voter = VoterKey.from_code(name, code, self._cluster)
         if voter.ballot_key is None:
             raise QuorateError("a code gave no ballot key")
-        key = voter.public_pair[1]
+        _, key = voter.public_pair
         seed = secrets.token_bytes(_SEED_BYTES)
         sealed = seal_ballot(definition, self._letter.weight, key, [[choice]], seed).cast
         signature = voter.ballot_key.sign(signed_messages.ballot(definition.e, key, sealed))
@@ -184,8 +192,9 @@ class Phone:
         """Send one of the page's forms, and return its outcome."""
         form = {"meeting": self._meeting, "session": self._session, **fields}
         response = await self._insist(path, form, SLOW_FORM_S)
-        is_answer = response.status == HTTPStatus.OK
-        return str(_json(response)["outcome"]) if is_answer else f"status {response.status}"
+        if response.status != HTTPStatus.OK:
+            return f"status {response.status}"
+        return str(_json(response)["outcome"])
 
     async def _insist(
         self, path: str, form: Mapping[str, str] | None = None, slow_s: float = ANSWER_TIMEOUT_S
@@ -197,24 +206,27 @@ class Phone:
         answer: asyncio.Future[Response] = asyncio.get_running_loop().create_future()
         first = self._preferred
         failures = 0
-        tries = list[asyncio.Future[Any]]()
+        attempts = list[asyncio.Future[Any]]()
         servers = self.anonymous if path.startswith("/sealed/") else self.servers
         try:
             while not answer.done():
                 server = servers[(first + failures) % len(servers)]
-                tries = [each for each in tries if not each.done()]
-                timeout_s = slow_s if tries else ANSWER_TIMEOUT_S
-                tries.append(asyncio.create_task(self._try(server, path, form, timeout_s, answer)))
-                waits = (answer, tries[-1])
-                await asyncio.wait(waits, timeout=slow_s, return_when=asyncio.FIRST_COMPLETED)
-                if not answer.done():
-                    self.failures["slow"] += not tries[-1].done()
-                    await asyncio.wait([answer], timeout=_backoff_s(failures))
-                    failures += 1
+                attempts = [attempt for attempt in attempts if not attempt.done()]
+                timeout_s = slow_s if attempts else ANSWER_TIMEOUT_S
+                newest = asyncio.create_task(self._try(server, path, form, timeout_s, answer))
+                attempts.append(newest)
+                await asyncio.wait(
+                    (answer, newest), timeout=slow_s, return_when=asyncio.FIRST_COMPLETED
+                )
+                if answer.done():
+                    break
+                self.failures["slow"] += 0 if newest.done() else 1
+                await asyncio.wait([answer], timeout=_backoff_s(failures))
+                failures += 1
             return answer.result()
         finally:
-            for each in tries:
-                each.cancel()
+            for attempt in attempts:
+                attempt.cancel()
 
     async def _try(
         self,
@@ -261,11 +273,14 @@ class Phone:
         elif name == b"beat":
             self._stream_failures = 0
         elif name == b"view":
-            shown = json.loads(data)
-            cards = tuple(ballot["card"] for ballot in shown["ballots"])
-            now = time.monotonic()
+            fields = json.loads(data)
             self.view = View(
-                shown["present"], shown["vote"], shown["state"], cards, shown["e"], now
+                present=fields["present"],
+                vote=fields["vote"],
+                state=fields["state"],
+                cards=tuple(ballot["card"] for ballot in fields["ballots"]),
+                election_hash=fields["e"],
+                since=time.monotonic(),
             )
             self._changed.set()
 

@@ -3,18 +3,13 @@
 Rule 1: each voter has a real key, a client and one request id, and retries until there is an
 answer.
 Rule 2: the ledger records exactly what the voters were told.
-Rule 3: the checker, `problems`, is pure. It sees only the ledger's counts and each node's own
-answer.
-Rule 4: on every node and for every choice, the result must equal the acknowledged ballots.
-Rule 5: anything unknown is a failure: an unresolved ballot, a silent node, or a state that could
-not be compared.
 """
 
 import asyncio
 import random
 import time
-from collections.abc import Callable, Mapping, Sequence
-from dataclasses import asdict, dataclass, field, replace
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass, field
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
@@ -24,8 +19,6 @@ from quorate_client import (
     AsyncClient,
     CastBallotOutcome,
     CreateElectionOutcome,
-    GetResultsOutcome,
-    Node,
     NotDone,
     Profile,
     QuorateError,
@@ -34,6 +27,7 @@ from quorate_client import (
     VoterKey,
     new_request_id,
 )
+from quorate_operations.demo.checker import DemoReport, NodeAnswer, VoterOutcomes, problems
 from quorate_operations.demo.common import (
     ELECTION,
     Demo,
@@ -41,199 +35,17 @@ from quorate_operations.demo.common import (
     Ledger,
     kill_leader,
 )
+from quorate_operations.demo.node_answers import ask_every_node
 from quorate_operations.processes.spawn import wait_all, wait_first
 from quorate_operations.supervisor.run import Supervisor
-
-CLOSED = "ELECTION_CLOSED"  # the only rejection of an honest voter: a late ballot
-
-
-@dataclass(frozen=True, slots=True)
-class VoterOutcomes:
-    """The outcomes that voters received, counted by choice, reason and error."""
-
-    acknowledged: Mapping[str, int]
-    rejected: Mapping[str, int]
-    not_cast: Mapping[str, int]
-    unknown: int
-
-    @classmethod
-    def of(cls, ledger: Ledger) -> "VoterOutcomes":
-        """Return a ledger's counts."""
-        return cls(
-            dict(ledger.acknowledged), dict(ledger.rejected), dict(ledger.not_cast), ledger.unknown
-        )
-
-
-@dataclass(frozen=True, slots=True)
-class NodeAnswer:
-    """One node's own counts, and its state digest at an index. `error` explains missing counts."""
-
-    counts: Mapping[str, int]
-    applied_index: int = 0
-    digest: bytes = b""
-    error: str = ""
-
-
-def problems(outcomes: VoterOutcomes, answers: Mapping[str, NodeAnswer]) -> list[str]:
-    """Return one sentence for each violation of rules 4 and 5."""
-    found = _voter_problems(outcomes)
-    for name, answer in answers.items():
-        found += [f"{name}: {problem}" for problem in _node_problems(outcomes.acknowledged, answer)]
-    found += _divergences({name: a for name, a in answers.items() if not a.error})
-    return found
-
-
-def _voter_problems(outcomes: VoterOutcomes) -> list[str]:
-    found: list[str] = []
-    if not sum(outcomes.acknowledged.values()):
-        found.append("no ballot was acknowledged")
-    if outcomes.unknown:
-        found.append(
-            f"{outcomes.unknown} ballots never got an answer, and may or may not be counted"
-        )
-    found += [
-        f"{count} ballots were rejected as {reason}"
-        for reason, count in sorted(outcomes.rejected.items())
-        if reason != CLOSED
-    ]
-    found += [
-        f"{count} ballots were not cast ({error})"
-        for error, count in sorted(outcomes.not_cast.items())
-    ]
-    return found
-
-
-def _node_problems(acknowledged: Mapping[str, int], answer: NodeAnswer) -> list[str]:
-    if answer.error:
-        return [answer.error]
-    return [
-        f"{answer.counts.get(choice, 0)} ballots for {choice}, but {acknowledged.get(choice, 0)} "
-        "were acknowledged"
-        for choice in sorted(acknowledged.keys() | answer.counts.keys())
-        if answer.counts.get(choice, 0) != acknowledged.get(choice, 0)
-    ]
-
-
-def _divergences(answers: Mapping[str, NodeAnswer]) -> list[str]:
-    if any(not answer.digest for answer in answers.values()):
-        missing = [name for name, answer in answers.items() if not answer.digest]
-        return [f"{', '.join(missing)}: the state could not be compared"]
-    found: list[str] = []
-    if len({tuple(sorted(answer.counts.items())) for answer in answers.values()}) > 1:
-        found.append("the nodes give different results")
-    if len({answer.applied_index for answer in answers.values()}) > 1:
-        indices = ", ".join(f"{name} {answer.applied_index}" for name, answer in answers.items())
-        found.append(f"the nodes did not arrive at the same entry of the log: {indices}")
-    elif len({answer.digest for answer in answers.values()}) > 1:
-        found.append("the nodes are at the same entry of the log in different states")
-    return found
-
-
-SAME_INDEX_WITHIN_S = 15.0
-_POLL_S = 0.2
-
-
-async def ask_every_node(
-    profile: Profile, election: str, *, within_s: float
-) -> dict[str, NodeAnswer]:
-    """Get each node's result and digest, without failover. `within_s` limits the wait."""
-    answers = await asyncio.gather(
-        *(_result(profile, node, election, within_s) for node in profile.nodes)
-    )
-    by_name = {node.name: answer for node, answer in zip(profile.nodes, answers, strict=True)}
-    return await _with_digests(profile, by_name)
-
-
-async def _result(profile: Profile, node: Node, election: str, within_s: float) -> NodeAnswer:
-    try:
-        async with _only(profile, node) as client, asyncio.timeout(within_s):
-            results = await client.wait_results(election)
-    except TimeoutError:
-        return NodeAnswer({}, error=f"no result within {within_s:.0f} s")
-    except QuorateError as error:
-        return NodeAnswer({}, error=str(error))
-    if results.outcome != GetResultsOutcome.AVAILABLE:
-        return NodeAnswer({}, error=f"no result: {results.outcome}")
-    return NodeAnswer({count.choice: count.count for count in results.counts})
-
-
-async def _with_digests(
-    profile: Profile, answers: Mapping[str, NodeAnswer]
-) -> dict[str, NodeAnswer]:
-    """Add the nodes' digests once all agree, or the last ones seen before the timeout."""
-    deadline = time.monotonic() + SAME_INDEX_WITHIN_S
-    while True:
-        states = await asyncio.gather(*(_state(profile, node) for node in profile.nodes))
-        agree = len(set(states)) == 1 and states[0][1] != b""
-        if agree or time.monotonic() > deadline:
-            return {
-                node.name: replace(answers[node.name], applied_index=index, digest=digest)
-                for node, (index, digest) in zip(profile.nodes, states, strict=True)
-            }
-        await asyncio.sleep(_POLL_S)
-
-
-async def _state(profile: Profile, node: Node) -> tuple[int, bytes]:
-    """Return a node's own applied index and digest, or (0, b"") if it does not answer."""
-    try:
-        async with _only(profile, node) as client:
-            status = await client.cluster_status(include_digest=True)
-    except QuorateError:
-        return 0, b""
-    own = next((n for n in status.nodes if n.name == node.name == status.answered_by), None)
-    return (0, b"") if own is None else (own.applied_index, own.digest)
-
-
-def _only(profile: Profile, node: Node) -> AsyncClient:
-    return AsyncClient(replace(profile, nodes=(node,)))
-
-
-@dataclass(frozen=True, slots=True)
-class DemoReport:
-    """The result of the plain demo. `killed` is the node's name."""
-
-    voters: int
-    seed: int
-    choices: tuple[str, ...]
-    outcomes: VoterOutcomes
-    answers: Mapping[str, NodeAnswer]
-    problems: tuple[str, ...]
-    killed: str
-    longest_wait_s: float
-    took_s: float
-
-    @property
-    def passed(self) -> bool:
-        """Whether every acknowledged ballot was counted exactly once."""
-        return not self.problems
-
-
-def document(report: DemoReport) -> dict[str, object]:
-    """Return the report as a JSON document."""
-    return {
-        "passed": report.passed,
-        "problems": list(report.problems),
-        "voters": report.voters,
-        "seed": report.seed,
-        "told": asdict(report.outcomes),
-        "nodes": {
-            name: {
-                "counts": dict(answer.counts),
-                "applied_index": answer.applied_index,
-                "digest": answer.digest.hex(),
-                "error": answer.error or None,
-            }
-            for name, answer in report.answers.items()
-        },
-        "killed": report.killed,
-        "longest_wait_s": round(report.longest_wait_s, 3),
-        "took_s": round(report.took_s, 3),
-    }
-
 
 GROUP = "citizens"
 CHOICES = ("Ada", "Barbara", "Grace", "Radia")
 REGISTRATIONS_AT_ONCE = 32
+AFTER_END_S = 30.0  # for ballots without an answer, and for the results
+STRAGGLERS_S = 7.0  # between the last voter's start and the end, but at most half of it all
+VOTERS_PER_S = 50  # two cores carry that, with a TLS connection for each
+MIN_OPEN_S = 15.0
 
 
 @dataclass(frozen=True, slots=True)
@@ -258,7 +70,7 @@ async def register(profile: Profile, voters: Sequence[Voter], done: Callable[[],
     slots = asyncio.Semaphore(REGISTRATIONS_AT_ONCE)
     async with AsyncClient(profile) as client:
 
-        async def one(voter: Voter) -> None:
+        async def register_one(voter: Voter) -> None:
             async with slots:
                 outcome = await client.register_voter(
                     voter.name, group=GROUP, key=voter.key.public_key()
@@ -267,7 +79,7 @@ async def register(profile: Profile, voters: Sequence[Voter], done: Callable[[],
                 raise QuorateError(f"a voter was not registered: {outcome}")
             done()
 
-        await wait_all(one(voter) for voter in voters)
+        await wait_all(register_one(voter) for voter in voters)
 
 
 async def cast_all(  # noqa: PLR0913
@@ -285,11 +97,11 @@ async def cast_all(  # noqa: PLR0913
     """
     began = time.monotonic()
 
-    async def one(index: int, voter: Voter) -> None:
+    async def cast_in_turn(index: int, voter: Voter) -> None:
         await asyncio.sleep(began + spread_s * index / len(voters) - time.monotonic())
         await cast(profile, election, voter, ledger, give_up_at)
 
-    await wait_all(one(index, voter) for index, voter in enumerate(voters))
+    await wait_all(cast_in_turn(index, voter) for index, voter in enumerate(voters))
 
 
 async def cast(
@@ -297,7 +109,7 @@ async def cast(
 ) -> None:
     """Cast one ballot, with retries until `give_up_at`, and record the outcome."""
     request_id = new_request_id()
-    by = VoterKey(voter.name, voter.key)
+    voter_key = VoterKey(voter.name, voter.key)
     began = time.monotonic()
     indefinite = False  # whether an earlier try may have been counted
     # Each voter has a client, which picks its own first node.
@@ -305,7 +117,7 @@ async def cast(
         while True:
             try:
                 answer = await client.cast_ballot(
-                    election, voter.choice, by=by, request_id=request_id, repeated=indefinite
+                    election, voter.choice, by=voter_key, request_id=request_id, repeated=indefinite
                 )
             except QuorateError as error:
                 indefinite = indefinite or isinstance(error, Unknown)
@@ -319,12 +131,6 @@ async def cast(
                     ledger.rejected[answer.outcome.name] += 1
             ledger.settle(time.monotonic() - began)
             return
-
-
-AFTER_END_S = 30.0  # for ballots without an answer, and for the results
-STRAGGLERS_S = 7.0  # between the last voter's start and the end, but at most half of it all
-VOTERS_PER_S = 50  # two cores carry that, with a TLS connection for each
-MIN_OPEN_S = 15.0
 
 
 @dataclass(frozen=True, slots=True)
@@ -346,13 +152,13 @@ class DemoOptions:
         return max(self.open_s / 2, self.open_s - STRAGGLERS_S)
 
 
-async def run_demo(directory: Path, options: DemoOptions, stage: Display) -> DemoReport:
+async def run_demo(directory: Path, options: DemoOptions, display: Display) -> DemoReport:
     """Create a cluster in the new folder `directory`, hold an election, and stop the cluster.
 
     Raises QuorateError if the demo cannot run.
     """
     began = time.monotonic()
-    demo = PlainDemo(directory, options, stage)
+    demo = PlainDemo(directory, options, display)
     await demo.run()
     return demo.report(time.monotonic() - began)
 
@@ -360,8 +166,8 @@ async def run_demo(directory: Path, options: DemoOptions, stage: Display) -> Dem
 class PlainDemo(Demo):
     """An election whose leader is killed after a third of the ballots."""
 
-    def __init__(self, directory: Path, options: DemoOptions, stage: Display) -> None:
-        super().__init__(directory, stage)
+    def __init__(self, directory: Path, options: DemoOptions, display: Display) -> None:
+        super().__init__(directory, display)
         self._options = options
         self._ledger = Ledger()
         self._answers: dict[str, NodeAnswer] = {}
@@ -449,11 +255,11 @@ class PlainDemo(Demo):
             return min(total, int(time.monotonic() - began))
 
         total = max(1, round(left_s))
-        with self._stage.part(f"waiting {total} s for the end of the election", total) as show:
-            await wait_first(ask(), self._stage.follow(waited, show))
+        with self._display.part(f"waiting {total} s for the end of the election", total) as show:
+            await wait_first(ask(), self._display.follow(waited, show))
             show(total)
 
     async def _kill_leader(self, supervisor: Supervisor, voters: int) -> None:
         self._killed = await kill_leader(
-            self.profile, supervisor, self._ledger, voters, self._stage
+            self.profile, supervisor, self._ledger, voters, self._display
         )

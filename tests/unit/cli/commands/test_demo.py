@@ -6,7 +6,7 @@ import pytest
 
 from quorate_cli.output.console import TolerantConsole
 from quorate_cli.output.demo import print_report
-from quorate_operations.demo.plain import DemoReport, NodeAnswer, VoterOutcomes
+from quorate_operations.demo.checker import DemoReport, NodeAnswer, VoterOutcomes
 
 
 def report(found: tuple[str, ...]) -> DemoReport:

@@ -2,8 +2,8 @@
 
 import pytest
 
+from quorate_operations.demo.checker import NodeAnswer, VoterOutcomes
 from quorate_operations.demo.meeting import meeting_problems
-from quorate_operations.demo.plain import NodeAnswer, VoterOutcomes
 
 
 @pytest.mark.parametrize(

@@ -7,8 +7,14 @@ from dataclasses import replace
 
 import pytest
 
+from quorate_operations.demo.checker import (
+    DemoReport,
+    NodeAnswer,
+    VoterOutcomes,
+    document,
+    problems,
+)
 from quorate_operations.demo.common import Ledger, free_ports, plan_on_free_ports
-from quorate_operations.demo.plain import DemoReport, NodeAnswer, VoterOutcomes, document, problems
 
 REPORTED = VoterOutcomes(acknowledged={"a": 2, "b": 1}, rejected={}, not_cast={}, unknown=0)
 GOOD = NodeAnswer({"a": 2, "b": 1, "c": 0}, applied_index=9, digest=b"\x01")

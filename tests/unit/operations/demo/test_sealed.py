@@ -2,7 +2,7 @@
 
 import pytest
 
-from quorate_operations.demo.sealed import Attempt, Tampering
+from quorate_operations.demo.tampering import Attempt, Tampering
 from quorate_record.formats import archive
 from quorate_record.voters.ballot_file import BallotFile
 from support.forgery.forging import receipt_of
