@@ -71,7 +71,8 @@ class Installation(ExitStack):
 
     def __init__(self, folder, size=1):
         super().__init__()
-        self._size, self.nodes = size, None
+        self._size = size
+        self.nodes = None
         self.folder = folder
         self.cluster = folder / "cluster"
         self.public = folder.with_suffix(".public")

@@ -58,7 +58,8 @@ class Program:
     """The kill or race in progress."""
 
     def __init__(self, place):
-        self.place, self.is_dead = place, False
+        self.place = place
+        self.is_dead = False
 
     @contextmanager
     def running(self, *, is_asked=True):
@@ -90,7 +91,9 @@ class Kill:
         self._is_due |= point.startswith("after the call")
         may_die = changes and self._is_due and not self.victim
         if may_die and self._choose.chance(f"kill {next(self._serial)}", self._chance):
-            self.victim, self.point, program.is_dead = program, point, True
+            self.victim = program
+            self.point = point
+            program.is_dead = True
             logging.disable()  # until `resume_logging`
 
 
@@ -105,7 +108,9 @@ class KillAtNewPoint(Kill):
         self._reached[point] += 1
         if changes and not self.victim and (key := (point, self._reached[point])) not in self._used:
             self._used.append(key)
-            self.victim, self.point, program.is_dead = program, point, True
+            self.victim = program
+            self.point = point
+            program.is_dead = True
             logging.disable()
 
 

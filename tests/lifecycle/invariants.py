@@ -55,7 +55,8 @@ class Invariants:
         return is_new
 
     def check_members(self):
-        world, fields = self._world, ("display_name", "email", "member_number", "group", "weight")
+        world = self._world
+        fields = ("display_name", "email", "member_number", "group", "weight")
         roll = world.read_roll()
         listed = {tuple(entry[field] for field in fields): entry for entry in roll}
         lines = {each.line for each in world.club.members}
@@ -71,7 +72,8 @@ class Invariants:
     def check_codes(self, roll):
         """Check that the code list has a code for each member, and that the roll has its keys."""
         world = self._world
-        client, rows = world.installation.client, world.read_codes() if roll else {}
+        client = world.installation.client
+        rows = world.read_codes() if roll else {}
         voters = {each.name: each for each in client.list_voters()}
         assert voters.keys() == {each["login_id"] for each in roll}, "the roll is listed wrongly"
         for login, voter in voters.items():
@@ -84,10 +86,12 @@ class Invariants:
 
     def _exactly_the_entitled_can_vote(self):
         """Try each code again whenever its owner's entry or ballots, or the open votes, change."""
-        world, club = self._world, self._world.club
+        world = self._world
+        club = self._world.club
         people = {each.id: each for each in club.people}
         for voter in world.post.voters.values():
-            person, entry = people.get(voter.owner), str(world.entries.get(voter.owner))
+            person = people.get(voter.owner)
+            entry = str(world.entries.get(voter.owner))
             if person is None or person.code != voter.issue:
                 assert not self._is_new(voter, entry) or voter.offered() is None, (
                     f"a former code of {person} still logs in"
@@ -95,13 +99,15 @@ class Invariants:
                 continue
             elections = {it.name: bool(it.uncast(person)) for it in club.open if not it.meeting}
             if club.occasions and self._is_new(voter, entry, str(elections)):
-                offered, due = voter.offered(), set(filter(elections.get, elections))
+                offered = voter.offered()
+                due = set(filter(elections.get, elections))
                 assert offered is not None, f"the code of {person} does not log in"
                 assert offered == due, (
                     f"{person} is offered a ballot in {offered}, and has one in {due}"
                 )
             for vote in (each for each in club.open if each.meeting):
-                meeting, due = vote.meeting, [*vote.uncast(person)]
+                meeting = vote.meeting
+                due = [*vote.uncast(person)]
                 if self._is_new(
                     voter, entry, vote, len(due), person in meeting.present, str(meeting.proxies)
                 ):
@@ -111,7 +117,8 @@ class Invariants:
                     )
 
     def _a_code_is_for_one_election(self):
-        world, club = self._world, self._world.club
+        world = self._world
+        club = self._world.club
         people = {each.id: each for each in club.people}
         occasions = {it.name: it for it in (*club.elections, club.meeting) if it}
         for voter in world.post.voters.values():
@@ -134,7 +141,8 @@ class Invariants:
                 assert offered == due, f"the code of {person} for {name} votes in {offered}"
 
     def _strangers_read_nothing(self):
-        club, site = self._world.club, self._world.installation.site
+        club = self._world.club
+        site = self._world.installation.site
         for each in club.elections:
             if self._is_new("strangers", each.id, each.stage):
                 self._world.read_site(f"/result?name={each.name}", each)  # fills the caches
@@ -171,7 +179,8 @@ class Invariants:
         assert now == first, f"the published result of {election} has changed from {first} to {now}"
 
     def _the_record_passes_the_audit(self, election):
-        world, here = self._world, self._world.installation
+        world = self._world
+        here = self._world.installation
         e = world.definition(election).e
         record = world.read_site(f"/sealed/record?e={to_base64(e)}", election)
         if not self._is_new(record, election.stage):
@@ -189,7 +198,8 @@ class Invariants:
 
     def _minutes_never_change(self):
         """Read them again whenever the members or the elections have changed."""
-        world, club = self._world, self._world.club
+        world = self._world
+        club = self._world.club
         erased = {each.id: each for each in club.people if each.is_erased}
         for meeting in club.past_meetings:
             votes = [each for each in club.elections if each.meeting is meeting]
@@ -200,7 +210,8 @@ class Invariants:
                 meeting.name, str([(it.line, it.code) for it in club.people]), *erased, *deleted
             ):
                 continue
-            now, since = read_minutes(world, meeting), erased.keys() - meeting.erased
+            now = read_minutes(world, meeting)
+            since = erased.keys() - meeting.erased
             roll_calls = [each for each in votes if each.is_roll_call and each.has_result]
             check_roll_calls(world, meeting, roll_calls, has_names=False)
             if (gone := sum(each.is_deleted for each in roll_calls)) > meeting.deleted_roll_calls:

@@ -151,7 +151,8 @@ class Election:
 
     def end_voting(self, when):
         """Only a meeting's vote without marks does not wait for papers that it allows."""
-        self.ends, self.stage = when, "awaiting"
+        self.ends = when
+        self.stage = "awaiting"
         if not self.paper_days or (self.meeting and not self.marks):
             self.finish_paper([])
 
@@ -341,7 +342,8 @@ class Club:
             self.mailed.discard((each.name, each.codes.get(person), person.email))
 
     def regroup(self, person, group, weight):
-        person.group, person.weight = group, weight
+        person.group = group
+        person.weight = weight
         if self.has_electorates and self.meeting and not self.meeting.rights(person):
             self.meeting.end_proxies(person)
 

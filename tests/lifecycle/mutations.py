@@ -31,7 +31,8 @@ def _edited(package, fix, fault):
         for it in module.co_consts
         if isinstance(it, CodeType) and it.co_name == function.__name__
     )
-    original, function.__code__ = function.__code__, code
+    original = function.__code__
+    function.__code__ = code
     try:
         yield
     finally:

@@ -27,8 +27,11 @@ class Nodes(ExitStack):
 
     def __init__(self, cluster):
         super().__init__()
-        self._cluster, self._running, self._loops = cluster, {}, {}
-        self._thawed, self.absent = threading.Event(), ""
+        self._cluster = cluster
+        self._running = {}
+        self._loops = {}
+        self._thawed = threading.Event()
+        self.absent = ""
 
     def __enter__(self):
         for name, value in _HURRIED.items():

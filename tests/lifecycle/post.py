@@ -23,7 +23,8 @@ def _said_by(link):
 
 
 def _english_subject(mail):
-    subject, language = " ".join(mail["Subject"].split()), mail["Content-Language"]
+    subject = " ".join(mail["Subject"].split())
+    language = mail["Content-Language"]
     notes = "%(name)s votes on paper: %(title)s", "Your proxy: %(title)s"
     forms = {keyed_form(translations(language).gettext(it)): keyed_form(it) for it in notes}
     for key in filter(re.compile(r"(mail\.\w+|repeat)\.subject").fullmatch, TEXTS):
@@ -44,7 +45,8 @@ class Post:
     """`voters` has a browser for every code that ever reached somebody. A restore leaves them."""
 
     def __init__(self, world, server):
-        self._world, self.server = world, server
+        self._world = world
+        self.server = server
         self.voters = {}
         self._closed, self._delivered, self._copies = {""}, set(), 0
         self._guests, self._marked, self._notices = {}, set(), set()
@@ -105,7 +107,8 @@ class Post:
 
     def deliver(self):
         """Hand each new mail to the member at that address whom it greets. Return both."""
-        club, delivered = self._world.club, []
+        club = self._world.club
+        delivered = []
         while self.server.mails:
             address, content = self.server.mails.pop(0)
             mail = message_from_bytes(content, policy=policy.default)
@@ -113,7 +116,8 @@ class Post:
                 self._copies -= 1
                 continue
             self._delivered.add(mail["Message-ID"])
-            text, subject = text_of(mail), _english_subject(mail)
+            text = text_of(mail)
+            subject = _english_subject(mail)
             say = Wording(mail["Content-Language"]).plain
             if notice := re.fullmatch("(.*) votes on paper: (.*)", subject):
                 self._read_notice(address, *notice.groups())
@@ -157,7 +161,8 @@ class Post:
     def hand_over(self, person, occasion, link, *texts):
         """Give a person a link, which must be theirs. The texts must have its code."""
         assert occasion.rights(person), f"{person} is invited to {occasion}, and may not vote"
-        parts, said = urlsplit(link), _said_by(link)
+        parts = urlsplit(link)
+        said = _said_by(link)
         if occasion is self._world.club.meeting:
             leads_there = (parts.path, said.get("meeting")) == ("/", occasion.name)
         elif occasion.is_sealed:  # the fingerprint names it, which `Voter` compares
@@ -168,7 +173,8 @@ class Post:
         for text in texts:
             printed = re.sub(r"https://\S+|[-\s]", "", text)
             assert said["code"] in printed, f"{person} reads another code than their link has"
-        club, issue = self._world.club, self._world.code_of(person, occasion)
+        club = self._world.club
+        issue = self._world.code_of(person, occasion)
         voter = self.voters.setdefault(
             said["code"], Voter(self._world, said["code"], person, issue)
         )

@@ -100,7 +100,8 @@ def _check_page(election, page, form):
 
 
 def check_every_form(world, election):
-    here, name = world.installation, election.name
+    here = world.installation
+    name = election.name
     readers = {"json": _check_json, "csv": _check_csv, "html": _check_page}
     for form, check in (readers | {"table": _check_page}).items():
         check(

@@ -37,7 +37,8 @@ class _Loop(uvloop.Loop):
 
 @contextmanager
 def event_loop():
-    loop, stop = _Loop(), asyncio.Event()
+    loop = _Loop()
+    stop = asyncio.Event()
 
     def run():
         with asyncio.Runner(loop_factory=lambda: loop) as runner:
@@ -99,7 +100,8 @@ def _server_class(loop, stoppers, program=None):
 @contextmanager
 def site(loop, cluster):
     """Yield the voting site's address. It follows no feed, so no answer comes from a cache."""
-    stoppers, settings = SimpleQueue(), Settings(cluster=cluster)
+    stoppers = SimpleQueue()
+    settings = Settings(cluster=cluster)
     listener = socket.create_server(("127.0.0.1", 0))
 
     async def run():
@@ -117,7 +119,8 @@ def site(loop, cluster):
 @contextmanager
 def desk(loop, folder, program):
     """Yield the desk's link. It starts as `quorate desk` starts it."""
-    stoppers, link = SimpleQueue(), folder.with_suffix(".link")
+    stoppers = SimpleQueue()
+    link = folder.with_suffix(".link")
     arguments = [f"--cluster={folder / 'cluster'}", f"--folder={folder}", f"--link-file={link}"]
 
     def run():

@@ -102,7 +102,8 @@ class Planned:
         return sum(map(len, by_giver.values()))
 
     def await_mail(self, text):
-        server, address = self.world.post.server, self.person.email
+        server = self.world.post.server
+        address = self.person.email
         until(lambda: any(text in text_of(it) for it in server.to(address)), "it is mailed")
 
     @property
@@ -126,7 +127,9 @@ def planned():
 
 
 def test_nobody_decides_on_what_they_have_not_seen(planned):
-    member, desk, holder = planned.member, planned.desk, planned.holder.name
+    member = planned.member
+    desk = planned.desk
+    holder = planned.holder.name
     assert holder not in member.post()
     planned.run("reword", 1, "Sell the boat?")
     assert "The agenda has changed" in member.send(holder, 0, 1, 2)
@@ -200,7 +203,8 @@ def test_instructions_go_with_the_proxy_and_end_with_their_vote(planned):
 
 @pytest.mark.extended
 def test_a_request_goes_with_its_code_its_member_and_its_meeting(planned):
-    world, member = planned.world, planned.member
+    world = planned.world
+    member = planned.member
     member.send(f"Dr {planned.holder.name}", 0)
     planned.accept()
     planned.run("revoke-proxy", planned.person.number)
@@ -224,7 +228,9 @@ def test_a_request_goes_with_its_code_its_member_and_its_meeting(planned):
 
 @pytest.mark.extended
 def test_a_proxy_from_before_a_request_stays_until_that_is_accepted(planned):
-    member, holder, other = planned.member, planned.holder, planned.other
+    member = planned.member
+    holder = planned.holder
+    other = planned.other
     planned.give(planned.person, other)
     before = planned.meeting.proxies
     member.send("", 0)
@@ -305,7 +311,8 @@ def test_an_absent_members_request_waits_again_once_its_proxy_has_ended(planned)
 
 @pytest.mark.extended
 def test_the_chair_and_the_sheet_report_instructions_for_an_earlier_wording(planned):
-    desk, chair = planned.desk, f"/meeting?name={planned.name}"
+    desk = planned.desk
+    chair = f"/meeting?name={planned.name}"
     planned.member.send(planned.holder.name, 0, 1)
     planned.accept()
     Absentee(planned.world, planned.portal, planned.other).send("", 0)
@@ -323,7 +330,8 @@ def test_the_chair_and_the_sheet_report_instructions_for_an_earlier_wording(plan
 @pytest.mark.extended
 @pytest.mark.parametrize("then", ["nothing", "withdraws", "asks again"])
 def test_a_restored_proxy_does_not_accept_a_newer_request(planned, then, tmp_path):
-    world, member = planned.world, planned.member
+    world = planned.world
+    member = planned.member
     member.send(planned.holder.name, 0)
     planned.accept()
     back_up(world, None)

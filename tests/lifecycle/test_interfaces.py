@@ -90,7 +90,8 @@ class Scene:
     def does(self, action, *arguments, told=(), allowed=True, **options):
         self.world.shown.clear()
         self.world.attempt(action, *arguments, allowed=allowed, **options)
-        shown, is_desk = " ".join(" ".join(self.world.shown).split()), type(self.officer) is Desk
+        shown = " ".join(" ".join(self.world.shown).split())
+        is_desk = type(self.officer) is Desk
         found = {name for name, words in REASONS.items() if re.search(words[is_desk], shown)}
         assert set(told) <= found <= {*told, *(STANDING if is_desk else ())}, f"{found}: {shown}"
 
@@ -182,7 +183,8 @@ def frozen_roll(scene):
 
 
 def elections(scene):
-    officer, election = scene.officer, scene.announce("dues", "secret", weighted=True)
+    officer = scene.officer
+    election = scene.announce("dues", "secret", weighted=True)
     scene.does(officer.mail, election, "reminder", told=["not invited"])
     invite(scene.world, CHOOSE, election)
     scene.vote(election, scene.people[:4])
@@ -265,7 +267,8 @@ def paper(scene):
 
 
 def _on_paper_again(scene, vote, member):
-    officer, papers = scene.officer, [Paper(member, "Yes", member.weight)]
+    officer = scene.officer
+    papers = [Paper(member, "Yes", member.weight)]
     scene.does(officer.open_vote, vote)
     scene.club.elections.append(vote)
     scene.mark(vote, [member])

@@ -89,7 +89,8 @@ def test_every_paper_counts_once_wherever_its_sender_is_killed(announcement):
     with closing(Story()) as story:
         founding = found(seed=10, setting=OFFLINE_VOTES, mishap="none")
         assert not story.play([founding, announcement])
-        world, used = story.world, []
+        world = story.world
+        used = []
         [election] = world.club.elections
         world.officer = officer = CommandLine(world)
         for each in [*filter(election.allows_mark, election.fixed)][:2]:

@@ -25,10 +25,13 @@ class Voter:
     """
 
     def __init__(self, world, code, owner, issue):
-        self._world, self._code = world, code
-        self.owner, self.issue = owner.id, issue
+        self._world = world
+        self._code = code
+        self.owner = owner.id
+        self.issue = issue
         self.links = {}
-        self._cookies, self._seen = {}, None
+        self._cookies = {}
+        self._seen = None
 
     def _log_in(self):
         if self._seen != (self._world.installation, self._world.now.date()):
@@ -69,7 +72,8 @@ class Voter:
 
     def cast_as_instructed(self, portal, vote):
         """Do what the page's script does, and return how many ballots it has cast."""
-        known, cast = self.instructions(portal, vote.meeting), 0
+        known = self.instructions(portal, vote.meeting)
+        cast = 0
         for form in self.meeting_ballots(vote.meeting):
             if fields := known.get(form.fields["card"][0], {}).get(vote.name, {}).get("fields"):
                 cast += self._outcome("/meeting/cast", form.filled(fields)) == "COUNTED"
@@ -120,10 +124,8 @@ class Voter:
 
     def _seal(self, election, choice, card=0):
         """Do what the booth's script does, but without asking whether one may vote."""
-        definition, mine = (
-            self._world.definition(election),
-            json.loads(self._request("/sealed/mine")[1]),
-        )
+        definition = self._world.definition(election)
+        mine = json.loads(self._request("/sealed/mine")[1])
         for each in mine["elections"]:
             mine |= (each["name"] == election.name and each.get("entry")) or {}
         if link := self.links.get(election.name):
@@ -134,16 +136,16 @@ class Voter:
             fingerprint = Charter.read(terms.charter).fingerprint.replace("-", "")
             link = self.links.get(election.meeting.name)
             assert not link or link["m"] == fingerprint, "a wrong fingerprint"
-        name, code, number = (
-            next(iter(self.links.values()))["name"],
-            self._code,
-            card or mine["number"],
-        )
+        name = next(iter(self.links.values()))["name"]
+        code = self._code
+        number = card or mine["number"]
         if card:
-            name, code = card_name(card), derive_card_code(code, card)
+            name = card_name(card)
+            code = derive_card_code(code, card)
         weight = definition.ballot_weight(number, mine["weight"])
         keys = VoterKey.from_code(name, code, definition.cluster)
-        key, seed = keys.public_pair[1], secrets.token_bytes(32)
+        key = keys.public_pair[1]
+        seed = secrets.token_bytes(32)
         ballot = seal_ballot(definition, weight, key, [[choice]], seed).cast
         signature = keys.ballot_key.sign(signed_messages.ballot(definition.e, key, ballot))
         fields = {"election": definition.e, "key": key, "ballot": ballot, "signature": signature}

@@ -21,7 +21,8 @@ from quorate_proto.signing.encoding import to_base64
 from support.services.mail_server import MailServer
 from support.suite import cheap_hashing
 
-LEASE_S, CLAIMED_MAILS = 16, 20
+LEASE_S = 16
+CLAIMED_MAILS = 20
 _SEALED_STAGES = {
     "CLOSED": "SIGNING",
     "OPENING": "CLOSED",
@@ -49,7 +50,8 @@ class World(ExitStack):
     """
 
     def start(self, say, nodes=1):
-        self.say, self._nodes = say, nodes
+        self.say = say
+        self._nodes = nodes
         cheap_hashing.set_cost()  # `make lifecycle` runs outside pytest
         self.drawer = Path(
             self.enter_context(tempfile.TemporaryDirectory(prefix="lifecycle-", dir="/dev/shm"))
@@ -59,9 +61,14 @@ class World(ExitStack):
         self.clock = self.enter_context(injected_clock())
         self.last_day = self.now + timedelta(days=SPAN_DAYS)
         self.post = Post(self, self.enter_context(MailServer()))
-        self.club, self.officer, self.mishap, self.backup = Club(), None, None, None
+        self.club = Club()
+        self.officer = None
+        self.mishap = None
+        self.backup = None
         self.entries, self.lost_keys, self._definitions, self.shown = {}, set(), {}, []
-        self.serial, self._is_forbidden, self.provider = count(1), False, None
+        self.serial = count(1)
+        self._is_forbidden = False
+        self.provider = None
         self.mishaps, self.allowed, self.notation = set(), [], Notation()
         self.enter_context(points())
         self.invariants = Invariants(self)
@@ -149,7 +156,8 @@ class World(ExitStack):
 
     def entry_in(self, occasion, person):
         """Return a person's entry in an electorate, or None."""
-        client, login = self.installation.client, self.entry(person)["login_id"]
+        client = self.installation.client
+        login = self.entry(person)["login_id"]
         [electorate] = [it.id for it in client.list_electorates() if it.name == occasion.name]
         return next(iter(client.list_entries(electorate, names=[login])), None)
 
@@ -183,7 +191,8 @@ class World(ExitStack):
             f"the elections are {states}"
         )
         for each in self.club.elections:
-            state, due = states[each.name], each.stage.upper()
+            state = states[each.name]
+            due = each.stage.upper()
             assert (state == "ANNULLED") == (due == "ANNULLED"), f"{each} is {state}, and not {due}"
             is_deleted = listed[each.name].HasField("delete_time")
             assert is_deleted == each.is_deleted, f"{each} is {'not ' * each.is_deleted}deleted"
@@ -247,7 +256,8 @@ class World(ExitStack):
         resume_logging()
         if choose.chance("looks first"):
             self.invariants.check_codes(self.read_roll())
-        self.mishap, answer = None, None
+        self.mishap = None
+        answer = None
         # It may be done already. If it is not, the invariants will say so.
         with nullcontext() if self._is_forbidden else suppress(RefusedError):
             answer = (again or action)()
@@ -265,7 +275,9 @@ class World(ExitStack):
                 return error
             return None
 
-        race, mishap, self.mishap = Race(self.luck.about(next(self.actions))), self.mishap, None
+        race = Race(self.luck.about(next(self.actions)))
+        mishap = self.mishap
+        self.mishap = None
         refusals = race.run(lambda: refusal_of(at_command_line), lambda: refusal_of(at_desk))
         self.say(
             f"two officers take {race.turns} turns, and {sum(map(bool, refusals))} are refused"
@@ -324,7 +336,8 @@ class World(ExitStack):
 
     def _state(self):
         """Return what officers can change, without the stages that the node passes by itself."""
-        here, roll = self.installation, self.read_roll()
+        here = self.installation
+        roll = self.read_roll()
         codes = here.folder / "letters.csv"
         meetings = [
             here.client.get_meeting(it.name, numbers=True) for it in here.client.list_meetings()

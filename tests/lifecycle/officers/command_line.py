@@ -128,7 +128,8 @@ class CommandLine:
     # Elections
 
     def announce(self, election):
-        name, file = election.name, self.world.installation.folder / f"{election.name}.toml"
+        name = election.name
+        file = self.world.installation.folder / f"{election.name}.toml"
         terms = {
             "plain": {"sealed": False, "title": name},
             "secret": {"key_holder": "officer"},
@@ -194,7 +195,8 @@ class CommandLine:
         self._type("election", "open", election.name, "--yes", *options)
 
     def carry_to_trustees(self, election):
-        record, run = self.world.kept(election, "carried"), self.world.installation.run
+        record = self.world.kept(election, "carried")
+        run = self.world.installation.run
         for name in TRUSTEES:
             record.unlink(missing_ok=True)
             run("record", "fetch", election.name, "-o", record)

@@ -19,7 +19,8 @@ class Pair:
     """One of them may be refused. `first` does alone what must not be done twice."""
 
     def __init__(self, world, first):
-        self._world, self._first = world, first
+        self._world = world
+        self._first = first
 
     def __getattr__(self, name):
         return partial(self._act, name)

@@ -37,7 +37,8 @@ class Absentee:
     """A member with the page "I cannot come" open."""
 
     def __init__(self, world, portal, person):
-        meeting, self._portal = world.club.meeting, portal
+        meeting = world.club.meeting
+        self._portal = portal
         self._path = f"/proxy?meeting={meeting.name}"
         self._code = world.post.voter(person, meeting).links[meeting.name]["code"]
         self._seen = []
@@ -90,7 +91,9 @@ def send_apologies(world, choose):
 
 def follow_instructions(world, choose):
     """The second vote is amended. In the third a holder is excluded, and a member back."""
-    meeting, here, counts = world.club.meeting, world.installation, []
+    meeting = world.club.meeting
+    here = world.installation
+    counts = []
     plain, amended, last = meeting.agenda
     here.run("meeting", "begin", meeting.name)
     _arrive(world, meeting, [each for each in world.club.members if each not in meeting.proxies])

@@ -21,7 +21,8 @@ def groups(world, choose):
 
 def draft(world, choose, kind, **terms):
     every = kind != "plain" and terms["weighted"] and choose.chance("every ballot", 0.3)
-    title, choices = f"vote{choose.key:0>5}", choose.one("question", [MOTION, CANDIDATES])
+    title = f"vote{choose.key:0>5}"
+    choices = choose.one("question", [MOTION, CANDIDATES])
     if world.club.has_electorates:
         sees = kind == "secret" and "meeting" not in terms and choose.chance("sees voters", 0.7)
         terms |= {"has_electorate": True, "officers_see_voters": sees}
@@ -52,7 +53,8 @@ def _own(world, *stages):
 
 
 def announce(world, choose):
-    club, voting = world.club, groups(world, choose)
+    club = world.club
+    voting = groups(world, choose)
     if len(club.open) >= MAX_OPEN:
         raise NothingToDoError
     kind = (
@@ -89,16 +91,15 @@ def turn_out(world, choose, election, share):
     if election.paper_days and choose.chance("somebody asks for paper", 0.8):
         mark_some(world, choose, election, 0.15)
     for person in [*world.club.people, *(election.meeting.guests if election.meeting else ())]:
-        own, voter = (
-            choose.about(f"{election.id}/{person.id}"),
-            world.post.voter_in(person, election),
-        )
+        own = choose.about(f"{election.id}/{person.id}")
+        voter = world.post.voter_in(person, election)
         if election.has_electorate and own.chance("old link", 0.15):
             _try_another_code(world, election, person)
         if voter is None or not own.chance("votes", share):
             continue
         choice, other, _ = own.shuffled("choice", election.choices)
-        due, ballots = election.uncast(person), voter.fill_in(election, choice)
+        due = election.uncast(person)
+        ballots = voter.fill_in(election, choice)
         second_tab = voter.fill_in(election, other) if own.chance("twice", 0.15) else []
         counted = sum(each() for each in ballots)
         assert counted == len(due), (

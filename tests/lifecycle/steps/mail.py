@@ -68,7 +68,8 @@ def remind(world, choose):
 
 
 def resend(world, choose):
-    club, post = world.club, world.post
+    club = world.club
+    post = world.post
     occasion = choose.one("which", club.occasions)
     person = choose.one("who", filter(post.reaches, filter(occasion.rights, club.members)))
     world.say(f"{person} has lost the invitation to {occasion}")

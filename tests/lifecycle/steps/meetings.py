@@ -21,7 +21,8 @@ def _meeting(world):
 
 
 def call_meeting(world, choose):
-    club, attending = world.club, groups(world, choose)
+    club = world.club
+    attending = groups(world, choose)
     if club.meeting:
         raise NothingToDoError
     weighted = club.has_weights(attending) and choose.chance("weighted", 0.7)
@@ -111,7 +112,8 @@ def put_to_vote(world, choose):
     _finish_vote(world, choose)
     has_weights = world.club.has_weights(meeting.groups)
     weighted = meeting.weighted != (has_weights and choose.chance("override", 0.2))
-    kind, ends = choose.one("kind", ["plain", "secret"]), world.now + timedelta(days=1)
+    kind = choose.one("kind", ["plain", "secret"])
+    ends = world.now + timedelta(days=1)
     vote = draft(
         world, choose, kind, groups=meeting.groups, weighted=weighted, ends=ends, meeting=meeting
     )
@@ -154,7 +156,8 @@ def _show_hands(world, choose, vote):
     totals, _ = replace(vote, ballots=raised).count()
     if choose.chance("too many hands", 0.4):
         entitled = sum(weight if vote.weighted else 1 for _, weight in vote.fixed.values())
-        first, excess = vote.choices[0], entitled + 1 - sum(totals.values())
+        first = vote.choices[0]
+        excess = entitled + 1 - sum(totals.values())
         world.say("the chair enters one hand too many")
         too_many = totals | {first: totals[first] + excess}
         world.attempt(world.officer.enter_hands, vote, too_many, allowed=False)
@@ -168,7 +171,8 @@ def _show_hands(world, choose, vote):
 def note_hands(world, vote, raised):
     """Note a show of hands in the model, and return the vote that has it."""
     held = replace(vote, stage="published", ballots=raised, marks={}, announced={})
-    held.paper_days, held.is_by_hands = 0, True
+    held.paper_days = 0
+    held.is_by_hands = True
     if vote.ballots or vote.marks:
         held.name, vote.id, vote.stage = f"{vote.name}-hands", f"{vote.id} (annulled)", "annulled"
     elif vote in world.club.elections:

@@ -13,7 +13,8 @@ from lifecycle.officers.command_line import CommandLine
 from lifecycle.steps.corrections import replace_code
 from lifecycle.steps.mail import catch_up
 
-FOUNDERS, MIN_MEMBERS = 12, 8
+FOUNDERS = 12
+MIN_MEMBERS = 8
 _GIVEN = (
     *("Agnes", "Björn", "Chloé", "Dmitri", "Esther", "Farid", "Gudrun", "Hiroshi", "Imelda"),
     *("Joaquín", "Kwame", "Ludmila", "Moritz", "Nasrin", "Oswald", "Priya", "Quentin", "Roswitha"),
@@ -148,7 +149,8 @@ def admit(world, person):
 
 
 def import_people(world, choose, people, **options):
-    people, is_first = choose.shuffled("order", people), not world.club.people
+    people = choose.shuffled("order", people)
+    is_first = not world.club.people
 
     def write_and_import():
         ending, content = world.notation.member_list(people, is_first=is_first)
@@ -160,12 +162,15 @@ def import_people(world, choose, people, **options):
 
 
 def found(world, choose):
-    weights, people = choose.one("shares", [(1,), (1, 4), (2, 7), (1, 1, 5), (1, 1, 2, 9)]), []
+    weights = choose.one("shares", [(1,), (1, 4), (2, 7), (1, 1, 5), (1, 1, 2, 9)])
+    people = []
     for at in range(FOUNDERS):
         people.append(newcomer(choose.about(at), people, people, weights))
     if world.is_shared or choose.chance("languages", 1 / 3):
         world.say("three members have their own language")
-        people[0].language, people[1].language, people[2].language = "de", "fr", "pl"
+        people[0].language = "de"
+        people[1].language = "fr"
+        people[2].language = "pl"
     world.say(f"{FOUNDERS} members, with the weights {sorted(each.weight for each in people)}")
     if world.club.has_offline_votes and len({each.weight for each in people}) > 1:
         world.notation = Notation(choose.one("style of shares", STYLES))
@@ -179,7 +184,9 @@ def import_list(world, choose):
     club = world.club
     order = choose.shuffled("leavers", club.members)
     leavers = order[: choose.one("leave", range(3)) * (len(order) > MIN_MEMBERS)]
-    staying, edits, joiners = order[len(leavers) :], {}, []
+    staying = order[len(leavers) :]
+    edits = {}
+    joiners = []
     for at, each in enumerate(staying[: choose.one("change", range(3))]):
         edits[each] = _edited(world, choose.about(f"e{at}"), each, [*club.people, *edits.values()])
     listed = [edits.get(each, each) for each in staying]
@@ -228,7 +235,8 @@ def _answer_half_matches(world, choose, listed, renamed):
 
 def _import_another_name(world, choose):
     """A whole list has a voter under another name and address, and without their number."""
-    club, groups = world.club, _voting_groups(world)
+    club = world.club
+    groups = _voting_groups(world)
     voters = [it for it in club.members if any(each.rights(it) for each in club.occasions)]
     if voters := [each for each in voters if each.group in groups]:
         other = copy(person := choose.one("who", voters))
@@ -242,13 +250,16 @@ def _import_another_name(world, choose):
 @contextmanager
 def _refused_script(world, choose, listed, *, remove):
     """Import without `--new-people`, and stay at the command line."""
-    officer, mishap = world.officer, world.mishap
-    world.officer, world.mishap = CommandLine(world), None
+    officer = world.officer
+    mishap = world.mishap
+    world.officer = CommandLine(world)
+    world.mishap = None
     options = {"remove": remove, "replace_codes": False, "are_new": False}
     world.attempt(import_people, world, choose, listed, allowed=False, **options)
     world.allowed.pop()
     yield
-    world.officer, world.mishap = officer, mishap
+    world.officer = officer
+    world.mishap = mishap
 
 
 def add_member(world, choose):

@@ -37,7 +37,8 @@ def _race(world, choose, *actions):
 
 def _announce_and_remove(world, choose):
     """Either the member goes before the announcement, or they may vote."""
-    club, person = world.club, members.somebody(world, choose)
+    club = world.club
+    person = members.somebody(world, choose)
     ends = (world.now + timedelta(days=7)).replace(hour=20, minute=0, second=0, microsecond=0)
     election = elections.draft(
         world, choose, "secret", groups=GROUPS[:1], weighted=False, ends=ends
@@ -58,13 +59,15 @@ def _announce_and_remove(world, choose):
 
 def _change_members(world, choose, *, may_remove):
     """Only a member's removal may stand in the way of the other officer."""
-    club, people = world.club, list(world.club.people)
+    club = world.club
+    people = list(world.club.people)
     one = members.somebody(world, choose)
     other = one if choose.chance("the same member", 0.7) else choose.one("other", club.members)
     may_recode = club.has_codes_left(one, other) and all(map(club.allows_new_code, (one, other)))
     kinds = ["add", *["new code"] * may_recode]
     endings = ["remove", *["erase"] * club.allows_erasure(other)] * may_remove
-    first, second = choose.one("first", [*kinds, "edit"]), choose.one("second", kinds + endings)
+    first = choose.one("first", [*kinds, "edit"])
+    second = choose.one("second", kinds + endings)
     actions, notes = zip(
         _errand(world, choose.about(1), first, one, people),
         _errand(world, choose.about(2), second, other, people),

@@ -118,7 +118,8 @@ def _tell(world, choose, election):
 
 
 def _hold_again(world, choose, first):
-    client, club = world.installation.client, world.club
+    client = world.installation.client
+    club = world.club
     if not first.is_sealed:
         page = world.installation.browser.get("/election", params={"name": first.name}).text
         assert "The result may be wrong" in page, f"the result of {first} passes for a normal one"

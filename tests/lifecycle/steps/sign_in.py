@@ -26,7 +26,8 @@ def offer_sign_in(world, _choose):
 
 def sign_in_to(world, occasion):
     """Let everybody try, also those who have left. An account has its person's address."""
-    people, told = [each for each in world.club.people if each.email and not each.is_erased], []
+    people = [each for each in world.club.people if each.email and not each.is_erased]
+    told = []
     with portal_of(world.installation) as browser:
         for person in people:
             answer = _come_back(world.provider, browser, person, occasion)
@@ -55,7 +56,8 @@ def _come_back(provider, browser, person, occasion):
 @contextmanager
 def portal_of(here):
     """The story's desk is a local one, so it has no portal of its own."""
-    profile, settings = Profile.load(here.cluster), Settings(cluster=here.cluster)
+    profile = Profile.load(here.cluster)
+    settings = Settings(cluster=here.cluster)
     desk = DeskSite(
         settings=settings,
         client=ClusterClient(profile),

@@ -16,14 +16,18 @@ from starlette.testclient import TestClient
 from webauthn.helpers import bytes_to_base64url
 
 OFFICERS = "/settings/officers"
-PRESENT, VERIFIED, HAS_CREDENTIAL = 0x01, 0x04, 0x40
+PRESENT = 0x01
+VERIFIED = 0x04
+HAS_CREDENTIAL = 0x40
 
 
 class SoftPasskey:
     """Like a synced passkey, it has no signature counter. Change `origin` or `flags` to cheat."""
 
     def __init__(self, origin: str) -> None:
-        self.origin, self.flags, self.count = origin, PRESENT | VERIFIED, 0
+        self.origin = origin
+        self.flags = PRESENT | VERIFIED
+        self.count = 0
         self._id, self.key = secrets.token_bytes(16), Ed25519PrivateKey.generate()
         self.id = bytes_to_base64url(self._id)
 
@@ -36,7 +40,8 @@ class SoftPasskey:
         return self._answer(clientDataJSON=client, attestationObject=attestation)
 
     def get(self, options: dict[str, Any]) -> str:
-        client, data = self._client_data("get", options), self._data(options["rpId"], self.flags)
+        client = self._client_data("get", options)
+        data = self._data(options["rpId"], self.flags)
         signature = self.key.sign(data + sha256(client).digest())
         return self._answer(clientDataJSON=client, authenticatorData=data, signature=signature)
 

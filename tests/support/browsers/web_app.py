@@ -24,7 +24,8 @@ def web_app(profile: Profile, **settings: object) -> Generator[str]:
     listening = socket.create_server(("127.0.0.1", 0))
     address = f"http://127.0.0.1:{listening.getsockname()[1]}"
     chosen = Settings.model_validate({"cluster": Path("-"), **settings})
-    started, servers = Event(), list[uvicorn.Server]()
+    started = Event()
+    servers = list[uvicorn.Server]()
 
     async def serve() -> None:
         async with ClusterClient(profile, timeout_s=TIMEOUT_S) as client:

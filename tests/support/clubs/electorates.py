@@ -16,7 +16,8 @@ from quorate_office.sealed import announcing
 from quorate_office.sealed.setup_folder import SetupFolder
 from support.sealed.on_nodes import set_peers
 
-PLAIN, HELD = "sealed = false", 'key_holder = "officer"'
+PLAIN = "sealed = false"
+HELD = 'key_holder = "officer"'
 USUAL = 'codes = "election"\naudience = "members"'
 _FILE = """\
 name = "{name}"

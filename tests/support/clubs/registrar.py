@@ -42,7 +42,8 @@ def officer_key() -> EllipticCurvePrivateKey:
 @cache
 def certificate() -> bytes:
     """Return one that the key has signed itself (DER): the state machine looks at none."""
-    begin, end = datetime(2020, 1, 1, tzinfo=UTC), datetime(2100, 1, 1, tzinfo=UTC)
+    begin = datetime(2020, 1, 1, tzinfo=UTC)
+    end = datetime(2100, 1, 1, tzinfo=UTC)
     name = x509.Name([x509.NameAttribute(x509.NameOID.COMMON_NAME, "registrar")])
     builder = x509.CertificateBuilder(name, name, officer_key().public_key(), 1, begin, end)
     role = x509.UniformResourceIdentifier("urn:quorate:officer:registrar")
@@ -87,8 +88,10 @@ class Registrar:
     """Signs batch after batch; who refuses one is given the next with the same number."""
 
     def __init__(self, cluster: bytes = CLUSTER, electorate: bytes = b"") -> None:
-        self.cluster, self.electorate = cluster, electorate
-        self.seq, self.before = 1, EMPTY_HASH
+        self.cluster = cluster
+        self.electorate = electorate
+        self.seq = 1
+        self.before = EMPTY_HASH
 
     def batch(self, *acts: Act | Written, names: Iterable[str] = ()) -> pb.Command:
         """Return the next batch, if the one before was taken (`taken`)."""

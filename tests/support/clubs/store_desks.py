@@ -13,7 +13,9 @@ from typing import Literal, NamedTuple, Protocol
 from quorate_proto.v1 import store_pb2 as pb
 
 Request = pb.CommitRecordsRequest | pb.PutCommitPartRequest | pb.PutLeaseRequest
-DONE, CONFLICT, REFUSED = "DONE", "CONFLICT", "REFUSED"
+DONE = "DONE"
+CONFLICT = "CONFLICT"
+REFUSED = "REFUSED"
 LEASE_MS = 700
 PROMPT_S = 0.25
 """A request that is answered within this was sent once, so no copy of it can arrive later."""
@@ -54,7 +56,8 @@ class Desks:
     """Two desks, which commit with and without the lease, and often keep it for too long."""
 
     def __init__(self, cluster: Cluster, rng: random.Random) -> None:
-        self._cluster, self._rng = cluster, rng
+        self._cluster = cluster
+        self._rng = rng
         self.calls: list[StoreCall] = []
 
     async def work(self) -> None:
@@ -81,7 +84,8 @@ class Desks:
         await self._cluster.send(pb.PutLeaseRequest(lease=lease))
 
     async def _commit(self, *fences: pb.StoreLease) -> None:
-        cluster, rng = self._cluster, self._rng
+        cluster = self._cluster
+        rng = self._rng
         start_s = cluster.now()
         if (revision := await cluster.revision()) is None:
             return

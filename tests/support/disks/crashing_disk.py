@@ -36,7 +36,8 @@ class Inode:
 
 class _Append:
     def __init__(self, disk: "CrashingDisk", inode: Inode) -> None:
-        self._disk, self._inode = disk, inode
+        self._disk = disk
+        self._inode = inode
 
     @property
     def size(self) -> int:
@@ -102,7 +103,10 @@ class CrashingDisk:
 
     def without_faults(self) -> "CrashingDisk":
         """Count again, and crash no more."""
-        self.operations, self.crash_at, self.error, self.error_in = [], None, None, None
+        self.operations = []
+        self.crash_at = None
+        self.error = None
+        self.error_in = None
         return self
 
     def after_power_cut(self, rng: Random) -> "CrashingDisk":

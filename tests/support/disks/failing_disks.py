@@ -54,7 +54,8 @@ class PoweredDisk:
     def __init__(self, folder: Path, mount_point: Path, size: str = "96M") -> None:
         needs_mount()
         self.path = mount_point
-        self._image, self._copy = folder / "disk.img", folder / "cut.img"
+        self._image = folder / "disk.img"
+        self._copy = folder / "cut.img"
         self._device = ""
         mount_point.mkdir()
         _run("truncate", f"--size={size}", str(self._image))

@@ -102,7 +102,8 @@ class OfficeStandIn:
             do()
             self.acts[act_id] = what, said
         if self.error is not None:
-            error, self.error = self.error, None
+            error = self.error
+            self.error = None
             raise error
         return ActionResult(self.outcome)
 
@@ -175,7 +176,8 @@ class OfficeStandIn:
         if name not in self.drafts:
             raise NotFound(name)
         written = to_json(self.drafts[name].as_json())
-        hashed, title = digest(written), self.drafts[name].title
+        hashed = digest(written)
+        title = self.drafts[name].title
         return Draft(
             name=name,
             title=title,
@@ -207,7 +209,8 @@ class OfficeStandIn:
         election.open_time.FromMicroseconds(self.elections[name].ends_us - 1)
         if self.sealed is not None:
             election.sealed = self.sealed.definition.e
-        election.turnout.voted, election.turnout.eligible = self.voted, 2000
+        election.turnout.voted = self.voted
+        election.turnout.eligible = 2000
         return election
 
     async def get_election_details(self, name: str, *, as_officer: bool = False) -> ElectionDetails:

@@ -70,7 +70,9 @@ def receipt_for(asked: sealed_pb2.CastSealedBallotRequest, *nodes: str) -> Recei
 
 def another_ballot() -> sealed_pb2.CastSealedBallotResponse:
     """Say that ada has cast another one, with her signature."""
-    e, by, ballot = definition().e, voter("ada"), digest(b"another")
+    e = definition().e
+    by = voter("ada")
+    ballot = digest(b"another")
     assert by.ballot_key is not None
     message = signed_messages.ballot_by_hash(e, by.public_pair[1], ballot)
     return sealed_pb2.CastSealedBallotResponse(
@@ -195,5 +197,6 @@ class FakeSealed(
             left -= 1
             part = record_pb2.FetchRecordResponse(offset=at, data=whole[at : at + PIECE_BYTES])
             if at == begin:
-                part.size, part.sha256 = len(whole), known
+                part.size = len(whole)
+                part.sha256 = known
             yield part

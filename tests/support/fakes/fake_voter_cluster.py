@@ -62,7 +62,8 @@ class StandIn:
         self.checked = CheckBallotOutcome.COUNTED
         self.results = GetResultsOutcome.AVAILABLE
         self.error: QuorateError | None = None
-        self.opens_us, self.overdue_us = 2**50, 2**51
+        self.opens_us = 2**50
+        self.overdue_us = 2**51
         self.words = text
         self.withdrawn: dict[str, list[int]] = {}
         self.files: dict[str, bytes] = {}

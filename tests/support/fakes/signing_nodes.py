@@ -45,7 +45,8 @@ class OneState:
     """A replica whose state is set by hand."""
 
     def __init__(self, state: Elections, hear: "Callable[[list[AcceptedBallot]], None]") -> None:
-        self.state, self._hear = state, hear
+        self.state = state
+        self._hear = hear
         self._changed = asyncio.Event()
         self.status = EngineStatus(configuration=ClusterConfig(format=LATEST_FORMAT))
 

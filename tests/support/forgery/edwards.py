@@ -21,7 +21,8 @@ def multiply(times: int, point: Point) -> Point:
     while times:
         if times & 1:
             found = add(found, point)
-        point, times = add(point, point), times >> 1
+        point = add(point, point)
+        times = times >> 1
     return found
 
 
@@ -32,7 +33,8 @@ def encode(point: Point) -> bytes:
 def decode(encoded: bytes) -> Point | None:
     """Return the point, also of bytes that are not written in the one way."""
     bits = int.from_bytes(encoded, "little")
-    y, odd = (bits & (2**255 - 1)) % P, bits >> 255
+    y = (bits & (2**255 - 1)) % P
+    odd = bits >> 255
     square = (y * y - 1) * pow(D * y * y + 1, -1, P) % P
     x = pow(square, (P + 3) // 8, P)
     if x * x % P != square:

@@ -78,8 +78,10 @@ def receipt_of(election: SealedElection, name: str, nodes: Sequence[int]) -> Rec
 def receipt_for(
     election: SealedElection, name: str, ballot: bytes, nodes: Sequence[int]
 ) -> Receipt:
-    own, d = election.ballot_key(name), election.definition
-    key, c_0 = public(own), digest(ballot)
+    own = election.ballot_key(name)
+    d = election.definition
+    key = public(own)
+    c_0 = digest(ballot)
     signature = own.sign(signed_messages.ballot(d.e, key, ballot))
     leaves = [signed_messages.receipt_leaf(d.e, key, c_0, signature), b"another"]
     head, paths = receipt_tree(leaves)

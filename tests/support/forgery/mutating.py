@@ -16,7 +16,8 @@ from support.forgery.tampering import Altered
 Files = dict[str, bytes]
 _MOST = 3
 """Things that are altered at once: one may hide what another has left."""
-_LAYERS, _WEIGHTS = (1, 2, 3, 4), (1, 2, 3, 9)
+_LAYERS = (1, 2, 3, 4)
+_WEIGHTS = (1, 2, 3, 9)
 _NOTES = ("close", "here", "restored", "seen")
 
 
@@ -32,7 +33,8 @@ class Mutator:
 
     def altered(self) -> Altered:
         """Return the record with one thing altered, or a few."""
-        files, told = dict(self._files), list[str]()
+        files = dict(self._files)
+        told = list[str]()
         ways = (self._drop, self._copy, self._note, *[self._rows, self._object] * 3)
         while files == self._files or self._rng.randrange(_MOST):
             way: Callable[[Files], str] = self._rng.choice(ways)
@@ -51,7 +53,8 @@ class Mutator:
         if not accounts:
             return "no layer"
         name = self._rng.choice(accounts)
-        layer, weight = self._rng.choice(_LAYERS), self._rng.choice(_WEIGHTS)
+        layer = self._rng.choice(_LAYERS)
+        weight = self._rng.choice(_WEIGHTS)
         said: Any = from_json(files[name])
         said |= {"by": self._rng.choice(_LAYERS), "layer": layer, "weight": weight}
         files[archive.account_name(layer, weight)] = to_json(said)
@@ -61,7 +64,8 @@ class Mutator:
 
     def _note(self, files: Files) -> str:
         """Put a row of the cluster's own somewhere: these have no signature."""
-        what, rows = self._rng.choice(_NOTES), files.get(archive.ACTIONS, b"").splitlines()
+        what = self._rng.choice(_NOTES)
+        rows = files.get(archive.ACTIONS, b"").splitlines()
         said = to_json({"election": to_base64(self._e), "node": self._rng.randrange(1, 4)})
         row = encode_row(at_us=2**50, by=b"", act_id=b"", act_object=said, signature=b"", what=what)
         place = self._rng.randrange(len(rows) + 1)
@@ -74,7 +78,8 @@ class Mutator:
         rows = files.get(name, b"").splitlines()
         if not rows:
             return "no rows"
-        at, to = self._rng.randrange(len(rows)), self._rng.randrange(len(rows))
+        at = self._rng.randrange(len(rows))
+        to = self._rng.randrange(len(rows))
         row = rows[at] if self._rng.randrange(2) else rows.pop(at)
         if self._rng.randrange(2):
             rows.insert(to, row)

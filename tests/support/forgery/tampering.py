@@ -52,7 +52,8 @@ def every_entry(files: Mapping[str, bytes], lengths: Mapping[str, int]) -> Itera
         else:
             continue
         for at, entry in enumerate(entries):
-            before, after = entries[:at], entries[at + 1 :]
+            before = entries[:at]
+            after = entries[at + 1 :]
             yield Altered(f"{name}: {at} dropped", {**files, name: b"".join(before + after)})
             doubled = b"".join([*before, entry, entry, *after])
             yield Altered(f"{name}: {at} doubled", {**files, name: doubled})
@@ -73,7 +74,8 @@ def _changes(value: Any, where: str = "") -> Iterator[tuple[str, Any]]:
     elif isinstance(value, list):
         listed = cast("list[object]", value)
         for at, each in enumerate(listed):
-            before, after = listed[:at], listed[at + 1 :]
+            before = listed[:at]
+            after = listed[at + 1 :]
             yield f"{where}[{at}] gone", before + after
             yield f"{where}[{at}] twice", [*before, each, each, *after]
             for place, changed in _changes(each, f"{where}[{at}]"):

@@ -147,7 +147,8 @@ class Network:
     """
 
     def __init__(self, switch: str, stack: ExitStack) -> None:
-        self._switch, self._stack = switch, stack
+        self._switch = switch
+        self._stack = stack
         self._power: dict[str, ExitStack] = {}
         self._names: dict[str, list[str]] = {}
         self.machines: dict[str, Place] = {}
@@ -165,7 +166,8 @@ class Network:
 
     def reboot(self, name: str) -> None:
         """Cut a machine's power, and boot it from its disk. The enabled units start."""
-        number, pid = int(self.addresses[name].rpartition(".")[2]), self.machines[name].pid
+        number = int(self.addresses[name].rpartition(".")[2])
+        pid = self.machines[name].pid
         outside = Path("/proc", Path(f"/proc/{pid}/stat").read_text().split()[3])
         folder = (outside / "cmdline").read_text().split("\0")[-3]
         layer = os.open(f"{outside}/root{folder}/upper", os.O_RDONLY)

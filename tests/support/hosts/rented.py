@@ -11,7 +11,8 @@ from support.hosts.machines import Network, Place
 from support.hosts.servers import ROOT, SITE, HostedOfficer, Servers, not_copied
 from support.services import public_ca
 
-DESK, PORTAL = f"desk.{SITE}", f"members.{SITE}"
+DESK = f"desk.{SITE}"
+PORTAL = f"members.{SITE}"
 NAMES = (SITE, DESK, PORTAL)
 TOOLS = ("rclone", "sudo", "unattended-upgrade")
 TARGET = "sftp://club:hunter2@10.0.0.254:2022/backups"
@@ -54,7 +55,10 @@ class Rented(Servers):
 
     def __init__(self, network: Network) -> None:
         super().__init__(network)
-        self.hosts, self.codes, self.words, self.recovery = {}, [], "", b""
+        self.hosts = {}
+        self.codes = []
+        self.words = ""
+        self.recovery = b""
         public_ca.start(network)
         network.desk.run("""mkdir off-site
 rclone serve sftp off-site --addr :2022 --user club --pass hunter2 >/dev/null 2>&1 &""")
@@ -111,10 +115,8 @@ printf 'you ALL=NOPASSWD: ALL\\nDefaults !fqdn, env_keep += "UV_* QUORATE_*"\\n'
 
     def announce(self) -> None:
         """Import members of the weights 1 and 2 by turns, and open `plain` and `secret`."""
-        folder, ends = (
-            self["n1"].files / "var/lib/quorate-desk/files",
-            datetime.now(UTC) + timedelta(days=1),
-        )
+        folder = self["n1"].files / "var/lib/quorate-desk/files"
+        ends = datetime.now(UTC) + timedelta(days=1)
         rows = "".join(f"Member {n:02},m{n}@club.example,{1 + n % 2}\n" for n in range(12))
         (folder / "members.csv").write_text(f"name,email,weight\n{rows}")
         for name, kind in (

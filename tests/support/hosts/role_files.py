@@ -36,5 +36,6 @@ def render(folder: Path, addresses: Mapping[str, str], **variables: object) -> N
     ran = subprocess.run(command, cwd=folder, input="", capture_output=True, text=True, check=False)
     assert ran.returncode == 0, ran.stdout + ran.stderr
     for file in (folder / node / name for node in hosts for name in FILES.values()):
-        text, own = file.read_text(), str(file.parent)
+        text = file.read_text()
+        own = str(file.parent)
         file.write_text(text.replace("/etc/caddy", own).replace("/var/lib/caddy", own))

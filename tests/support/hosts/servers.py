@@ -21,7 +21,9 @@ from support.services import public_ca
 
 ROOT = Path(__file__).parents[3]
 GUIDES = ROOT / "docs" / "operations"
-SITE, DESK, PORTAL = "vote.example.org", "desk.example.org", "members.example.org"
+SITE = "vote.example.org"
+DESK = "desk.example.org"
+PORTAL = "members.example.org"
 DOMAINS = (SITE, DESK, PORTAL)
 DESK_NODES = ("n1", "n2")
 TOOLS = ("ansible-playbook", "ar", "caddy", "curl", "dpkg-deb", "make", *public_ca.TOOLS)
@@ -131,7 +133,8 @@ class Servers:
 
     def replace(self, node: str) -> str:
         """Put a new machine in the place of a destroyed one. The CA sends its challenges to n3."""
-        old, new = self.hosts[node], f"vote{len(self.network.addresses) + 1}.example.org"
+        old = self.hosts[node]
+        new = f"vote{len(self.network.addresses) + 1}.example.org"
         self.hosts[node] = new
         self.network.add(new)
         self.update_dns()
@@ -177,7 +180,8 @@ class _AnyAddress(httpx2.HTTPTransport):
         self.node = "n1"
 
     def handle_request(self, request: httpx2.Request) -> httpx2.Response:
-        named, servers = request.url, self._servers
+        named = request.url
+        servers = self._servers
         request.extensions["sni_hostname"] = named.host
         for node in dict.fromkeys([self.node, *reversed(servers.hosts)]):
             self.node = node
@@ -265,7 +269,8 @@ class Voters:
     def undisturbed(self) -> Generator[None]:
         """Check that they go on voting during the block, and that none of them sees a failure."""
         self.await_ballots(1)
-        failures, ballots = self.lines("failed"), len(self.lines("acknowledged"))
+        failures = self.lines("failed")
+        ballots = len(self.lines("acknowledged"))
         yield
         assert len(self.lines("acknowledged")) > ballots
         self.await_ballots()

@@ -71,7 +71,9 @@ class Ballots:
         voting_s: int = 20,
         pause_s: float = 0.02,
     ) -> None:
-        self.voters, self.elections, self.voting_s = voters, elections, voting_s
+        self.voters = voters
+        self.elections = elections
+        self.voting_s = voting_s
         self._pause_s = pause_s
         self._stack = ExitStack()
         self._cluster = cluster
@@ -129,7 +131,8 @@ class Ballots:
         assert outcome == roll_pb2.REGISTER_VOTER_OUTCOME_REGISTERED
 
     def _token(self, voter: int, key: Ed25519PrivateKey) -> bytes:
-        stub, name = auth_pb2_grpc.AuthServiceStub(self._channels[0]), f"voter {voter}"
+        stub = auth_pb2_grpc.AuthServiceStub(self._channels[0])
+        name = f"voter {voter}"
         asked = auth_pb2.GetChallengeRequest(voter_name=name)
         challenge = stub.GetChallenge(asked, timeout=10).challenge
         request = auth_pb2.AuthenticateRequest(

@@ -28,7 +28,8 @@ from support.suite.waiting import NeverHappenedError
 
 T = TypeVar("T")
 TIMEOUT_S = 30.0  # how long a condition is awaited before the test fails; never a measurement
-MIN_POLL_S, MAX_POLL_S = 0.02, 0.5
+MIN_POLL_S = 0.02
+MAX_POLL_S = 0.5
 LAST_LINES = 15
 
 

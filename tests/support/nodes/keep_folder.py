@@ -23,7 +23,8 @@ from support.clubs.electorates import announce, import_members
 from support.nodes.cluster import LocalCluster, eventually
 from support.processes.former_program import FormerProgram
 
-VOTERS, CHOICES = 5, ("yes", "no")
+VOTERS = 5
+CHOICES = ("yes", "no")
 END_S = 4_102_444_800  # 2100
 SNAPSHOT_ENTRIES = 12  # so that there is one, and a log behind it
 

@@ -15,7 +15,8 @@ from quorate_operations.backups.target import Target
 @contextmanager
 def scheduled(cluster, folder, server=None, **options):
     """Run an hourly scheduler, which looks at the cluster often, and copies to any `server`."""
-    recipient, target = cluster.folder / "backup.pub", server and Target.parse(server.url)
+    recipient = cluster.folder / "backup.pub"
+    target = server and Target.parse(server.url)
     scheduler = Scheduler(
         cluster.folder, folder, recipient, Schedule(**options), poll_s=0.3, off_site=target
     )

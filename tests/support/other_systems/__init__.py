@@ -9,7 +9,8 @@ from collections.abc import Generator
 from contextlib import contextmanager
 from pathlib import Path
 
-WINDOWS, MACOS = "win32", "darwin"
+WINDOWS = "win32"
+MACOS = "darwin"
 ZONE = "Europe/Berlin"
 
 _INTERPRETER = """
@@ -36,7 +37,9 @@ class Computer:
     """Runs commands one after another in one process, which saves their imports."""
 
     def __init__(self, process: subprocess.Popen[bytes], system: str, folder: Path) -> None:
-        self._process, self.system, self.folder = process, system, folder
+        self._process = process
+        self.system = system
+        self.folder = folder
 
     def python(self, source: str, status: int = 0) -> str:
         """Run Python code, and return all that it prints."""

@@ -23,7 +23,8 @@ from pathlib import Path
 from types import ModuleType, SimpleNamespace
 
 SYSTEM = os.environ["SIMULATED_SYSTEM"]
-O_BINARY, F_FULLFSYNC = 1 << 30, 51
+O_BINARY = 1 << 30
+F_FULLFSYNC = 51
 MISSING = object()
 
 

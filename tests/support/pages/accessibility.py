@@ -30,7 +30,9 @@ def barriers(page: Page, picture: str, *shapes: str) -> list[str]:
     """
     if page.evaluate("typeof axe === 'undefined'"):
         page.evaluate(_axe_source())
-    before, found, seen = page.viewport_size, list[str](), set[str]()
+    before = page.viewport_size
+    found = list[str]()
+    seen = set[str]()
     for shape in shapes or SHAPES:
         size, scheme, rules = SHAPES[shape]
         page.set_viewport_size(size)

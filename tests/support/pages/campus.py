@@ -67,7 +67,8 @@ class Campus(ExitStack):
         """Start everything. The provider has the settings that it proposes, and no user."""
         if (caddy := shutil.which("caddy")) is None:
             pytest.skip("needs Debian's package caddy")
-        folder, redirect = self.folder, f"{self.portal}/sign-in/callback"
+        folder = self.folder
+        redirect = f"{self.portal}/sign-in/callback"
         self.provider = self.enter_context(Glewlwyd(folder / "provider", redirect, {}))
         self.mail = self.enter_context(MailServer())
         self.cluster = self.enter_context(LocalCluster(folder / "cluster", nodes=nodes))
@@ -97,7 +98,8 @@ class Campus(ExitStack):
 
     def start_desk(self, number: int) -> None:
         """Start the first or the second desk, and wait for its portal."""
-        listen, public = self._listener(2 * number), self._listener(2 * number + 1)
+        listen = self._listener(2 * number)
+        public = self._listener(2 * number + 1)
         self.desks[number] = programs.start(
             *("quorate", "desk", f"--cluster={self.folder / 'cluster'}", f"--site={self.site}"),
             *(f"--folder={self.folder}/desk{number}", f"--public-url={self.desk}"),
@@ -116,7 +118,8 @@ class Campus(ExitStack):
     def run(self, line: str) -> str:
         """Run a command in the first desk's folder, and return its output."""
         own = {"QUORATE_CLUSTER": str(self.folder / "cluster"), "XDG_STATE_HOME": str(self.folder)}
-        words, folder = shlex.split(line), self.folder / "desk1"
+        words = shlex.split(line)
+        folder = self.folder / "desk1"
         done = programs.run("quorate", *words, cwd=folder, env=os.environ | own)
         assert done.returncode == 0, done.stdout + done.stderr
         return done.stdout

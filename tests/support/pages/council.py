@@ -77,8 +77,10 @@ class Council:
         cookie_domain: str = "",
         names: Sequence[str] = (),
     ) -> None:
-        self._hosts, self.cookie_domain = hosts, cookie_domain
-        self._folder, self._with_old_letters = folder, names
+        self._hosts = hosts
+        self.cookie_domain = cookie_domain
+        self._folder = folder
+        self._with_old_letters = names
         self.cluster = LocalCluster(folder / "cluster")
         usual = [f"Zoë Ünsal {number}" for number in range(voters)]
         self.codes = {

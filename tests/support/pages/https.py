@@ -21,7 +21,8 @@ CHROMIUM_ARGS = ("--host-resolver-rules=MAP *.test 127.0.0.1", "--no-proxy-serve
 
 def write_certificate(folder: Path, hosts: Sequence[str]) -> None:
     """Write `web.pem` and `web.key`: a self-signed certificate for these names."""
-    key, now = ec.generate_private_key(ec.SECP256R1()), datetime.now(UTC)
+    key = ec.generate_private_key(ec.SECP256R1())
+    now = datetime.now(UTC)
     name = x509.Name([x509.NameAttribute(x509.NameOID.COMMON_NAME, hosts[0])])
     certificate = (
         x509.CertificateBuilder(name, name, key.public_key(), x509.random_serial_number())

@@ -17,10 +17,13 @@ import struct
 import sys
 
 SOCKET_CALLS = {"x86_64": 41, "aarch64": 198}
-PR_SET_SECCOMP, PR_SET_NO_NEW_PRIVS, SECCOMP_MODE_FILTER = 22, 38, 2
+PR_SET_SECCOMP = 22
+PR_SET_NO_NEW_PRIVS = 38
+SECCOMP_MODE_FILTER = 2
 LOAD, SKIP_UNLESS, RETURN = 0x20, 0x15, 0x06  # classic BPF
 CALL, FIRST_ARGUMENT = 0, 16  # offsets in `seccomp_data`
-ALLOW, FAIL = 0x7FFF0000, 0x00050000
+ALLOW = 0x7FFF0000
+FAIL = 0x00050000
 
 
 def refuse_netlink(socket_call: int) -> None:

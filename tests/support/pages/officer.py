@@ -39,7 +39,8 @@ def open_desk(folder: Path) -> Generator[str]:
 
 def tour_of_desk(window: Window, secret: str, held: Elections, council: Council) -> Iterator[str]:
     """Go from page to page; yield what each is while the window shows it."""
-    page, name = window.page, f"tour {secrets.token_hex(4)}"
+    page = window.page
+    name = f"tour {secrets.token_hex(4)}"
     window.open("/")
     yield "door"
     page.fill("#secret", secret)
@@ -192,7 +193,8 @@ def _keeping_the_roll(window: Window, name: str) -> Iterator[str]:
 
 
 def _signing_in_to_microsoft(window: Window, folder: Path) -> Iterator[str]:
-    page, former = window.page, Organisation.load(folder)
+    page = window.page
+    former = Organisation.load(folder)
     with TemporaryDirectory() as own, Microsoft(Path(own)) as microsoft:
         save_cloud(folder, microsoft.cloud)
         microsoft.answer = None
@@ -259,7 +261,8 @@ def _chairing(window: Window, show: Callable[..., None]) -> Iterator[str]:
 
 
 def _meeting(window: Window, title: str, council: Council) -> Iterator[str]:
-    page, name = window.page, title.replace(" ", "-")
+    page = window.page
+    name = title.replace(" ", "-")
     holder, member = list(council.codes)[-2:]
 
     def show(path: str, ready: str = "main") -> None:

@@ -103,7 +103,9 @@ class Reader(HTMLParser):
                 pass
 
     def _take_input(self, has: dict[str, str]) -> None:
-        form, name, value = self.forms[-1], has["name"], has.get("value", "")
+        form = self.forms[-1]
+        name = has["name"]
+        value = has.get("value", "")
         if has.get("type") in {"radio", "checkbox"}:
             form.offered.setdefault(name, set()).add(value)
             if "checked" in has:

@@ -22,7 +22,8 @@ class DeskPage(Reader):
 
     def handle_endtag(self, tag: str) -> None:
         """Also take text areas, and the values of buttons."""
-        has, said = self._open[-1][1], self._said[len(self._open)]
+        has = self._open[-1][1]
+        said = self._said[len(self._open)]
         if tag == "textarea":
             self.forms[-1].fields[has["name"]] = [said]
             self.forms[-1].offered[has["name"]] = set()

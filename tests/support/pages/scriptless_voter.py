@@ -14,7 +14,8 @@ from support.pages.https import connect
 from support.pages.parsing import Form, Given, Reader
 
 TIMEOUT_S = 60.0
-CHECK, CAST = "Check my ballot", "Cast my ballot"
+CHECK = "Check my ballot"
+CAST = "Cast my ballot"
 """Buttons."""
 NOTHING: Given = MappingProxyType({})
 
@@ -47,7 +48,9 @@ class Visitor:
     """Somebody before a browser, at one of the web servers, with her letter."""
 
     def __init__(self, site_url: str, name: str, code: str) -> None:
-        self.site_url, self.name, self.code = site_url, name, code
+        self.site_url = site_url
+        self.name = name
+        self.code = code
         self.cookies: dict[str, str] = {}
         self.timeout_s = TIMEOUT_S
 

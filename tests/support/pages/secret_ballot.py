@@ -26,7 +26,8 @@ def start_secret_ballot(window, title, backup, *, weighted=False):
 
 def open_draft(window, backup):
     """Go from a secret ballot's draft to an open election, and return the key's passphrase."""
-    page, opening = window.page, "form[action='/secret/announce']"
+    page = window.page
+    opening = "form[action='/secret/announce']"
     words = page.inner_text("#suggested")
 
     def announce(passphrase):

@@ -36,7 +36,8 @@ class PublicVisitor(Visitor):
 
     def __init__(self, site_url: str, name: str, code: str, tls: ssl.SSLContext, turn: int) -> None:
         super().__init__(site_url, name, code)
-        self._tls, self._turn = tls, turn
+        self._tls = tls
+        self._turn = turn
 
     def _connect(self, address: str) -> HTTPConnection:
         host = urlsplit(address).netloc

@@ -47,7 +47,8 @@ def hold_elections(council: Council) -> Elections:
 
 def tour(council: Council, window: Window, held: Elections) -> Iterator[str]:
     """Go from page to page; yield what each is while the window shows it."""
-    voter, page = council.someone(), window.page
+    voter = council.someone()
+    page = window.page
     window.open("/")
     yield "entrance"
     page.fill("#code", "ABC")

@@ -41,7 +41,8 @@ class BrowserTrustee:
     """One trustee's browser. `clicks` counts the buttons pressed."""
 
     def __init__(self, browser: Browser, link: str, locale: str = "en-GB") -> None:
-        self.link, self.clicks = link, 0
+        self.link = link
+        self.clicks = 0
         self.errors: list[str] = []
         self.context = browser.new_context(locale=locale)
         self.context.set_default_timeout(TIMEOUT_MS)
@@ -127,8 +128,10 @@ class MemoryRelay:
         return [each for each in self.files if from_json(each)["kind"] == kind]
 
     def _answer(self, route: Route) -> None:
-        request, headers = route.request, {"Access-Control-Allow-Origin": "*"}
-        path, body = request.url.removeprefix(f"{SITE}/trustee/"), request.post_data_buffer
+        request = route.request
+        headers = {"Access-Control-Allow-Origin": "*"}
+        path = request.url.removeprefix(f"{SITE}/trustee/")
+        body = request.post_data_buffer
         if not path.startswith("relay/"):
             route.fulfill(body=self._page, content_type="text/html")
         elif body and self.is_down:

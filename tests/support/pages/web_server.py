@@ -66,7 +66,8 @@ def wait_ready(address: str) -> None:
 def vote_on_page(address: str, cluster: Path | Profile) -> None:
     """Have a new voter vote on the pages in a new election, and check that it is counted."""
     wait_ready(address)
-    name, code = f"page {secrets.token_hex(4)}", make_code(secrets.token_bytes(RANDOM_BYTES))
+    name = f"page {secrets.token_hex(4)}"
+    code = make_code(secrets.token_bytes(RANDOM_BYTES))
     definition = Definition(name, (QUESTION,), ("staff",), int((time.time() + 3600) * 1e6))
     with Client(cluster) as client:
         head = client.get_roll_head()

@@ -9,7 +9,8 @@ from playwright.sync_api import Browser, Page, Request, ViewportSize
 from support.pages.scriptless_voter import Visitor
 
 TIMEOUT_MS = 30_000
-PHONE, DESKTOP = ViewportSize(width=390, height=800), ViewportSize(width=1280, height=900)
+PHONE = ViewportSize(width=390, height=800)
+DESKTOP = ViewportSize(width=1280, height=900)
 _STATUS = "Failed to load resource: the server responded with a status of 4"
 """What Chromium writes when an answer says what is wrong: no mistake of the page."""
 

@@ -11,7 +11,8 @@ _PAGE = (Path(__file__).parents[3] / "docs/quickstart-terminal.md").read_text()
 *_BLOCKS, _COMPOSE = [
     code for kind, code in re.findall(r"(?ms)^```(\w*)\n(.*?)^```$", _PAGE) if not kind
 ]
-BY_HAND, UNDER_COMPOSE = "".join(_BLOCKS).splitlines(), _COMPOSE.splitlines()
+BY_HAND = "".join(_BLOCKS).splitlines()
+UNDER_COMPOSE = _COMPOSE.splitlines()
 
 _PROMPTS = [f"[{status}]> " for status in range(256)]
 _ANSWERS = {"your choice (": "1", "cast it? ": "yes"}

@@ -7,7 +7,8 @@ import pytest
 
 def record_started(monkeypatch: pytest.MonkeyPatch) -> list[asyncio.subprocess.Process]:
     """Return a list that gets every process started from now on."""
-    started, start = list[asyncio.subprocess.Process](), asyncio.create_subprocess_exec
+    started = list[asyncio.subprocess.Process]()
+    start = asyncio.create_subprocess_exec
 
     async def recording(*words, **options):
         started.append(await start(*words, **options))

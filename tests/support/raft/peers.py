@@ -59,7 +59,8 @@ def peer_certificates(folder: Path, names: Iterable[str]) -> dict[str, PeerTls]:
     made: dict[str, PeerTls] = {}
     for name in names:
         identity = authority.issue_node(name, "127.0.0.1")
-        certificate, key = folder / f"{name}.pem", folder / f"{name}.key"
+        certificate = folder / f"{name}.pem"
+        key = folder / f"{name}.key"
         certificate.write_bytes(identity.certificate)
         key.write_bytes(identity.key)
         made[name] = PeerTls(ca, certificate, key)

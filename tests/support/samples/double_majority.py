@@ -8,7 +8,10 @@ from typing import Any
 from quorate_counting import Context, Headcount, Question, Result, count
 from quorate_counting.answers import SPOILT_PACKED
 
-YES, NO, ABSTAIN, BLANK = b"\0", b"\1", b"\2", b""
+YES = b"\0"
+NO = b"\1"
+ABSTAIN = b"\2"
+BLANK = b""
 ANSWERS = (YES, NO, ABSTAIN, BLANK, SPOILT_PACKED)
 HALF = {"more_than": "1/2"}
 Ballots = Sequence[tuple[bytes, int]]

@@ -37,7 +37,8 @@ class WithheldCase:
 
     def __init__(self, rng):
         self.question = question = random_question(rng)
-        choices, sizes = range(len(question.choices)), range(question.max + 1)
+        choices = range(len(question.choices))
+        sizes = range(question.max + 1)
         self.answers = [pack(question, each) for n in sizes for each in combinations(choices, n)]
         self.profile = Counter({rng.choice(self.answers): rng.randint(1, 9) for _ in range(4)})
         self.weights = [rng.randint(1, 3) for _ in range(rng.randint(1, 2))]

@@ -43,7 +43,8 @@ def edited(workbook: bytes, old: str, new: str) -> bytes:
 
 
 def xlsx(sheets: Sheets) -> bytes:
-    texts, styles = dict[str, int](), dict[str, str]()
+    texts = dict[str, int]()
+    styles = dict[str, str]()
 
     def cell(place: str, value: Cell) -> str:
         if value == ERROR:
@@ -57,7 +58,9 @@ def xlsx(sheets: Sheets) -> bytes:
             return f'<c r="{place}" s="1"><v>{value}</v></c>'
         return "" if value is None else f'<c r="{place}"><v>{value}</v></c>'
 
-    parts, names, links = dict[str, str](), "", ""
+    parts = dict[str, str]()
+    names = ""
+    links = ""
     for number, (name, rows) in enumerate(sheets.items(), 1):
         data = "".join(
             f'<row r="{line}">'
@@ -114,7 +117,8 @@ def ods(sheets: Sheets) -> bytes:
 
 
 def xls(sheets: Sheets) -> bytes:
-    book, file = xlwt.Workbook(), io.BytesIO()
+    book = xlwt.Workbook()
+    file = io.BytesIO()
     for name, rows in sheets.items():
         sheet = book.add_sheet(name)
         for line, row in enumerate(rows):

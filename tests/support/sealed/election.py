@@ -108,7 +108,8 @@ class SealedElection(Town):
             assert voter is not None
             if not is_signed_by_voter(self.definition.e, voter.ballot_key, cast):
                 continue
-            signature, ballot = cast[:SIGNATURE_BYTES], cast[SIGNATURE_BYTES:]
+            signature = cast[:SIGNATURE_BYTES]
+            ballot = cast[SIGNATURE_BYTES:]
             weight = self.definition.ballot_weight(voter.number, voter.weight)
             found.append(BoardRow(voter.number, voter.ballot_key, ballot, signature, weight))
         return sorted(found)
@@ -133,7 +134,8 @@ class SealedElection(Town):
 
     def weights(self, *, withheld: bool) -> list[int]:
         """Return the weights that are opened, or those that stay sealed."""
-        cast, least = Counter(row.weight for row in self.board_rows), self.definition.min_cast
+        cast = Counter(row.weight for row in self.board_rows)
+        least = self.definition.min_cast
         shut = {weight for weight in cast if cast[weight] < least}
         shut = shut if self.definition.small == "withhold" else set[int]()
         return sorted(shut if withheld else cast.keys() - shut)
@@ -146,7 +148,8 @@ class SealedElection(Town):
 
     def open(self, layer: int, cheat: Cheat = lambda opened: opened) -> None:
         """Take a layer off; `cheat` may change what came of it."""
-        keys, files = self.trustees[layer - 1], dict[str, bytes]()
+        keys = self.trustees[layer - 1]
+        files = dict[str, bytes]()
         for weight in self.weights(withheld=False):
             given = self.sealed_for(layer, weight)
             opened = cheat(open_layer(self.definition, layer, weight, keys.opening, given))
@@ -210,7 +213,8 @@ class SealedElection(Town):
 
     def count(self) -> None:
         """Count the votes, let a majority sign, and an officer publish."""
-        last, held = len(self.trustees), self.held
+        last = len(self.trustees)
+        held = self.held
         assert held.counted_actions is not None
         lists = {weight: found for (layer, weight), found in self.lists.items() if layer == last}
         standing = (held.counted_actions, held.step_hashes()[-1])

@@ -106,7 +106,8 @@ class WithElectorate(Insiders):
 
     def append(self, *changes: Act) -> None:
         key, certificate = officer()
-        acts, seq = [each.write() for each in changes], len(self.entries) + 1
+        acts = [each.write() for each in changes]
+        seq = len(self.entries) + 1
         before = self.before if self.entries else EMPTY_HASH
         message = electorate_message(CLUSTER, self.electorate_id, seq, before, acts)
         signature = key.sign(message, ECDSA(SHA256(), deterministic_signing=True))
@@ -175,7 +176,8 @@ class InMeeting(WithElectorate):
         self.definition = d = sign_as_chair(self.definition, signing_key("chair"))
         self.written[archive.DEFINITION] = d.written
         settings = {"charter": Charter.of(d).written, "codes": "election", "audience": "members"}
-        usual, replaces = MeetingTerms(MEETING_ID, "AGM", ("members",), **settings), ""
+        usual = MeetingTerms(MEETING_ID, "AGM", ("members",), **settings)
+        replaces = ""
         for terms in (replace(usual, **each) for each in self.terms):
             hashes = {"replaces": replaces, "terms": to_base64(terms.digest)}
             self.log.append(act(self, "meeting", name="agm", **hashes))
@@ -200,7 +202,8 @@ class InMeeting(WithElectorate):
         return super().ballot_of(name, *answers or ([int(name in ("bob", "flo"))],))
 
     def _setup(self) -> None:
-        self.accepts, self.checked = [], []
+        self.accepts = []
+        self.checked = []
         entitled = self.definition.meeting.entitled.voters
         voters = [name for name, number in self.numbers.items() if number in entitled]
         self.board_rows = list(map(self.ballot_of, voters[1:]))
@@ -256,7 +259,8 @@ def changes_terms(**changes: object) -> Deviation:
 
 
 def replaces_own_keys(it: WithElectorate) -> None:
-    old, reissue = it.ballot_key("ada"), it.rekey("ada")
+    old = it.ballot_key("ada")
+    reissue = it.rekey("ada")
     keys = NewKeys(*reissue)
     signers = old, it.login_key("ada"), it.ballot_key("ada")
     it.more_rows.append(keys_row(keys, [each.sign(keys.message(CLUSTER)) for each in signers]))
@@ -272,7 +276,8 @@ def notices(count: int, text: str = NOTICE) -> Deviation:
 
 
 CORRECTS = each_of(admits(1, 3), rekeys("bob"), notices(1), signs("disputed", number=6))
-OWN, MEETING = {"by": WithElectorate}, {"by": InMeeting}
+OWN = {"by": WithElectorate}
+MEETING = {"by": InMeeting}
 ZERO = to_base64(bytes(32))
 FOREIGN = logs("draft", definition=ZERO, name="Expel X", replaces="")
 # fmt: off

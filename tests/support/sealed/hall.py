@@ -41,7 +41,9 @@ class Hall:
     """A meeting of the enrolled members. `folder` is the chair's."""
 
     def __init__(self, client: Client, folder: Path, name: str, **settings) -> None:
-        self.client, self.folder, self.name = client, folder, name
+        self.client = client
+        self.folder = folder
+        self.name = name
         self.cluster = client.get_roll_head().cluster
         terms = MeetingTerms(secrets.token_bytes(16), "General meeting", ("members",), HALF)
         terms = replace(terms, max_proxies=2, **settings)

@@ -46,7 +46,8 @@ class Insiders(SealedElection):
 
     def __init__(self, **changes: Any) -> None:
         super().__init__({**VOTERS, "ivy": 1}, **{"questions": (CHAIR, FEE, LISTS)} | changes)
-        self.closes_us, self.confirms_us = ENDS, ENDS + HOUR
+        self.closes_us = ENDS
+        self.confirms_us = ENDS + HOUR
         self.outputs: dict[int, Callable[..., LayerOutput]] = {}
         self.substitutes: dict[int, dict[str, Any]] = {}
         self.prepare()
@@ -210,7 +211,9 @@ def stands_in(*helpers: int) -> Deviation:
     """The third trustee opens the second layer."""
 
     def deviate(it: Insiders) -> None:
-        d, step, row_id = it.definition, it.step(), seed("lost")[:16]
+        d = it.definition
+        step = it.step()
+        row_id = seed("lost")[:16]
         offer = it.trustees[2].signing.sign(signed_messages.lost(d.e, 2, 3, step, row_id))
         data = {"election": d.e, "signature": offer, "step": step}
         fields = {name: to_base64(each) for name, each in data.items()} | {"by": 3, "layer": 2}
@@ -244,7 +247,8 @@ def votes_for_ada(it: Insiders) -> None:
 
 
 def deposits_nothing(it: Insiders) -> None:
-    d, first = it.definition, it.accepts[0]
+    d = it.definition
+    first = it.accepts[0]
     first = replace(first, deposit=first.deposit._replace(boxes=()))
     it.accepts[0] = replace(first, signature=it.trustees[0].signing.sign(first.message(d)))
     message = signed_messages.checked_by(d.e, encode_accepts(it.accepts))

@@ -28,10 +28,12 @@ from support.clubs.registrar import SALT
 from support.sealed.people import authority, officer, public, seed, signing_key
 from support.state.state_commands import HOUR, NOON, Machine
 
-CLUSTER, ELECTION_ID = bytes(range(16)), bytes(range(16, 32))
+CLUSTER = bytes(range(16))
+ELECTION_ID = bytes(range(16, 32))
 CHAIR = Question("chair", "Who shall chair?", ("Ann", "Ben", "Cyn"), "plurality")
 VOTERS = {"ada": 1, "bob": 1, "cyd": 1, "dan": 1, "eve": 1, "flo": 3, "gil": 3, "hal": 3}
-OPENS, ENDS = NOON + HOUR, NOON + 2 * HOUR
+OPENS = NOON + HOUR
+ENDS = NOON + 2 * HOUR
 
 
 class Town(Machine):
@@ -156,8 +158,10 @@ class Town(Machine):
 
     def add(self, name: str, group: str = "") -> Add:
         group = group or (MEMBER if self.electorate_id else "members")
-        number, login = self.numbers[name], public(self.login_key(name))
-        hidden, ballot = hash_name(name, number, SALT), public(self.ballot_key(name))
+        number = self.numbers[name]
+        login = public(self.login_key(name))
+        hidden = hash_name(name, number, SALT)
+        ballot = public(self.ballot_key(name))
         return Add(number, group, self.voters[name], login, ballot, hidden)
 
     def enroll(self) -> None:

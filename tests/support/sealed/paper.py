@@ -37,8 +37,11 @@ from support.sealed.memory_cluster import ENDS, OPENS
 from support.sealed.people import public, signing_key
 from support.state.state_commands import HOUR, SECOND
 
-LATE, DONE, DEADLINE = ENDS + SECOND, ENDS + HOUR, ENDS + PAPER_S * SECOND
-GUEST_NUMBER, HALS_CARD = 77, card_name(98)
+LATE = ENDS + SECOND
+DONE = ENDS + HOUR
+DEADLINE = ENDS + PAPER_S * SECOND
+GUEST_NUMBER = 77
+HALS_CARD = card_name(98)
 ROOF = Question.from_json(
     {
         "id": "roof",
@@ -137,7 +140,8 @@ def unmarked(deviate: Deviation) -> Deviation:
     """Let voters use their own keys for one deviation."""
 
     def with_own_keys(it: WithPaper) -> None:
-        marked, it.marked = it.marked, []
+        marked = it.marked
+        it.marked = []
         deviate(it)
         it.marked = marked
 
@@ -155,7 +159,8 @@ def forgets_spoilt(it: WithPaper) -> dict[str, Any]:
     return {"questions": (roof, lift | {"heads": lift["heads"] | {"void": 0}})}
 
 
-PAPER, CONDO = {"by": WithPaper}, {"by": Condominium}
+PAPER = {"by": WithPaper}
+CONDO = {"by": Condominium}
 VOTE = [0], [0], [1]
 NOT_DONE = sets(done=None, closes_us=DEADLINE)
 BY_POST = each_of(

@@ -43,7 +43,8 @@ def officer(name: str = "olga", role: str = "registrar") -> tuple[EllipticCurveP
 
 def _certificate(name: str, secret: int, role: str | None) -> tuple[EllipticCurvePrivateKey, bytes]:
     key = derive_private_key(secret, SECP256R1())
-    begin, end = datetime(2020, 1, 1, tzinfo=UTC), datetime(2100, 1, 1, tzinfo=UTC)
+    begin = datetime(2020, 1, 1, tzinfo=UTC)
+    end = datetime(2100, 1, 1, tzinfo=UTC)
     subject = x509.Name([x509.NameAttribute(x509.NameOID.COMMON_NAME, name)])
     issuer = x509.Name([x509.NameAttribute(x509.NameOID.COMMON_NAME, "Town CA")])
     builder = x509.CertificateBuilder(issuer, subject, key.public_key(), secret, begin, end)

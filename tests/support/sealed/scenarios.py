@@ -101,7 +101,9 @@ def differs(election: SealedElection, name: str) -> pb.Command:
 
 def lost(election: SealedElection, layer: int, by: int) -> pb.Command:
     """Return an officer's act: a trustee has lost her key, and another one opens for her."""
-    e, step, act_id = election.definition.e, election.held.step_hashes()[-1], seed("lost")[:16]
+    e = election.definition.e
+    step = election.held.step_hashes()[-1]
+    act_id = seed("lost")[:16]
     takes = election.trustees[by - 1].signing.sign(signed_messages.lost(e, layer, by, step, act_id))
     said = {
         "by": by,
@@ -114,7 +116,8 @@ def lost(election: SealedElection, layer: int, by: int) -> pb.Command:
 
 
 def _see(election: SealedElection) -> None:
-    step, time_us = election.held.step_hashes()[0], election.now_us
+    step = election.held.step_hashes()[0]
+    time_us = election.now_us
     signature = signing_key("auditor", 1).sign(
         signed_messages.seen(election.definition.e, step, time_us)
     )

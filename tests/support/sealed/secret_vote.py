@@ -18,7 +18,8 @@ from support.sealed.memory_cluster import CLUSTER
 from support.sealed.people import authority, public, seed, signing_key
 from support.state.state_commands import HOUR
 
-MEETING_ID, CARD = bytes(range(32, 48)), 99
+MEETING_ID = bytes(range(32, 48))
+CARD = 99
 MOTION = Question.from_json(
     {
         "id": "q",
@@ -39,7 +40,8 @@ class SecretVote(SealedElection):
 
     def __init__(self, *, excluded=(3,), **options) -> None:
         super().__init__()
-        self.accepts, self.checked = [], []
+        self.accepts = []
+        self.checked = []
         self.chair = signing_key("chair")
         self.draft = VoteDraft("Boat", (MOTION,), secret=True, excluded=excluded, **options)
         self.charter = Charter(
@@ -56,7 +58,8 @@ class SecretVote(SealedElection):
         self.terms = replace(self.terms, **dict(self.settings))
         self.wait(self.now_us)
         self.enroll()
-        terms, draft = to_base64(self.terms.digest), to_base64(self.draft.digest)
+        terms = to_base64(self.terms.digest)
+        draft = to_base64(self.draft.digest)
         self.give(self.act("meeting", self.terms.written, name="agm", terms=terms, replaces=""))
         self.on_meeting("meeting-begin")
         place = {"replaces": "", "position": 0}
@@ -91,7 +94,8 @@ class SecretVote(SealedElection):
 
     def define(self) -> None:
         """Open the vote, and let the chair sign the definition."""
-        entitled, log = self.open_vote("boat"), self.signed.log
+        entitled = self.open_vote("boat")
+        log = self.signed.log
         asked = self.draft.definition(self.terms, 0)
         facts = VoteFacts(Head(len(log.rows), log.root), self.now_us)
         unsigned = build_secret_vote(
@@ -156,7 +160,8 @@ CHEATS = (*FALSE_SETS, "not in the entitled set", "no officer has opened", "chai
 
 def cheated_record(cheat: str) -> bytes:
     """Return a record up to the board, signed by nodes that do not enforce one of the rules."""
-    vote, honest = SecretVote(), meetings.entitled_set
+    vote = SecretVote()
+    honest = meetings.entitled_set
     votes = {"ada": 0, "bob": 1, "flo": 0}
     if cheat in FALSE_SETS:
         with patch.object(meetings, "entitled_set", lambda *of: FALSE_SETS[cheat](honest(*of))):

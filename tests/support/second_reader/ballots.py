@@ -30,7 +30,8 @@ class Ballots(Beginning):
     """Goes on with the ballots."""
 
     def check_board(self) -> None:
-        board, d = self.board, self.d
+        board = self.board
+        d = self.d
         heads = {"actions": HEAD, "ballots": HEAD, "roll": HEAD}
         fits(board, {**heads, "signatures": BY_NODE}, "board")
         rows = self.lines("board.jsonl")
@@ -100,10 +101,12 @@ class Ballots(Beginning):
         said = parse(self.files[f"layer-{j}/weight-{w}.json"])
         fits(said, ACCOUNT, "account")
         self.accounts[j, w] = said
-        data, size = self.files[f"layer-{j}/weight-{w}.list"], self.d["padded"] + 48 * (self.n - j)
+        data = self.files[f"layer-{j}/weight-{w}.list"]
+        size = self.d["padded"] + 48 * (self.n - j)
         must(len(data) % size == 0 and (said["layer"], said["weight"]) == (j, w), "a list")
         entries = [data[at : at + size] for at in range(0, len(data), size)]
-        unopened, copies = [raw(each) for each in said["unopened"]], said["copies"]
+        unopened = [raw(each) for each in said["unopened"]]
+        copies = said["copies"]
         must(all(a < b for a, b in pairwise(entries)), "the list's order")
         must(unopened == sorted(unopened) and not Counter(unopened) - Counter(taken), "unopened")
         copied = [raw(each["entry"]) for each in copies]

@@ -84,7 +84,8 @@ def fits(value: Any, shape: Any, where: str = "") -> None:
     """Check members and kinds: "n" from 0, "p" from 1, "s" text, "f" flag, 32 so many bytes."""
     if isinstance(shape, dict):
         must(isinstance(value, dict), f"{where}: an object")
-        members, listed = cast("dict[str, Any]", value), cast("dict[str, Any]", shape)
+        members = cast("dict[str, Any]", value)
+        listed = cast("dict[str, Any]", shape)
         names = {name.rstrip("?"): each for name, each in listed.items()}
         optional = {name.rstrip("?") for name in listed if name.endswith("?")}
         must(set(members) <= set(names) <= set(members) | optional, f"{where}: members")
@@ -145,15 +146,19 @@ def all_signed(given: Any, who: str, keys: Sequence[bytes], message: Callable[[i
 def reached(entry: bytes, index: int, size: int, path: Iterable[bytes]) -> bytes:
     """Return the root that a path leads to (RFC 9162, section 2.1.3.2)."""
     must(index < size, "an index")
-    fn, sn, found = index, size - 1, sha(b"\0" + entry)
+    fn = index
+    sn = size - 1
+    found = sha(b"\0" + entry)
     for each in path:
         must(sn, "a path that is too long")
         if fn & 1 or fn == sn:
             found = sha(b"\1" + each + found)
             while not fn & 1 and fn:
-                fn, sn = fn >> 1, sn >> 1
+                fn = fn >> 1
+                sn = sn >> 1
         else:
             found = sha(b"\1" + found + each)
-        fn, sn = fn >> 1, sn >> 1
+        fn = fn >> 1
+        sn = sn >> 1
     must(sn == 0, "a path that is too short")
     return found

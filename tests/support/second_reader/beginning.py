@@ -66,7 +66,8 @@ class Beginning:
         return data.split(b"\n")[:-1]
 
     def contents(self) -> None:
-        names, layered = list(self.files), range(1, 8)
+        names = list(self.files)
+        layered = range(1, 8)
         weights = {int(n.split("weight-")[1].split(".")[0]) for n in names if "weight-" in n}
         layers = [int(name[6]) for name in names if name.startswith("layer-")]
         must(max(layers, default=0) <= self.n, "a layer that there is not")
@@ -163,14 +164,18 @@ class Beginning:
     # ------------------------------------------------------------------ the roll
 
     def roll(self) -> None:
-        d, own = self.d, "codes" in self.d
+        d = self.d
+        own = "codes" in self.d
         first = d["electorate" if own else "roll"]
-        frozen, changes = first["count"], list[tuple[Any, bool]]()
+        frozen = first["count"]
+        changes = list[tuple[Any, bool]]()
         must(head(self.rolls[:frozen]) == first, "the roll at the freeze")
         start = tag("roll") + self.cluster
         if own:
             start = tag("electorate") + self.cluster + electorate.id_of(d)
-        seq, before, reissued = 0, sha(b""), 0
+        seq = 0
+        before = sha(b"")
+        reissued = 0
         for place, row in enumerate(self.rolls):
             if place == frozen:
                 self.classes()

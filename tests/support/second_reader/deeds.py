@@ -107,7 +107,8 @@ class Deeds(Ballots):
 
     def on_withdraw_candidate(self, row: Any, said: Any) -> None:
         must("announce" in self.state and self.is_voting(row), "a withdrawal")
-        question, gone = self.questions[said["question"]], self.withdrawn[said["question"]]
+        question = self.questions[said["question"]]
+        gone = self.withdrawn[said["question"]]
         must(said["withdrawn"] in candidates(question), "no candidate")
         choice = question["choices"].index(said["withdrawn"])
         must(choice not in gone, "a second withdrawal")
@@ -174,7 +175,8 @@ class Deeds(Ballots):
         cast = {(row["key"], row["ballot"]) for row in self.ballots}
         must(said["key"] in last and (said["key"], said["ballot"]) not in cast, "differs")
         c0 = sha(raw(said["ballot"]))
-        key, signature = raw(said["key"]), raw(said["signature"])
+        key = raw(said["key"])
+        signature = raw(said["signature"])
         must(signed(key, tag("ballot") + self.e + key + c0, signature), "differs: not signed")
         leaf = tag("receipt") + self.e + key + c0 + sha(signature)
         proof = said["proof"]
@@ -190,7 +192,8 @@ class Deeds(Ballots):
         self.differs.append(b64(sha(jcs(said))))
 
     def on_lost(self, row: Any, said: Any) -> None:
-        j, r = said["layer"], said["by"]
+        j = said["layer"]
+        r = said["by"]
         must(self.t and j != r and max(j, r) <= self.n, "a loss")
         must(
             raw(said["step"]) in self.steps[min(self.complete, j - 1) : j], "a loss at another step"
@@ -245,7 +248,8 @@ class Deeds(Ballots):
         }
         must(len(people) == len(by), "other helpers for another weight")
         for (j, _), said in self.accounts.items():
-            r, helpers = said["by"], [each["trustee"] for each in said["helpers"]]
+            r = said["by"]
+            helpers = [each["trustee"] for each in said["helpers"]]
             must(helpers == sorted(set(helpers)), "the helpers' order")
             must(by[j] == r, "a layer by two trustees")
             if r == j:

@@ -19,7 +19,9 @@ class Doubt:
     """One question's signed result, and the ballots that it lacks."""
 
     def __init__(self, question: Any, result: Any, withheld: People, uncounted: People) -> None:
-        self.q, self.r, self.people = question, result, (withheld, uncounted)
+        self.q = question
+        self.r = result
+        self.people = (withheld, uncounted)
         self.w, self.u = (each[question.get("weighted", True)] for each in self.people)
         self.v, self.seats = self.w + self.u, question.get("seats", 1)
         self.method, self.names = question["method"].partition("/")[0], question["choices"]
@@ -67,7 +69,8 @@ class Doubt:
         for choice in self.standing:
             tests: Any = [(self.trial(choice, self.v), least)]
             if heads := self.r.get("heads"):
-                rule, more = self.q["heads_majority"], [each.voters for each in self.people]
+                rule = self.q["heads_majority"]
+                more = [each.voters for each in self.people]
                 counts = self.trial(choice, sum(more), heads["counts"])
                 tests.append((counts, needed(rule, new_base(rule, heads["base"], *more))))
             if motion(self.q, tests)["decision"] != self.r["decision"]:
@@ -77,7 +80,8 @@ class Doubt:
         return True
 
     def totals_hold(self) -> bool:
-        majority, none = self.q.get("majority"), self.q.get("none_of_the_above")
+        majority = self.q.get("majority")
+        none = self.q.get("none_of_the_above")
         least = self.least(majority, self.r.get("base", 0)) if majority else 0
         if any(tie["by"] == "all" for tie in self.r.get("ties", [])):
             return False
@@ -153,13 +157,15 @@ class Doubt:
         return self.order_holds(lambda a, b: medians(a, 0) > medians(b, len(self.q["grades"]) - 1))
 
     def pairs(self) -> bool:
-        pairs, default = self.r["pairs"], self.q.get("default_option")
+        pairs = self.r["pairs"]
+        default = self.q.get("default_option")
 
         def is_dropped(option: int, more_pro: int, more_con: int) -> bool:
             if not default or self.names[option] not in candidates(self.q):
                 return False
             at = self.names.index(default)
-            pro, con = pairs[option][at] + more_pro, pairs[at][option] + more_con
+            pro = pairs[option][at] + more_pro
+            con = pairs[at][option] + more_con
             ratio = Fraction(
                 self.q.get("ratios", {}).get(self.names[option], "1:1").replace(":", "/")
             )
@@ -170,7 +176,8 @@ class Doubt:
         )
 
     def runoffs(self) -> bool:
-        points, far = self.counts, max(2 * self.valid + 3 * self.v, 5 * self.v)
+        points = self.counts
+        far = max(2 * self.valid + 3 * self.v, 5 * self.v)
         is_far = self.order_holds(lambda a, b: points[a] - points[b] > far)
         if is_far and self.q.get("ties") != "none":
             return True
@@ -189,7 +196,8 @@ class Doubt:
         if not self.losers:
             return True
         if self.seats == 1 and self.q.get("ties") != "none":
-            certain, gone = list(map(Fraction, rounds[0]["votes"])), set[int]()
+            certain = list(map(Fraction, rounds[0]["votes"]))
+            gone = set[int]()
             for each in rounds:
                 gone.add(each.get("of", -1))
                 left = [certain[n] for n in self.standing if n not in gone]

@@ -48,7 +48,8 @@ def check_log(d: Any, e: bytes, rows: list[Any], files: dict[str, bytes]) -> Non
     must("meeting" in d or start == 0, "a row before the announcement")
     last = ""
     for row in rows[:start]:
-        what, said = row["what"], row["object"]
+        what = row["what"]
+        said = row["object"]
         must(row["signature"], "an unsigned row before the announcement")
         if what == "meeting":
             must(said["replaces"] == last and said["terms"], "the chain of terms")

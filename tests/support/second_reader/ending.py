@@ -101,7 +101,8 @@ class Record(Deeds):
         must(self.used == set(self.officers), "a certificate that nobody used")
 
     def announcement(self) -> None:
-        said, d = parse(self.files["announcement.json"]), self.d
+        said = parse(self.files["announcement.json"])
+        d = self.d
         box = {"sealed": "b", "to": "p"}
         deposit = {"boxes": [box], "commitments": [32], "trustee": "p"}
         accept = {"deposit?": deposit, "signature": 64, "trustee": "p"}
@@ -201,7 +202,8 @@ class Record(Deeds):
             must(question["id"] not in self.decided or found["decision"] == "tied", "no tie")
 
     def count(self, said: Any) -> None:
-        votes, invalid = list[tuple[Any, int]](), list[str]()
+        votes = list[tuple[Any, int]]()
+        invalid = list[str]()
         for weight in self.weights:
             for entry in self.lists[weight]:
                 if (vote := self.vote(entry)) is None:

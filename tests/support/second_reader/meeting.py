@@ -28,12 +28,15 @@ def uses_weights(d: Any) -> bool:
 
 
 def check_definition(d: Any) -> None:
-    meeting, entitled = d["meeting"], d["meeting"]["entitled"]
-    present, proxies = entitled["present"], entitled["proxies"]
+    meeting = d["meeting"]
+    entitled = d["meeting"]["entitled"]
+    present = entitled["present"]
+    proxies = entitled["proxies"]
     must(entitled["version"] == 1 and meeting.get("by_heads", True), "a version, by_heads")
     represented = [member for member, _, _ in proxies]
     weighed = [member for member, _ in entitled["weights"]]
-    guests, holders = entitled.get("guests", []), {holder for _, holder, _ in proxies}
+    guests = entitled.get("guests", [])
+    holders = {holder for _, holder, _ in proxies}
     must("guests" not in entitled or (guests and "codes" in d), "guests")
     for numbers in (present, guests, represented, weighed, entitled["excluded"]):
         must(numbers == sorted(set(numbers)), "the order of numbers")
@@ -78,7 +81,9 @@ def check_roll(d: Any, groups: list[str], people: dict[int, Any]) -> None:
 
 def check_log(d: Any, before: list[Any]) -> None:
     """`before` are the rows before the announcement."""
-    entitled, links, opening = d["meeting"]["entitled"], [], None
+    entitled = d["meeting"]["entitled"]
+    links = []
+    opening = None
     for row in before:
         said = row["object"]
         if not row["signature"] or said.get("meeting") != entitled["meeting"]:

@@ -53,7 +53,8 @@ def quorum_of(question: Any, voted: People, entitled: People, **presence: People
     """Return the field `quorum` of a question's result, or None."""
     if "quorum" not in question:
         return None
-    rule, by = question["quorum"], question["quorum"].get("by", "heads")
+    rule = question["quorum"]
+    by = question["quorum"].get("by", "heads")
     entitled = presence.get("members", entitled)
     if presence and "counts" not in rule:
         entitled = People(*(n - out for n, out in zip(entitled, presence["excluded"], strict=True)))
@@ -82,9 +83,13 @@ def result_of(
     lot may decide are not returned. `presence` has the totals of a meeting's vote.
     """
     weighted = question.get("weighted", True)
-    counts, blank, valid, void = [0] * len(question["choices"]), 0, 0, 0
+    counts = [0] * len(question["choices"])
+    blank = 0
+    valid = 0
+    void = 0
     for answer, weight in answers:
-        votes, standing = weight if weighted else 1, set(answer or ()) - set(withdrawn)
+        votes = weight if weighted else 1
+        standing = set(answer or ()) - set(withdrawn)
         blank += votes if answer == [] else 0
         void += votes if answer != [] and not standing else 0
         valid += votes if standing else 0
@@ -92,7 +97,8 @@ def result_of(
             counts[choice] += votes
     fields: dict[str, Any] = {"id": question["id"], "blank": blank, "counts": counts}
     fields["valid"] = None if valid == sum(counts) else valid
-    is_motion, seats = question["method"] == "motion", question.get("seats", 1)
+    is_motion = question["method"] == "motion"
+    seats = question.get("seats", 1)
     ruled = {"quorum", "majority", "none_of_the_above"} & set(question)
     if not (ruled or is_motion or seats > len(counts)):
         return fields | {"void": void or None, "decision": None}

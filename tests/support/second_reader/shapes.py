@@ -1,7 +1,8 @@
 """The members of every object, and their kinds; see `basis.fits`."""
 
 HEAD = {"count": "n", "root": 32}
-BY_NODE, BY_TRUSTEE = [{"node": "p", "signature": 64}], [{"signature": 64, "trustee": "p"}]
+BY_NODE = [{"node": "p", "signature": 64}]
+BY_TRUSTEE = [{"signature": 64, "trustee": "p"}]
 ROW = {"at": "n", "by": "b", "id": "b", "object": "any", "signature": "b", "what": "s"}
 ROW |= {"officer?": "s"}
 PARTS = ("excluded", "members", "present", "represented", "voting")

@@ -89,7 +89,8 @@ class Glewlwyd:
     """A provider with the client `CLIENT_ID`. `plugin` changes the settings of its OIDC plugin."""
 
     def __init__(self, folder: Path, redirect_address: str, plugin: dict[str, Any]) -> None:
-        self.folder, self._redirect_address = folder, redirect_address
+        self.folder = folder
+        self._redirect_address = redirect_address
         self._port = free_ports(1)
         self.url = f"http://127.0.0.1:{self._port}"
         self.issuer, self.secret = f"{self.url}/api/oidc", secrets.token_urlsafe(24)
@@ -118,7 +119,8 @@ class Glewlwyd:
 
     def _install(self) -> None:
         """Copy the pages, since Glewlwyd follows no links out of their folder."""
-        webapp, broken = self.folder / "webapp", shutil.ignore_patterns("config.json", "*.map")
+        webapp = self.folder / "webapp"
+        broken = shutil.ignore_patterns("config.json", "*.map")
         shutil.copytree(_SHARE / "webapp", webapp, ignore=broken)
         shutil.copy(_SHARE / "templates/config.json", webapp)
         config = _CONFIG.format(port=self._port, url=self.url, folder=self.folder)

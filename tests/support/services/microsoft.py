@@ -53,9 +53,16 @@ class Microsoft:
         write_certificate(folder, ["localhost"])
         self._ca, self.tls = str(folder / "web.pem"), ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         self.tls.load_cert_chain(self._ca, folder / "web.key")
-        self.answer, self.is_down, self.smtp_refusal, self.lifetime_s = USER, False, "", 3600
-        self.issued, self.renewals, self.inbox = [], 0, []
-        self.access_tokens, self.refresh_tokens, self._codes = {}, {}, {}
+        self.answer = USER
+        self.is_down = False
+        self.smtp_refusal = ""
+        self.lifetime_s = 3600
+        self.issued = []
+        self.renewals = 0
+        self.inbox = []
+        self.access_tokens = {}
+        self.refresh_tokens = {}
+        self._codes = {}
 
     def __enter__(self):
         with ExitStack() as stack:
@@ -111,7 +118,8 @@ class Microsoft:
         return self._issue(form["scope"].split())
 
     def _issue(self, scopes):
-        access, refresh = secrets.token_urlsafe(900), secrets.token_urlsafe(600)
+        access = secrets.token_urlsafe(900)
+        refresh = secrets.token_urlsafe(600)
         self.issued += [access, refresh]
         self.access_tokens[access] = scopes, time.time() + self.lifetime_s
         self.refresh_tokens[refresh] = scopes
@@ -158,7 +166,9 @@ class _Entra(BaseHTTPRequestHandler):
 
 class _Imap(StreamRequestHandler):
     def handle(self):
-        microsoft, write, is_logged_in = self.server.microsoft, self.wfile.write, False
+        microsoft = self.server.microsoft
+        write = self.wfile.write
+        is_logged_in = False
         write(b"* OK The Microsoft Exchange IMAP4 service is ready.\r\n")
         for line in self.rfile:
             tag, command, *_ = line.split()
@@ -192,7 +202,8 @@ class _Smtp(MailServer):
         self._controller.factory = lambda: _LongLines(self, **self._controller.SMTP_kwargs)
 
     async def auth_XOAUTH2(self, server, _words):  # noqa: N802
-        response, reply = await server.challenge_auth(""), self._microsoft.smtp_refusal
+        response = await server.challenge_auth("")
+        reply = self._microsoft.smtp_refusal
         if not reply and self._microsoft.accepts(response, _SEND):
             return AuthResult(success=True)
         reply = reply or "535 5.7.3 Authentication unsuccessful"

@@ -23,7 +23,9 @@ class Server:
 
     def __init__(self, folder, command, port, url, environment=None):
         self.host = "127.0.0.1"
-        self.url, self.port, self.root = url, port, folder / "files/backups"
+        self.url = url
+        self.port = port
+        self.root = folder / "files/backups"
         self._folder, self._command = folder, list(map(str, command))
         self._environment = {"PATH": os.environ["PATH"], "HOME": str(folder), **(environment or {})}
         self.process = None
@@ -69,7 +71,8 @@ class SeaweedServer(Server):
 def s3_server(folder):
     _require("rclone", "Debian's package rclone")
     _require("weed", "conda-forge's package seaweedfs")
-    first, secret = free_ports(8), "s3cr/t+Key"
+    first = free_ports(8)
+    secret = "s3cr/t+Key"  # noqa: S105 - of a server on loopback
     login = {"accessKey": "AKCLUB", "secretKey": secret}
     identity = {"name": USER, "credentials": [login], "actions": ["Admin", "Read", "Write", "List"]}
     folder.mkdir(parents=True, exist_ok=True)

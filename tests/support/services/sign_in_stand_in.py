@@ -15,7 +15,8 @@ from joserfc import jwk, jwt
 
 from quorate_office.sign_in import Kind, Provider
 
-CLIENT, SECRET = "quorate", "s3cret+of/the~client"
+CLIENT = "quorate"
+SECRET = "s3cret+of/the~client"  # noqa: S105 - of the stand-in
 
 
 class _Handler(BaseHTTPRequestHandler):
@@ -23,12 +24,14 @@ class _Handler(BaseHTTPRequestHandler):
         pass
 
     def do_GET(self):
-        parts, provider = urlsplit(self.path), self.server.stand_in
+        parts = urlsplit(self.path)
+        provider = self.server.stand_in
         body = self.rfile.read(int(self.headers.get("Content-Length", 0))).decode()
         provider.requests[parts.path] += 1
         fields = dict(parse_qsl(body or parts.query))
         if provider.is_down:
-            status, content = 503, {}
+            status = 503
+            content = {}
         else:
             status, content = provider.answer(
                 parts.path, fields, self.headers["Authorization"] or ""
@@ -63,9 +66,12 @@ class _Server:
         self.url = (
             f"{'https://localhost' if tls else 'http://127.0.0.1'}:{self._server.server_port}"
         )
-        self.requests, self.is_down, self.asked = Counter(), False, {}
+        self.requests = Counter()
+        self.is_down = False
+        self.asked = {}
         self.dates = {}  # by path: the seconds that its Date is ahead, and its Age
-        self._codes, self._tokens = {}, {}
+        self._codes = {}
+        self._tokens = {}
 
     def __enter__(self):
         Thread(target=self._server.serve_forever, args=(0.02,), daemon=True).start()
@@ -110,9 +116,12 @@ class StandIn(_Server):
         super().__init__(tls)
         self.user = {"sub": "1", "preferred_username": "ada", "name": "Ada Lovelace"}
         self.user |= {"email": "ada@example.org", "email_verified": True}
-        self.claims, self.userinfo = {}, {}
+        self.claims = {}
+        self.userinfo = {}
         self.metadata = {"code_challenge_methods_supported": ["S256"]}
-        self.forge, self.last_token, self.takes_basic = None, "", True
+        self.forge = None
+        self.last_token = ""
+        self.takes_basic = True
         self.needs_client_id = False
         self.rotate()
 

@@ -16,8 +16,10 @@ class _Handler(BaseHTTPRequestHandler):
         pass
 
     def do_GET(self):
-        url, bucket = urlsplit(self.path), self.server.bucket
-        key, query = _key(url.path), parse_qs(url.query, keep_blank_values=True)
+        url = urlsplit(self.path)
+        bucket = self.server.bucket
+        key = _key(url.path)
+        query = parse_qs(url.query, keep_blank_values=True)
         content = self.rfile.read(int(self.headers.get("Content-Length", 0)))
         if bucket.unknown.intersection(query):
             self._reply(501, b"<Error><Code>NotImplemented</Code></Error>")
@@ -57,7 +59,8 @@ class Bucket:
 
     def __init__(self, *, keeps_versions=False, unknown=()):
         self.keeps_versions, self.unknown = keeps_versions, set(unknown)
-        self.files, self.hidden = {}, {}
+        self.files = {}
+        self.hidden = {}
         self._server = ThreadingHTTPServer(("127.0.0.1", 0), _Handler)
         self._server.bucket = self
         self.url = f"s3+http://AKCLUB:hunter2@127.0.0.1:{self._server.server_port}/club"

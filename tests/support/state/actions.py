@@ -17,7 +17,8 @@ from quorate_replication.state.election import holds
 from quorate_replication.state.machine import Elections
 from support.state.state_commands import END, KEY, fresh_id
 
-BY, SIGNATURE = b"b" * 16, b"s" * 70
+BY = b"b" * 16
+SIGNATURE = b"s" * 70
 CHAIR = Question("chair", "Who shall chair?", ("Ann", "Ben", "Cyn"), "plurality")
 ORDER = Question("order", "In which order?", ("roof", "garden", "bell"), "irv", max=3)
 FEE = Question("fee", "Raise the fee?", ("Yes", "No", "Abstain"), "motion", casting_vote=True)

@@ -17,7 +17,8 @@ from support.sealed.secret_vote import MEETING_ID, SecretVote
 from support.state import actions
 from support.state.state_commands import NOON, Machine
 
-ID, READ_TOKEN = b"e" * 16, b"t" * 32
+ID = b"e" * 16
+READ_TOKEN = b"t" * 32
 PEOPLE = {"ada": 1, "bob": 2, "cyd": 3}
 
 
@@ -85,7 +86,8 @@ class Club(Machine):
     def refuses(self, command: pb.Command):
         """Return the outcome of a command that must change nothing."""
         self.read(NOON, "n1")
-        before, outcome = digest_of(self.state), self.do(command)
+        before = digest_of(self.state)
+        outcome = self.do(command)
         assert digest_of(self.state) == before
         return outcome
 

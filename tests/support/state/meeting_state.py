@@ -15,7 +15,9 @@ from support.state import actions
 from support.state.state_commands import NOON, Machine, fresh_id
 
 MOTION = Question("q", "Raise the fee?", ("Yes", "No", "Abstain"), "motion")
-YES, NO, ABSTAIN = 0, 1, 2
+YES = 0
+NO = 1
+ABSTAIN = 2
 TERMS = MeetingTerms(b"m" * 16, "General meeting", ("staff",), max_proxies=2)
 
 
@@ -35,7 +37,8 @@ def check_in(number, *, present=True, at_door=False, request_id=None, version=1)
     if at_door:
         command.member = number
     else:
-        command.bearer.voter_name, command.bearer.key_version = f"m{number}", version
+        command.bearer.voter_name = f"m{number}"
+        command.bearer.key_version = version
     return pb.Command(check_in=command)
 
 
@@ -107,7 +110,8 @@ class Hall(Machine):
 
     def opening(self, name, **changed):
         """Return the action that the chair would sign now."""
-        draft, ends_us = VoteDraft.read(self.meeting.vote(name).draft), NOON + MAX_VOTE_US
+        draft = VoteDraft.read(self.meeting.vote(name).draft)
+        ends_us = NOON + MAX_VOTE_US
         entitled = entitled_set(self.state, self.meeting, draft.excluded)
         definition = actions.written(draft.definition(self.meeting.terms, ends_us))
         fields = {

@@ -41,7 +41,8 @@ class Replay:
 
     def stages(self) -> Iterator[str]:
         """Go on, and stop after each stage of the election's life."""
-        roll, acts = trust.lines(archive.ROLL), list(map(json.loads, trust.lines(archive.ACTIONS)))
+        roll = trust.lines(archive.ROLL)
+        acts = list(map(json.loads, trust.lines(archive.ACTIONS)))
         for row in roll[: self.definition.roll.count]:
             self._do(_of_roll(self.definition.cluster, row))
         announcement = json.loads(trust.member(archive.ANNOUNCEMENT))
@@ -108,7 +109,8 @@ class Replay:
     def _act(self, row: dict[str, Any], attachment: bytes = b"", *, refused: bool = False) -> bool:
         """Do an act, or put a row of the cluster; `refused`: it may be too early."""
         self.now_us = row["at"]
-        said, what = to_json(row["object"]), row["what"]
+        said = to_json(row["object"])
+        what = row["what"]
         if row["by"]:
             act = pb.Act(
                 id=from_base64(row["id"]),
@@ -142,7 +144,9 @@ class Replay:
 
     def _put_step(self) -> None:
         self._layer += 1
-        weights, files, accounts = [1, 3], list[pb.StepFile](), list[bytes]()
+        weights = [1, 3]
+        files = list[pb.StepFile]()
+        accounts = list[bytes]()
         for weight in weights:
             entries = trust.member(archive.list_name(self._layer, weight))
             account = trust.member(archive.account_name(self._layer, weight))

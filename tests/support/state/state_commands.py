@@ -18,7 +18,8 @@ END = NOON + HOUR
 """When elections end, unless a test says otherwise."""
 
 MEMBERS = ("n1", "n2", "n3")
-KEY, OTHER_KEY = b"k" * 32, b"o" * 32
+KEY = b"k" * 32
+OTHER_KEY = b"o" * 32
 
 _serial = count(1)
 

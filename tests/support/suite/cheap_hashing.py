@@ -7,7 +7,8 @@ test that shares one with a fresh interpreter, a container or a release has the 
 
 from quorate_record.trustees import keystore
 
-REAL, CHEAP = keystore.SCRYPT_COST, 2
+REAL = keystore.SCRYPT_COST
+CHEAP = 2
 
 
 def set_cost(cost=CHEAP):

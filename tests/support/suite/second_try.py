@@ -21,7 +21,8 @@ from support.suite.waiting import NeverHappenedError
 
 TRIED = pytest.StashKey[bool]()
 IS_VERDICT = pytest.StashKey[bool]()
-REPORT, SUMMARY = "why the first try failed", "why, in a line"
+REPORT = "why the first try failed"
+SUMMARY = "why, in a line"
 SUMMARY_CHARACTERS = 300
 TIMEOUTS = (TimeoutError, subprocess.TimeoutExpired, BrowserTimeoutError)
 

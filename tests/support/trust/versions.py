@@ -46,7 +46,8 @@ CORNERS: dict[str, dict[str, Any]] = {
 def questions(corner: str, fields: dict[str, Any]) -> list[Question]:
     asked = []
     for method in METHODS.values():
-        name, choices = method.short_name, list("ABC" if method.is_motion else "ABCD")
+        name = method.short_name
+        choices = list("ABC" if method.is_motion else "ABCD")
         taken = {"id": f"{name}:{corner}", "text": "?", "choices": choices, "method": name}
         taken |= {"grades": ["bad", "fair", "good"]} if method.scale == "grades" else {}
         for field, value in ({"seats": 2} | fields).items():
@@ -135,7 +136,8 @@ def values_of(written: bytes) -> dict[str, object]:
     """Audit a record, and return what a reader computes on the way."""
     report, read = audit(archive.read(written))
     assert report.findings == []
-    d, charter = read.definition, Charter.of(read.definition)
+    d = read.definition
+    charter = Charter.of(read.definition)
     return {
         "version": d.version,
         "E": d.e.hex(),
@@ -156,13 +158,15 @@ def parties_of(written: bytes) -> dict[str, object]:
 
 def electorate_values(read: Record, report: Report) -> dict[str, object]:
     """Return the electorate's messages, and the way from its secret to Bob's two key pairs."""
-    d, messages = read.definition, [b""]
+    d = read.definition
+    messages = [b""]
     for seq, row in enumerate(read.roll, 1):
         acts = map(to_json, json.loads(row)["acts"])
         messages.append(
             electorate_message(d.cluster, d.electorate_id, seq, digest(messages[-1]), acts)
         )
-    bob, salt = read.people[2], electorates.salt_of("bob")
+    bob = read.people[2]
+    salt = electorates.salt_of("bob")
     codes = [derive_code(electorates.SECRET, salt, version) for version in (1, 2)]
     return {
         "electorate_id": d.electorate_id.hex(),
