@@ -129,7 +129,7 @@ def test_every_figure_is_in_sight_and_on_paper(page, publication, pictures, requ
 
 
 @pytest.mark.parametrize("write", [write_page, write_certificate])
-def test_outcomes_in_any_script_have_no_barriers(chromium, write):
+def test_outcomes_in_any_script_are_accessible(chromium, write):
     names = ["فاطمة الزهراء", "田中 太郎", LONG]
     foreign = counted("meek", {"01": 50, "1": 20, "21": 24}, choices=names, seats=2)
     kinds = ("adopted", "rejected", "run-off", "yes or no", "ratio", "grades")

@@ -292,7 +292,7 @@ def lie(outcome: int, **said: bytes) -> Any:
     return altered(answers=answers)
 
 
-def test_a_forged_receipt_is_none(ada: Visitor) -> None:
+def test_forged_receipt_is_not_accepted(ada: Visitor) -> None:
     ada.page.route("**/sealed/cast", lie(1, receipt=b'{"proofs":[]}'))
     vote(ada)
     ada.sees("0 of the 2 signatures")
@@ -301,7 +301,7 @@ def test_a_forged_receipt_is_none(ada: Visitor) -> None:
     ada.sees("safely stored: 3 servers have confirmed it")
 
 
-def test_that_she_has_voted_before_is_believed_with_her_own_signature_only(ada: Visitor) -> None:
+def test_earlier_ballot_is_believed_only_with_the_voters_own_signature(ada: Visitor) -> None:
     ada.page.route("**/sealed/cast", lie(11, ballot=bytes(32), signature=bytes(64)))
     vote(ada)
     ada.sees("says that you have voted before, and can't prove it")
@@ -312,7 +312,7 @@ def test_that_she_has_voted_before_is_believed_with_her_own_signature_only(ada: 
     ada.sees("You have already cast another ballot")
 
 
-def test_who_comes_too_late_with_a_ballot_can_look_whether_it_had_come_before(ada: Visitor) -> None:
+def test_voter_who_is_too_late_can_check_whether_the_ballot_arrived_earlier(ada: Visitor) -> None:
     ada.page.route("**/sealed/cast", lie(9))
     vote(ada)
     ada.sees("This election is over")
@@ -346,7 +346,7 @@ def type_slip(visitor: Visitor, slip: str) -> None:
     visitor.press("Go on")
 
 
-def test_a_slip_on_paper_sends_the_same_ballot_again_from_another_device(
+def test_backup_code_sends_the_same_ballot_again_from_another_device(
     ada: Visitor, chromium: Browser, address: str, tmp_path: Path
 ) -> None:
     ada.page.route("**/sealed/cast", lambda route: route.fulfill(status=503))
@@ -392,7 +392,7 @@ def her_file(folder: Path) -> Path:
     return file
 
 
-def test_an_open_page_finds_her_vote_beside_its_tracker_when_all_is_published(
+def test_open_page_finds_the_vote_beside_its_tracker_after_publication(
     ada: Visitor, nodes: FakeCluster, tmp_path: Path
 ) -> None:
     publish(nodes, record_pb2.SEALED_STAGE_FINAL)
@@ -415,7 +415,7 @@ def test_a_returning_voter_is_told_at_once_with_or_without_the_seed(
     expect(link).to_have_attribute("href", re.compile(address))
 
 
-def test_a_slip_finds_her_vote_when_all_is_published(
+def test_backup_code_finds_the_vote_after_publication(
     ada: Visitor, nodes: FakeCluster, tmp_path: Path
 ) -> None:
     publish(nodes, record_pb2.SEALED_STAGE_FINAL)
@@ -447,7 +447,7 @@ def test_the_ballot_shows_the_32_characters_of_the_letter_also_by_link(ada: Visi
     ada.sees(E.replace("-", " "))
 
 
-def test_a_file_that_was_never_accepted_is_called_that(
+def test_ballot_file_that_was_never_accepted_is_reported_as_such(
     ada: Visitor, nodes: FakeCluster, tmp_path: Path
 ) -> None:
     ada.page.route("**/sealed/cast", lie(9))

@@ -61,7 +61,7 @@ def flooded(site_url: str) -> Generator[None]:
             stranger.kill()
 
 
-def test_no_log_tells_who_voted_nor_how(council: Council) -> None:
+def test_logs_contain_no_voter_and_no_vote(council: Council) -> None:
     election = council.announce(SECRET)
     voter = council.someone()
     asked = voter.get("/")
@@ -79,7 +79,7 @@ def test_no_log_tells_who_voted_nor_how(council: Council) -> None:
         assert not [line for line in lines if told in line], told
 
 
-def test_a_flood_at_one_web_server_leaves_the_others_and_the_nodes_well(council: Council) -> None:
+def test_flood_at_one_web_server_does_not_affect_the_others_or_the_nodes(council: Council) -> None:
     election = council.announce(SECRET)
     with flooded(council.site_urls[0]):
         for at in (1, 2):

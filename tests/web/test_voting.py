@@ -24,7 +24,7 @@ def number_of(receipt: Shown) -> str:
     return receipt.text.partition("Number of the ballot ")[2].partition(" Confirmed")[0]
 
 
-def test_every_kind_of_question_is_answered_shown_once_more_and_counted(council: Council) -> None:
+def test_every_kind_of_question_is_answered_reviewed_and_counted(council: Council) -> None:
     election = council.announce(close_by_hand=True)
     voter = council.someone()
     elections = voter.log_in()
@@ -69,7 +69,7 @@ def test_a_button_pressed_twice_casts_one_ballot_and_gives_the_first_answer(
     assert council.cast(election) == 1
 
 
-def test_who_goes_back_and_changes_her_mind_is_not_told_that_the_change_counts(
+def test_voter_who_changes_a_cast_ballot_is_not_told_that_the_change_counts(
     council: Council,
 ) -> None:
     election = council.announce(CHAIR)
@@ -134,7 +134,7 @@ def with_another_token(cookie: str) -> str:
     return to_base64(json.dumps(spoilt).encode())
 
 
-def test_what_is_wrong_is_said_at_its_question_and_nothing_typed_is_lost(council: Council) -> None:
+def test_error_is_shown_at_its_question_and_the_answers_are_kept(council: Council) -> None:
     election = council.announce()
     voter = council.someone()
     typed: dict[str, str | list[str]] = {
@@ -158,7 +158,7 @@ def test_what_is_wrong_is_said_at_its_question_and_nothing_typed_is_lost(council
     number_of(voter.press(voter.press(back, CHECK, {"q0": "0"}), CAST))
 
 
-def test_an_election_may_end_before_or_after_a_ballot_is_shown_once_more(council: Council) -> None:
+def test_election_that_ends_before_or_after_the_review_refuses_the_ballot(council: Council) -> None:
     over, annulled, extended = (council.announce(CHAIR, close_by_hand=True) for _ in range(3))
     voter = council.someone()
     reviews = {name: voter.review(name, {"q0": "0"}) for name in (over, annulled, extended)}
@@ -178,7 +178,7 @@ def test_an_election_may_end_before_or_after_a_ballot_is_shown_once_more(council
     assert f"Result: The {annulled}" not in elections.page.links
 
 
-def test_who_is_wrong_here_is_told_why(council: Council) -> None:
+def test_voter_who_cannot_vote_is_told_why(council: Council) -> None:
     for_others = council.announce(CHAIR, groups=("guests",))
     voter = council.someone()
     assert voter.log_in(for_others).title.startswith("You can't vote in this election")
@@ -194,7 +194,7 @@ def test_who_is_wrong_here_is_told_why(council: Council) -> None:
     assert (short.status, "a typo in this code" in short.text) == (422, True)
 
 
-def test_names_and_codes_are_forgiven_how_they_are_written(council: Council) -> None:
+def test_login_accepts_other_spellings_of_names_and_codes(council: Council) -> None:
     voter = council.someone()
     code = " ".join(voter.code.lower()).replace("0", "o").replace("1", "l")
     assert Visitor(voter.site_url, f" {voter.name} ", code).log_in().title == "My elections"

@@ -18,7 +18,7 @@ def waits(window):
     return True
 
 
-async def test_only_a_crowd_waits_and_a_cancelled_call_holds_nobody_up(monkeypatch):
+async def test_calls_wait_only_under_load_and_a_cancelled_one_delays_no_other(monkeypatch):
     clock = SimpleNamespace(time=lambda: 100.0)
     monkeypatch.setattr(batch_window, "time", clock)
     window = BatchWindow()

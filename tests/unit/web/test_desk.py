@@ -147,7 +147,7 @@ def test_alerts_are_tested_and_the_heartbeat_is_never_shown(desk, tmp_path) -> N
     assert "Stop the heartbeat" not in desk.post(ALERTS, data={"remove_heartbeat": "yes"}).text
 
 
-def test_a_cookie_opens_nothing_from_another_users_program(
+def test_cookie_is_refused_on_a_connection_of_another_user(
     desk: TestClient, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     with socket.create_server((LOCAL, 0)) as server:
@@ -270,7 +270,7 @@ threshold = { at_least = "5/100" }
 
 @pytest.mark.long
 @pytest.mark.parametrize("more", ["", "quorum = false", "quorum = { at_least = 20 }"])
-def test_nothing_that_a_file_states_is_lost_at_the_desk(
+def test_definition_from_a_file_keeps_every_setting_at_the_desk(
     desk: TestClient, cluster: OfficeStandIn, tmp_path: Path, more: str
 ) -> None:
     (tmp_path / "ben.png").write_bytes(portrait("blue"))
@@ -347,7 +347,7 @@ def test_a_time_that_daylight_saving_skips_is_refused() -> None:
 
 
 @pytest.mark.long
-def test_questions_come_and_go_without_a_script_and_nothing_typed_is_lost(desk: TestClient) -> None:
+def test_adding_and_removing_questions_without_a_script_keeps_the_form(desk: TestClient) -> None:
     filled = {**shown(desk.get("/draft/new").text), "q0.text": ["Who?"], "title": ["<b>"]}
     more = desk.post("/draft/write", data={**filled, "do": "add"}).text
     filled = {**shown(more), "q1.text": ["What?"]}
@@ -445,7 +445,7 @@ def test_a_late_trustee_or_a_lost_key_does_not_block_the_opening(
 
 
 @pytest.mark.long
-def test_a_draft_is_seen_as_voters_will_and_announced_as_it_was_seen(
+def test_draft_is_previewed_as_a_ballot_and_announced_as_previewed(
     desk: TestClient, cluster: OfficeStandIn
 ) -> None:
     filled = {**election_form.fields_of("lunch", LUNCH, "UTC"), "do": ["save"], "id": ["1"]}
@@ -554,7 +554,7 @@ def test_no_field_can_break_a_page(desk: TestClient, cluster: OfficeStandIn) -> 
 
 
 @pytest.mark.long
-def test_an_election_without_an_end_in_sight_breaks_no_page(
+def test_election_with_a_very_distant_end_breaks_no_page(
     desk: TestClient, cluster: OfficeStandIn
 ) -> None:
     last_us = int(datetime(9999, 12, 31, 23, 59, tzinfo=UTC).timestamp()) * 1_000_000
@@ -566,7 +566,7 @@ def test_an_election_without_an_end_in_sight_breaks_no_page(
 
 
 @pytest.mark.long
-def test_what_is_typed_for_a_new_end_is_there_after_a_mistake(
+def test_form_for_a_new_end_keeps_its_values_after_an_error(
     desk: TestClient, cluster: OfficeStandIn
 ) -> None:
     cluster.elections["lunch"] = LUNCH
@@ -907,7 +907,7 @@ def test_the_audit_log_shows_each_action_and_its_errors(
     assert not desk.get("/log.json").json()["proven"]
 
 
-def test_every_outcome_has_words() -> None:
+def test_every_refused_outcome_has_a_message() -> None:
     for outcome in set(ActionOutcome) - {ActionOutcome.DONE, ActionOutcome.ANNULLED}:
         assert outcome in ACTION_ERRORS
     for change in set(PutRollBatchOutcome) - {PutRollBatchOutcome.DONE}:

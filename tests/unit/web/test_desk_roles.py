@@ -128,7 +128,7 @@ def test_a_changed_role_holds_at_once_at_another_desk_and_ends_invitations(ada, 
 
 
 @pytest.mark.long
-def test_the_last_administrator_stays(ada, tmp_path):
+def test_last_administrator_cannot_lose_the_role(ada, tmp_path):
     join(ada, "Ben", role="officer")
     own = AccountStore(tmp_path).current().named("Ada").id
     for page in (set_role(ada, "Ada", role="officer"), ada.confirm("remove", officer=own).text):
@@ -179,7 +179,7 @@ def test_a_projectors_link_ends_with_its_makers_rights(ada, tmp_path):
 
 
 @pytest.mark.long
-def test_a_cure_that_the_role_may_not_open_says_whom_to_ask(ada):
+def test_fix_that_the_role_may_not_open_says_whom_to_ask(ada):
     ben = join(ada, "Ben", role="officer")
     hers, his = (each.post("/preflight").text for each in (ada, ben))
     assert ['href="/settings/mail"' in page for page in (hers, his)] == [True, False]

@@ -117,7 +117,7 @@ async def test_an_election_that_is_not_open_or_about_to_end_is_always_read(clust
     assert len(cluster.asked) == 2
 
 
-async def test_a_crowd_asks_once_and_an_answer_from_before_a_change_is_not_used_again(cluster):
+async def test_concurrent_visitors_share_a_read_which_a_change_voids(cluster):
     cache = ElectionCache()
     await asyncio.gather(*(cache.get(cluster.client, "Board") for _ in range(50)))
     assert len(cluster.asked) == 1
@@ -138,9 +138,7 @@ async def test_a_sealed_elections_stage_is_read_again_after_a_change(cluster, mo
     assert len(cluster.asked) == 2
 
 
-async def test_the_feed_is_trusted_only_while_it_speaks_for_the_present_profile(
-    tmp_path, monkeypatch
-):
+async def test_feed_is_trusted_only_while_recent_and_of_the_present_profile(tmp_path, monkeypatch):
     file = tmp_path / "cluster.toml"
     file.write_text('cluster_id = "ab"\nlab = true\n[[nodes]]\nname = "n1"\nclient = "127.0.0.1:1"')
     monkeypatch.setattr(web_cluster, "FEED_TRUST_S", 3600)

@@ -29,14 +29,14 @@ def test_a_question_that_must_be_answered_says_so() -> None:
     assert "answer" in read(Question("1", "?", ROOF, "plurality", blank=False))[1]
 
 
-def test_ranks_may_stand_in_any_order_but_not_twice_nor_with_a_gap() -> None:
+def test_ranking_with_a_repeated_or_skipped_rank_is_refused() -> None:
     question = Question("1", "?", ROOF, "irv", max=3)
     assert read(question, q0_0="2", q0_2="1") == (((2,), (0,)), "")
     assert "Only one" in read(question, q0_0="1", q0_2="1")[1]
     assert "skips number" in read(question, q0_0="1", q0_2="3")[1]
 
 
-def test_where_equal_ranks_are_allowed_a_gap_behind_them_is_no_mistake() -> None:
+def test_gap_after_equal_ranks_is_accepted_where_those_are_allowed() -> None:
     question = Question("1", "?", ROOF, "schulze", max=3)
     assert read(question, q0_0="1", q0_1="1", q0_2="3") == (((0, 1), (2,)), "")
 
@@ -47,7 +47,7 @@ def test_ranking_too_many_reports_the_count_including_ties() -> None:
     assert flaw.message.values == {"min": 1, "max": 2, "named": 3}
 
 
-def test_scores_may_be_left_out_each_and_all() -> None:
+def test_any_or_all_scores_may_be_left_out() -> None:
     question = Question("1", "?", ROOF, "score", max=3)
     assert read(question, q0_0="5", q0_2="0") == ((5, -1, 0), "")
     assert read(question) == ((), "")

@@ -108,7 +108,7 @@ def test_every_route_but_the_listed_ones_needs_a_session(app, ada, stranger):
 
 
 @pytest.mark.parametrize("path", ["/roll.csv", "/open", "/looks/%2e%2e/roll.csv", "/invitation/"])
-def test_a_stranger_sees_the_sign_in_page_and_no_navigation(stranger, path):
+def test_client_without_a_session_sees_the_sign_in_page_and_no_navigation(stranger, path):
     page = stranger.get(path)
     assert page.status_code == 403
     assert 'id="sign-in"' in page.text
@@ -205,7 +205,7 @@ def test_a_refused_passkey_does_not_use_an_invitation_up(app, stranger, cheat):
     assert DeskBrowser(app).enrol(token).status_code == 200
 
 
-def test_of_several_who_use_an_invitation_at_once_one_gets_in(app, tmp_path, caplog):
+def test_invitation_that_is_used_concurrently_enrols_one_officer(app, tmp_path, caplog):
     caplog.set_level(logging.DEBUG)
     token, browsers = invite(app, None), [DeskBrowser(app) for _ in range(4)]
     forms = [each.enrolment(token, name) for each, name in zip(browsers, "ABCD", strict=True)]
@@ -293,7 +293,9 @@ def test_a_second_passkey_replaces_a_lost_one(app, ada):
 
 
 @pytest.mark.long
-def test_a_stranger_is_rate_limited_and_locks_nobody_out(app, ada, stranger, monkeypatch):
+def test_unauthenticated_client_is_rate_limited_and_locks_no_officer_out(
+    app, ada, stranger, monkeypatch
+):
     monkeypatch.setattr(sign_in, "ATTEMPTS", Rate(3, 1e-9))
     assert [stranger.sign_in().status_code for _ in range(4)] == [403, 403, 403, 429]
     assert stranger.post("/invitation/check", data={"token": "guess"}).headers["retry-after"]

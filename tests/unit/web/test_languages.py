@@ -126,7 +126,7 @@ def test_the_browser_chooses_among_the_languages_of_a_page(chosen, accepted, vot
 
 
 @pytest.mark.parametrize("language", LANGUAGES)
-def test_the_words_that_decide_differ(language):
+def test_words_for_different_answers_differ_in_each_language(language):
     gettext = translations(language).gettext
     kinds = ("yes", "no", "abstained", "blank", "void", "withheld")
     assert len({gettext("{} " + kind).format(5) for kind in kinds}) == len(kinds)

@@ -37,7 +37,7 @@ async def test_other_work_slows_down_while_ballots_wait_and_never_stops(queue, w
 
 
 @pytest.mark.parametrize(("late_s", "expected"), [(3600, [True, False]), (-1, [False, True])])
-async def test_the_oldest_goes_first_unless_it_is_late(queue, monkeypatch, late_s, expected):
+async def test_oldest_request_goes_first_unless_it_is_late(queue, monkeypatch, late_s, expected):
     monkeypatch.setattr(admission, "LATE_S", late_s)
     running, *waiting = (queue.enter(Work.BALLOT) for _ in range(3))
     queue.leave(running)
@@ -94,7 +94,7 @@ async def test_readers_share_a_call_that_begins_after_they_asked(client, nodes):
     assert nodes.calls.empty()
 
 
-async def test_a_stranger_shares_no_read_with_a_member(client, nodes):
+async def test_visitor_without_the_read_token_shares_no_read_with_a_member(client, nodes):
     async def read(token: bytes):
         with reading_with(token):
             return await client.get_election("board")

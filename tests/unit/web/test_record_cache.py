@@ -33,7 +33,7 @@ async def test_phones_that_ask_at_once_for_a_new_election_cost_one_call():
 
 
 @pytest.mark.asyncio
-async def test_everybody_who_asks_for_an_unknown_election_is_told_so():
+async def test_concurrent_requests_for_an_unknown_election_all_get_not_found():
     cache = RecordCache(CountingClient())
     found = await asyncio.gather(*(cache.get(UNKNOWN) for _ in range(3)), return_exceptions=True)
     assert [type(each) for each in found] == [NotFound] * 3

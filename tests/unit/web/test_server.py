@@ -212,7 +212,9 @@ async def is_closed(connection) -> bool:
 
 @with_and_without_tls
 @pytest.mark.parametrize("limit", ["connections", "connections_per_address"])
-async def test_idle_connections_give_way_and_busy_ones_do_not(tmp_path, caplog, running, limit):
+async def test_idle_connections_are_evicted_at_the_limit_and_busy_ones_are_not(
+    tmp_path, caplog, running, limit
+):
     async with running(tmp_path, f"limits.{limit} = 3") as there, AsyncExitStack() as held:
 
         async def connect():
@@ -237,7 +239,9 @@ async def test_idle_connections_give_way_and_busy_ones_do_not(tmp_path, caplog, 
 
 
 @with_and_without_tls
-async def test_an_idle_connection_outlasts_a_debate_and_no_more(tmp_path, monkeypatch, running):
+async def test_idle_connection_stays_open_during_a_meeting_up_to_a_limit(
+    tmp_path, monkeypatch, running
+):
     looks = asyncio.Queue()
 
     def phone_count(_) -> int:
@@ -262,7 +266,7 @@ async def test_an_idle_connection_outlasts_a_debate_and_no_more(tmp_path, monkey
 
 
 @pytest.mark.parametrize("begun", [b"\r\n", GET[:-2]])
-async def test_a_later_request_must_not_dribble(tmp_path, monkeypatch, begun):
+async def test_slow_headers_of_a_later_request_time_out(tmp_path, monkeypatch, begun):
     async with entrance(tmp_path) as there, there.connected() as kept:
         await get(kept)
         monkeypatch.setattr(connections, "HEADERS_S", 0.05)
@@ -375,7 +379,7 @@ async def test_a_slow_reader_gets_the_whole_answer(tmp_path, monkeypatch, runnin
         assert (await asyncio.to_thread(download, there)).endswith(logo)
 
 
-async def test_noise_and_endless_heads_are_refused(tmp_path: Path) -> None:
+async def test_malformed_requests_and_endless_headers_are_refused(tmp_path: Path) -> None:
     async with entrance(tmp_path) as there:
         assert b" 400 " in await there.ask(b"\x16\x03\x01\r\n\r\n")
         assert b" 400 " in await there.ask(GET[:-2] + b"X: " + b"x" * 100_000)
@@ -421,7 +425,7 @@ async def test_a_renewed_certificate_is_used_at_once_and_half_of_one_never(
         await until(is_trusted)
 
 
-async def test_a_handshake_that_never_ends_is_not_waited_for(
+async def test_unfinished_handshake_times_out(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(connections, "HEADERS_S", 0.3)
@@ -431,7 +435,7 @@ async def test_a_handshake_that_never_ends_is_not_waited_for(
         silent[1].close()
 
 
-async def test_a_handshake_that_never_ends_gives_way(tmp_path, monkeypatch):
+async def test_unfinished_handshake_is_evicted_at_the_limit(tmp_path, monkeypatch):
     monkeypatch.setattr(connections, "HEADERS_S", 3600)
     async with secured(tmp_path, "limits.connections = 1") as there:
         silent = await asyncio.open_connection("127.0.0.1", there.port)
@@ -511,7 +515,7 @@ def test_startup_errors_have_a_message_and_an_exit_status(
     assert main(["--config", str(settings_in(tmp_path)), "--check"]) == 0
 
 
-def test_systemd_leaves_the_pages_down_exactly_when_a_new_start_would_not_help() -> None:
+def test_systemd_restarts_the_server_unless_that_cannot_help() -> None:
     unit = (Path(__file__).parents[3] / "deploy/quorate-web.service").read_text().splitlines()
     assert "Restart=on-failure" in unit
     assert f"RestartPreventExitStatus=2 {LocalError.exit_code}" in unit
@@ -524,7 +528,7 @@ async def test_the_server_survives_sighup(tmp_path: Path) -> None:
         assert await there.ask()
 
 
-async def test_the_pages_ask_the_nodes_though_nobody_visits(
+async def test_server_probes_the_nodes_without_any_request(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     called = asyncio.Event()

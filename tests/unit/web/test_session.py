@@ -63,7 +63,7 @@ def test_a_voter_who_logs_in_again_can_use_the_form(
     assert browser.post("/cast", data=her_ballot).url.path == "/receipt"
 
 
-def test_a_page_has_nothing_of_the_voter_before(browser: TestClient, her_ballot: Fields) -> None:
+def test_page_shows_nothing_of_the_previous_voter(browser: TestClient, her_ballot: Fields) -> None:
     hers = 'name="q0" value="1" checked'
     assert hers in browser.post("/ballot", data=her_ballot).text
     browser.post("/logout")
@@ -154,7 +154,7 @@ def test_two_logins_take_turns_and_keep_their_own_forms_receipts_and_keys(
 
 @pytest.mark.long
 @pytest.mark.parametrize("name", ["voter ", "\N{BALLOT BOX}" * 84])
-def test_the_oldest_logins_make_room(browser: TestClient, name: str) -> None:
+def test_oldest_logins_are_dropped_at_the_limit(browser: TestClient, name: str) -> None:
     names = [f"{name}{number}" for number in range(MAX_LOGINS + 2)]
     for each in names:
         browser.post("/add-person")
@@ -195,7 +195,7 @@ def test_a_second_login_ends_the_first_unless_its_voter_has_added_the_person(
 
 @pytest.mark.parametrize("is_added", [False, True])
 @pytest.mark.parametrize("way", ["code", "sign-in"])
-def test_a_refused_voter_does_not_find_the_last_one_logged_in(
+def test_refused_login_logs_the_previous_voter_out(
     cluster: StandIn, browser: TestClient, way: str, is_added: bool
 ) -> None:
     browser.post("/login", data=MIA)
