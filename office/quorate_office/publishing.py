@@ -37,6 +37,8 @@ from quorate_counting.publishing.sentences import (
     untranslated,
 )
 from quorate_counting.publishing.sentences import outcome as describe_outcome
+from quorate_counting.questions import Question
+from quorate_counting.result import Result
 from quorate_counting.rules import Headcount
 from quorate_counting.slate import Slate
 from quorate_office.i18n import SOURCE_LANGUAGE, format_time, translations
@@ -48,6 +50,8 @@ from quorate_record.audit.reader import Record
 from quorate_record.formats import archive, ballots
 from quorate_record.formats.definition import needs_weights
 from quorate_record.formats.tally import Outcome, is_weighted
+
+_PAGE_SIZE = 1000
 
 
 def find_publication(
@@ -69,11 +73,14 @@ def fetch_publication(
     """
     if not results.result:
         return read_publication(name, results, None)
-    now = client.get_election_details(name)
-    sealed = now.election.sealed
-    election = client.get_sealed_election(name, e=sealed) if sealed else None
-    about_sealed = describe_sealed(election, language) if election else ()
-    return read_publication(name, results, now, about_sealed, sealed=election)
+    details = client.get_election_details(name)
+    election_hash = details.election.sealed
+    if not election_hash:
+        return read_publication(name, results, details)
+    sealed = client.get_sealed_election(name, e=election_hash)
+    return read_publication(
+        name, results, details, describe_sealed(sealed, language), sealed=sealed
+    )
 
 
 def read_publication(
@@ -94,32 +101,33 @@ def read_publication(
         choices = [count.choice for count in results.counts]
         plain = Definition.of_one_choice(name, choices, (), 0)
         return Publication.from_counts(name, plain, [count.count for count in results.counts])
-    committed = bool(now.election.definition_hash or now.election.sealed)
+    election = now.election
     try:
-        found = Publication.read(
+        publication = Publication.read(
             name,
             now.definition,
             results.result,
-            committed=committed,
+            committed=bool(election.definition_hash or election.sealed),
             casting_votes=results.casting_votes,
         )
     except (ValueError, KeyError) as error:
         reason = "this program can't read the result; a newer quorate may"
         raise LocalError(f"{name}: {reason}") from error
-    if found.electorate is None and (turnout := now.election.turnout).eligible:
+    turnout = election.turnout
+    if publication.electorate is None and turnout.eligible:
         electorate = Headcount(turnout.eligible, turnout.eligible_weight)
-        found = replace(found, electorate=electorate, voted_weight=turnout.voted_weight)
-    if now.election.sealed and not needs_weights(now.definition.questions):
-        found = replace(found, voted_weight=None)  # such a board may have every ballot at weight 1
-    found = apply_doubts(found, now, sealed)
-    starts = (now.election.open_time, now.election.announce_time)
+        publication = replace(publication, electorate=electorate, voted_weight=turnout.voted_weight)
+    if election.sealed and not needs_weights(now.definition.questions):
+        # Such an election's list of ballots may have every ballot at weight 1.
+        publication = replace(publication, voted_weight=None)
+    publication = apply_doubts(publication, now, sealed)
     return replace(
-        found,
+        publication,
         about_sealed=tuple(about_sealed),
-        opened_us=max(each.ToMicroseconds() for each in starts),
-        closed_us=now.election.end_time.ToMicroseconds(),
-        corrections=_read_corrections(now.election),
-        heading=now.election.title if now.election.meeting else "",
+        opened_us=max(election.open_time.ToMicroseconds(), election.announce_time.ToMicroseconds()),
+        closed_us=election.end_time.ToMicroseconds(),
+        corrections=_read_corrections(election),
+        heading=election.title if election.meeting else "",
     )
 
 
@@ -131,17 +139,21 @@ def with_tellers(client: Client, folder: Path, publication: Publication) -> Publ
 
 
 def _read_corrections(election: Election) -> Corrections:
-    """Return an election's corrections. That the chair closes a meeting's vote is none."""
-    made = election.corrections
-    knows_marks = made.HasField("disputed_marks") or not (made.disputed and election.paper.marks)
+    """Return an election's corrections. A chair's closing of a meeting's vote is not one."""
+    corrections = election.corrections
+    # Without the field `disputed_marks`, any dispute may concern a mark for paper.
+    may_dispute_marks = corrections.disputed > 0 and election.paper.marks > 0
+    knows_marks = corrections.HasField("disputed_marks") or not may_dispute_marks
     return Corrections(
-        added=made.added,
-        rekeyed=made.rekeyed,
-        disputed=Headcount(made.disputed, made.disputed_weight),
-        disputed_marks=made.disputed_marks if knows_marks else None,
-        notices=tuple((each.text, each.time.ToMicroseconds()) for each in made.notices),
-        extensions_us=tuple(each.ToMicroseconds() for each in made.extensions),
-        closed_early=made.closed_early and not election.meeting,
+        added=corrections.added,
+        rekeyed=corrections.rekeyed,
+        disputed=Headcount(corrections.disputed, corrections.disputed_weight),
+        disputed_marks=corrections.disputed_marks if knows_marks else None,
+        notices=tuple(
+            (notice.text, notice.time.ToMicroseconds()) for notice in corrections.notices
+        ),
+        extensions_us=tuple(new_end.ToMicroseconds() for new_end in corrections.extensions),
+        closed_early=corrections.closed_early and not election.meeting,
         restored_to_us=election.restore.data_time.ToMicroseconds(),
     )
 
@@ -180,58 +192,67 @@ def write_ballots(
     candidates are struck from the ballots, as in the count.
     Raises PermissionDenied where they are not published, and LocalError for scores in BLT.
     """
-    questions = {question.id: (question, result) for question, result in publication.counted}
-    (question, result), profile = questions[question_id], Counter[bytes]()
+    counted = {question.id: (question, result) for question, result in publication.counted}
+    question, result = counted[question_id]
+    profile = Counter[bytes]()  # the number of votes for each packed answer
     for answer, votes in _answers(client, publication.name, question_id):
         profile[pack(question, answer)] += votes
-    title = publication.title
-    if len(questions) > 1:
-        title = f"{title}: {' '.join(question.text.split())}"
-    if result.decision == "undecided":
-        title = f"{title} ({capitalized(describe_outcome(question, result))})"
-    if (unit := publication.definition.weight_unit) and publication.definition.is_weighted(
-        question
-    ):
-        title = f"{title} (each vote is a share of {unit})"
     slate = Slate(replace(question, none_of_the_above=""), result.withdrawn)
-    standing, void = slate.translate(profile)
+    standing, void_votes = slate.translate(profile)
+    answers = dict(standing)
+    if void_votes:  # they named only withdrawn candidates, and are written as empty ballots
+        answers[b""] = void_votes
     candidates = tuple(
         Candidate(name, withdrawn=choice in result.withdrawn)
         for choice, name in enumerate(question.choices)
     )
-    emptied = {b"": void} if void else {}
-    held = BallotSet(title, slate.question, candidates, {**standing, **emptied})
+    title = _ballots_title(publication, question, result)
+    ballot_set = BallotSet(title, slate.question, candidates, answers)
     if in_abif:
-        return write_abif(held)
+        return write_abif(ballot_set)
     try:
-        return write_blt(held)
+        return write_blt(ballot_set)
     except ValueError as error:
         raise LocalError(f"{question_id}: {error}; abif takes both") from error
 
 
+def _ballots_title(publication: Publication, question: Question, result: Result) -> str:
+    """Return the title of exported ballots, with what a reader must know to count them."""
+    definition = publication.definition
+    title = publication.title
+    if len(definition.questions) > 1:
+        title += f": {' '.join(question.text.split())}"
+    if result.decision == "undecided":
+        title += f" ({capitalized(describe_outcome(question, result))})"
+    if definition.weight_unit and definition.is_weighted(question):
+        title += f" (each vote is a share of {definition.weight_unit})"
+    return title
+
+
 def _answers(client: Client, name: str, question_id: str) -> Iterator[tuple[Answer, int]]:
     """Yield the counted answers to a question, each with its number of votes."""
-    e = client.get_election_details(name).election.sealed
-    if not e:
-        for entry in client.list_answers(name, question_id, page_size=1000):
+    election_hash = client.get_election_details(name).election.sealed
+    if not election_hash:
+        for entry in client.list_answers(name, question_id, page_size=_PAGE_SIZE):
             yield cast("Answer", from_json(entry.answer)), entry.count
         return
-    record = _audited_record(client, name, e)
+    record = _audited_record(client, name, election_hash)
     definition = record.definition
     index = [question.id for question in definition.questions].index(question_id)
+    last_layer = len(definition.trustees)  # its lists have the fully opened ballots
     for weight in record.weights():
-        for opened in record.lists[len(definition.trustees), weight]:
+        for opened in record.lists[last_layer, weight]:
             vote = ballots.read(definition, opened)
             answer = vote.answers[index] if isinstance(vote, ballots.Vote) else SPOILT
             if not isinstance(answer, int):  # invalid ballots and spoilt answers are not counted
                 yield answer, weight if is_weighted(definition.questions[index]) else 1
 
 
-def _audited_record(client: Client, name: str, e: bytes) -> Record:
+def _audited_record(client: Client, name: str, election_hash: bytes) -> Record:
     """Fetch the record of a counted sealed election. Raises LocalError unless its audit passes."""
-    content = download_record(client, e)
+    content = download_record(client, election_hash)
     try:
-        report, record = audit(archive.read(content), e=e)
+        report, record = audit(archive.read(content), e=election_hash)
     except ValueError as error:
         raise LocalError(f"{name}: the election's record can't be read: {error}") from error
     if record is None or not report.is_good:
@@ -256,15 +277,16 @@ def describe_sealed(election: SealedElection, language: str = SOURCE_LANGUAGE) -
     if definition.key_holder:
         yield translate("An election officer held the key to the ballots.")
     else:
-        yield translate("Trustees: {}.").format(", ".join(of.name for of in definition.trustees))
+        names = ", ".join(trustee.name for trustee in definition.trustees)
+        yield translate("Trustees: {}.").format(names)
     yield from describe_irregularities(election, translate)
-    if election.stage == SealedStage.FINAL:
-        confirmed = translate("Officers have confirmed it: it is final.")
-        yield translate("The result is final.") if definition.key_holder else confirmed
+    if election.stage == SealedStage.FINAL and definition.key_holder:
+        yield translate("The result is final.")
+    elif election.stage == SealedStage.FINAL:
+        yield translate("Officers have confirmed it: it is final.")
     elif definition.complaints_s:
-        until = from_microseconds(election.response.complaints_until_us)
-        shown = format_time(until, language)
-        yield translate("Provisional: complaints may come until {}.").format(shown)
+        until = format_time(from_microseconds(election.response.complaints_until_us), language)
+        yield translate("Provisional: complaints may come until {}.").format(until)
     elif not definition.key_holder:
         yield translate("Provisional: an officer has yet to confirm the result.")
 
@@ -292,9 +314,11 @@ def describe_irregularities(
         several = translate("Trackers that are there more than once, and count each time: {}.")
         yield several.format(len(outcome.duplicates))
     if outcome.withheld:
-        unit = election.definition.weight_unit * needs_weights(election.definition.questions)
-        weights = ("; " if unit else ", ").join(
-            format_weight(each, unit, translate) for each in outcome.withheld
+        definition = election.definition
+        unit = definition.weight_unit if needs_weights(definition.questions) else ""
+        separator = "; " if unit else ", "
+        weights = separator.join(
+            format_weight(weight, unit, translate) for weight in outcome.withheld
         )
         few = translate("So few ballots had weight {} that they stay unopened, and don't count.")
         yield few.format(weights)

@@ -19,16 +19,17 @@ if TYPE_CHECKING:
 
 MAX_SOURCE_BYTES = 30 << 20
 MAX_SOURCE_PIXELS = 64_000_000
-"""Of four bytes each. A format that needs more memory for a pixel may have fewer."""
+"""A pixel takes four bytes. An image whose decoder needs more memory may have fewer pixels."""
 PHOTO_SIDE_PX = 480
 _QUALITIES = (82, 60, 30)
-"""The first that fits is used. Even noise fits at the last."""
+"""JPEG qualities to try, until the photo is small enough. Even noise fits at the last."""
 _MAX_SOURCE_SIDE_PX = 65_535
 _MAX_COPIED_PIXELS = 13_000_000
 """Converting and resizing copy an image three times, so a larger one is first reduced in strips."""
 _REDUCTION = 4
 _STRIP_PX = 32
 _WEBP_COPIES = 4
+"""The memory that decoding a WebP image takes, in copies of the image."""
 _BLOCK_BYTES = 64 << 20
 """glibc gives a block of this size back at once. It keeps smaller ones, for each thread."""
 _decoding = Lock()  # the memory is enough for one photo at a time
@@ -75,12 +76,14 @@ def prepare_photo(source: bytes) -> Attachment:
     for quality in _QUALITIES:
         encoded = BytesIO()
         pixels.save(encoded, "JPEG", quality=quality, optimize=True)
-        if len(content := encoded.getvalue()) <= MAX_PHOTO_BYTES:
+        content = encoded.getvalue()
+        if len(content) <= MAX_PHOTO_BYTES:
             break
     return _attachment(content)
 
 
 def _thumbnail(source: bytes) -> "Picture":
+    """Decode an image within the memory limits, turn it upright, and scale it down."""
     from PIL import ExifTags, Image, ImageOps  # noqa: PLC0415
 
     Image.core.set_block_size(_BLOCK_BYTES)  # type: ignore[attr-defined]
@@ -92,9 +95,8 @@ def _thumbnail(source: bytes) -> "Picture":
             raise _too_large()
         image = _reduced(opened) if pixels > _MAX_COPIED_PIXELS else _as_rgba(opened)
         image.info.clear()  # Pillow would write all fields again, and fails on odd ones
-        with suppress(
-            Exception
-        ):  # damaged EXIF data raises many kinds, and only leaves it unturned
+        # Damaged EXIF data raises many kinds of errors. The photo is then only left unturned.
+        with suppress(Exception):
             tag = ExifTags.Base.Orientation
             image.getexif()[tag] = int(opened.getexif()[tag])
     ImageOps.exif_transpose(image, in_place=True)
@@ -108,12 +110,14 @@ def _buffered_pixels(opened: "Picture") -> int:
 
     pixels = opened.width * opened.height
     if isinstance(opened, JpegImageFile) and opened.info.get("progressive"):
+        # A progressive decoder keeps all samples of each colour component, two bytes each.
         samples = [across * down for _, across, down, _ in opened.layer]
-        return pixels * sum(samples) // max([1, *samples]) // 2  # two bytes each, at full size
+        return pixels * sum(samples) // max([1, *samples]) // 2
     return pixels * (_WEBP_COPIES - 1) if opened.format == "WEBP" else 0
 
 
 def _reduced(large: "Picture") -> "Picture":
+    """Shrink an image strip by strip, so that it is never copied as a whole."""
     from PIL import Image  # noqa: PLC0415
 
     width, height = large.size

@@ -1,4 +1,7 @@
-"""Turns candidates' photos and long statements into attachments."""
+"""Turns candidates' photos and long statements into attachments, and stores those in a folder.
+
+A definition names an attachment only by its SHA-256 hash. The content is uploaded separately.
+"""
 
 import re
 from collections.abc import Iterable, Mapping
@@ -65,13 +68,17 @@ class AttachmentCollector:
             raise ElectionFileError(place, "has both statement and statement_file; keep one")
         resolved = Table()
         for key, value in details.items():
+            if not isinstance(value, str):  # the definition's parser refuses it
+                resolved[key] = value
+                continue
             try:
-                resolved |= self._field(key, value) if isinstance(value, str) else {key: value}
+                resolved |= self._field(key, value)
             except (LocalError, ParseError) as error:
                 raise ElectionFileError((*place, key), message_of(error)) from None
         return resolved
 
     def _field(self, key: str, value: str) -> Table:
+        """Resolve one detail. A photo or a statement's file is given by its path or its hash."""
         if key == "statement":
             prepared = prepare_statement(value)
             if isinstance(prepared, str):

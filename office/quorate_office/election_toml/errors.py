@@ -28,7 +28,10 @@ class ElectionFileError(ValueError):
 
 def meant_flag(text: str) -> str:
     """Return "true" or "false" for a word that somebody wrote in its place, or else ""."""
-    return next((flag for flag, words in _FLAG_WORDS.items() if text in words), "")
+    for flag, words in _FLAG_WORDS.items():
+        if text in words:
+            return flag
+    return ""
 
 
 def describe_error(table: Table, problem: ElectionFileError) -> str:
@@ -36,20 +39,32 @@ def describe_error(table: Table, problem: ElectionFileError) -> str:
     words: list[str] = []
     value: object = table
     for step in problem.place:
-        if isinstance(step, int):
+        if isinstance(step, int):  # "questions" and 1 become "question 2"
             words[-1] = f"{words[-1].removesuffix('s')} {step + 1}"
             value = cast("list[object]", value)[step]
         else:
             words.append(step)
             value = cast("Mapping[str, object]", value).get(step)
-    shown = ""
+    description = f"{', '.join(words)}{_excerpt(value)}: {problem}"
+    if _is_wrongly_quoted(value, str(problem)):
+        description += ", without quotation marks"
+    return description
+
+
+def _excerpt(value: object) -> str:
+    """Return a text or a date in brackets, after a space. Other values are not shown."""
     if isinstance(value, str) and value:
         excerpt = value if len(value) <= _MAX_QUOTED_CHARS else f"{value[:_MAX_QUOTED_CHARS]}..."
-        shown = f" ({excerpt!r})"
-    elif isinstance(value, date):
-        shown = f" ({value.isoformat()})"
-    is_quoted = isinstance(value, str) and (
-        (bool(meant_flag(value)) and "true or false" in str(problem))
-        or (value.isdecimal() and "whole number" in str(problem))
-    )
-    return f"{', '.join(words)}{shown}: {problem}{', without quotation marks' * is_quoted}"
+        return f" ({excerpt!r})"
+    if isinstance(value, date):
+        return f" ({value.isoformat()})"
+    return ""
+
+
+def _is_wrongly_quoted(value: object, reason: str) -> bool:
+    """Return whether a flag or a number was refused because it was written as a text."""
+    if not isinstance(value, str):
+        return False
+    if meant_flag(value) and "true or false" in reason:
+        return True
+    return value.isdecimal() and "whole number" in reason

@@ -20,30 +20,45 @@ def format_election_file(
     name: str, definition: Definition, sealed: SealedTerms | None = None
 ) -> str:
     """Return a file from which `read_election_file` reads this election."""
-    lines = [f"name = {_format_text(name)}", f"title = {_format_text(definition.title)}"]
-    lines.append(f"groups = {_format_list(definition.groups)}")
+    lines = [
+        f"name = {_format_text(name)}",
+        f"title = {_format_text(definition.title)}",
+        f"groups = {_as_json(definition.groups)}",
+    ]
     if definition.opens_us:
         lines.append(f"opens = {_format_time(definition.opens_us)}")
     lines.append(f"ends = {_format_time(definition.ends_us)}")
-    members = definition.as_json()
+    settings = definition.as_json()
     if definition.paper_s:
-        members["paper"] = format_duration(timedelta(seconds=definition.paper_s))
-    lines += _format_pairs({key: members[key] for key in TERMS + ACCESS_FIELDS if key in members})
+        settings["paper"] = format_duration(timedelta(seconds=definition.paper_s))
+    lines += _format_pairs({key: settings[key] for key in TERMS + ACCESS_FIELDS if key in settings})
     lines += _format_pairs(sealed_table(sealed))
-    if quorum := common_quorum(definition.questions):
+    quorum = common_quorum(definition.questions)
+    if quorum:
         lines.append(f"quorum = {_format_value(quorum.as_json())}")
     if definition.description:
         lines.append(f"description = {_format_text(definition.description)}")
     for question in definition.questions:
-        entry = question_settings(question)
-        if quorum:
-            del entry["quorum"]
-        details = cast("dict[str, Table]", entry.pop("details", {}))
-        first = {key: entry.pop(key) for key in ("id", "text", "choices") if key in entry}
-        lines += ["", "[[questions]]", *_format_pairs(first | dict(sorted(entry.items())))]
-        for choice, each in details.items():
-            lines += ["", f"[questions.details.{_format_key(choice)}]", *_format_pairs(each)]
+        lines += _format_question(question, has_common_quorum=bool(quorum))
     return "\n".join(lines) + "\n"
+
+
+def _format_question(question: Question, *, has_common_quorum: bool) -> list[str]:
+    """Return a question's lines: its id, text and choices, then other settings, then details."""
+    settings = question_settings(question)
+    if has_common_quorum:
+        del settings["quorum"]
+    details = cast("dict[str, Table]", settings.pop("details", {}))
+    leading: Table = {
+        key: settings.pop(key) for key in ("id", "text", "choices") if key in settings
+    }
+    lines = ["", "[[questions]]"]
+    lines += _format_pairs(leading)
+    lines += _format_pairs(dict(sorted(settings.items())))
+    for choice, choice_details in details.items():
+        lines += ["", f"[questions.details.{_format_key(choice)}]"]
+        lines += _format_pairs(choice_details)
+    return lines
 
 
 def question_settings(question: Question) -> Table:
@@ -52,9 +67,12 @@ def question_settings(question: Question) -> Table:
     So `max` follows when somebody edits the seats or the choices.
     """
     method = question.counting_method
-    count = len(question.choices)
-    most = min(question.seats, count) if method.max_is_seats else count
-    implied: Table = {"min": 1, "max": 1 if method.one_choice else most}
+    most = len(question.choices)
+    if method.one_choice:
+        most = 1
+    elif method.max_is_seats:
+        most = min(question.seats, most)
+    implied: Table = {"min": 1, "max": most}
     if method.is_motion:
         implied["choices"] = list(MOTION_CHOICES)
     elif method.yes_or_no:
@@ -65,7 +83,7 @@ def question_settings(question: Question) -> Table:
 def common_quorum(questions: Sequence[Question]) -> Quorum | None:
     """Return the quorum that all questions have, which is then stated once for the election."""
     first = questions[0].quorum
-    return first if all(each.quorum == first for each in questions) else None
+    return first if all(question.quorum == first for question in questions) else None
 
 
 def _format_pairs(table: Table) -> list[str]:
@@ -73,7 +91,7 @@ def _format_pairs(table: Table) -> list[str]:
 
 
 def _format_key(key: str) -> str:
-    return key if re.fullmatch("[a-z_]+", key) else _format_list(key)
+    return key if re.fullmatch("[a-z_]+", key) else _as_json(key)
 
 
 def _format_value(value: object) -> str:
@@ -82,21 +100,24 @@ def _format_value(value: object) -> str:
     if isinstance(value, int):
         return str(value)
     if isinstance(value, dict):
-        return f"{{ {', '.join(_format_pairs(cast('Table', value)))} }}"
+        pairs = _format_pairs(cast("Table", value))
+        return "{ " + ", ".join(pairs) + " }"
     if isinstance(value, list):
-        return f"[{', '.join(map(_format_value, cast('list[object]', value)))}]"
+        items = map(_format_value, cast("list[object]", value))
+        return "[" + ", ".join(items) + "]"
     return _format_text(str(value))
 
 
-def _format_list(texts: object) -> str:
-    return json.dumps(texts, ensure_ascii=False).replace("\x7f", "\\u007f")
+def _as_json(value: object) -> str:
+    """Format a text or a list of texts. JSON is valid TOML here, once DEL is escaped too."""
+    return json.dumps(value, ensure_ascii=False).replace("\x7f", "\\u007f")
 
 
 def _format_text(text: str) -> str:
     if "\n" not in text:
-        return _format_list(text)
-    lines = "\n".join(_format_list(line)[1:-1] for line in text.split("\n"))
-    return f'"""\n{lines}"""'
+        return _as_json(text)
+    escaped_lines = [_as_json(line)[1:-1] for line in text.split("\n")]  # without their quotes
+    return '"""\n' + "\n".join(escaped_lines) + '"""'
 
 
 def _format_time(moment_us: int) -> str:

@@ -11,17 +11,18 @@ from quorate_counting.questions import Question
 from quorate_office.election_toml.errors import ElectionFileError, FieldPath, Table
 
 SEALED_FIELDS = ("sealed", *(field.name for field in fields(SealedTerms)))
-
-
 TERMS = (
-    *("close_by_hand", "publish_by_hand", "revote", "weighted", "weight_unit", "turnout"),
+    "close_by_hand",
+    "publish_by_hand",
+    "revote",
+    "weighted",
+    "weight_unit",
+    "turnout",
     "export",
 )
 ACCESS_FIELDS = ("codes", "audience", "latecomers", "officers_see_voters", "paper")
-ELECTION_FIELDS = (
-    *("name", "title", "description", "groups", "opens", "ends", "quorum"),
-    *(*TERMS, *ACCESS_FIELDS, *SEALED_FIELDS, "questions"),
-)
+_BASIC_FIELDS = ("name", "title", "description", "groups", "opens", "ends", "quorum")
+ELECTION_FIELDS = (*_BASIC_FIELDS, *TERMS, *ACCESS_FIELDS, *SEALED_FIELDS, "questions")
 QUESTION_FIELDS = tuple(field.name for field in fields(Question))
 DETAILS_FIELDS = tuple(field.name for field in fields(ChoiceDetails))
 _RULE_FIELDS = {
@@ -54,6 +55,7 @@ _SYNONYMS = {
 """Words that people try for a key, and that are not spelled like it."""
 DETAILS_HEADING = '[questions.details."Ann Archer"]'
 HEADING = "stands in two pairs of brackets above each question: [[questions]]"
+_MIN_SIMILARITY = 0.7
 
 
 def check_headings(table: Table) -> None:
@@ -68,13 +70,17 @@ def check_headings(table: Table) -> None:
             raise ElectionFileError((key,), f"belongs to a question: write {DETAILS_HEADING}")
         if key in QUESTION_FIELDS and key not in ELECTION_FIELDS:
             raise ElectionFileError((key,), "belongs to a question: below its [[questions]]")
-    for number, question in enumerate(cast("list[object]", questions)):
-        for key in cast("Table", question) if isinstance(question, dict) else ():
-            if key in ELECTION_FIELDS and key not in (*table, *QUESTION_FIELDS):
-                place = ("questions", number, key)
-                raise ElectionFileError(
-                    place, "belongs to the election: above the first [[questions]]"
-                )
+    for index, question in enumerate(cast("list[object]", questions)):
+        if isinstance(question, dict):
+            _check_no_election_keys(cast("Table", question), ("questions", index), table)
+
+
+def _check_no_election_keys(question: Table, place: FieldPath, election: Table) -> None:
+    """Report an election's setting that stands below a question, so that TOML puts it there."""
+    for key in question:
+        if key in ELECTION_FIELDS and key not in election and key not in QUESTION_FIELDS:
+            reason = "belongs to the election: above the first [[questions]]"
+            raise ElectionFileError((*place, key), reason)
 
 
 def check_keys(table: Table, place: FieldPath, known: Sequence[str]) -> None:
@@ -85,18 +91,18 @@ def check_keys(table: Table, place: FieldPath, known: Sequence[str]) -> None:
 
 
 def _unknown_key_hint(key: str, known: Sequence[str]) -> str:
-    near = [name for name in known if key in _SYNONYMS.get(name, ())]
+    synonyms = [name for name in known if key in _SYNONYMS.get(name, ())]
     if key == "roll_call":
         return "is only for a question in a meeting's file"
-    if not near and key in QUESTION_FIELDS:
+    if not synonyms and key in QUESTION_FIELDS:
         return "belongs to the question: on a line of its own, directly below its [[questions]]"
     if known == QUESTION_FIELDS and key in DETAILS_FIELDS:
         return f"belongs to a choice: below a heading such as {DETAILS_HEADING}"
     if known == QUESTION_FIELDS and key in _RULE_FIELDS["majority"]:
         return 'belongs inside a rule: majority = { at_least = "2/3", of = "ballots" }'
-    near = near or get_close_matches(key.lower(), known, 1, 0.7)
-    meant = f"perhaps {near[0]}" if near else f"there are {', '.join(known)}"
-    return f"is not known here ({meant})"
+    likely = synonyms or get_close_matches(key.lower(), known, n=1, cutoff=_MIN_SIMILARITY)
+    hint = f"perhaps {likely[0]}" if likely else f"there are {', '.join(known)}"
+    return f"is not known here ({hint})"
 
 
 def subtable(table: Table, key: str) -> Table:

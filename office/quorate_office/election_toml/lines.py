@@ -29,11 +29,13 @@ def line_of(text: str, place: Sequence[str | int]) -> int:
         place = place[:-1]
     if not place:
         return 0
-    without = 0
-    with_it = len(lines)
+
+    # The first `too_few` lines lack the value, and the first `enough` lines have it.
+    too_few = 0
+    enough = len(lines)
     budget = _MAX_SEARCH_CHARS
-    while with_it - without > 1:
-        middle = (without + with_it) // 2
+    while enough - too_few > 1:
+        middle = (too_few + enough) // 2
         parsed = {}
         for prefix in _prefixes(lines, middle):
             budget -= len(prefix)
@@ -43,21 +45,23 @@ def line_of(text: str, place: Sequence[str | int]) -> int:
                 parsed = parse_toml(prefix)
                 break
         if _has(parsed, place):
-            with_it = middle
+            enough = middle
         else:
-            without = middle
-    return with_it
+            too_few = middle
+    return enough
 
 
 def _prefixes(lines: Sequence[str], count: int) -> Iterator[str]:
     """Yield prefixes of at most `count` lines that may be valid TOML, the longest first."""
     for end in range(count, max(0, count - _MAX_UNFINISHED_LINES), -1):
-        start = "\n".join(lines[:end])
-        yield start
-        yield from (f"{start}\n{closing}" for closing in ("]", '"""', "'''"))
+        prefix = "\n".join(lines[:end])
+        yield prefix
+        for closing in ("]", '"""', "'''"):
+            yield f"{prefix}\n{closing}"
 
 
 def _has(value: object, place: Sequence[str | int]) -> bool:
+    """Return whether parsed TOML has a value at `place`."""
     for step in place:
         if isinstance(value, list):
             value = dict(enumerate(cast("list[object]", value)))

@@ -1,4 +1,8 @@
-"""Reads an election from its TOML file."""
+"""Reads an election from its TOML file.
+
+The file's table is converted to the JSON form of a definition, which `Definition.from_json` then
+validates. Every error is traced back to its `place` in the file, so that it can name a line.
+"""
 
 import re
 from collections.abc import Callable, Sequence
@@ -93,66 +97,71 @@ def parse_election_table(table: Table, folder: Path | None = None) -> WrittenEle
     check_headings(table)
     check_keys(table, (), ELECTION_FIELDS)
     check_rule_keys(table, ())
-    name = table.get("name")
-    if not isinstance(name, str) or not name:
-        raise ElectionFileError(
-            ("name",), Message("must be a text: the name that voters type", code="text-missing")
-        )
-    if (size := len(name.encode())) > MAX_NAME_BYTES:
-        raise ElectionFileError(
-            ("name",),
-            Message(
-                f"has {size} bytes, {MAX_NAME_BYTES} are allowed",
-                code="too-long",
-                size=size,
-                most=MAX_NAME_BYTES,
-            ),
-        )
+    name = _read_name(table)
     sealed = read_sealed_terms(table)
-    own = ("name", *SEALED_FIELDS)
-    members = {key: value for key, value in table.items() if key not in own}
+    fields = {key: value for key, value in table.items() if key not in ("name", *SEALED_FIELDS)}
     if sealed is not None:
-        name = members["title"] = normalize("NFC", name)  # readers of the record require it
+        name = normalize("NFC", name)  # readers of the record require it
+        fields["title"] = name
     for key in ("opens", "ends"):
         if key in table:
-            members[key] = read_time(table, key)
+            fields[key] = read_time(table, key)
     if "ends" not in table:
-        raise ElectionFileError(
-            ("ends",), Message("is missing: until when can people vote?", code="end-missing")
-        )
-    members["paper"] = _paper_seconds(table.get("paper", False))
+        reason = Message("is missing: until when can people vote?", code="end-missing")
+        raise ElectionFileError(("ends",), reason)
+    fields["paper"] = _paper_seconds(table.get("paper", False))
     files = AttachmentCollector(folder)
-    members["questions"] = [
-        _question(each, number, files) for number, each in enumerate(_list(table, (), "questions"))
-    ]
+    questions = _list(table, (), "questions")
+    fields["questions"] = [_question(value, index, files) for index, value in enumerate(questions)]
     groups = _list(table, (), "groups")
     _check_texts([name], ("name",))
     _check_texts(groups, ("groups",))
-    members["groups"] = sorted(groups, key=str)
-    try:
-        definition = Definition.from_json(members)
-    except DefinitionError as problem:
-        place, reason = _locate(str(problem), members)
-        place = _place_in_file(place, table)
-        raise ElectionFileError(place, Message(reason, problem.code, **problem.params)) from None
+    fields["groups"] = sorted(groups, key=str)
+
+    definition = _validate(fields, table)
     _check_roll_settings(table, definition)
     _check_texts([definition.title], ("title",))
-    for number, question in enumerate(definition.questions):
-        _check_texts([" ".join(question.text.split())], ("questions", number, "text"))
-        _check_added_choice(question, ("questions", number))
+    for index, question in enumerate(definition.questions):
+        text_on_one_line = " ".join(question.text.split())
+        _check_texts([text_on_one_line], ("questions", index, "text"))
+        _check_added_choice(question, ("questions", index))
     ignores_weights = table.get("weighted") is False
     return WrittenElection(name, definition, sealed, files.contents, ignores_weights)
 
 
+def _read_name(table: Table) -> str:
+    name = table.get("name")
+    if not isinstance(name, str) or not name:
+        reason = Message("must be a text: the name that voters type", code="text-missing")
+        raise ElectionFileError(("name",), reason)
+    size = len(name.encode())
+    if size > MAX_NAME_BYTES:
+        text = f"has {size} bytes, {MAX_NAME_BYTES} are allowed"
+        reason = Message(text, code="too-long", size=size, most=MAX_NAME_BYTES)
+        raise ElectionFileError(("name",), reason)
+    return name
+
+
+def _validate(fields: Table, table: Table) -> Definition:
+    """Return the definition that has these fields. An error gets its place in the file's table."""
+    try:
+        return Definition.from_json(fields)
+    except DefinitionError as problem:
+        place, text = _locate(str(problem), fields)
+        reason = Message(text, problem.code, **problem.params)
+        raise ElectionFileError(_place_in_file(place, table), reason) from None
+
+
 def _place_in_file(place: FieldPath, table: Table) -> FieldPath:
-    """Return where the file has a definition's field. It may lack `heads_majority`, and order."""
+    """Translate a place in the definition into the place in the file."""
     match place:
-        case ("groups", int() as number, *_):
+        case ("groups", int() as index, *_):  # the definition has them sorted
             groups = _list(table, (), "groups")
-            return ("groups", groups.index(sorted(groups, key=str)[number]))
-        case ("questions", int() as number, "heads_majority", *_):
-            asked = cast("Table", _list(table, (), "questions")[number])
-            return place if "heads_majority" in asked else ("questions", number, "majority", "by")
+            group = sorted(groups, key=str)[index]
+            return ("groups", groups.index(group))
+        case ("questions", int() as index, "heads_majority", *_):  # `majority.by` can imply it
+            question = cast("Table", _list(table, (), "questions")[index])
+            return place if "heads_majority" in question else ("questions", index, "majority", "by")
         case _:
             return place
 
@@ -181,19 +190,20 @@ def _paper_seconds(value: object) -> int:
 
 def _check_roll_settings(table: Table, definition: Definition) -> None:
     """Refuse the settings of a frozen roll in an election that has an electorate."""
-    instead = {
+    replacements = {
         "reissues": "any code that has not voted can be replaced",
         "late_roll": "latecomers says how many members may be added",
     }
-    others = [each for each in ACCESS_FIELDS if each in definition.as_json()]
-    for key, reason in instead.items():
-        if others and key in table:
-            raise ElectionFileError((key,), f"cannot be used with {others[0]}: {reason}; remove it")
+    access_keys = [key for key in ACCESS_FIELDS if key in definition.as_json()]
+    for key, replacement in replacements.items():
+        if access_keys and key in table:
+            reason = f"cannot be used with {access_keys[0]}: {replacement}; remove it"
+            raise ElectionFileError((key,), reason)
 
 
-def _question(value: object, number: int, files: AttachmentCollector) -> Table:
+def _question(value: object, index: int, files: AttachmentCollector) -> Table:
     """Return a question with its defaults filled in."""
-    place = ("questions", number)
+    place = ("questions", index)
     if not isinstance(value, dict):
         raise ElectionFileError(
             place, "must be a table: [[questions]], and below it text and choices"
@@ -202,7 +212,7 @@ def _question(value: object, number: int, files: AttachmentCollector) -> Table:
     check_keys(table, place, QUESTION_FIELDS)
     check_rule_keys(table, place)
     for key in ("choices", "grades"):
-        if key in table or key == "choices":
+        if key in table:
             _check_texts(_list(table, place, key), (*place, key))
     if "choices" not in table and "method" not in table:
         raise ElectionFileError(
@@ -213,26 +223,31 @@ def _question(value: object, number: int, files: AttachmentCollector) -> Table:
             ),
         )
     _check_choice_names(table, place)
+    question = {"id": f"q{index + 1}", "method": "plurality"} | table
     if details := subtable(table, "details"):
-        table = table | {
-            "details": {
-                name: files.resolve(cast("Table", each), (*place, "details", name))
-                if isinstance(each, dict)
-                else each
-                for name, each in details.items()
-            }
-        }
-    return {"id": f"q{number + 1}", "method": "plurality"} | table
+        question["details"] = _resolve_details(details, (*place, "details"), files)
+    return question
+
+
+def _resolve_details(details: Table, place: FieldPath, files: AttachmentCollector) -> Table:
+    """Return each choice's details with hashes in place of photos and long statements."""
+    resolved = dict(details)  # a value that is no table stays, for the definition to refuse
+    for choice, value in details.items():
+        if isinstance(value, dict):
+            resolved[choice] = files.resolve(cast("Table", value), (*place, choice))
+    return resolved
 
 
 def _check_choice_names(table: Table, place: FieldPath) -> None:
     """Report a misspelled choice in the tables that have choices as keys."""
     choices = [name for name in _list(table, place, "choices") if isinstance(name, str)]
+    added_choices = (table.get("none_of_the_above"), table.get("default_option"))
     for key in ("details", "ratios"):
         for name in subtable(table, key):
-            added = (table.get("none_of_the_above"), table.get("default_option"))
-            if name not in (*choices, *added) and (near := get_close_matches(name, choices, 1)):
-                reason = f"is not one of the choices (perhaps {near[0]!r})"
+            if name in choices or name in added_choices:
+                continue
+            if similar := get_close_matches(name, choices, n=1):
+                reason = f"is not one of the choices (perhaps {similar[0]!r})"
                 raise ElectionFileError((*place, key, name), reason)
 
 
@@ -246,26 +261,23 @@ def _check_added_choice(question: Question, place: FieldPath) -> None:
             raise ElectionFileError((*place, key), message_of(problem)) from None
 
 
-def _check_texts(texts: Sequence[object], place: FieldPath) -> None:
+def _check_texts(values: Sequence[object], place: FieldPath) -> None:
     """Refuse misleading texts, and duplicates or confusables among them."""
-    known = [text for text in texts if isinstance(text, str)]  # others are refused by their type
-    for number, text in enumerate(known):
+    texts = [value for value in values if isinstance(value, str)]  # others fail by their type
+    is_list = len(values) > 1 or place[-1] in ("choices", "groups", "grades")
+    for index, text in enumerate(texts):
         if problem := legibility_error(text):
-            several = len(texts) > 1 or place[-1] in ("choices", "groups", "grades")
-            raise ElectionFileError((*place, number) if several else place, problem)
-    twice = [text for number, text in enumerate(known) if text in known[:number]]
-    if twice:
-        second = len(known) - 1 - known[::-1].index(twice[0])
-        raise ElectionFileError((*place, second), Message("appears twice", code="duplicate"))
-    if confusables := find_confusable_pair(known):
-        raise ElectionFileError(
-            (*place, known.index(confusables[1])),
-            Message(
-                f"looks the same as {confusables[0]!a}",
-                code="confusable",
-                other=ascii(confusables[0]),
-            ),
-        )
+            raise ElectionFileError((*place, index) if is_list else place, problem)
+    for index, text in enumerate(texts):
+        if text in texts[:index]:
+            last_index = len(texts) - 1 - texts[::-1].index(text)
+            raise ElectionFileError(
+                (*place, last_index), Message("appears twice", code="duplicate")
+            )
+    if confusables := find_confusable_pair(texts):
+        first, second = confusables
+        reason = Message(f"looks the same as {first!a}", code="confusable", other=ascii(first))
+        raise ElectionFileError((*place, texts.index(second)), reason)
 
 
 def _list(table: Table, place: FieldPath, key: str) -> list[object]:
@@ -296,14 +308,16 @@ def _locate(error: str, table: Table) -> tuple[FieldPath, str]:
     value: object = table
     rest = f".{error}"
     while step := re.match(r"\[([0-9]+)\]|\.(\w*)", rest):
-        if step[1]:
-            place.append(int(step[1]))
-            value = cast("list[object]", value)[int(step[1])]
+        index_digits, word = step.groups()
+        if index_digits:
+            index = int(index_digits)
+            place.append(index)
+            value = cast("list[object]", value)[index]
             rest = rest[step.end() :]
             continue
         inner = cast("Table", value) if isinstance(value, dict) else {}
         keys = (key for key in inner if rest.startswith((f".{key}.", f".{key}[", f".{key}: ")))
-        key = max(keys, key=len, default=step[2])
+        key = max(keys, key=len, default=word)  # a missing key is named only in the error
         place.append(key)
         value = inner.get(key)
         rest = rest[len(key) + 1 :]

@@ -34,17 +34,18 @@ SEALING_MISSING = (
     "these people conspire, or sealed = false to accept that a node's operator can read them"
 )
 _PLAIN_ONLY = ("export", "publish_by_hand", "revote", "turnout")
+_TERM_KEYS = tuple(key for key in SEALED_FIELDS if key != "sealed")
 
 
 def read_sealed_terms(table: Mapping[str, object]) -> SealedTerms | None:
     """Return the sealed settings, or None for a plain election. Raises ElectionFileError."""
-    sealed = table.get("sealed", "trustees" in table or "key_holder" in table or None)
-    if sealed is None:
+    if "sealed" not in table and "trustees" not in table and "key_holder" not in table:
         raise ElectionFileError(("sealed",), SEALING_MISSING)
+    sealed = table.get("sealed", True)
     if not isinstance(sealed, bool):
         raise ElectionFileError(("sealed",), "must be true or false")
     if not sealed:
-        for key in SEALED_FIELDS[1:]:
+        for key in _TERM_KEYS:
             if key in table:
                 raise ElectionFileError(
                     (key,), "cannot be used with sealed = false; remove one of them"
@@ -54,7 +55,7 @@ def read_sealed_terms(table: Mapping[str, object]) -> SealedTerms | None:
     for key in _PLAIN_ONLY:
         if key in table:
             raise ElectionFileError((key,), "is not for sealed elections: leave it out")
-    if table.get("title", table.get("name")) != table.get("name"):
+    if "title" in table and table["title"] != table.get("name"):
         reason = "a sealed election has one name, which voters read and type: leave the title out"
         raise ElectionFileError(("title",), reason)
     return _parse_sealed_terms(table)
@@ -81,15 +82,15 @@ def _parse_sealed_terms(table: Mapping[str, object]) -> SealedTerms:
         raise ElectionFileError(
             ("small",), f'must be "{SMALL_CLASS_POLICIES[0]}" or "{SMALL_CLASS_POLICIES[1]}"'
         )
-    late = table.get("late_roll", default.late_roll)
-    if not isinstance(late, bool):
+    late_roll = table.get("late_roll", default.late_roll)
+    if not isinstance(late_roll, bool):
         raise ElectionFileError(("late_roll",), "must be true or false")
     return SealedTerms(
         trustees=default.trustees,
         key_holder=default.key_holder,
         auditors=_auditors(table),
         complaints=_seconds(table, "complaints", default.complaints),
-        late_roll=late,
+        late_roll=late_roll,
         min_cast=_integer(table, "min_cast", default.min_cast, 1, MAX_VOTERS),
         min_class=_integer(table, "min_class", default.min_class, 1, MAX_VOTERS),
         opening_days=_integer(table, "opening_days", default.opening_days, 1, MAX_DAYS),
@@ -105,24 +106,26 @@ def sealed_table(terms: SealedTerms | None) -> dict[str, object]:
     """Return the settings from which `read_sealed_terms` reads these terms, without defaults."""
     if terms is None:
         return {"sealed": False}
-    usual = SealedTerms.held_by_officer() if terms.key_holder else SealedTerms(trustees=())
-    default = replace(usual, key_holder="")
+    default = SealedTerms(trustees=())
+    if terms.key_holder:  # other defaults apply then, but `key_holder` itself must be written
+        default = replace(SealedTerms.held_by_officer(), key_holder="")
     encoded: dict[str, object] = {
         "trustees": list(terms.trustees),
         "auditors": [
-            {"name": each.name, "key": b64encode(ED25519 + each.key).decode()}
-            for each in terms.auditors
+            {"name": auditor.name, "key": b64encode(ED25519 + auditor.key).decode()}
+            for auditor in terms.auditors
         ],
         "page": terms.page.hex(),
     }
     for key in ("complaints", "wait_board", "wait_last"):
         seconds = getattr(terms, key)
         encoded[key] = format_duration(timedelta(seconds=seconds)) if seconds else 0
-    return {
-        key: encoded.get(key, getattr(terms, key))
-        for key in SEALED_FIELDS[1:]
-        if getattr(terms, key) != getattr(default, key)
-    }
+    table = dict[str, object]()
+    for key in _TERM_KEYS:
+        value = getattr(terms, key)
+        if value != getattr(default, key):
+            table[key] = encoded.get(key, value)
+    return table
 
 
 def _page(table: Mapping[str, object]) -> bytes:
@@ -153,32 +156,28 @@ def _trustee_names(table: Mapping[str, object]) -> tuple[str, ...]:
             ),
         )
     names: list[str] = []
-    for number, name in enumerate(cast("list[object]", given)):
-        names.append(normalize("NFC", _name(name, ("trustees", number))))
-        if names[-1] in names[:-1]:
-            raise ElectionFileError(
-                ("trustees", number), Message("appears twice", code="duplicate")
-            )
+    for index, value in enumerate(cast("list[object]", given)):
+        place = ("trustees", index)
+        name = normalize("NFC", _name(value, place))
+        if name in names:
+            raise ElectionFileError(place, Message("appears twice", code="duplicate"))
+        names.append(name)
     if confusables := find_confusable_pair(names):
-        raise ElectionFileError(
-            ("trustees", names.index(confusables[1])),
-            Message(
-                f"looks the same as {confusables[0]!a}",
-                code="confusable",
-                other=ascii(confusables[0]),
-            ),
-        )
+        first, second = confusables
+        reason = Message(f"looks the same as {first!a}", code="confusable", other=ascii(first))
+        raise ElectionFileError(("trustees", names.index(second)), reason)
     return tuple(names)
 
 
 def _auditors(table: Mapping[str, object]) -> tuple[Signer, ...]:
+    """Return the auditors' names and public keys."""
     given = table.get("auditors", [])
     if not isinstance(given, list) or len(cast("list[object]", given)) > MAX_AUDITORS:
         raise ElectionFileError(("auditors",), f"must be a list of at most {MAX_AUDITORS}")
     auditors: list[Signer] = []
-    for number, each in enumerate(cast("list[object]", given)):
-        place = ("auditors", number)
-        entry = cast("dict[str, object]", each) if isinstance(each, dict) else {}
+    for index, value in enumerate(cast("list[object]", given)):
+        place = ("auditors", index)
+        entry = cast("dict[str, object]", value) if isinstance(value, dict) else {}
         if entry.keys() != {"key", "name"}:
             raise ElectionFileError(place, 'must be {name = "...", key = "..."}')
         try:
@@ -211,7 +210,7 @@ def _name(value: object, place: FieldPath) -> str:
 
 def _integer(table: Mapping[str, object], key: str, default: int, least: int, most: int) -> int:
     value = table.get(key, default)
-    if type(value) is not int or not least <= value <= most:
+    if type(value) is not int or not least <= value <= most:  # `isinstance` would accept true
         raise ElectionFileError(
             (key,),
             Message(

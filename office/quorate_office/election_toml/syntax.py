@@ -1,4 +1,8 @@
-"""Rewords `tomllib`'s syntax errors, with their most likely cause."""
+"""Rewords `tomllib`'s syntax errors, with their most likely cause.
+
+The hints look at a "bare" line: one without its comment, and with `~` in place of each quoted text.
+So `choices = ["A" "B"]  # two` becomes `choices = [~ ~]`, whatever the texts contain.
+"""
 
 import re
 from collections.abc import Sequence
@@ -25,13 +29,25 @@ _PUNCTUATION = {
     r"//|;\s*\w": "a comment begins with #",
     r"~\s*(?:;\s*)?~": "put a comma between the entries of a list",
 }
-"""Hints for a line in which each text is a `~`."""
+"""Hints by a pattern that a bare line matches."""
+_CURLY_QUOTE = re.compile("[\u201c-\u201e\u2018-\u201a\u00ab\u00bb]")
+_KEY_WITH_COLON = re.compile(r"(?:^|\{\s*)([\w-]+)\s*:")
+_KEY_WITHOUT_EQUALS = re.compile(rf"({'|'.join((*ELECTION_FIELDS, *QUESTION_FIELDS))}) [^=]+")
+_KEY_WITH_SPACES = re.compile(r"(?:^|\{\s*)(\w+(?: \w+)+)\s*=")
 _SETTING = re.compile(r"\s*([\w-]+)\s*=\s*(.*)")
 _TEXT_OR_COMMENT = re.compile(r"""(?<!\\)"(?:[^"\\]|\\.)*"|'[^']*'|#.*""")
 _TIME_WITHOUT_SECONDS = re.compile(r"([0-9-]{10}[T ][0-9]{2}:[0-9]{2})(Z|[+-][0-9]{2}:[0-9]{2})?")
 _FLAGS = (
-    *("close_by_hand", "publish_by_hand", "revote", "weighted", "export", "sealed", "blank"),
-    *("casting_vote", "no_opinion", "shuffle"),
+    "close_by_hand",
+    "publish_by_hand",
+    "revote",
+    "weighted",
+    "export",
+    "sealed",
+    "blank",
+    "casting_vote",
+    "no_opinion",
+    "shuffle",
 )
 _LISTS = ("groups", "choices", "grades", "trustees")
 
@@ -41,25 +57,26 @@ def describe_syntax_error(message: str, text: str) -> str:
     lines = text.rstrip("\n").split("\n")
     at_end = f"(at line {len(lines)}, column {len(lines[-1]) + 1})"
     message = message.replace("(at end of document)", at_end)
-    found = re.fullmatch(r"(.*) \(at line ([0-9]+), column ([0-9]+)\)", message)
-    if found is None:
+    match = re.fullmatch(r"(.*) \(at line ([0-9]+), column ([0-9]+)\)", message)
+    if match is None:
         return f"not valid TOML: {message}"
-    what = found[1]
-    number = int(found[2])
-    column = int(found[3])
+    error = match[1]
+    number = int(match[2])
+    column = int(match[3])
     line = lines[min(number, len(lines)) - 1]
     if line[column - 1 :].startswith("\N{NO-BREAK SPACE}"):
         hint = "there is a no-break space here: replace it with an ordinary space"
-    elif what.startswith("Cannot"):  # the line is well formed
-        hint = _repetition_hint(lines[:number]) or _HINTS.get(what, "")
+    elif error.startswith("Cannot"):  # the line is well formed
+        hint = _repetition_hint(lines[:number]) or _HINTS.get(error, "")
     else:
-        hint = _open_list_hint(lines, number) or _line_hint(line, what) or _HINTS.get(what, "")
-    return f"line {number}, column {column}: {what[0].lower()}{what[1:]}{hint and '; '}{hint}"
+        hint = _open_list_hint(lines, number) or _line_hint(line, error) or _HINTS.get(error, "")
+    description = f"line {number}, column {column}: {error[0].lower()}{error[1:]}"
+    return f"{description}; {hint}" if hint else description
 
 
 def _repetition_hint(lines: Sequence[str]) -> str:
-    """Return a hint if the last of these lines repeats something for want of a right heading."""
-    if "[questions]" in map(_outside_texts, lines):
+    """Return a hint if the last of these lines repeats a key because a heading is wrong."""
+    if "[questions]" in map(_bare, lines):
         return f"the heading {HEADING}"
     if re.match(r"\s*text\s*=", lines[-1]):
         return "a line above has it already; begin each question with [[questions]]"
@@ -68,8 +85,8 @@ def _repetition_hint(lines: Sequence[str]) -> str:
 
 def _line_hint(line: str, error: str) -> str:
     """Return how to correct a line that is not TOML, or "" if it has no common mistake."""
-    bare = _outside_texts(line)
-    if re.search("[\u201c-\u201e\u2018-\u201a\u00ab\u00bb]", bare):
+    bare = _bare(line)
+    if _CURLY_QUOTE.search(bare):
         return 'these quotation marks are curly; use straight ones: "..."'
     if "'\\'" in error or "hex value" in error:
         return "write a backslash twice: \\\\"
@@ -78,26 +95,38 @@ def _line_hint(line: str, error: str) -> str:
             'a quotation mark is not closed; inside a text, write it as \\", and put a text of '
             'several lines between """ and """'
         )
-    if hint := next((hint for sign, hint in _PUNCTUATION.items() if re.search(sign, bare)), ""):
-        return hint
+    for pattern, hint in _PUNCTUATION.items():
+        if re.search(pattern, bare):
+            return hint
+    return _key_hint(bare) or _table_hint(bare) or _setting_hint(bare)
+
+
+def _key_hint(bare: str) -> str:
+    """Return how to correct a heading or the name of a setting, or ""."""
     if re.fullmatch(r"\[+\s*questions?\s*\]*", bare):
         return f"the heading {HEADING}"
-    unassigned = rf"({'|'.join((*ELECTION_FIELDS, *QUESTION_FIELDS))}) [^=]+"
-    if found := re.search(r"(?:^|\{\s*)([\w-]+)\s*:", bare) or re.fullmatch(unassigned, bare):
-        return f"write {found[1]} = ..., with an equals sign"
-    if found := re.search(r"(?:^|\{\s*)(\w+(?: \w+)+)\s*=", bare):
-        return f"the name of a setting has no spaces: {found[1].replace(' ', '_')}"
+    if match := _KEY_WITH_COLON.search(bare) or _KEY_WITHOUT_EQUALS.fullmatch(bare):
+        return f"write {match[1]} = ..., with an equals sign"
+    if match := _KEY_WITH_SPACES.search(bare):
+        return f"the name of a setting has no spaces: {match[1].replace(' ', '_')}"
+    return ""
+
+
+def _setting_hint(bare: str) -> str:
     setting = _SETTING.fullmatch(bare)
-    return _table_hint(bare) or (_value_hint(*setting.groups()) if setting else "")
+    if setting is None:
+        return ""
+    key, value = setting.groups()
+    return _value_hint(key, value)
 
 
 def _table_hint(bare: str) -> str:
-    """Return how to correct a rule or a nested heading, in which each text is a `~`; or ""."""
-    if found := re.search(r"=\s*([0-9]+ ?/ ?[0-9]+)", bare):
-        example = f'"{found[1]}"' if "{" in bare else f'{{ at_least = "{found[1]}" }}'
+    """Return how to correct a rule or a nested heading, or ""."""
+    if match := re.search(r"=\s*([0-9]+ ?/ ?[0-9]+)", bare):
+        example = f'"{match[1]}"' if "{" in bare else f'{{ at_least = "{match[1]}" }}'
         return f"a fraction stands in quotation marks: {example}"
-    if found := re.search(r"=\s*([0-9]{1,3}) ?%", bare):
-        return f'write a percentage as an exact fraction: {{ at_least = "{found[1]}/100" }}'
+    if match := re.search(r"=\s*([0-9]{1,3}) ?%", bare):
+        return f'write a percentage as an exact fraction: {{ at_least = "{match[1]}/100" }}'
     if bare.count("{") > bare.count("}"):
         return "a table in braces ends with } on the same line"
     if re.match(r"\[questions\.details\.[^~]", bare):
@@ -108,7 +137,7 @@ def _table_hint(bare: str) -> str:
 
 
 def _value_hint(key: str, value: str) -> str:
-    """Return how to correct a setting's value, in which each text is a `~`; or ""."""
+    """Return how to correct a setting's bare value, or ""."""
     if not value:
         return f"{key} needs a value after the equals sign, on the same line"
     if value.endswith((",", ";")) and not value.startswith("["):
@@ -138,22 +167,26 @@ def _time_hint(value: str) -> str:
 
 def _open_list_hint(lines: Sequence[str], number: int) -> str:
     """Return a hint if the error on line `number` comes from a list above it, or ""."""
-    opened = 0
-    before = ""
-    for at, line in enumerate(map(_outside_texts, lines[:number]), 1):
-        if opened and at == number and line.startswith("~") and before.endswith("~"):
+    opened_on = 0  # the line of a list that is still open
+    previous = ""
+    for line_number, line in enumerate(map(_bare, lines[:number]), 1):
+        follows_entry = line.startswith("~") and previous.endswith("~")
+        if opened_on and line_number == number and follows_entry:
             return "put a comma between the entries of a list"
-        if opened and (_SETTING.fullmatch(line) or line.startswith("[[")):
-            break
+        if opened_on and (_SETTING.fullmatch(line) or line.startswith("[[")):
+            return f"the list on line {opened_on} needs its closing ]"
         if depth := line.count("[") - line.count("]"):
-            opened = at if depth > 0 else 0
-        before = line or before
-    else:
-        if number < len(lines):
-            return ""
-    return f"the list on line {opened} needs its closing ]" if opened else ""
+            opened_on = line_number if depth > 0 else 0
+        previous = line or previous
+    if opened_on and number >= len(lines):  # the file ends inside the list
+        return f"the list on line {opened_on} needs its closing ]"
+    return ""
 
 
-def _outside_texts(line: str) -> str:
+def _bare(line: str) -> str:
     """Return a line without its comment, and with `~` for each text in quotation marks."""
-    return _TEXT_OR_COMMENT.sub(lambda found: "" if found[0][0] == "#" else "~", line).strip()
+
+    def placeholder(match: re.Match[str]) -> str:
+        return "" if match[0].startswith("#") else "~"
+
+    return _TEXT_OR_COMMENT.sub(placeholder, line).strip()

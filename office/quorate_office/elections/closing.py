@@ -1,7 +1,8 @@
 """Reasons not to close an election or a meeting's vote yet, though the nodes allow it.
 
-The desk refuses an objection. The command line prints it, and asks if there is a terminal, so
-that scripts go on.
+An objection means that closing would leave the vote without a result. A warning means that it
+would withhold or reveal some ballots. The desk refuses to close despite an objection. The command
+line prints it, and asks only if there is a terminal, so that scripts go on.
 """
 
 from collections.abc import Collection, Sequence
@@ -25,7 +26,7 @@ from quorate_record.formats.meeting_vote import MIN_BALLOTS
 
 
 class Doubt(NamedTuple):
-    """Reasons not to go on. Unless it `is_objection`, the desk lets the officer confirm."""
+    """Reasons not to close. Unless it `is_objection`, the desk lets the officer confirm."""
 
     messages: Sequence[Message]
     is_objection: bool
@@ -44,28 +45,32 @@ def doubt_about_closing(client: Client, vote: str) -> Doubt | None:
 
 def closing_warnings(election: Election) -> list[Message]:
     """Return what ending an election would withhold or reveal. It must be read as an officer."""
-    return warnings_of(
-        election, ONLINE_CODES if _awaits_post(election) else ("would-withhold", *ONLINE_CODES)
-    )
+    if _awaits_post(election):  # the ballots so far do not show what will be withheld
+        return warnings_of(election, ONLINE_CODES)
+    return warnings_of(election, ("would-withhold", *ONLINE_CODES))
 
 
-def paper_deadline_after_closing(now: ElectionDetails) -> datetime | None:
+def paper_deadline_after_closing(details: ElectionDetails) -> datetime | None:
     """Return until when papers would count if voting ended now; None if it would await none."""
-    election = now.election
-    takes_paper = _awaits_post(election) or election.paper.marks
+    election = details.election
+    takes_paper = _awaits_post(election) or election.paper.marks > 0
     if not takes_paper or election.state != ElectionState.OPEN:
         return None
-    return (now.cluster_time or datetime.now(UTC)) + timedelta(seconds=now.definition.paper_s)
+    now = details.cluster_time or datetime.now(UTC)
+    return now + timedelta(seconds=details.definition.paper_s)
 
 
 def warnings_of(election: Election, codes: Collection[str]) -> list[Message]:
     """Return those of the nodes' warnings that have these codes."""
-    coded = zip(election.warnings, election.warning_codes, strict=False)
-    return [Message(text, it.code, **it.params) for text, it in coded if it.code in codes]
+    return [
+        Message(text, warning.code, **warning.params)
+        for text, warning in zip(election.warnings, election.warning_codes, strict=False)
+        if warning.code in codes
+    ]
 
 
 def _awaits_post(election: Election) -> bool:
-    """While envelopes may follow, the ballots so far do not show what will be withheld."""
+    """Return whether paper ballots may still arrive. A meeting's are all in the hall."""
     return election.HasField("paper") and not election.meeting
 
 
@@ -77,7 +82,7 @@ def objection_to_closing(client: Client, election: str) -> Message | None:
             vote = client.get_meeting(meeting).vote(election)
     if vote is None or vote.state != VoteState.OPEN:
         return None
-    if not vote.ballots + vote.paper_marks:
+    if vote.ballots + vote.paper_marks == 0:
         return Message("nobody has voted, so this vote has no ballots", code="vote-without-ballots")
     if vote.sealed and _withholds_all(client, vote):
         return Message(
@@ -89,19 +94,21 @@ def objection_to_closing(client: Client, election: str) -> Message | None:
 
 
 def _withholds_all(client: Client, vote: MeetingVote) -> bool:
-    return (
-        vote.ballots + vote.paper_marks < MIN_BALLOTS
-        and client.get_sealed_election(vote.name, e=vote.sealed).definition.small == "withhold"
-    )
+    """Return whether a secret vote has so few ballots that its rules withhold all of them."""
+    if vote.ballots + vote.paper_marks >= MIN_BALLOTS:
+        return False
+    sealed = client.get_sealed_election(vote.name, e=vote.sealed)
+    return sealed.definition.small == "withhold"
 
 
 def _too_few_ballots(client: Client, election: Election) -> list[Message]:
+    """Return a warning if a secret ballot has fewer ballots than it needs to count any."""
     if not election.sealed or _awaits_post(election):
         return []
     sealed = client.get_sealed_election(election.name, e=election.sealed)
     terms = sealed.definition
     ballots = election.turnout.voted + election.paper.marks
-    if sealed.stage is not SealedStage.OPEN or not terms.withheld({1: ballots}):
+    if sealed.stage is not SealedStage.OPEN or not terms.withheld({1: ballots}):  # by weight
         return []
     text = (
         f"fewer than {terms.min_cast} ballots are cast. If voting ends now, they are withheld and "

@@ -1,7 +1,8 @@
-"""Cures for mistakes in an election that is under way. Each is safe to repeat.
+"""Corrections to a running election: late members, new codes, disputes and notices.
 
-They raise LocalError if nothing can be done, and NotFound for an unknown election or member. The
-caller offers the mail that should follow: an invitation, or the news of a change.
+Most of them change the election's electorate, which is its own list of voters. Each is safe to
+repeat. They raise LocalError if nothing can be done, and NotFound for an unknown election or
+member. The caller offers the mail that should follow: an invitation, or the news of a change.
 """
 
 from typing import NamedTuple
@@ -52,14 +53,20 @@ class NewMember(NamedTuple):
 
 
 class Admitted(NamedTuple):
-    """A member who can vote now. Unless `is_new`, they could before."""
+    """A member who can vote now. `is_new` is false if they could vote already."""
 
     member: Member
     is_new: bool
 
 
 class NewCode(NamedTuple):
-    """What became of a voter's code `here` and of their `others`, and where one is `kept`."""
+    """The result of replacing a voter's code.
+
+    Attributes:
+        here: the result for the election that the officer named.
+        others: the results for the voter's other codes, if those were replaced too.
+        kept: the other elections and meetings for which the voter keeps their code.
+    """
 
     here: Renewal
     others: Renewals
@@ -74,10 +81,10 @@ class NewCode(NamedTuple):
 
 
 def require_electorate(client: Client, codes: CodeList, name: str) -> Electorate:
-    """Return the electorate of an election or a meeting."""
+    """Return the electorate of an election or a meeting. Raises LocalError if it has none."""
     if electorate := Electorate.of(client, codes, name):
         return electorate
-    is_meeting = any(each.name == name for each in unended_meetings(client))
+    is_meeting = any(meeting.name == name for meeting in unended_meetings(client))
     if not is_meeting and client.get_election(name).HasField("delete_time"):
         text = f"{name}: the ballots and the list of voters of this election are deleted"
         raise local_error(text, code="electorate-deleted")
@@ -99,16 +106,22 @@ def find_login(electorate: Electorate, text: str) -> str:
     if directory.get(typed) or any(electorate.entries([typed])):
         return typed
     people = directory.similar(typed, typed, typed)
-    entered = {each.name for each in electorate.entries(it.login_id for it in people)}
-    found = [each.login_id for each in people if each.voter or each.login_id in entered]
-    if len(found) == 1:
-        return found[0]
-    if found:
-        logins = ", ".join(map(quoted, found[:_MAX_SUGGESTED]))
-        raise UsageError(f"{quoted(text)} fits several members; give a login id: {logins}")
-    similar = directory.search(typed, limit=_MAX_SUGGESTED).members
-    perhaps = " or ".join(quoted(each.login_id) for each in similar)
-    raise NotFound(f"the member list has no {quoted(text)}{perhaps and f' (perhaps {perhaps})'}")
+    entries = electorate.entries(person.login_id for person in people)
+    in_electorate = {entry.name for entry in entries}
+    logins = [
+        person.login_id for person in people if person.voter or person.login_id in in_electorate
+    ]
+    if len(logins) == 1:
+        return logins[0]
+    if logins:
+        examples = ", ".join(map(quoted, logins[:_MAX_SUGGESTED]))
+        raise UsageError(f"{quoted(text)} fits several members; give a login id: {examples}")
+
+    problem = f"the member list has no {quoted(text)}"
+    if similar := directory.search(typed, limit=_MAX_SUGGESTED).members:
+        suggestions = " or ".join(quoted(member.login_id) for member in similar)
+        problem += f" (perhaps {suggestions})"
+    raise NotFound(problem)
 
 
 def admit(
@@ -124,17 +137,22 @@ def admit(
         member = members.get_member(client, codes, name)
     else:
         member = _add_member(electorate, name, new)
-    return Admitted(member, bool(electorate.admit([member.login_id])))
+    added = electorate.admit([member.login_id])
+    return Admitted(member, is_new=bool(added))
 
 
 def _add_member(electorate: Electorate, name: str, new: NewMember) -> Member:
+    """Put somebody on the member list, after checking that the election can take them."""
     client = electorate.client
     codes = electorate.codes
     groups = electorate.rules.groups
-    wanted = name_key(name), new.email.strip().lower(), new.member_number.strip()
     for person in Directory(client, codes).similar(name, new.email, new.member_number):
-        known = name_key(person.display_name), person.email.lower(), person.member_number
-        if person.voter and known == wanted:  # an earlier attempt has added them
+        is_same_person = (
+            name_key(person.display_name) == name_key(name)
+            and person.email.lower() == new.email.strip().lower()
+            and person.member_number == new.member_number.strip()
+        )
+        if person.voter and is_same_person:  # an earlier attempt has added them
             return members.get_member(client, codes, person.login_id)
     if not new.group and len(groups) > 1:
         text = f"choose their group: {', '.join(groups)}"
@@ -170,50 +188,59 @@ def replace_code(  # noqa: PLR0913 - the officer's choices
     electorate = require_electorate(client, codes, election)
     with intents.changing(client, codes):
         entry = electorate.entry(login)
-        among = open_electorates(client, codes)
-        if all(each.id != electorate.id for each in among):
+        running = open_electorates(client, codes)
+        if all(other.id != electorate.id for other in running):
             raise voting_is_over()
-        before = None if email is None else members.get_member(client, codes, login).email
-        has_left = leaves_address(before or "", (email or "").strip())
-        logins = [login] if has_left or replaces in {0, entry.key_pairs} else []
-        is_all = everywhere or has_left
-        is_lasting = entry.group != OWN_KEYS and not electorate.has_derived_code(entry)
+        old_email = None
+        if email is not None:
+            old_email = members.get_member(client, codes, login).email
+        # Whoever reads the old address has all of the member's codes.
+        has_left_address = leaves_address(old_email or "", (email or "").strip())
+        is_repeat = replaces not in {0, entry.key_pairs}
+        logins = [login] if has_left_address or not is_repeat else []
+        replaces_all = everywhere or has_left_address
+        has_lasting_code = entry.group != OWN_KEYS and not electorate.has_derived_code(entry)
         with replacing_codes(
             client,
             codes,
             logins,
-            lasting_too=logins * (is_all or is_lasting),
-            among=among if is_all else [electorate],
-        ) as done:
-            if email is not None and email.strip() != before:
+            lasting_too=logins if replaces_all or has_lasting_code else [],
+            among=running if replaces_all else [electorate],
+        ) as renewals:
+            if email is not None and email.strip() != old_email:
                 members.edit_member(client, codes, login, email=email)
-    done[:] = (each for each in done if each.login == login)
-    here = Renewal(electorate.name, login, Replaced.REPLACED)
-    if entry.group == OWN_KEYS:
-        here = here._replace(outcome=Replaced.OWN_KEYS)
-    for each in done:
-        if each.name == here.name or (is_lasting and not each.name and not each.outcome):
-            here = each._replace(name=here.name)
-    done[:] = (each for each in done if each.name != here.name)
-    tried = {here.name, *(each.name for each in done)}
-    kept = [
-        it.name for it in among if not is_all and it.name not in tried if any(it.entries(logins))
-    ]
-    return NewCode(here, done, kept)
+
+    # `renewals` is filtered in place, because it has attributes beside its items.
+    renewals[:] = [renewal for renewal in renewals if renewal.login == login]
+    default = Replaced.OWN_KEYS if entry.group == OWN_KEYS else Replaced.REPLACED
+    here = Renewal(electorate.name, login, default)
+    for renewal in renewals:
+        is_failed_lasting_code = has_lasting_code and not renewal.name and not renewal.outcome
+        if renewal.name == electorate.name or is_failed_lasting_code:
+            here = renewal._replace(name=electorate.name)
+    renewals[:] = [renewal for renewal in renewals if renewal.name != electorate.name]
+
+    if replaces_all:
+        return NewCode(here, renewals, kept=[])
+    tried = {electorate.name, *(renewal.name for renewal in renewals)}
+    untouched = [other for other in running if other.name not in tried]
+    return NewCode(
+        here, renewals, [other.name for other in untouched if any(other.entries(logins))]
+    )
 
 
 def is_marked(client: Client, electorate: Electorate, election: str, login: str) -> bool:
     """Return whether a member is marked for paper in an election, or in a meeting's vote."""
     if not client.get_election(election, as_officer=True).paper.marks:
         return False
-    numbers = {each.number for each in electorate.entries([login])}
-    return any(each.member in numbers for each in client.list_paper_marks(election))
+    numbers = {entry.number for entry in electorate.entries([login])}
+    return any(mark.member in numbers for mark in client.list_paper_marks(election))
 
 
 def record_dispute(client: Client, codes: CodeList, election: str, login: str) -> ActionResult:
     """Record that a member disowns their ballot. The outcome is HAS_NOT_CAST if there is none."""
-    act = require_electorate(client, codes, election).dispute(login, election)
-    return _DONE if act.outcome == ActionOutcome.ALREADY_DISPUTED else act
+    result = require_electorate(client, codes, election).dispute(login, election)
+    return _DONE if result.outcome == ActionOutcome.ALREADY_DISPUTED else result
 
 
 def post_notice(
@@ -221,17 +248,19 @@ def post_notice(
 ) -> ActionResult:
     """Put a notice on the ballot for good, unless it is the latest one. Raises UsageError."""
     text = " ".join(text.split())
-    if not 0 < (size := len(text.encode(errors="replace"))) <= MAX_NOTICE_BYTES:
+    size = len(text.encode(errors="replace"))
+    if not 0 < size <= MAX_NOTICE_BYTES:
         problem = f"the notice has {size} bytes, and 1 to {MAX_NOTICE_BYTES} are allowed"
         raise UsageError(Message(problem, code="notice-invalid", size=size, most=MAX_NOTICE_BYTES))
-    found = client.get_election(election)
-    if found.sealed and not found.electorate:
+    listed = client.get_election(election)
+    if listed.sealed and not listed.electorate:
         raise local_error(
             f'{election}: a secret ballot takes notices only if it has codes = "election" or '
             '"lasting"; write to the members instead',
             code="notice-needs-electorate",
         )
-    if [each.text for each in found.corrections.notices][-1:] == [text]:
+    notices = listed.corrections.notices
+    if notices and notices[-1].text == text:
         return _DONE
     return client.post_notice(election, text, act_id=act_id)
 

@@ -1,4 +1,4 @@
-"""What decision rules ask of officers: a withdrawal, a casting vote and a run-off."""
+"""The officers' steps that follow from decision rules: withdrawal, casting vote and run-off."""
 
 from collections.abc import Sequence
 from datetime import datetime
@@ -36,23 +36,23 @@ def standing(details: ElectionDetails, question: Question) -> list[int]:
     """Return the choices that can still withdraw. An election that a voter created has none."""
     if not (details.election.definition_hash or details.election.sealed):
         return []
-    gone = details.withdrawn.get(question.id, ())
-    return [choice for choice in question.candidates if choice not in gone]
+    withdrawn = details.withdrawn.get(question.id, ())
+    return [choice for choice in question.candidates if choice not in withdrawn]
 
 
 def find_candidacies(
     client: Client, name: str, candidate: str, question_id: str | None = None
 ) -> list[Candidacy]:
-    """Return where a candidate stands, in one question or in all. Raises Refused if nowhere."""
-    found = [
-        Candidacy(each, each.choices[choice])
-        for each in _questions(client, name, question_id)
-        if (choice := find_name(each.choices, candidate)) in each.candidates
-    ]
-    if not found:
+    """Return the questions in which a candidate stands. Raises Refused if there is none."""
+    candidacies = list[Candidacy]()
+    for question in _questions(client, name, question_id):
+        choice = find_name(question.choices, candidate)
+        if choice in question.candidates:
+            candidacies.append(Candidacy(question, question.choices[choice]))
+    if not candidacies:
         problem = f"no candidate on the ballot has this name: {candidate}"
         raise Refused("NOT_A_CANDIDATE", Message(problem, code="not-a-candidate"))
-    return found
+    return candidacies
 
 
 def withdraw(
@@ -65,43 +65,53 @@ def withdraw(
 def find_tied_motions(client: Client, name: str, question_id: str | None = None) -> list[str]:
     """Return the ids of the motions that a casting vote may be meant for. Raises Refused.
 
-    Those that are decided stay among them, so that a repeated command never moves on to another.
+    A motion that has had its casting vote stays among them, so that a repeated command never moves
+    on to another.
     """
-    motions = [each.id for each in _questions(client, name, question_id) if each.casting_vote]
+    questions = _questions(client, name, question_id)
+    motions = [question.id for question in questions if question.casting_vote]
     if not motions:
         problem = "the rules do not give the chair a casting vote here"
         raise Refused("NOT_TIED", Message(problem, code="no-casting-vote"))
     if len(motions) > 1 and (publication := find_publication(client, name)):
-        tied = (it for it in publication.counted if it[1].casting_vote or awaits_casting_vote(*it))
-        motions = [question.id for question, _ in tied] or motions
+        tied = [
+            question.id
+            for question, result in publication.counted
+            if result.casting_vote or awaits_casting_vote(question, result)
+        ]
+        motions = tied or motions
     if len(motions) == 1 and motions[0] in client.get_undecided(name):
-        if (paper := client.get_election(name).paper).HasField(
-            "missing"
-        ) and not paper.missing.confirmed:
-            problem = "no decision: uncounted paper ballots could break the tie; repeat the vote"
-            raise Refused("NOT_TIED", Message(problem, code="tie-uncounted"))
-        problem = "no decision: withheld ballots could break the tie; repeat the vote"
-        raise Refused("NOT_TIED", Message(problem, code="tie-undecided"))
+        raise _undecided_tie(client, name)
     return motions
+
+
+def _undecided_tie(client: Client, name: str) -> Refused:
+    """Return the refusal for a tie that ballots which were not counted could have broken."""
+    paper = client.get_election(name).paper
+    if paper.HasField("missing") and not paper.missing.confirmed:
+        problem = "no decision: uncounted paper ballots could break the tie; repeat the vote"
+        return Refused("NOT_TIED", Message(problem, code="tie-uncounted"))
+    problem = "no decision: withheld ballots could break the tie; repeat the vote"
+    return Refused("NOT_TIED", Message(problem, code="tie-undecided"))
 
 
 def give_casting_vote(
     client: Client, name: str, question_id: str, *, yes: bool, act_id: bytes | None = None
 ) -> ActionResult:
     """Record the chair's vote on a tied motion. Raises Refused."""
-    find_tied_motions(client, name, question_id)
+    find_tied_motions(client, name, question_id)  # for its refusals
     return client.give_casting_vote(name, question_id, yes=yes, act_id=act_id)
 
 
 def _questions(client: Client, name: str, question_id: str | None) -> Sequence[Question]:
     """Return the question with this id, or all without one. Raises Refused."""
     questions = client.get_election_details(name).definition.questions
-    found = [each for each in questions if question_id in (None, each.id)]
-    if not found:
-        known = ", ".join(each.id for each in questions)
-        problem = f"there is no question {question_id}, only {known}"
+    matching = [question for question in questions if question_id in (None, question.id)]
+    if not matching:
+        known_ids = ", ".join(question.id for question in questions)
+        problem = f"there is no question {question_id}, only {known_ids}"
         raise Refused("QUESTION_NOT_FOUND", Message(problem, code="question-unknown"))
-    return found
+    return matching
 
 
 def plan_runoff(  # noqa: PLR0913 - what an officer may choose
@@ -117,14 +127,15 @@ def plan_runoff(  # noqa: PLR0913 - what an officer may choose
 
     Go on with `drafting.create`, or with `write_runoff`, which a sealed one needs.
     """
-    if (publication := find_publication(client, first)) is None:
+    publication = find_publication(client, first)
+    if publication is None:
         raise local_error(f"{first}: there is no result yet", code="no-outcome")
     if not runoff.needs_runoff(publication):
         problem = f"no question of {first} needs a run-off"
         raise Refused("NO_RUNOFF", Message(problem, code="no-runoff", name=first))
-    e = client.get_election(first).sealed
-    sealed = client.get_sealed_election(first, e=e) if e else None
-    name = name or runoff.default_name(first, language, is_sealed=bool(e))
+    election_hash = client.get_election(first).sealed
+    sealed = client.get_sealed_election(first, e=election_hash) if election_hash else None
+    name = name or runoff.default_name(first, language, is_sealed=bool(election_hash))
     planned = runoff.plan_runoff(
         publication, name=name, ends=ends, title=title, sealed=sealed, language=language
     )

@@ -20,13 +20,16 @@ _PAGE_SIZE = 1000
 
 
 class Deletion(NamedTuple):
-    """What deleting an election's ballots means. `takes_attendance`: its meeting's lists go too."""
+    """The effects of deleting an election's ballots.
+
+    `takes_attendance` says that its meeting's lists of attendance and proxies are deleted too.
+    """
 
     election: Election
     takes_attendance: bool
 
     def remains(self) -> Iterator[str]:
-        """Yield what it does not remove."""
+        """Yield a phrase for each kind of data that the deletion leaves."""
         election = self.election
         if not election.annulled_because:
             yield "the result and the turnout"
@@ -61,17 +64,18 @@ def delete(
 
     Also returns whether the ballots were deleted before. Raises Refused while it is running.
     """
-    act = client.delete_election(name, act_id=act_id)
-    if act.outcome == ActionOutcome.ELECTION_OPEN:  # it is running, or being counted
-        plan_deletion(client, name)
-    if act.outcome not in {ActionOutcome.DONE, ActionOutcome.ELECTION_DELETED}:
-        return act, False
+    result = client.delete_election(name, act_id=act_id)
+    if result.outcome == ActionOutcome.ELECTION_OPEN:  # it is running, or being counted
+        plan_deletion(client, name)  # raises with the reason if it is running
+    was_deleted = result.outcome == ActionOutcome.ELECTION_DELETED
+    if result.outcome != ActionOutcome.DONE and not was_deleted:
+        return result, False
     details = client.get_election_details(name)
     questions = details.definition.questions
     delete_attachments(folder, attachments_of(questions))  # the cluster keeps them
     if details.election.electorate:
         delete_spent_secrets(client, codes_in(folder))
-    return ActionResult(ActionOutcome.DONE), act.outcome == ActionOutcome.ELECTION_DELETED
+    return ActionResult(ActionOutcome.DONE), was_deleted
 
 
 def plan_retention(client: Client, period: timedelta) -> list[Election]:
@@ -84,11 +88,16 @@ def expiring_at_once(
     elections: Iterable[Election], period: timedelta, now: datetime
 ) -> list[Election]:
     """Return the elections whose ballots a retention period deletes at once, the oldest first."""
-    finished = (each for each in elections if each.HasField("finish_time"))
-    due = (each for each in finished if now - each.finish_time.ToDatetime(UTC) >= period)
-    return sorted(due, key=lambda each: each.finish_time.ToMicroseconds())
+    finished = (election for election in elections if election.HasField("finish_time"))
+    due = (
+        election for election in finished if now - election.finish_time.ToDatetime(UTC) >= period
+    )
+    return sorted(due, key=lambda election: election.finish_time.ToMicroseconds())
 
 
 def takes_attendance(meeting: Meeting, vote: str) -> bool:
     """Return whether deleting this vote also deletes the meeting's attendance and proxies."""
-    return [each.name for each in meeting.votes if each.presence and not each.deleted] == [vote]
+    using_attendance = [
+        other.name for other in meeting.votes if other.presence and not other.deleted
+    ]
+    return using_attendance == [vote]

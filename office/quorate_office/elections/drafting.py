@@ -1,4 +1,9 @@
-"""From a written election to an announced one. Every step is safe to repeat."""
+"""Saving an election as a draft, and announcing it. Every step is safe to repeat.
+
+A plain election's draft is stored in the cluster, where only officers see it. A step names the
+draft by the hash of its definition, so it never acts on a version that the officer has not seen.
+A sealed election's draft is a file in the officer's folder; `sealed/announcing.py` announces it.
+"""
 
 from pathlib import Path
 from secrets import token_bytes
@@ -74,7 +79,8 @@ def require_free_name(client: Client, name: str) -> None:
 
 def require_future_end(client: Client, definition: Definition) -> None:
     """Raise EndPassedError if the end has passed, by the cluster's clock."""
-    if (ends := from_microseconds(definition.ends_us)) <= client.cluster_clock():
+    ends = from_microseconds(definition.ends_us)
+    if ends <= client.cluster_clock():
         problem = f"ends ({ends:%Y-%m-%dT%H:%M:%SZ}) has passed, so nobody could vote"
         raise EndPassedError(Message(f"{problem}; nothing was sent", code="end-passed"))
 
@@ -82,7 +88,8 @@ def require_future_end(client: Client, definition: Definition) -> None:
 def group_sizes(directory: Directory) -> dict[str, int]:
     """Return the size of each group, by name. Sample members count only if there are no others."""
     sizes = directory.counts().by_group
-    return {group: size for group, size in sizes.items() if group != GROUP} or sizes
+    real_groups = {group: size for group, size in sizes.items() if group != GROUP}
+    return real_groups or sizes
 
 
 class SavedDraft(NamedTuple):
@@ -104,23 +111,24 @@ def save_draft(
     validation.answer_order(written.definition.questions)  # also if this draft is there already
     require_future_end(client, written.definition)
     if written.ignores_weights:
-        written = state_weighting(written, count_weights(client, written.definition.groups, folder))
+        weights = count_weights(client, written.definition.groups, folder)
+        written = state_weighting(written, weights)
     written = with_list_unit(written, lambda: codes_in(folder))
     name = written.name
     definition = written.definition
-    there = draft_or_empty(client, name)
-    if there.definition_hash == hash_of(definition):
-        return SavedDraft(_DONE, there)
-    if there.name and replaces not in {None, there.definition_hash}:
-        return SavedDraft(ActionResult(ActionOutcome.DRAFT_CHANGED), there)
-    for each in attachments_of(definition.questions):
-        if content := written.attachments.get(each) or read_attachment(folder, each):
+    stored = draft_or_empty(client, name)
+    if stored.definition_hash == hash_of(definition):
+        return SavedDraft(_DONE, stored)
+    if stored.name and replaces not in {None, stored.definition_hash}:
+        return SavedDraft(ActionResult(ActionOutcome.DRAFT_CHANGED), stored)
+    for file_hash in attachments_of(definition.questions):
+        if content := written.attachments.get(file_hash) or read_attachment(folder, file_hash):
             client.put_attachment(content)
-    act = client.put_draft(name, definition, replaces=there.definition_hash)
-    there = draft_or_empty(client, name)
-    if there.definition_hash == hash_of(definition):  # also if it was sent twice at once
-        return SavedDraft(_DONE, there, is_new=True)
-    return SavedDraft(act, there)
+    result = client.put_draft(name, definition, replaces=stored.definition_hash)
+    stored = draft_or_empty(client, name)
+    if stored.definition_hash == hash_of(definition):  # also if it was sent twice at once
+        return SavedDraft(_DONE, stored, is_new=True)
+    return SavedDraft(result, stored)
 
 
 def save_sealed(
@@ -130,10 +138,10 @@ def save_sealed(
     validation.answer_order(written.definition.questions)
     require_future_end(client, written.definition)
     require_free_name(client, written.name)
-    with_list_unit(written, lambda: codes_in(folder))  # what it refuses is not saved
-    for each in attachments_of(written.definition.questions):
-        if each not in written.attachments and not read_attachment(folder, each):
-            write_attachments(folder, {each: client.get_attachment(each)})
+    with_list_unit(written, lambda: codes_in(folder))  # only for its refusal of a wrong unit
+    for file_hash in attachments_of(written.definition.questions):
+        if file_hash not in written.attachments and not read_attachment(folder, file_hash):
+            write_attachments(folder, {file_hash: client.get_attachment(file_hash)})
     return save_election(folder, written.name, table, file=file)
 
 
@@ -153,24 +161,30 @@ def announce(  # noqa: PLR0913 - a draft, and what its electorate needs
     if share_settings(codes).is_changing:
         draft = draft_or_empty(client, name)
         if draft.name and definition_of(draft).uses_weights:
-            settled_unit(codes)
+            settled_unit(codes)  # raises while the unit of the members' shares is being changed
     if codes is not None and _has_electorate(client, name, seen):
         with intents.changing(client, codes):
             drop_unannounced(client, codes)
-            if (draft := draft_or_empty(client, name)).definition_hash == seen:
-                act = _announce_with_electorate(client, codes, draft, act_id, progress)
+            draft = draft_or_empty(client, name)  # it may have changed while we waited for the lock
+            if draft.definition_hash == seen:
+                result = _announce_with_electorate(client, codes, draft, act_id, progress)
             elif draft.name:
-                act = ActionResult(ActionOutcome.DRAFT_CHANGED)
+                result = ActionResult(ActionOutcome.DRAFT_CHANGED)
             else:
-                act = ActionResult(ActionOutcome.DRAFT_NOT_FOUND)
+                result = ActionResult(ActionOutcome.DRAFT_NOT_FOUND)
     else:
-        act = client.announce_election(name, seen, act_id=act_id)
-    is_gone = act.outcome in {ActionOutcome.DRAFT_NOT_FOUND, ActionOutcome.NAME_TAKEN}
-    return _DONE if is_gone and election_or_empty(client, name).definition_hash == seen else act
+        result = client.announce_election(name, seen, act_id=act_id)
+
+    is_draft_gone = result.outcome in {ActionOutcome.DRAFT_NOT_FOUND, ActionOutcome.NAME_TAKEN}
+    if is_draft_gone and election_or_empty(client, name).definition_hash == seen:
+        return _DONE
+    return result
 
 
 def _has_electorate(client: Client, name: str, seen: bytes) -> bool:
-    if (draft := draft_or_empty(client, name)).name:
+    """Return whether the draft that was seen, or else the announced election, has an electorate."""
+    draft = draft_or_empty(client, name)
+    if draft.name:
         return draft.definition_hash == seen and definition_of(draft).has_electorate(sealed=False)
     return bool(election_or_empty(client, name).electorate)
 
@@ -195,16 +209,16 @@ def _announce_with_electorate(
     except LocalError:
         drop_unannounced(client, codes)
         raise
-    act = client.announce_election(
+    result = client.announce_election(
         draft.name, draft.definition_hash, act_id=act_id, electorate=(electorate_id, head)
     )
-    if act.outcome == ActionOutcome.DONE:
+    if result.outcome == ActionOutcome.DONE:
         note_announced(codes, electorate_id)
         if definition.paper_s:
             register_paper(client, codes, client.get_election(draft.name))
     else:
         drop_unannounced(client, codes)
-    return act
+    return result
 
 
 def discard(
@@ -216,15 +230,15 @@ def discard(
     act_id: bytes | None = None,
 ) -> ActionResult:
     """Delete the draft with the hash `replaces`, and what an interrupted announcement has left."""
-    act = client.drop_draft(name, replaces=replaces, act_id=act_id)
+    result = client.drop_draft(name, replaces=replaces, act_id=act_id)
     if codes is not None and name in stored_ids(codes).values():
         with codes.locked():
             drop_unannounced(client, codes)
-    return act
+    return result
 
 
 class Progress(NamedTuple):
-    """How far `create` has come before. `is_blocked`: a different draft has the name."""
+    """The progress of an earlier `create`. `is_blocked`: a different draft has the name."""
 
     is_announced: bool = False
     is_drafted: bool = False
@@ -232,15 +246,17 @@ class Progress(NamedTuple):
 
 
 def progress(client: Client, written: WrittenElection) -> Progress:
-    """Return what is left for `create` to do. Raises Refused if another election has the name."""
-    mine = hash_of(written.definition)
-    present = election_or_empty(client, written.name)
-    if present.definition_hash == mine:
+    """Return how far `create` has come. Raises Refused if another election has the name."""
+    wanted_hash = hash_of(written.definition)
+    election = election_or_empty(client, written.name)
+    if election.definition_hash == wanted_hash:
         return Progress(is_announced=True)
-    if present.name:
+    if election.name:
         raise Refused("NAME_TAKEN", _TAKEN)
-    drafted = draft_or_empty(client, written.name).definition_hash
-    return Progress(is_drafted=drafted == mine, is_blocked=drafted not in {b"", mine})
+    draft_hash = draft_or_empty(client, written.name).definition_hash
+    if draft_hash == wanted_hash:
+        return Progress(is_drafted=True)
+    return Progress(is_blocked=bool(draft_hash))
 
 
 def create(
@@ -255,16 +271,18 @@ def create(
     The outcome is DRAFT_CHANGED if a different draft has the name. The result has the draft's
     warnings. Raises Refused.
     """
-    done = progress(client, written)
-    put = _DONE
-    if done.is_announced:
+    so_far = progress(client, written)
+    if so_far.is_announced:
         return _DONE
-    if done.is_blocked:
+    if so_far.is_blocked:
         return ActionResult(ActionOutcome.DRAFT_CHANGED)
-    if not done.is_drafted:
-        put = client.put_draft(written.name, written.definition, replaces=b"")
-    raced = {ActionOutcome.DRAFT_CHANGED, ActionOutcome.NAME_TAKEN}  # it may be the same one
-    if put.outcome not in {ActionOutcome.DONE, *raced}:
-        return put
-    act = announce(client, written.name, hash_of(written.definition), codes=codes, progress=report)
-    return ActionResult(act.outcome, warnings=put.warnings)
+    drafted = _DONE
+    if not so_far.is_drafted:
+        drafted = client.put_draft(written.name, written.definition, replaces=b"")
+    # A parallel run may have drafted or announced this very election. `announce` finds that out.
+    lost_race = drafted.outcome in {ActionOutcome.DRAFT_CHANGED, ActionOutcome.NAME_TAKEN}
+    if drafted.outcome != ActionOutcome.DONE and not lost_race:
+        return drafted
+    wanted_hash = hash_of(written.definition)
+    announced = announce(client, written.name, wanted_hash, codes=codes, progress=report)
+    return ActionResult(announced.outcome, warnings=drafted.warnings)

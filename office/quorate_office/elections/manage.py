@@ -1,6 +1,7 @@
-"""What officers do with an announced election, plain or sealed.
+"""Extending, closing, publishing, annulling and confirming an election, plain or sealed.
 
-A plain action is safe to repeat under the same `act_id`. A sealed one derives its own id.
+An action on a plain election is safe to repeat under the same `act_id`. One on a sealed election
+derives its id from its content, so it is always safe to repeat.
 """
 
 from datetime import UTC, datetime
@@ -36,8 +37,9 @@ _VOTING = {SealedStage.ANNOUNCED, SealedStage.READY, SealedStage.OPEN}
 class Ended(NamedTuple):
     """The outcome of annulling or confirming.
 
-    `is_key_spent`: the officer held the key, and should delete its copies. `deleted_key` is where
-    the key was, if this folder had it.
+    Attributes:
+        is_key_spent: the officer held the key, and should now delete its copies.
+        deleted_key: where the key was, if this folder had it.
     """
 
     act: ActionResult
@@ -52,11 +54,13 @@ def extend(
     election = client.get_election(name)
     if not election.sealed:
         return client.extend_as_officer(name, end_time=ends, act_id=act_id)
-    before = election.end_time.ToDatetime(UTC)
-    if ends > before or (ends == before and act_id):  # a repeated request finds it done
-        act = client.submit_action_once(*actions.extension(election.sealed, ends))
-        if ends > before or act.outcome == ActionOutcome.DONE:
-            return act
+    current_end = election.end_time.ToDatetime(UTC)
+    if ends > current_end:
+        return client.submit_action_once(*actions.extension(election.sealed, ends))
+    if ends == current_end and act_id:  # a repeated request finds its own action done
+        result = client.submit_action_once(*actions.extension(election.sealed, ends))
+        if result.outcome == ActionOutcome.DONE:
+            return result
     return ActionResult(ActionOutcome.END_TIME_NOT_LATER)
 
 
@@ -75,9 +79,11 @@ def publish(client: Client, name: str, *, act_id: bytes | None = None) -> Action
     If officers have opened the ballots, they are counted again here first. Trustees do that
     themselves.
     """
-    if (election := election_or_empty(client, name)).paper.awaited:
+    election = election_or_empty(client, name)
+    if election.paper.awaited:
         raise Refused("AWAITS_PAPER", describe_awaited_paper(election))
-    if (sealed := _find_sealed(client, name)) is None:
+    sealed = _find_sealed(client, name)
+    if sealed is None:
         return client.publish_results(name, act_id=act_id)
     _require_counted(sealed)
     if sealed.definition.key_holder or sealed.definition.meeting:
@@ -101,25 +107,34 @@ def annul(
     The outcome is ANNULLED, or DONE if a plain election had no ballots and is gone.
     """
     check_reason(reason)
-    if (sealed := _find_sealed(client, name)) is None:
-        before = election_or_empty(client, name)
-        act = client.annul_election(name, reason=reason, act_id=act_id)
-        if before.electorate and not before.meeting and not election_or_empty(client, name).name:
-            delete_secrets(codes_in(folder), [before.electorate])
-        return Ended(act)
+    sealed = _find_sealed(client, name)
+    if sealed is None:
+        return Ended(_annul_plain(client, folder, name, reason, act_id))
     if sealed.stage == SealedStage.FINAL:
         problem = "the result is confirmed, so it cannot be annulled any more"
         raise Refused("ACT_REFUSED", Message(problem, code="already-confirmed"))
-    act = client.submit_action_once(*actions.annulment(sealed.definition.e, reason))
-    if act.outcome == ActionOutcome.DONE:
-        act = ActionResult(ActionOutcome.ANNULLED, annulled_because=reason)
+    result = client.submit_action_once(*actions.annulment(sealed.definition.e, reason))
+    if result.outcome == ActionOutcome.DONE:
+        result = ActionResult(ActionOutcome.ANNULLED, annulled_because=reason)
     elif sealed.stage != SealedStage.ANNULLED:
-        return Ended(act)
-    return _with_key_retired(act, folder, sealed)
+        return Ended(result)
+    return _with_key_retired(result, folder, sealed)
+
+
+def _annul_plain(
+    client: Client, folder: Path, name: str, reason: str, action_id: bytes | None
+) -> ActionResult:
+    """Annul a plain election. If that removes it, delete the secret of its codes too."""
+    before = election_or_empty(client, name)
+    result = client.annul_election(name, reason=reason, act_id=action_id)
+    has_own_electorate = bool(before.electorate) and not before.meeting
+    if has_own_electorate and not election_or_empty(client, name).name:
+        delete_secrets(codes_in(folder), [before.electorate])
+    return result
 
 
 def plan_confirmation(client: Client, name: str) -> list[str]:
-    """Return the ids of the motions that `confirm` would leave tied. Raises as that does."""
+    """Return the ids of the motions that `confirm` would leave tied. Raises like `confirm`."""
     if _published(client, name).stage == SealedStage.FINAL:
         return []
     publication = find_publication(client, name)
@@ -130,26 +145,30 @@ def plan_confirmation(client: Client, name: str) -> list[str]:
 def confirm(client: Client, folder: Path, name: str) -> Ended:
     """Make a sealed election's result final, and delete its key in `folder`. Raises LocalError."""
     sealed = _published(client, name)
-    act = client.submit_action_once(*actions.confirmation(sealed))
-    is_done = act.outcome == ActionOutcome.DONE
-    return _with_key_retired(act, folder, sealed) if is_done else Ended(act)
+    result = client.submit_action_once(*actions.confirmation(sealed))
+    if result.outcome != ActionOutcome.DONE:
+        return Ended(result)
+    return _with_key_retired(result, folder, sealed)
 
 
-def _with_key_retired(act: ActionResult, folder: Path, sealed: SealedElection) -> Ended:
-    return Ended(act, bool(sealed.definition.key_holder), retire_key(folder, sealed.definition))
+def _with_key_retired(result: ActionResult, folder: Path, sealed: SealedElection) -> Ended:
+    deleted_key = retire_key(folder, sealed.definition)
+    return Ended(result, is_key_spent=bool(sealed.definition.key_holder), deleted_key=deleted_key)
 
 
 def _find_sealed(client: Client, name: str) -> SealedElection | None:
-    e = election_or_empty(client, name).sealed
-    return client.get_sealed_election(name, e=e) if e else None
+    election_hash = election_or_empty(client, name).sealed
+    return client.get_sealed_election(name, e=election_hash) if election_hash else None
 
 
 def _published(client: Client, name: str) -> SealedElection:
-    if not (e := client.get_election(name).sealed):
+    """Return a sealed election whose result is published. Raises NotFound or Refused."""
+    election_hash = client.get_election(name).sealed
+    if not election_hash:
         problem = f"{name}: its ballots are not sealed, so nothing has to be confirmed"
         raise NotFound(problem)
     require_no_paper_awaited(client, name)
-    sealed = client.get_sealed_election(name, e=e)
+    sealed = client.get_sealed_election(name, e=election_hash)
     _require_counted(sealed)
     if sealed.stage == SealedStage.COUNTED:
         problem = "publish the result first"
@@ -159,10 +178,12 @@ def _published(client: Client, name: str) -> SealedElection:
 
 def _require_counted(election: SealedElection) -> None:
     """Raise Refused, naming who must act, if there is no count yet."""
-    if not election.response.outcome:
-        waits = election.response.waits_for
-        whom = f"{waits} has to open the ballots" if waits else "the nodes have yet to count them"
-        why = "it is not over" if election.stage in _VOTING else whom
-        raise Refused(
-            "ELECTION_OPEN", Message(f"there is no outcome yet: {why}", code="no-outcome")
-        )
+    if election.response.outcome:
+        return
+    if election.stage in _VOTING:
+        reason = "it is not over"
+    elif trustee := election.response.waits_for:
+        reason = f"{trustee} has to open the ballots"
+    else:
+        reason = "the nodes have yet to count them"
+    raise Refused("ELECTION_OPEN", Message(f"there is no outcome yet: {reason}", code="no-outcome"))

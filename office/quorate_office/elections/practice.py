@@ -8,7 +8,7 @@ Rule 2. A marker in the officer's store is written before anything else and remo
 
 import json
 import re
-from collections.abc import Callable, Collection, Generator
+from collections.abc import Callable, Collection, Generator, Iterator
 from contextlib import contextmanager, suppress
 from datetime import timedelta
 from itertools import count
@@ -101,8 +101,12 @@ def sample_letters(folder: Path) -> dict[str, Letter]:
     """Return the letters of the sample members in this folder, by first name in lower case."""
     if not is_running(folder):
         return {}
-    letters = (each for each in open_codes(folder / CODES_FILE) if each.group == GROUP)
-    return {each.display_name.split()[0].casefold(): each for each in letters if each.code}
+    letters = dict[str, Letter]()
+    for letter in open_codes(folder / CODES_FILE):
+        if letter.group == GROUP and letter.code:
+            first_name = letter.display_name.split()[0]
+            letters[first_name.casefold()] = letter
+    return letters
 
 
 def draft_secret_ballot(client: Client, folder: Path, *, language: str = SOURCE_LANGUAGE) -> Path:
@@ -113,13 +117,16 @@ def draft_secret_ballot(client: Client, folder: Path, *, language: str = SOURCE_
     """
     with _sample_roll(client, folder):
         taken = {election.name for election in client.list_elections(page_size=_PAGE_SIZE)}
-        for setup in _secret_drafts(folder, taken):
-            return setup.file
+        if drafts := _secret_drafts(folder, taken):
+            return drafts[0].file
         gettext = translations(language).gettext
         title = gettext("Secret practice ballot")
         definition = _definition(client, gettext)
-        names = (title if number == 1 else f"{title} {number}" for number in count(1))
-        name = next(it for it in names if it not in taken and not file_for(folder, it).exists())
+        name = next(
+            name
+            for name in _numbered_names(title, " ")
+            if name not in taken and not file_for(folder, name).exists()
+        )
         [question] = definition.questions
         table: Table = {
             "name": name,
@@ -136,10 +143,21 @@ def draft_secret_ballot(client: Client, folder: Path, *, language: str = SOURCE_
         return save_election(folder, name, table)
 
 
+def _numbered_names(stem: str, separator: str) -> Iterator[str]:
+    """Yield the stem, and then the stem with 2, 3 and so on."""
+    yield stem
+    for number in count(2):
+        yield f"{stem}{separator}{number}"
+
+
 def _secret_drafts(folder: Path, announced: Collection[str]) -> list[SetupFolder]:
     """Return the setups of the secret ballots for sample members, but not the `announced`."""
-    found = (load_setup(folder, file) for file, _ in unannounced_elections(folder, announced))
-    return [setup for setup, written in found if is_practice(written.definition.groups)]
+    drafts = list[SetupFolder]()
+    for file, _ in unannounced_elections(folder, announced):
+        setup, written = load_setup(folder, file)
+        if is_practice(written.definition.groups):
+            drafts.append(setup)
+    return drafts
 
 
 @contextmanager
@@ -147,17 +165,19 @@ def _sample_roll(client: Client, folder: Path) -> Generator[None]:
     """Mark the practice and put the sample members on the roll. The code list stays locked."""
     with Store(folder) as store:
         Documents(store, PRACTICE).put(MARKER, _MARKER_TEXT)
-    letters = open_codes(folder / CODES_FILE)
+    codes = open_codes(folder / CODES_FILE)
     rows = (f"{name} Sample,{name.lower()}@example.org" for name in SAMPLE_MEMBERS)
     sheet = "\n".join(("name,email", *rows)).encode()
     entries = read_member_list(sheet, folder / "samples.csv", ListOptions())
-    updater = RollUpdater(client, letters, lambda _: None)
+    updater = RollUpdater(client, codes, lambda _: None)
     with updater.locked():
-        _check_roll(updater.apply(compare(entries, _sample_members(client, letters), group=GROUP)))
+        plan = compare(entries, _sample_members(client, codes), group=GROUP)
+        _check_roll(updater.apply(plan))
         yield
 
 
 def _open_election(client: Client, folder: Path, language: str) -> str:
+    """Return the name of the open practice election. It is announced first if there is none."""
     elections = client.list_elections(page_size=_PAGE_SIZE)
     for election in elections:
         is_open = election.state == ElectionState.OPEN
@@ -165,10 +185,10 @@ def _open_election(client: Client, folder: Path, language: str) -> str:
             return election.name
     definition = _definition(client, translations(language).gettext)
     taken = {election.name for election in elections}
-    names = ("practice" if number == 1 else f"practice-{number}" for number in count(1))
-    drafts = {draft.name: draft for draft in client.list_drafts()}
-    taken |= {name for name in drafts if not _is_practice_draft(client, name)}
-    name = next(name for name in names if name not in taken)
+    for draft in client.list_drafts():
+        if not _is_practice_draft(client, draft.name):
+            taken.add(draft.name)
+    name = next(name for name in _numbered_names("practice", "-") if name not in taken)
     saved = drafting.save_draft(client, folder, WrittenElection(name, definition))
     _check_action(saved.act.outcome)
     _check_action(drafting.announce(client, name, drafting.hash_of(definition)).outcome)
@@ -191,29 +211,32 @@ def end(client: Client, folder: Path) -> None:
         if is_practice(election.groups) and election.state != ElectionState.ANNULLED:
             Mailer(folder).forget(election.name)
             with suppress(Refused):  # a confirmed result stays
-                _check_action(manage.annul(client, folder, election.name, "Practice").act.outcome)
+                ended = manage.annul(client, folder, election.name, "Practice")
+                _check_action(ended.act.outcome)
     for setup in _secret_drafts(folder, ()):  # the files of those that were announced
         with setup.locked():
             setup.clear()
             setup.delete()
-    letters = open_codes(folder / CODES_FILE)
-    with RollUpdater(client, letters, lambda _: None).locked():
-        plan = Plan(absent=_sample_members(client, letters))
+    codes = open_codes(folder / CODES_FILE)
+    with RollUpdater(client, codes, lambda _: None).locked():
+        plan = Plan(absent=_sample_members(client, codes))
         _check_roll(RollUpdater(client, None, lambda _: None).apply(plan, remove=True))
-        letters.drop_group(GROUP)
+        codes.drop_group(GROUP)
     with Store(folder) as store:
         Documents(store, PRACTICE).delete(MARKER)
 
 
-def _sample_members(client: Client, letters: CodeList) -> list[Voter]:
-    found = Directory(client, letters).search(group=GROUP).members
-    return [client.get_voter(each.login_id) for each in found]
+def _sample_members(client: Client, codes: CodeList) -> list[Voter]:
+    members = Directory(client, codes).search(group=GROUP).members
+    return [client.get_voter(member.login_id) for member in members]
 
 
 def _is_practice_draft(client: Client, name: str) -> bool:
     """Return whether this is a draft that an interrupted `begin` has left."""
-    is_ours = re.fullmatch(r"practice(-\d+)?", name) is not None
-    return is_ours and is_practice(json.loads(client.get_draft(name).definition)["groups"])
+    if not re.fullmatch(r"practice(-\d+)?", name):
+        return False
+    definition = json.loads(client.get_draft(name).definition)
+    return is_practice(definition["groups"])
 
 
 def _definition(client: Client, gettext: Callable[[str], str]) -> Definition:

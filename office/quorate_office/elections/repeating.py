@@ -41,6 +41,9 @@ from quorate_proto.v1.election_pb2 import Election
 DAY_US = 86_400_000_000
 RUNNING = frozenset({ElectionState.OPEN, ElectionState.ANNOUNCED})
 _WITHOUT_BOARD = {SealedStage.ANNOUNCED, SealedStage.READY, SealedStage.OPEN, SealedStage.CLOSED}
+"""The stages before the nodes have signed the board, which is the final list of ballots."""
+_SUFFIX_BYTES = 8
+"""The room that a repeat's name leaves for a number, such as "-2"."""
 
 
 class Repeat(NamedTuple):
@@ -52,15 +55,20 @@ class Repeat(NamedTuple):
 
 
 def is_stranded(sealed: SealedElection | None) -> bool:
-    """Return whether it can only be annulled. A restore leaves that to officers in old backups."""
+    """Return whether a restore has left a sealed election that can only be annulled.
+
+    A restore annuls such an election itself, unless the backup is of an older version.
+    """
     if sealed is None:
         return False
     return sealed.response.HasField("restored") and sealed.stage in _WITHOUT_BOARD
 
 
 def find_repeat(client: Client, folder: Path, first: Election) -> Repeat | None:
-    """Return the draft or the election that `hold_again` has made of one, in any language."""
-    for language in LANGUAGES if first.sealed else LANGUAGES[:1]:
+    """Return the repeat that `hold_again` has made of an election, drafted or announced."""
+    # A sealed repeat's name is translated, and the organisation's language may have changed.
+    languages = LANGUAGES if first.sealed else LANGUAGES[:1]
+    for language in languages:
         repeat = _next_repeat(client, folder, first, Wording(language))
         if repeat.is_announced or _is_drafted(client, folder, repeat):
             return repeat
@@ -71,9 +79,10 @@ def _is_drafted(client: Client, folder: Path, repeat: Repeat) -> bool:
     if not repeat.file:
         return bool(drafting.draft_or_empty(client, repeat.name).name)
     try:
-        return load_setup(folder, repeat.file)[1].name == repeat.name
+        _, written = load_setup(folder, repeat.file)
     except LocalError:
         return False
+    return written.name == repeat.name
 
 
 def hold_again(client: Client, folder: Path, name: str) -> Repeat:
@@ -91,15 +100,17 @@ def hold_again(client: Client, folder: Path, name: str) -> Repeat:
         raise local_error(problem, code="repeat-not-due", name=name)
     if is_stranded(sealed):
         manage.annul(client, folder, name, REASON)
-    if found := find_repeat(client, folder, first):
-        return found
+    if existing := find_repeat(client, folder, first):
+        return existing
+
     wording = Wording(Organisation.load(folder).language)
     repeat = _next_repeat(client, folder, first, wording)
-    title = details.definition.title
-    own_title = repeat.name if sealed else _shortened(wording.plain("repeat.title", title=title))
-    definition = replace(_definition(client, details, sealed), title=own_title)
+    first_title = details.definition.title
+    title = repeat.name if sealed else _shortened(wording.plain("repeat.title", title=first_title))
+    definition = replace(_definition(client, details, sealed), title=title)
+    subject = wording.plain("repeat.subject", title=first_title)
+    text = wording.plain("repeat.text", title=first_title)
     with MailQueue.open(folder) as queue:
-        subject, text = (wording.plain(f"repeat.{it}", title=title) for it in ("subject", "text"))
         queue.set_words(repeat.name, Kind.INVITATION, subject[:MAX_SUBJECT_CHARS], text)
     terms = None if sealed is None else sealed_terms(sealed.definition)
     _save(client, folder, WrittenElection(repeat.name, definition, terms))
@@ -107,24 +118,27 @@ def hold_again(client: Client, folder: Path, name: str) -> Repeat:
 
 
 def _shortened(text: str, room: int = 0) -> str:
+    """Cut a text to the length of a name, less `room` bytes, between two characters."""
     return text.encode()[: MAX_NAME_BYTES - room].decode(errors="ignore").rstrip()
 
 
 def _next_repeat(client: Client, folder: Path, first: Election, wording: Wording) -> Repeat:
-    """Return the first of its names that no election from before the restore has."""
+    """Return the repeat under the first name that no election from before the restore has."""
     stem = f"repeat-{first.name}"
     if first.sealed:  # members read its name as its title
-        typable = wording.plain("repeat.title", title="{}").replace("\N{NO-BREAK SPACE}", " ")
-        stem = typable.format(first.name)
-    stem = _shortened(stem, room=8)
+        pattern = wording.plain("repeat.title", title="{}")
+        stem = pattern.replace("\N{NO-BREAK SPACE}", " ").format(first.name)  # officers type it
+    stem = _shortened(stem, room=_SUFFIX_BYTES)
     restored_us = first.restore.restore_time.ToMicroseconds()
     name = stem
     numbers = count(2)
-    while (there := drafting.election_or_empty(client, name)).name:
-        if there.announce_time.ToMicroseconds() > restored_us:
+    while True:
+        namesake = drafting.election_or_empty(client, name)
+        if not namesake.name or namesake.announce_time.ToMicroseconds() > restored_us:
             break
         name = f"{stem}-{next(numbers)}"
-    return Repeat(name, bool(there.name), file_for(folder, name).name if first.sealed else "")
+    file = file_for(folder, name).name if first.sealed else ""
+    return Repeat(name, is_announced=bool(namesake.name), file=file)
 
 
 def _definition(
@@ -135,24 +149,26 @@ def _definition(
     now_us = int(client.cluster_clock().timestamp() * 1e6)
     opens_us = first.opens_us
     ends_us = first.ends_us
-    if opens_us <= now_us:
+    if opens_us <= now_us:  # otherwise its dates are still ahead, and stay
         began_us = opens_us or details.election.announce_time.ToMicroseconds() or ends_us
-        earliest_us = now_us + max(ends_us - began_us, DAY_US)
+        duration_us = max(ends_us - began_us, DAY_US)
+        earliest_end_us = now_us + duration_us
         opens_us = 0
-        ends_us = earliest_us + (ends_us - earliest_us) % DAY_US
-    questions = tuple(_standing(details, each) for each in first.questions)
+        ends_us = earliest_end_us + (ends_us - earliest_end_us) % DAY_US
+    questions = tuple(_without_withdrawn(details, question) for question in first.questions)
     definition = replace(first, questions=questions, opens_us=opens_us, ends_us=ends_us)
     if sealed is None:
         return definition
     # With an electorate, a question is weighted unless it says otherwise, whatever the weights.
-    is_weighted = bool(first.codes) and any(each.weighted is None for each in questions)
+    is_weighted = bool(first.codes) and any(question.weighted is None for question in questions)
     return replace(definition, turnout="everyone", weighted=first.weighted or is_weighted)
 
 
-def _standing(details: ElectionDetails, question: Question) -> Question:
-    gone = details.withdrawn.get(question.id, ())
-    left = [each for each in question.candidates if each not in gone]
-    return with_candidates(question, left) if gone and left else question
+def _without_withdrawn(details: ElectionDetails, question: Question) -> Question:
+    """Return a question without the candidates who have withdrawn, unless all of them have."""
+    withdrawn = details.withdrawn.get(question.id, ())
+    standing = [choice for choice in question.candidates if choice not in withdrawn]
+    return with_candidates(question, standing) if withdrawn and standing else question
 
 
 def _save(client: Client, folder: Path, written: WrittenElection) -> None:

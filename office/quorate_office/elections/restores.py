@@ -1,4 +1,4 @@
-"""What officers learn of a restore: when it was, and which elections may have lost ballots."""
+"""The effects of restoring the cluster from a backup: which elections may have lost ballots."""
 
 from collections.abc import Sequence
 from dataclasses import dataclass

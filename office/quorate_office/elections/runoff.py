@@ -24,7 +24,7 @@ from quorate_record.formats.definition import Definition as SealedDefinition
 
 def needs_runoff(publication: Publication) -> bool:
     """Return whether any question of a result has gone to a run-off."""
-    return any(runoff_candidates(*counted) for counted in publication.counted)
+    return any(runoff_candidates(question, result) for question, result in publication.counted)
 
 
 def require_runoff(publication: Publication) -> None:
@@ -62,39 +62,42 @@ def plan_runoff(  # noqa: PLR0913 - what an officer may choose
     """
     require_runoff(publication)
     first = publication.definition
-    has_title = first.title != publication.name or language != SOURCE_LANGUAGE
-    definition = replace(
-        first,
-        title=title
-        or (Wording(language).plain("runoff.title", title=first.title) if has_title else name),
-        questions=tuple(
-            runoff_question(question, result)
-            for question, result in publication.counted
-            if runoff_candidates(question, result)
-        ),
-        opens_us=0,
-        ends_us=validation.timestamp(ends, "ends").ToMicroseconds(),
+    if not title:
+        # An election without a title of its own passes none on, if its name will do in English.
+        needs_title = first.title != publication.name or language != SOURCE_LANGUAGE
+        title = Wording(language).plain("runoff.title", title=first.title) if needs_title else name
+    questions = tuple(
+        runoff_question(question, result)
+        for question, result in publication.counted
+        if runoff_candidates(question, result)
     )
+    ends_us = validation.timestamp(ends, "ends").ToMicroseconds()
+    definition = replace(first, title=title, questions=questions, opens_us=0, ends_us=ends_us)
     if first.states_weighting and not definition.states_weighting:  # no warning about weights
         definition = with_one_vote_each(definition)
+    terms = None
     if sealed is not None:
-        unit = sealed.definition.weight_unit
-        definition = replace(definition, title=name, turnout="everyone", weight_unit=unit)
-    if sealed is not None and (former := sealed.definition).codes:
-        definition = replace(
-            definition,
-            audience=MEMBERS if former.audience else PUBLIC,
-            codes=former.codes,
-            latecomers=former.latecomers,
-            officers_see_voters=former.officers_see_voters,
-            paper_s=former.paper_s,
-        )
+        definition = _with_sealed_settings(replace(definition, title=name), sealed.definition)
+        terms = sealed_terms(sealed.definition)
     try:
-        Definition.from_json(definition.as_json())
+        Definition.from_json(definition.as_json())  # validates it
     except DefinitionError as error:
         raise LocalError(f"{name}: {error}") from None
-    return WrittenElection(
-        name, definition, None if sealed is None else sealed_terms(sealed.definition)
+    return WrittenElection(name, definition, terms)
+
+
+def _with_sealed_settings(definition: Definition, first: SealedDefinition) -> Definition:
+    """Return a run-off with the settings of its sealed first round, as a file would have them."""
+    definition = replace(definition, turnout="everyone", weight_unit=first.weight_unit)
+    if not first.codes:
+        return definition
+    return replace(
+        definition,
+        audience=MEMBERS if first.audience else PUBLIC,
+        codes=first.codes,
+        latecomers=first.latecomers,
+        officers_see_voters=first.officers_see_voters,
+        paper_s=first.paper_s,
     )
 
 
@@ -103,7 +106,7 @@ def questions_to_repeat(publication: Publication) -> tuple[Question, ...]:
     questions = list[Question]()
     for question, result in publication.counted:
         if result.decision == "undecided":
-            standing = [each for each in question.candidates if each not in result.withdrawn]
+            standing = [choice for choice in question.candidates if choice not in result.withdrawn]
             questions.append(with_candidates(question, standing or question.candidates))
     return tuple(questions)
 

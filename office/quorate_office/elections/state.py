@@ -48,43 +48,48 @@ class AnnouncedElection:
         """The motions that wait for the chair's casting vote."""
         if self.publication is None or self.stage == SealedStage.FINAL.name:
             return []
-        return [each[0] for each in self.publication.counted if awaits_casting_vote(*each)]
+        counted = self.publication.counted
+        return [question for question, result in counted if awaits_casting_vote(question, result)]
 
     @property
     def needs_runoff(self) -> bool:
-        """Whether the result calls for a run-off. That of a meeting's vote is the chair's."""
+        """Whether the result calls for a run-off. A meeting's chair holds those of its votes."""
         if self.details.election.meeting:
             return False
         return self.publication is not None and needs_runoff(self.publication)
 
     @property
     def allowed(self) -> set[str]:
-        """The actions that the state allows."""
+        """The actions that officers can take: "extend", "close", "publish", "annul", "delete"."""
         if self.sealed is not None and self.sealed.is_on_hold:
             return set()
         if self.is_deleted:
             return self._allowed_by_state & {"publish"}
-        is_finished = self.details.election.HasField("finish_time")
-        return self._allowed_by_state | ({"delete"} if is_finished else set())
+        if self.details.election.HasField("finish_time"):
+            return self._allowed_by_state | {"delete"}
+        return self._allowed_by_state
 
     @property
     def _allowed_by_state(self) -> set[str]:
-        definition = self.details.definition
-        sealed = self.sealed is not None
         match self.state:
-            case "ANNOUNCED":
+            case "OPEN" if self.details.definition.close_by_hand:
+                return {"extend", "annul", "close"}
+            case "ANNOUNCED" | "OPEN":
                 return {"extend", "annul"}
-            case "OPEN":
-                by_hand = definition.close_by_hand
-                return {"extend", "annul", *(["close"] if by_hand else [])}
-            case "CLOSED" if self.awaits_paper:
+            case "CLOSED" if self._awaits_publishing:
+                return {"annul", "publish"}
+            case "CLOSED" | "COUNTING":
                 return {"annul"}
-            case "CLOSED":
-                by_hand = self.stage == "COUNTED" if sealed else definition.publish_by_hand
-                return {"annul", *(["publish"] if by_hand else [])}
-            case "COUNTING":
+            case "PUBLISHED" if self.stage != "FINAL":
                 return {"annul"}
-            case "PUBLISHED":
-                return set() if self.stage == "FINAL" else {"annul"}
             case _:
                 return set()
+
+    @property
+    def _awaits_publishing(self) -> bool:
+        """Whether a closed election's result waits for nothing but an officer."""
+        if self.awaits_paper:
+            return False
+        if self.sealed is not None:
+            return self.stage == "COUNTED"
+        return self.details.definition.publish_by_hand

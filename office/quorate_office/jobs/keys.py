@@ -48,7 +48,7 @@ class KeySweeper:
     def __init__(self, folder: Path, connect: Callable[[], Client]) -> None:
         self._folder = folder
         self._connect = connect
-        self._ids = dict[bytes | str, bytes]()  # by an election's hash or a meeting's name
+        self._key_ids = dict[bytes | str, bytes]()  # by an election's hash or a meeting's name
         self._secrets_due = 0.0
 
     def sweep(self) -> None:
@@ -67,40 +67,51 @@ class KeySweeper:
                 delete_spent_secrets(client, codes_in(self._folder))
 
     def _sweep_keys(self) -> None:
-        here = stored_ids(self._folder)
-        if not here or sharing.status(self._folder).state not in _IN_SERVICE:
+        local_ids = stored_ids(self._folder)
+        if not local_ids or sharing.status(self._folder).state not in _IN_SERVICE:
             return
-        abandoned = abandoned_ids(self._folder) & here  # before the cluster's lists are read
+        abandoned = abandoned_ids(self._folder) & local_ids  # before the cluster's lists are read
         with self._connect() as client:
-            is_over = dict(self._elections(client, here))
-            if here - is_over.keys() and client.get_roll_head().takes_details:
-                is_over.update(self._meetings(client, here))
-        for each in here:
-            if is_over.get(each, each in abandoned):
-                forget_passphrases(self._folder, each.hex())
-                ElectionKey.at(self._folder, each).delete()
+            is_over = dict(self._elections(client, local_ids))
+            may_be_meetings = local_ids - is_over.keys()
+            if may_be_meetings and client.get_roll_head().takes_details:
+                is_over.update(self._meetings(client, local_ids))
+        for key_id in local_ids:
+            # The cluster's word comes first, by rule 3.
+            if is_over.get(key_id, key_id in abandoned):
+                forget_passphrases(self._folder, key_id.hex())
+                ElectionKey.at(self._folder, key_id).delete()
 
-    def _elections(self, client: Client, here: set[bytes]) -> Iterator[tuple[bytes, bool]]:
+    def _elections(self, client: Client, local_ids: set[bytes]) -> Iterator[tuple[bytes, bool]]:
+        """Yield the key's id of each sealed election that may be ours, and whether it is over."""
         for listed in client.list_elections(page_size=_PAGE_SIZE):
-            e = listed.sealed
-            if e and not listed.meeting and (e not in self._ids or self._ids[e] in here):
-                election = client.get_sealed_election(listed.name, e=e)
-                self._ids[e] = election.definition.election_id
-                yield self._ids[e], election.stage in _OVER or listed.HasField("delete_time")
+            election_hash = listed.sealed
+            if not election_hash or listed.meeting or self._is_foreign(election_hash, local_ids):
+                continue
+            election = client.get_sealed_election(listed.name, e=election_hash)
+            key_id = election.definition.election_id
+            self._key_ids[election_hash] = key_id
+            yield key_id, election.stage in _OVER or listed.HasField("delete_time")
 
-    def _meetings(self, client: Client, here: set[bytes]) -> Iterator[tuple[bytes, bool]]:
+    def _meetings(self, client: Client, local_ids: set[bytes]) -> Iterator[tuple[bytes, bool]]:
+        """Yield the id of each meeting whose key is here, and whether it is over."""
         for listed in client.list_meetings():
             if listed.state != MeetingState.ENDED:
-                self._ids.pop(listed.name, None)  # the name may have been used again
-            elif listed.name in self._ids and self._ids[listed.name] not in here:
+                self._key_ids.pop(listed.name, None)  # the name may have been used again
+            elif self._is_foreign(listed.name, local_ids):
                 continue
             with suppress(NotFound):
                 meeting = client.get_meeting(listed.name)
                 meeting_id = meeting.terms.meeting_id
-                if has_ended := meeting.state == MeetingState.ENDED:
-                    self._ids[listed.name] = meeting_id
-                if meeting_id in here:
+                has_ended = meeting.state == MeetingState.ENDED
+                if has_ended:
+                    self._key_ids[listed.name] = meeting_id
+                if meeting_id in local_ids:
                     yield meeting_id, has_ended and not uncounted_votes(client, meeting)
+
+    def _is_foreign(self, subject: bytes | str, local_ids: set[bytes]) -> bool:
+        """Return whether an election or a meeting was read before, and its key is not here."""
+        return subject in self._key_ids and self._key_ids[subject] not in local_ids
 
     def _forget_used_passphrases(self) -> None:
         for file in self._folder.glob(f"*{FILE_SUFFIX}"):

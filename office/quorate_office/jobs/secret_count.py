@@ -21,13 +21,23 @@ from quorate_office.sharing import StoreOutcomeUnknownError, StoreUnavailableErr
 
 RETRY_S = 2.0
 STUCK_RETRY_S = 60.0
-"""For a count that waits for an officer, while no page asks. Each attempt audits the record."""
+"""The pause for a count that waits for an officer, unless a page asks for it.
+
+It is long because each attempt audits the record.
+"""
 _UNCOUNTED = {VoteState.OPEN, VoteState.CLOSED}
 
 
 @dataclass(slots=True)
 class SecretCount:
-    """The count of one vote. `waits_for` and `name` are as in `secret.Progress`, or "key"."""
+    """The state of one vote's count.
+
+    Attributes:
+        waits_for: as in `secret.Progress`, or "key" if the meeting's key is missing.
+        name: as in `secret.Progress`.
+        problem: the error that an officer has to deal with.
+        look_from: the monotonic time before which `look` does not start it again.
+    """
 
     waits_for: str = ""
     name: str = ""
@@ -45,7 +55,8 @@ class SecretCounts:
         self._connect = connect
         self._folder = folder
         self._poll_s = poll_s
-        self._counts, self._finished = dict[str, SecretCount](), set[str]()
+        self._counts = dict[str, SecretCount]()
+        self._finished = set[str]()  # the meetings that have ended, and have nothing left to count
         self.closed_by = dict[str, str]()
 
     def look(self) -> None:
@@ -53,7 +64,7 @@ class SecretCounts:
         with self._connect() as client:
             if not client.get_roll_head().takes_details:  # older nodes have no meetings
                 return
-            states = {each.name: each.state for each in client.list_meetings()}
+            states = {meeting.name: meeting.state for meeting in client.list_meetings()}
             self._finished &= {name for name in states if states[name] == MeetingState.ENDED}
             for name in states.keys() - self._finished:
                 with suppress(NotFound):
@@ -62,7 +73,7 @@ class SecretCounts:
 
     def _look_at(self, meeting: Meeting) -> None:
         self.start(meeting, is_asked=False)
-        waiting = [each for each in meeting.votes if each.sealed and each.state in _UNCOUNTED]
+        waiting = [vote for vote in meeting.votes if vote.sealed and vote.state in _UNCOUNTED]
         if meeting.state == MeetingState.ENDED and not waiting:
             self._finished.add(meeting.name)
 
@@ -70,19 +81,26 @@ class SecretCounts:
         """Count each of a meeting's secret votes that is closed. Return the counts, by vote."""
         due = dict[str, SecretCount]()
         for vote in meeting.votes:
-            if vote.draft.secret and vote.state == VoteState.CLOSED and not vote.awaits_paper:
-                count = due[vote.name] = self._counts.setdefault(vote.name, SecretCount())
-                if is_asked or time.monotonic() >= count.look_from:
-                    work = partial(self._count, meeting.name, vote.name, count)
-                    with acting_for(self.closed_by.get(vote.name, acting_officer())):
-                        self._jobs.start(f"secret count:{vote.name}", work)
-            else:
+            is_due = vote.draft.secret and vote.state == VoteState.CLOSED and not vote.awaits_paper
+            if not is_due:
                 self._counts.pop(vote.name, None)
+                continue
+            count = self._counts.setdefault(vote.name, SecretCount())
+            due[vote.name] = count
+            if is_asked or time.monotonic() >= count.look_from:
+                work = partial(self._count, meeting.name, vote.name, count)
+                officer = self.closed_by.get(vote.name, acting_officer())
+                with acting_for(officer):
+                    self._jobs.start(f"secret count:{vote.name}", work)
         return due
 
     def _count(self, meeting: str, vote: str, count: SecretCount, stop: Event) -> None:
+        """Count one vote in a job's thread, and keep `count` up to date for the pages."""
+
         def wait(progress: secret.Progress) -> bool:
-            count.waits_for, count.name, count.problem = progress.waits_for, progress.name, None
+            count.waits_for = progress.waits_for
+            count.name = progress.name
+            count.problem = None
             return not stop.wait(self._poll_s)
 
         is_done = False
@@ -97,7 +115,8 @@ class SecretCounts:
             raise
         except LocalError as error:
             lacks_key = getattr(message_of(error), "code", "") == "meeting-key-missing"
-            count.waits_for, count.problem = ("key", None) if lacks_key else ("officer", error)
+            count.waits_for = "key" if lacks_key else "officer"
+            count.problem = None if lacks_key else error
         finally:
             if count.waits_for == "officer":
                 count.look_from = time.monotonic() + STUCK_RETRY_S

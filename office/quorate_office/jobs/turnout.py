@@ -22,7 +22,7 @@ _PAGE_SIZE = 1000
 
 
 class Sample(NamedTuple):
-    """How many had voted at a time, in seconds since 1970."""
+    """The number of members who had voted at the time `at_s`, in seconds since 1970."""
 
     at_s: int
     voted: int
@@ -30,8 +30,8 @@ class Sample(NamedTuple):
 
 def followed(elections: Iterable[Election]) -> list[str]:
     """Return the names of the open elections, the first to end first."""
-    running = (each for each in elections if each.state == ElectionState.OPEN)
-    by_end = sorted((each.end_time.ToMicroseconds(), each.name) for each in running)
+    running = (election for election in elections if election.state == ElectionState.OPEN)
+    by_end = sorted((election.end_time.ToMicroseconds(), election.name) for election in running)
     return [name for _, name in by_end[:MAX_ELECTIONS]]
 
 
@@ -43,49 +43,60 @@ def sample(client: Client, folder: Path) -> None:
 
 def record(folder: Path, details: ElectionDetails) -> None:
     """Add an election's present turnout to its history. Raises LocalError."""
-    if (now := _present(details)) is None:
+    current = _current_sample(details)
+    if current is None:
         return
     with Store(folder) as store, store.transaction(sync=False):
-        samples = _earlier(store, details, now)
-        if len(samples) > 1 and samples[-2].voted == now.voted:  # lengthen a level stretch
-            samples.pop()
+        samples = _samples_before(store, details, current)
+        if len(samples) > 1 and samples[-2].voted == current.voted:
+            samples.pop()  # a level stretch needs only its two ends
         if len(samples) >= MAX_SAMPLES:
             samples = samples[::2]
-        Documents(store, TURNOUT).put(_name(details), json.dumps([*samples, now]).encode())
+        samples.append(current)
+        Documents(store, TURNOUT).put(_document_name(details), json.dumps(samples).encode())
 
 
 def history(folder: Path, details: ElectionDetails) -> list[Sample]:
     """Return an election's turnout from its opening to the present; nothing if it is hidden."""
-    if (now := _present(details)) is None:
+    current = _current_sample(details)
+    if current is None:
         return []
     try:
         with Store(folder, create=False) as store:
-            samples = [*_earlier(store, details, now), now]
+            samples = [*_samples_before(store, details, current), current]
     except LocalError:  # the page works without a history
-        samples = [now]
+        samples = [current]
     opened_s = max(details.election.open_time.seconds, details.election.announce_time.seconds)
-    return [Sample(opened_s, 0), *samples] if 0 < opened_s < samples[0].at_s else samples
+    if 0 < opened_s < samples[0].at_s:
+        samples.insert(0, Sample(opened_s, 0))
+    return samples
 
 
-def _present(details: ElectionDetails) -> Sample | None:
+def _current_sample(details: ElectionDetails) -> Sample | None:
     election = details.election
     clock = details.cluster_time
     if clock is None or not election.HasField("turnout"):
         return None
-    return Sample(min(int(clock.timestamp()), election.end_time.seconds), election.turnout.voted)
+    at_s = min(int(clock.timestamp()), election.end_time.seconds)
+    return Sample(at_s, election.turnout.voted)
 
 
-def _name(details: ElectionDetails) -> str:
+def _document_name(details: ElectionDetails) -> str:
+    """Return where the history is stored. A name can be used again, so the hashes count too."""
     election = details.election
     key = election.name.encode() + election.definition_hash + election.sealed
     return f"turnout/{sha256(key).hexdigest()[:32]}.json"
 
 
-def _earlier(store: Store, details: ElectionDetails, now: Sample) -> list[Sample]:
-    """Return the stored samples that can precede `now`. A damaged history has none."""
-    content = Documents(store, TURNOUT).get(_name(details)) or b"[]"
+def _samples_before(store: Store, details: ElectionDetails, current: Sample) -> list[Sample]:
+    """Return the stored samples that can precede `current`. A damaged history has none."""
+    content = Documents(store, TURNOUT).get(_document_name(details)) or b"[]"
     try:
-        samples = sorted(Sample(int(at), int(voted)) for at, voted in json.loads(content))
+        samples = sorted(Sample(int(at_s), int(voted)) for at_s, voted in json.loads(content))
     except (ValueError, TypeError, OverflowError):
         return []
-    return [it for it in samples if 0 <= it.at_s <= now.at_s and 0 <= it.voted <= now.voted]
+    return [
+        earlier
+        for earlier in samples
+        if 0 <= earlier.at_s <= current.at_s and 0 <= earlier.voted <= current.voted
+    ]

@@ -2,6 +2,9 @@
 
 Each builder returns an action's name and fields, as in `quorate/v1/office.proto`, for
 `Client.submit_action_once`. This module also parses the files that trustees send after the end.
+
+Each ballot has one layer of encryption for each trustee. Layers count from 1, in the order in which
+the trustees open them. `e` is the election's hash.
 """
 
 import time
@@ -30,6 +33,13 @@ from quorate_record.trustees.decrypt import AuditedRecord
 from quorate_record.trustees.files import LossObjection, Takeover
 
 ActionRequest = tuple[str, Mapping[str, object]]
+"""An action's name and its fields."""
+
+SIGNATURE_TIMEOUT_S = 10.0
+"""How long to wait until a majority of the nodes has signed that it holds a new election."""
+POLL_INTERVAL_S = 0.2
+MAX_ATTEMPTS = 5
+"""Attempts to freeze the roll. One is lost whenever the roll changes after it was read."""
 
 
 def extension(e: bytes, ends: datetime) -> ActionRequest:
@@ -56,13 +66,12 @@ def confirmation(election: SealedElection) -> ActionRequest:
 def _counted(election: SealedElection) -> Mapping[str, object]:
     if not election.response.outcome:
         raise local_error("there is no outcome yet", code="no-outcome")
-    e = election.definition.e
-    outcome = digest(election.response.outcome)
-    return {"election": to_base64(e), "hash": to_base64(outcome)}
+    outcome_hash = digest(election.response.outcome)
+    return {"election": to_base64(election.definition.e), "hash": to_base64(outcome_hash)}
 
 
 class Opening(NamedTuple):
-    """The lists and accounts of one layer, by their names in a record of the election `e`."""
+    """A trustee's opening of one layer: its files, by their names in the election's record."""
 
     e: bytes
     files: Mapping[str, bytes]
@@ -107,17 +116,17 @@ def read_loss(definition: Definition, content: bytes) -> Loss:
 
     Submit it as the action "lost", with the id that the request specifies.
     """
-    takes = Takeover.read(content)
+    takeover = Takeover.read(content)
     names = [trustee.name for trustee in definition.trustees]
-    layer = takes.payload.get("layer")
-    by = takes.payload.get("by")
-    if takes.payload.get("election") != to_base64(definition.e):
+    layer = takeover.payload.get("layer")
+    opener = takeover.payload.get("by")
+    if takeover.payload.get("election") != to_base64(definition.e):
         raise ValueError(f"belongs to a different election than {definition.title}")
-    if not isinstance(layer, int) or not isinstance(by, int):
+    if not isinstance(layer, int) or not isinstance(opener, int):
         raise ValueError("does not say who opens for whom")  # noqa: TRY004 - bad content
-    if not 0 < layer <= len(names) or not 0 < by <= len(names):
+    if not 0 < layer <= len(names) or not 0 < opener <= len(names):
         raise ValueError(f"names a trustee that {definition.title} does not have")
-    return Loss(takes, names[layer - 1], names[by - 1])
+    return Loss(takeover, names[layer - 1], names[opener - 1])
 
 
 def hash_of_evidence(content: bytes) -> bytes:
@@ -144,35 +153,37 @@ def continuation(definition: Definition, record: bytes, known: Iterable[bytes]) 
     return Continuation(("go-on", fields), audited.turn, len(listed), len(missing))
 
 
-SIGNATURE_TIMEOUT_S = 10.0  # until a majority of the nodes has signed that it holds an election
-POLL_INTERVAL_S = 0.2
-MAX_ATTEMPTS = 5  # to freeze: one is lost whenever the roll changes after it was read
-
-
 def signed_pages(client: Client, definition: Definition) -> list[str]:
     """Return an election's page hashes in base64. The last applies, and is empty if none does."""
-    rows = (each.object for each in client.read_audit_log().actions if each.what == "page")
-    signed = (str(row["hash"]) for row in rows if row.get("election") == to_base64(definition.e))
-    return [to_base64(definition.page), *signed]
+    election_hash = to_base64(definition.e)
+    approved = [
+        str(action.object["hash"])
+        for action in client.read_audit_log().actions
+        if action.what == "page" and action.object.get("election") == election_hash
+    ]
+    return [to_base64(definition.page), *approved]
 
 
 def approve_page(client: Client, definition: Definition, page: bytes) -> ActionResult | None:
     """Sign the hash of the voting page. Returns None if that hash applies already."""
-    e = to_base64(definition.e)
-    hashed = to_base64(page)
-    before = signed_pages(client, definition)
-    if before[-1] == hashed:
+    election_hash = to_base64(definition.e)
+    page_hash = to_base64(page)
+    earlier = signed_pages(client, definition)
+    if earlier[-1] == page_hash:
         return None
     # The same page may come back after another one: that is a new action. A repetition is not.
-    act_id = sha256("\0".join([e, *before, hashed]).encode()).digest()[:ID_BYTES]
-    return client.submit_action("page", {"election": e, "hash": hashed}, act_id=act_id)
+    # So the action's id depends on all pages before it.
+    history = "\0".join([election_hash, *earlier, page_hash])
+    action_id = sha256(history.encode()).digest()[:ID_BYTES]
+    fields = {"election": election_hash, "hash": page_hash}
+    return client.submit_action("page", fields, act_id=action_id)
 
 
 def await_signatures(client: Client, definition: Definition) -> SealedStage:
     """Wait briefly for the nodes' signatures, and return the election's stage."""
-    until = time.monotonic() + SIGNATURE_TIMEOUT_S
+    deadline = time.monotonic() + SIGNATURE_TIMEOUT_S
     while True:
         stage = client.get_sealed_election(definition.title, e=definition.e).stage
-        if stage != SealedStage.ANNOUNCED or time.monotonic() > until:
+        if stage != SealedStage.ANNOUNCED or time.monotonic() > deadline:
             return stage
         time.sleep(POLL_INTERVAL_S)

@@ -18,7 +18,7 @@ MAX_FILES = 100
 FILE_SUFFIX = ".toml"
 MAX_NAME_CHARS = 60
 _RESERVED_NAMES = {"cluster", "organisation", "web"}
-"""Of settings files that may share the folder."""
+"""The names of settings files that may be in the same folder."""
 _WAITS = {"wait_board", "wait_last", "complaints", "opening_days"}
 _ONLY_IN_FILES = set(SEALED_FIELDS) - {"sealed", "key_holder", "trustees", "min_class", *_WAITS}
 """The settings that the desk's form lacks. With `key_holder`, it also lacks the waits."""
@@ -27,7 +27,9 @@ _ONLY_IN_FILES = set(SEALED_FIELDS) - {"sealed", "key_holder", "trustees", "min_
 def file_for(folder: Path, name: str) -> Path:
     """Return the path of a new election's file."""
     stem = _safe_name(name)
-    return folder / f"{stem}{'-election' if stem.lower() in _RESERVED_NAMES else ''}{FILE_SUFFIX}"
+    if stem.lower() in _RESERVED_NAMES:
+        stem += "-election"
+    return folder / f"{stem}{FILE_SUFFIX}"
 
 
 def save_election(folder: Path, name: str, table: Table, *, file: str = "") -> Path:
@@ -36,37 +38,45 @@ def save_election(folder: Path, name: str, table: Table, *, file: str = "") -> P
     `file` names an existing file to update; settings that the form lacks are kept. For a new
     election, raises FileExistsError if a file of its name has different content.
     """
-    setup = load_setup(folder, file)[0] if file else SetupFolder(file_for(folder, name))
+    if file:
+        setup, _ = load_setup(folder, file)
+    else:
+        setup = SetupFolder(file_for(folder, name))
     with setup.locked():
-        written = tomli_w.dumps((_unasked(setup, table) if file else {}) | table).encode()
-        if not file and setup.file.exists() and read_file(setup.file) != written:
+        if file:
+            table = _settings_to_keep(setup, table) | table
+        content = tomli_w.dumps(table).encode()
+        if not file and setup.file.exists() and read_file(setup.file) != content:
             raise FileExistsError(setup.file)
-        put_document(setup.file, written)
+        put_document(setup.file, content)
     return setup.file
 
 
-def _unasked(setup: SetupFolder, table: Table) -> Table:
+def _settings_to_keep(setup: SetupFolder, new_table: Table) -> Table:
     """Return the settings of an election's file that the desk's form lacks."""
-    before, (former, _) = read_toml(setup.file), setup.election()
-    unasked = _ONLY_IN_FILES - {"small"} if former.definition.uses_weights else _ONLY_IN_FILES
-    if "key_holder" in before and "key_holder" in table:
-        unasked = unasked | _WAITS
-    if table.keys() & ACCESS_FIELDS:
-        unasked = unasked - {"late_roll", "reissues"}  # they are for a frozen roll
-    return {term: before[term] for term in unasked if term in before}
+    old_table = read_toml(setup.file)
+    old_election, _ = setup.election()
+    keys = set(_ONLY_IN_FILES)
+    if old_election.definition.uses_weights:
+        keys.discard("small")  # the form asks for it then
+    if "key_holder" in old_table and "key_holder" in new_table:
+        keys |= _WAITS
+    if new_table.keys() & ACCESS_FIELDS:
+        keys -= {"late_roll", "reissues"}  # they are for a frozen roll
+    return {key: old_table[key] for key in keys if key in old_table}
 
 
 def unannounced_elections(folder: Path, announced: Collection[str]) -> Sequence[tuple[str, str]]:
     """Return the file and the name of each sealed election that is not announced yet."""
-    found = list[tuple[str, str]]()
+    elections = list[tuple[str, str]]()
     for path in sorted(folder.glob(f"*{FILE_SUFFIX}"))[:MAX_FILES]:
         try:
             written = read_election_file(path)
         except LocalError:
             continue  # not an election file, or being edited
         if written.sealed is not None and written.name not in announced:
-            found.append((path.name, written.name))
-    return found
+            elections.append((path.name, written.name))
+    return elections
 
 
 def load_setup(folder: Path, file: str) -> tuple[SetupFolder, WrittenElection]:
@@ -74,7 +84,8 @@ def load_setup(folder: Path, file: str) -> tuple[SetupFolder, WrittenElection]:
     if Path(file).name != file or not file.endswith(FILE_SUFFIX):
         raise local_error(f"{file}: is no election's file", code="setup-unknown", file=file)
     setup = SetupFolder(folder / file)
-    return setup, setup.election()[0]
+    written, _ = setup.election()
+    return setup, written
 
 
 def save_trustee_file(folder: Path, name: str, content: bytes, *, hosted: bool = False) -> Path:
@@ -85,16 +96,18 @@ def save_trustee_file(folder: Path, name: str, content: bytes, *, hosted: bool =
     """
     for kind, ending in ((PublicKeys, "keys"), (Accepted, "accept"), (Checked, "checked")):
         try:
-            sent = kind.read(content)
+            parsed = kind.read(content)
         except ValueError:
             continue
-        path = folder / f"{_safe_name(Path(name).name.partition('.')[0])}.{ending}.json"
         if hosted:
-            about = content
-            if isinstance(sent, PublicKeys):
-                about = sent.election_id + sent.trustee.name.encode()
-            path = folder / f"trustee-{digest(about).hex()[:16]}.{ending}.json"
-        elif path.exists() and read_file(path, limit=MAX_BYTES) != content:
+            identity = content
+            if isinstance(parsed, PublicKeys):
+                identity = parsed.election_id + parsed.trustee.name.encode()
+            stem = f"trustee-{digest(identity).hex()[:16]}"
+        else:
+            stem = _safe_name(Path(name).name.partition(".")[0])
+        path = folder / f"{stem}.{ending}.json"
+        if not hosted and path.exists() and read_file(path, limit=MAX_BYTES) != content:
             problem = f"{path}: already exists, with different content"
             raise local_error(problem, code="trustee-file-differs", file=path)
         put_document(path, content)

@@ -2,9 +2,11 @@
 
 It is an ordinary trustee's key file with its signing log: `keys/ID.secret` and `keys/ID.signed`
 beside the election's file, where ID is the election id. Neither is ever sent to a node. A copy of
-the key file is the backup, and so is its printed sheet.
-A key that was made without a passphrase has the empty one.
-At a hosted desk, `keys/ID.maker` names the officer who made or restored the key.
+the key file is the backup, and so is its printed sheet. The signing log records what the key has
+signed and opened, so that it never opens two different lists of ballots.
+
+A key that was made without a passphrase has the empty one. At a hosted desk, `keys/ID.maker` names
+the officer who made or restored the key.
 """
 
 import os
@@ -66,8 +68,8 @@ class WantedKey(NamedTuple):
     @classmethod
     def of(cls, definition: Definition) -> Self:
         """Return the key of an election's only trustee."""
-        [own] = definition.trustees
-        return cls(definition.election_id, own.signing_key, definition.title, own.name)
+        [trustee] = definition.trustees
+        return cls(definition.election_id, trustee.signing_key, definition.title, trustee.name)
 
 
 @dataclass(frozen=True, slots=True)
@@ -84,13 +86,14 @@ class ElectionKey:
     @classmethod
     def find(cls, folder: Path, election_id: bytes) -> Self:
         """Return the key in `folder`, or else in a folder that `remember_folder` has noted."""
-        here = cls.at(folder, election_id)
+        local = cls.at(folder, election_id)
         with suppress(LocalError, RuntimeError):  # no note, or no home
-            there = cls.at(Path(os.fsdecode(read_file(_note(election_id)))), election_id)
-            is_other_desk = is_shared(folder) and is_shared(there.folder)
-            if not here.exists and there.path.parent.is_dir() and not is_other_desk:
-                return there
-        return here
+            noted_folder = Path(os.fsdecode(read_file(_note(election_id))))
+            noted = cls.at(noted_folder, election_id)
+            is_other_desk = is_shared(folder) and is_shared(noted.folder)
+            if not local.exists and noted.path.parent.is_dir() and not is_other_desk:
+                return noted
+        return local
 
     @property
     def exists(self) -> bool:
@@ -110,9 +113,8 @@ class ElectionKey:
     def is_copy(self) -> bool:
         """Whether the key came here without its log, so that another copy may have been used."""
         try:
-            return SigningLog(
-                read_file(self._log, limit=MAX_LOG_BYTES).splitlines()[:1]
-            ).is_key_copy
+            first_line = read_file(self._log, limit=MAX_LOG_BYTES).splitlines()[:1]
+            return SigningLog(first_line).is_key_copy
         except (LocalError, ValueError):
             return True
 
@@ -123,8 +125,8 @@ class ElectionKey:
     def read_maker(self) -> KeyMaker | None:
         """Return the key's maker, if one was recorded."""
         try:
-            at, name = read_file(self._maker_file).decode().split(" ", 1)
-            return KeyMaker(name, datetime.fromisoformat(at))
+            made_at, name = read_file(self._maker_file).decode().split(" ", 1)
+            return KeyMaker(name, datetime.fromisoformat(made_at))
         except (LocalError, ValueError):
             return None
 
@@ -149,7 +151,8 @@ class ElectionKey:
         with self._signing_log() as signing_log:
             if not self.exists:
                 signing_log.record_once(MADE, b"")
-                seed, [name] = secrets.token_bytes(SEED_BYTES), draft.trustees
+                seed = secrets.token_bytes(SEED_BYTES)
+                [name] = draft.trustees
                 file = KeyFile.lock(seed, draft.election_id, draft.title, name, passphrase)
                 self.write(file.written)
 
@@ -188,6 +191,7 @@ class ElectionKey:
 
     @contextmanager
     def _signing_log(self) -> Generator[SigningLog]:
+        """Yield the key's signing log, locked. Its errors and refusals become LocalError."""
         self.make_folder()
         with ExitStack() as stack:
             try:
@@ -210,8 +214,9 @@ class ElectionKey:
 
 def stored_ids(folder: Path) -> set[bytes]:
     """Return the ids of the elections and meetings of whose keys a folder has any file."""
-    files = (folder / FOLDER).glob("[0-9a-f]" * 2 * ID_BYTES + ".*")
-    return {bytes.fromhex(it.name[: 2 * ID_BYTES]) for it in files if it.suffix in _SUFFIXES}
+    id_digits = 2 * ID_BYTES
+    files = (folder / FOLDER).glob("[0-9a-f]" * id_digits + ".*")
+    return {bytes.fromhex(file.name[:id_digits]) for file in files if file.suffix in _SUFFIXES}
 
 
 def check_passphrase(passphrase: str) -> None:
@@ -230,7 +235,9 @@ def retire_key(folder: Path, definition: Definition) -> Path | None:
     The encrypted ballots stay public, so they are secret only as long as every copy of the key is.
     """
     key = ElectionKey.find(folder, definition.election_id)
-    return key.path if definition.key_holder and key.delete() else None
+    if definition.key_holder and key.delete():
+        return key.path
+    return None
 
 
 def read_backup(content: bytes) -> KeyFile:
@@ -249,24 +256,32 @@ def parse_backup(content: bytes) -> Backup:
 
 def unlock_backup(backup: Backup, wanted: WantedKey, passphrase: str) -> tuple[KeyFile, bytes]:
     """Return a backup as a key file with the same passphrase, and its seed. Raises LocalError."""
-    text = "this is the backup of another key; choose this election's"
-    foreign = local_error(text, code="backup-foreign")
     if isinstance(backup, KeyFile):
-        if (backup.election_id, backup.trustee.signing_key) != wanted[:2]:
-            raise foreign
+        is_for_election = backup.election_id == wanted.election_id
+        if not is_for_election or backup.trustee.signing_key != wanted.signing_key:
+            raise foreign_backup()
         return backup, unlock_file(backup, passphrase).seed
     if not wanted.signing_key.startswith(backup.hint):
-        raise foreign
+        raise foreign_backup()
+    # A sheet unlocks with any passphrase. Only the resulting key shows whether it was right.
     seed = unlock_seed(backup.locked_seed, passphrase)
     if derive_keys(seed, wanted.election_id).public("").signing_key != wanted.signing_key:
         raise local_error("wrong passphrase", code="passphrase-wrong")
     return KeyFile.lock(seed, wanted.election_id, wanted.title, wanted.name, passphrase), seed
 
 
+def foreign_backup() -> LocalError:
+    """Return the error for a backup that does not hold the wanted key."""
+    text = "this is the backup of another key; choose this election's"
+    return local_error(text, code="backup-foreign")
+
+
 def with_passphrase(file: KeyFile, words: str = "") -> tuple[KeyFile, str]:
     """Encrypt a key that has no passphrase under `words`, or new ones. Raises LocalError."""
-    check_passphrase(words := words or new_passphrase())
-    return relocked(file, unlock_file(file, "").seed, words), words
+    words = words or new_passphrase()
+    check_passphrase(words)
+    seed = unlock_file(file, "").seed
+    return relocked(file, seed, words), words
 
 
 def relocked(file: KeyFile, seed: bytes, passphrase: str) -> KeyFile:
@@ -281,8 +296,7 @@ def unlock_file(file: KeyFile, passphrase: str) -> TrusteeKeys:
     except ValueError as error:
         raise local_error(str(error), code="passphrase-wrong") from None
     if keys.public(file.trustee.name) != file.trustee:
-        text = "this is the backup of another key; choose this election's"
-        raise local_error(text, code="backup-foreign")
+        raise foreign_backup()
     return keys
 
 

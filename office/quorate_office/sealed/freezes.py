@@ -1,4 +1,8 @@
-"""Freezes of the roll: until when they last, and those whose setup is not in the folder."""
+"""Freezes of the roll: how long they last, and how to end one whose setup is lost.
+
+A sealed election without an electorate freezes the roll from its setup until voting ends. While it
+is frozen, no member can be removed or change group or weight.
+"""
 
 from collections.abc import Collection, Iterator
 from contextlib import suppress
@@ -20,9 +24,11 @@ _CURRENT = {ElectionState.OPEN, ElectionState.ANNOUNCED}
 def frozen_until(client: Client, folder: Path) -> datetime | None:
     """Return the end of the last sealed election that freezes the roll, announced or not."""
     elections = list(client.list_elections())
-    freezing = (each for each in elections if each.sealed and not each.electorate)
-    ends = [each.end_time.ToDatetime(UTC) for each in freezing if each.state in _CURRENT]
-    if planned := planned_ends(folder, {each.name for each in elections}):
+    ends = list[datetime]()
+    for election in elections:
+        if election.sealed and not election.electorate and election.state in _CURRENT:
+            ends.append(election.end_time.ToDatetime(UTC))
+    if planned := planned_ends(folder, {election.name for election in elections}):
         now = client.cluster_clock()
         ends += [end for end in planned if end > now]
     return max(ends, default=None)
@@ -31,9 +37,9 @@ def frozen_until(client: Client, folder: Path) -> datetime | None:
 def planned_ends(folder: Path, announced: Collection[str]) -> list[datetime]:
     """Return the ends of the elections that have frozen the roll, and are not announced yet."""
     return [
-        from_microseconds(each.ends_us)
-        for each in _definitions(folder, announced)
-        if not each.codes
+        from_microseconds(definition.ends_us)
+        for definition in _definitions(folder, announced)
+        if not definition.codes
     ]
 
 
@@ -41,9 +47,11 @@ def orphaned_freezes(client: Client, folder: Path) -> list[RollFreeze]:
     """Return the freezes of elections that are neither announced nor set up in the folder."""
     if client.get_roll_head().data_format < DataFormat.V6:
         return []  # older nodes list none
-    setups = [each for each in client.list_freezes() if not each.announced]
-    own = {each.election_id for each in _definitions(folder, ())} if setups else ()
-    return [each for each in setups if each.election_id not in own]
+    unannounced = [freeze for freeze in client.list_freezes() if not freeze.announced]
+    if not unannounced:
+        return []
+    local_ids = {definition.election_id for definition in _definitions(folder, ())}
+    return [freeze for freeze in unannounced if freeze.election_id not in local_ids]
 
 
 def abandon_freeze(client: Client, election_id: bytes) -> ActionResult:
@@ -58,7 +66,9 @@ def abandon_freeze(client: Client, election_id: bytes) -> ActionResult:
 
 
 def _definitions(folder: Path, announced: Collection[str]) -> Iterator[Definition]:
+    """Yield the definitions of the folder's setups that have one, except the `announced`."""
     for file, _ in unannounced_elections(folder, announced):
         with suppress(LocalError):  # the election's own page reports it
-            if (definition := SetupFolder(folder / file).definition()) is not None:
+            definition = SetupFolder(folder / file).definition()
+            if definition is not None:
                 yield definition

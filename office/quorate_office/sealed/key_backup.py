@@ -1,4 +1,4 @@
-"""Which officer of a hosted desk may save the key of an election or a meeting.
+"""The rules for which officer of a hosted desk may save the key of an election or a meeting.
 
 A key reveals every vote. So:
 
@@ -34,7 +34,7 @@ def objection_to_saving(
         text = f"only {maker.name}, who made this key, can save a backup of it"
         return Message(text, code="key-of-other", name=maker.name)
     officer = AccountStore(folder).current().named(maker.name)
-    if officer is None or all(each.created > maker.at for each in officer.passkeys):
+    if officer is None or all(passkey.created > maker.at for passkey in officer.passkeys):
         return Message(
             "your passkeys were replaced after this key was made, so you cannot save it here; use "
             "the backup that you have, or ask the server's operator",
@@ -45,13 +45,15 @@ def objection_to_saving(
 
 def _maker_in_log(client: Client, key: ElectionKey, terms: MeetingTerms | None) -> KeyMaker | None:
     """Return who first used a key of version 0.3, which recorded no maker."""
-    what = "freeze"
-    fields = {"id": key.read().election_id}
-    if terms is not None:
-        what = "meeting"
+    election_id = key.read().election_id
+    if terms is None:
+        action_name = "freeze"
+        fields = {"id": election_id}
+    else:
+        action_name = "meeting"
         fields = {"replaces": replace(terms, charter=b"").digest, "terms": terms.digest}
     wanted = {name: to_base64(value) for name, value in fields.items()}
-    for row in client.read_audit_log().actions:
-        if row.what == what and wanted.items() <= row.object.items():
-            return KeyMaker(row.officer, row.at) if row.officer else None
+    for action in client.read_audit_log().actions:
+        if action.what == action_name and wanted.items() <= action.object.items():
+            return KeyMaker(action.officer, action.at) if action.officer else None
     return None

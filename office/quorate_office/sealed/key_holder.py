@@ -39,8 +39,10 @@ from quorate_record.trustees.session import TooEarlyError, TrusteeSession
 NODES_TIMEOUT_S = 120.0
 """For each step of the nodes. They wait a minute for a missing node before they sign the board."""
 COUNT_STEPS = 3
-"""The nodes sign the board; the ballots are audited and opened; the count is checked."""
+"""The nodes sign the board (the list of ballots); the ballots are opened; the count is checked."""
 _LAYER = 1
+"""The officer is the only trustee, so the ballots have one layer of encryption."""
+_MINUTE_US = 60_000_000
 _VOTING = {SealedStage.ANNOUNCED, SealedStage.READY, SealedStage.OPEN}
 _PUBLISHED = {SealedStage.PROVISIONAL, SealedStage.FINAL}
 
@@ -80,7 +82,9 @@ def open_and_publish(  # noqa: PLR0913 - the officer's answers
     if election.response.waits_for:
         with key.unlock(passphrase) as trustee:
             progress(1, COUNT_STEPS)
-            folders = [key.folder, *[folder] * is_shared(folder)]
+            folders = [key.folder]
+            if is_shared(folder):  # the other desks must learn which ballots were opened
+                folders.append(folder)
             open_ballots(client, folders, election, trustee, never_opened=never_opened)
     progress(2, COUNT_STEPS)
     return check_and_publish(client, election)
@@ -92,8 +96,10 @@ def await_board(client: Client, election: SealedElection) -> SealedElection:
         return election
     if election.definition.paper_s:
         require_no_paper_awaited(client, election.definition.title)
-    before = {*_VOTING, SealedStage.CLOSED}
-    return _await(client, election, lambda it: it.stage in before, "signed the list of ballots")
+    unsigned = {*_VOTING, SealedStage.CLOSED}
+    return _wait_while(
+        client, election, lambda latest: latest.stage in unsigned, "signed the list of ballots"
+    )
 
 
 def open_ballots(
@@ -111,14 +117,15 @@ def open_ballots(
     """
     require_resumed(election)
     audited = _audited(client, election.definition)
-    if audited.turn > _LAYER:
+    if audited.turn > _LAYER:  # an earlier attempt has handed them in
         return
     session.accept(trustee, election.definition)  # a restored key has forgotten it
-    context = DecryptionContext(trustee, audited, time.time_ns() // 1000)
+    now_us = time.time_ns() // 1000
+    context = DecryptionContext(trustee, audited, now_us)
     try:
         decrypt.require_ready(context, _LAYER)
     except TooEarlyError as early:
-        when = format_utc(early.from_us + 59_999_999)
+        when = format_utc(early.from_us + _MINUTE_US - 1)  # rounded up to the minute
         raise local_error(
             f"{early}; try again after {when}", code="opening-too-early", when=when
         ) from None
@@ -128,9 +135,9 @@ def open_ballots(
             "has opened other ballots",
             code="key-is-copy",
         )
-    log = partial(decrypt.begin, context, _LAYER, first=never_opened)
+    write_signing_log = partial(decrypt.begin, context, _LAYER, first=never_opened)
     for folder in folders:
-        record_opening(folder, election.definition, audited.steps[_LAYER - 1], log)
+        record_opening(folder, election.definition, audited.steps[_LAYER - 1], write_signing_log)
     files = decrypt.open_ballots(context, LayerKey(_LAYER, trustee.keys.opening))
     client.put_opening(election.definition.e, files)
 
@@ -140,17 +147,21 @@ def check_and_publish(client: Client, election: SealedElection) -> ActionResult:
     if election.stage in _PUBLISHED:
         return ActionResult(ActionOutcome.DONE)
     require_resumed(election)
-    election = _await(client, election, lambda it: bool(it.response.waits_for), "stored the votes")
+    election = _wait_while(
+        client, election, lambda latest: bool(latest.response.waits_for), "stored the votes"
+    )
     audited = _audited(client, election.definition)
     _require_no_heavy_losses(audited)
-    election = _await(client, election, lambda it: it.stage == SealedStage.OPENING, "counted")
+    election = _wait_while(
+        client, election, lambda latest: latest.stage == SealedStage.OPENING, "counted"
+    )
     if election.stage == SealedStage.ANNULLED:
         return ActionResult(ActionOutcome.ELECTION_ANNULLED, election.response.annulled_because)
     if audited.turn <= len(election.definition.trustees):
         raise NotDone("the record does not have the opened ballots yet; try again")
-    head = Outcome.read(election.response.outcome).actions
-    counted = count_record(audited.record, audited.history, head, audited.steps[-1])
-    if counted.written != election.response.outcome:
+    actions_head = Outcome.read(election.response.outcome).actions
+    recount = count_record(audited.record, audited.history, actions_head, audited.steps[-1])
+    if recount.written != election.response.outcome:
         raise local_error(
             "nothing was published, because this desk and the servers count differently; ask your "
             "operator whether both have the same version",
@@ -161,9 +172,10 @@ def check_and_publish(client: Client, election: SealedElection) -> ActionResult:
 
 def _require_no_heavy_losses(audited: AuditedRecord) -> None:
     """Refuse to wait for a count that the nodes hold back until an officer decides."""
-    last = len(audited.record.definition.trustees)
-    is_waived = any(each.layer > last for each in audited.history.overrides)
-    accounts = (each for (layer, _), each in audited.record.openings.items() if layer == last)
+    last_layer = len(audited.record.definition.trustees)
+    is_waived = any(override.layer > last_layer for override in audited.history.overrides)
+    openings = audited.record.openings
+    accounts = [account for (layer, _), account in openings.items() if layer == last_layer]
     if not is_waived and any(map(has_many_losses, accounts)):
         raise local_error(
             "many ballots could not be opened; let the count go on with "
@@ -172,13 +184,16 @@ def _require_no_heavy_losses(audited: AuditedRecord) -> None:
         )
 
 
-def _await(
-    client: Client, election: SealedElection, waits: Callable[[SealedElection], bool], what: str
+def _wait_while(
+    client: Client,
+    election: SealedElection,
+    is_waiting: Callable[[SealedElection], bool],
+    awaited: str,
 ) -> SealedElection:
-    """Return the election once it no longer `waits` for the nodes."""
+    """Poll the election while `is_waiting` holds. `awaited` names the nodes' step in an error."""
     definition = election.definition
-    wait = _waiter(f"a majority of the nodes has not {what} yet")
-    while waits(election):
+    wait = _waiter(f"a majority of the nodes has not {awaited} yet")
+    while is_waiting(election):
         wait()
         election = client.get_sealed_election(definition.title, e=definition.e)
     return election
@@ -197,10 +212,10 @@ def _audited(client: Client, definition: Definition) -> AuditedRecord:
 
 def _waiter(problem: str) -> Callable[[], None]:
     """Return a function that pauses between polls, and raises NotDone when the time is up."""
-    until = time.monotonic() + NODES_TIMEOUT_S
+    deadline = time.monotonic() + NODES_TIMEOUT_S
 
     def wait() -> None:
-        if time.monotonic() > until:
+        if time.monotonic() > deadline:
             raise NotDone(f"{problem}; see `quorate status`, and try again")
         time.sleep(actions.POLL_INTERVAL_S)
 

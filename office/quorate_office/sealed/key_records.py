@@ -1,6 +1,7 @@
-"""What the store records about opening keys, for the other desks. All here raises LocalError.
+"""The store's records of which ballots a key has opened, and of which keys are abandoned.
 
-A key's signing log stays beside it, so a copy at another desk knows nothing of it. Therefore:
+Every function here raises LocalError. A key's signing log stays beside the key, so a copy of the
+key at another desk knows nothing of it. Therefore:
 
 Rule 1. The hash of the ballots is in the signing log and in the store, before any is decrypted.
         Another hash in either refuses, and is then written to neither.
@@ -26,12 +27,12 @@ def record_opening(
     """
     subject = definition.e if definition.meeting else definition.election_id
 
-    def record() -> None:
+    def record(store: Store) -> None:
         store.catch_up()  # a transaction that changes nothing does not need the cluster
         with store.transaction() as database:
-            sql = "SELECT input FROM openings WHERE subject = ?"
-            recorded = [each for (each,) in database.execute(sql, (subject,))]
-            if recorded not in ([], [ballots]):
+            rows = database.execute("SELECT input FROM openings WHERE subject = ?", (subject,))
+            recorded = [ballots_hash for (ballots_hash,) in rows]
+            if recorded and recorded != [ballots]:
                 raise local_error(
                     "a copy of this key has begun to count other ballots, so these stay closed; "
                     "if these are the right ones, annul the vote and hold it again",
@@ -42,22 +43,22 @@ def record_opening(
                 database.execute("INSERT INTO openings VALUES (?, ?)", (subject, ballots))
 
     with Store(folder, create=is_shared(folder)) as store:
-        retrying(record)
+        retrying(lambda: record(store))
 
 
 def record_abandoned(folder: Path, election_id: bytes) -> None:
     """Let the other desks delete their keys of a discarded draft or a deleted meeting."""
 
-    def record() -> None:
+    def record(store: Store) -> None:
         with store.transaction() as database:
             database.execute("INSERT OR IGNORE INTO abandoned_keys VALUES (?)", (election_id,))
 
     if is_shared(folder):
         with Store(folder) as store:
-            retrying(record)
+            retrying(lambda: record(store))
 
 
 def abandoned_ids(folder: Path) -> set[bytes]:
     """Return the ids that `record_abandoned` was given, at any desk."""
     with Store(folder, create=False) as store:
-        return {each for (each,) in store.query("SELECT id FROM abandoned_keys")}
+        return {election_id for (election_id,) in store.query("SELECT id FROM abandoned_keys")}

@@ -23,18 +23,22 @@ from quorate_proto.signing.encoding import digest, tag, u8
 from quorate_record.trustees.keystore import KeyFile
 
 LINES = 4
-_GROUP, _LINE = 4, 24  # characters
-_DATA = _LINE - _GROUP
+_GROUP_CHARS = 4
+_LINE_CHARS = 24
+_DATA_CHARS = _LINE_CHARS - _GROUP_CHARS
+_BITS_PER_CHAR = 5
 _HINT_BYTES = 2
-_BYTES = 50
-_CHECK = tag("key-sheet")
+_SHEET_BYTES = LINES * _DATA_CHARS * _BITS_PER_CHAR // 8
+_CHECKSUM_TAG = tag("key-sheet")
 _MISREAD = str.maketrans("ILOU", "110V")
+"""The alphabet lacks these letters, so they can always be corrected."""
 _LOOKALIKES = dict(zip("5S8B2Z6G0D", "S5B8Z2G6D0", strict=True))
+"""Both characters of each pair are valid, so only the checksum can tell which was meant."""
 _PRINTED_LINE = re.compile(r"(?:\b[0-9A-Z]{4} ){5}[0-9A-Z]{4}\b")
 
 
 class KeySheet(NamedTuple):
-    """The content of a sheet. `hint` begins the public signing key."""
+    """The content of a sheet. `hint` is the first bytes of the public signing key."""
 
     hint: bytes
     locked_seed: bytes
@@ -47,26 +51,33 @@ class KeySheet(NamedTuple):
     @property
     def lines(self) -> list[str]:
         """The lines as they are printed, in groups."""
-        letters = _encode(int.from_bytes(self.hint + self.locked_seed), LINES * _DATA)
-        parts = enumerate(_cut(letters, _DATA), 1)
-        return [" ".join(_cut(part + _checksum(number, part), _GROUP)) for number, part in parts]
+        bits = int.from_bytes(self.hint + self.locked_seed)
+        letters = _encode(bits, LINES * _DATA_CHARS)
+        lines = list[str]()
+        for number, data in enumerate(_cut(letters, _DATA_CHARS), 1):
+            groups = _cut(data + _checksum(number, data), _GROUP_CHARS)
+            lines.append(" ".join(groups))
+        return lines
 
     @classmethod
     def read(cls, text: str) -> Self:
         """Parse what was typed, scanned, or copied with the whole page. Raises LocalError."""
-        if len(printed := _PRINTED_LINE.findall(text)) == LINES:
-            text = "\n".join(printed)
+        printed_lines = _PRINTED_LINE.findall(text)
+        if len(printed_lines) == LINES:
+            text = "\n".join(printed_lines)
         rest = _normalize(text)
-        bits = 0
-        if len(rest) > 2 * LINES * _LINE or not (re.search("[0-9]", text) or _take_line(1, rest)):
+        is_too_long = len(rest) > 2 * LINES * _LINE_CHARS
+        if is_too_long or not (re.search("[0-9]", text) or _take_line(1, rest)):
             raise local_error("this is not the backup of a key", code="backup-invalid")
+        bits = 0
         for number in range(1, LINES + 1):
-            if (found := _take_line(number, rest)) is None:
+            line = _take_line(number, rest)
+            if line is None:
                 raise _typo(text, number) if rest else _missing(number)
-            data, rest = found
+            data, rest = line
             for letter in data:
-                bits = bits << 5 | ALPHABET.index(letter)
-        content = bits.to_bytes(_BYTES)
+                bits = (bits << _BITS_PER_CHAR) | ALPHABET.index(letter)
+        content = bits.to_bytes(_SHEET_BYTES)
         return cls(content[:_HINT_BYTES], content[_HINT_BYTES:])
 
 
@@ -99,29 +110,40 @@ def _normalize(text: str) -> str:
 
 
 def _take_line(number: int, letters: str) -> tuple[str, str] | None:
-    """Return the data of the line that `letters` begin with, and what follows it."""
-    for begun in (letters, letters.removeprefix(str(number))):
-        for line in _readings(begun[:_LINE]):
-            data = line[:_DATA]
-            if set(data) <= set(ALPHABET) and line[_DATA:] == _checksum(number, data):
-                return data, begun[_LINE:]
+    """Return the data of the line that `letters` begin with, and what follows it.
+
+    Returns None if no reading of the line fits its checksum.
+    """
+    without_number = letters.removeprefix(str(number))  # the line's number may have been typed too
+    for candidate in (letters, without_number):
+        for line in _readings(candidate[:_LINE_CHARS]):
+            data = line[:_DATA_CHARS]
+            if set(data) <= set(ALPHABET) and line[_DATA_CHARS:] == _checksum(number, data):
+                return data, candidate[_LINE_CHARS:]
     return None
 
 
 def _readings(line: str) -> Iterator[str]:
     """Yield a line, and then with one character replaced by the one that looks like it."""
     yield line
-    for at, letter in enumerate(line):
+    for index, letter in enumerate(line):
         if letter in _LOOKALIKES:
-            yield f"{line[:at]}{_LOOKALIKES[letter]}{line[at + 1 :]}"
+            yield line[:index] + _LOOKALIKES[letter] + line[index + 1 :]
 
 
 def _typo(text: str, number: int) -> LocalError:
-    """A character too many or too few at the end of a line may show only in the next one."""
-    typed = list(filter(None, map(_normalize, text.splitlines())))
-    for before in range(number - 1, 0, -1) if len(typed) == LINES else ():
-        if (found := _take_line(before, typed[before - 1])) is None or found[1]:
-            number = before
+    """Return the error for a line that fails its checksum.
+
+    A character too many or too few at the end of a line may show only in the next one. So if the
+    text has its line breaks, the error names the first line that is wrong by itself.
+    """
+    typed_lines = [line for line in map(_normalize, text.splitlines()) if line]
+    if len(typed_lines) == LINES:
+        for earlier in range(1, number):
+            line = _take_line(earlier, typed_lines[earlier - 1])
+            if line is None or line[1]:  # wrong, or with characters left over
+                number = earlier
+                break
     problem = f"line {number} of the backup sheet has a typo; compare it with the paper"
     return local_error(problem, code="sheet-typo", line=number)
 
@@ -132,12 +154,18 @@ def _missing(number: int) -> LocalError:
 
 
 def _checksum(number: int, data: str) -> str:
-    return _encode(int.from_bytes(digest(_CHECK + u8(number) + data.encode())), _GROUP)
+    checksum = digest(_CHECKSUM_TAG + u8(number) + data.encode())
+    return _encode(int.from_bytes(checksum), _GROUP_CHARS)
 
 
 def _encode(bits: int, length: int) -> str:
-    return "".join(ALPHABET[bits >> 5 * at & 31] for at in reversed(range(length)))
+    """Write the lowest bits of a number as `length` characters, the highest first."""
+    letters = list[str]()
+    for _ in range(length):
+        bits, value = divmod(bits, 1 << _BITS_PER_CHAR)
+        letters.append(ALPHABET[value])
+    return "".join(reversed(letters))
 
 
 def _cut(letters: str, size: int) -> list[str]:
-    return [letters[at : at + size] for at in range(0, len(letters), size)]
+    return [letters[start : start + size] for start in range(0, len(letters), size)]

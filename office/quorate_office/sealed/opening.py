@@ -1,6 +1,8 @@
-"""An officer's steps while trustees open the ballots.
+"""An officer's steps while the trustees open (decrypt) the ballots, one after another.
 
-All are safe to repeat. A file with the wrong content raises ValueError.
+The officer passes the record to each trustee and hands in the file that comes back. If the opening
+is stuck, the officer can give more days, declare a key lost, or overrule evidence of a problem.
+All steps are safe to repeat. A file with the wrong content raises ValueError.
 """
 
 import tempfile
@@ -25,8 +27,8 @@ def agreed_record(client: Client, definition: Definition) -> bytes | None:
         path = Path(folder) / f"record{archive.SUFFIX}"
         majority = definition.majority
         client.fetch_record(definition.e, path)
-        is_agreed = client.compare_record(definition.e, path, enough=majority) >= majority
-        return read_record(path) if is_agreed else None
+        agreeing_nodes = client.compare_record(definition.e, path, enough=majority)
+        return read_record(path) if agreeing_nodes >= majority else None
 
 
 def hand_in(client: Client, sent: actions.Opening | LossObjection) -> bytes:
@@ -39,8 +41,8 @@ def hand_in(client: Client, sent: actions.Opening | LossObjection) -> bytes:
 
 def extend_opening(client: Client, name: str, days: int) -> ActionResult:
     """Set the total number of days that the trustees have for opening."""
-    e = find_sealed(client, name).definition.e
-    return client.submit_action_once(*actions.opening_extension(e, days))
+    election_hash = find_sealed(client, name).definition.e
+    return client.submit_action_once(*actions.opening_extension(election_hash, days))
 
 
 def declare_lost(client: Client, loss: actions.Loss) -> ActionResult:

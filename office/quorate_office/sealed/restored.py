@@ -1,4 +1,9 @@
-"""Sealed elections that are on hold, because the cluster was restored from a backup."""
+"""Sealed elections that are on hold, because the cluster was restored from a backup.
+
+The old cluster may have gone on after the backup. If the restored one then counted or confirmed
+differently, the nodes would have signed two versions of one election. So such an election waits
+until an officer states that the old cluster is gone, and hands in its newest record.
+"""
 
 from collections.abc import Iterable, Mapping, Sequence
 
@@ -9,7 +14,10 @@ from quorate_record.audit.audit import audit
 from quorate_record.formats import archive
 
 REASON = "the cluster was restored from a backup, which may lack ballots"
-"""Why one without a signed list of ballots is annulled. Pages know it, and say it plainly."""
+"""The reason for annulling an election that had no signed list of ballots when it was backed up.
+
+Pages recognise this text, and show their own words instead.
+"""
 
 
 def require_resumed(election: SealedElection) -> None:
@@ -29,15 +37,16 @@ def require_resumed(election: SealedElection) -> None:
 
 def held_elections(client: Client) -> list[str]:
     """Return the names of the elections that are on hold. Older nodes have none."""
-    is_known = client.get_roll_head().data_format >= DataFormat.V6
-    return client.list_held_elections() if is_known else []
+    if client.get_roll_head().data_format < DataFormat.V6:
+        return []
+    return client.list_held_elections()
 
 
 def records_by_election(
     files: Iterable[tuple[str, bytes]], names: Sequence[str]
 ) -> dict[str, bytes]:
     """Audit records, each with its file's name, and return them by election. Raises LocalError."""
-    found = dict[str, bytes]()
+    records = dict[str, bytes]()
     for file, content in files:
         try:
             report, _ = audit(archive.read(content))
@@ -49,14 +58,14 @@ def records_by_election(
                 code="restored-record-invalid",
                 file=file,
             )
-        if report.title not in names or report.title in found:
+        if report.title not in names or report.title in records:
             text = (
                 f"{file} is a record of {report.title}; choose only one for each election that is "
                 "on hold"
             )
             raise local_error(text, code="restored-record-other", file=file, name=report.title)
-        found[report.title] = content
-    return found
+        records[report.title] = content
+    return records
 
 
 def resume(client: Client, names: Sequence[str], records: Mapping[str, bytes]) -> ActionResult:
@@ -64,9 +73,12 @@ def resume(client: Client, names: Sequence[str], records: Mapping[str, bytes]) -
 
     Elections with a record go first, so that a refused one stops the others. Raises LocalError.
     """
-    for name in sorted(names, key=lambda each: each not in records):
-        if (act := _resume(client, name, records.get(name))).outcome != ActionOutcome.DONE:
-            return act
+    with_record = [name for name in names if name in records]
+    without_record = [name for name in names if name not in records]
+    for name in with_record + without_record:
+        result = _resume(client, name, records.get(name))
+        if result.outcome != ActionOutcome.DONE:
+            return result
     return ActionResult(ActionOutcome.DONE)
 
 

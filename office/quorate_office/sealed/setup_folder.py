@@ -4,8 +4,8 @@ From `board.toml` the officer creates `board.draft.json`, `board.definition.json
 `board.accepts.json`. Trustees' files go into the same folder under any name, and are recognised by
 their content. Files of other elections are ignored.
 
-These are carried documents of the store: they are written through it, and their files are read.
-The trustees' links are in the store only.
+The files are also documents of the office's store, which carries them to other desks. So they are
+written through the store, but read from the folder. The trustees' links are in the store only.
 """
 
 import re
@@ -109,8 +109,8 @@ class SetupFolder:
         The setups of a shared folder have one lease, and so they have one lock.
         """
         folder = self.file.parent
-        own = "" if is_shared(folder) else f".{self.file.stem}"
-        path = folder / f"{own}.setup.lock"
+        prefix = "" if is_shared(folder) else f".{self.file.stem}"
+        path = folder / f"{prefix}.setup.lock"
         busy = f"{self.file}: somebody else is working on this draft; try again in a moment"
         with ExitStack() as stack:
             try:
@@ -126,10 +126,9 @@ class SetupFolder:
     def election(self) -> tuple[WrittenElection, SealedTerms]:
         """Read the election's file. Raises LocalError, also if its ballots are not sealed."""
         written = read_election_file(self.file)
-        file = self.file
         if written.sealed is None:
-            problem = f"{file}: its ballots are not sealed"
-            raise local_error(problem, code="not-sealed", name=file.name)
+            problem = f"{self.file}: its ballots are not sealed"
+            raise local_error(problem, code="not-sealed", name=self.file.name)
         return with_list_unit(written, self.codes), written.sealed
 
     def file_hash(self) -> str:
@@ -142,21 +141,22 @@ class SetupFolder:
     def is_held(self) -> bool:
         """Whether the election's file can be read, and says that the officer holds the key."""
         with suppress(LocalError):
-            return bool(self.election()[1].key_holder)
+            _, terms = self.election()
+            return bool(terms.key_holder)
         return False
 
     def has_outgrown(self, draft: Draft) -> bool:
         """Return whether the election's file has another name or other trustees than a draft."""
         with suppress(LocalError):
             written, terms = self.election()
-            is_same = bool(terms.key_holder) or draft.trustees == terms.trustees
-            return draft.title != written.name or not is_same
+            has_other_trustees = not terms.key_holder and draft.trustees != terms.trustees
+            return draft.title != written.name or has_other_trustees
         return False
 
     def election_id(self) -> bytes | None:
         """Return the election's id, once there is a draft."""
-        found = self.definition() or self.draft()
-        return None if found is None else found.election_id
+        document = self.definition() or self.draft()
+        return None if document is None else document.election_id
 
     def draft(self) -> Draft | None:
         """Return the draft, if it was made."""
@@ -169,12 +169,14 @@ class SetupFolder:
     def own_keys(self) -> PublicKeys | None:
         """Return the officer's public keys for the current draft, once any desk has made them."""
         keys = _read_if_any(self.own_keys_file, PublicKeys.read)
-        return keys if keys is not None and keys.election_id == self.election_id() else None
+        if keys is None or keys.election_id != self.election_id():
+            return None
+        return keys
 
     def write_draft(self, title: str, trustees: tuple[str, ...]) -> tuple[Draft, bool]:
         """Write the draft, keeping any existing id. Return it, and whether the file changed."""
-        present = self.draft()
-        election_id = token_bytes(ID_BYTES) if present is None else present.election_id
+        existing = self.draft()
+        election_id = token_bytes(ID_BYTES) if existing is None else existing.election_id
         draft = Draft(election_id, title, trustees)
         return draft, self.put(self.draft_file, draft.written)
 
@@ -201,8 +203,8 @@ class SetupFolder:
 
         The definition goes last. After a kill, it tells the next run which election this was.
         """
-        for made in (self.accepts_file, self.own_keys_file, self.draft_file, self.definition_file):
-            delete_document(made)
+        for file in (self.accepts_file, self.own_keys_file, self.draft_file, self.definition_file):
+            delete_document(file)
 
     def delete(self) -> None:
         """Delete the links, the files that came by them, and last the election's file."""
@@ -222,38 +224,44 @@ class SetupFolder:
 
     def keys(self, draft: Draft) -> dict[str, Trustee]:
         """Return the trustees' keys received so far, by name."""
-        found: dict[str, Trustee] = {}
+        trustees: dict[str, Trustee] = {}
         for path, keys in self._received(PublicKeys.read):
             name = keys.trustee.name
             if keys.election_id != draft.election_id or name not in draft.trustees:
                 continue
-            if found.setdefault(name, keys.trustee) != keys.trustee:
+            if trustees.setdefault(name, keys.trustee) != keys.trustee:
                 text = (
                     f"two files have different keys for {name}; ask the trustee which is right, "
                     f"and remove the other: {path}"
                 )
                 raise local_error(text, code="trustee-keys-conflict", file=path, name=name)
-        return found
+        return trustees
 
     def accepts(self, definition: Definition) -> tuple[Accept, ...]:
         """Return the valid acceptances received so far, in trustee order."""
-        sent = (of.accept for _, of in self._received(Accepted.read) if of.e == definition.e)
-        valid = {
-            accept.trustee: accept
-            for accept in sent
-            if accept.trustee <= len(definition.trustees)
-            and not check_acceptance(definition, accept)
-        }
+        valid = dict[int, Accept]()
+        for _, received in self._received(Accepted.read):
+            accept = received.accept
+            if received.e != definition.e or accept.trustee > len(definition.trustees):
+                continue
+            problem = check_acceptance(definition, accept)
+            if not problem:
+                valid[accept.trustee] = accept
         return tuple(valid[number] for number in sorted(valid))
 
     def checked(self, definition: Definition, accepts: tuple[Accept, ...]) -> tuple[Signed, ...]:
         """Return the valid signatures on these acceptances received so far."""
-        found = sorted(
-            {of.checked for _, of in self._received(Checked.read) if of.e == definition.e}
-        )
+        signatures = set[Signed]()
+        for _, received in self._received(Checked.read):
+            if received.e == definition.e:
+                signatures.add(received.checked)
         message = checked_by(definition.e, encode_accepts(accepts))
         signers = trustees_as_signers(definition)
-        return tuple(each for each in found if valid_signers((each,), signers, message))
+        return tuple(
+            signature
+            for signature in sorted(signatures)
+            if valid_signers((signature,), signers, message)
+        )
 
     def put_accepts(self, definition: Definition, accepts: tuple[Accept, ...]) -> bool:
         """Write the collected acceptances. Return whether the file changed."""
@@ -345,16 +353,17 @@ def setup_status(folder: SetupFolder, now: datetime) -> SetupStatus:
     if definition is None:
         missing = missing_keys(draft, folder)
         return SetupStatus(Step.KEYS if missing else Step.FREEZE, missing)
-    if definition.ends_us <= now.astimezone(UTC).timestamp() * 1_000_000:
+    now_us = now.astimezone(UTC).timestamp() * 1_000_000
+    if definition.ends_us <= now_us:
         return SetupStatus(Step.THAW, [])
     names = [trustee.name for trustee in definition.trustees]
-    found = folder.accepts(definition)
-    accepted = {names[each.trustee - 1] for each in found}
+    accepts = folder.accepts(definition)
+    accepted = {names[accept.trustee - 1] for accept in accepts}
     if missing := [name for name in names if name not in accepted]:
         return SetupStatus(Step.ACCEPT, missing)
     if not folder.accepts_file.exists():
         return SetupStatus(Step.COLLECT, [])
-    checked = {names[each.by - 1] for each in folder.checked(definition, found)}
+    checked = {names[signature.by - 1] for signature in folder.checked(definition, accepts)}
     missing = [name for name in names if name not in checked]
     return SetupStatus(Step.CHECK if missing else Step.ANNOUNCE, missing)
 

@@ -1,5 +1,8 @@
 """An officer's steps before a sealed election is announced: drafting, collecting and giving up.
 
+A setup is the election's file and the files beside it; see `setup_folder.py`. To "thaw" a setup is
+to give it up, which ends its freeze of the roll.
+
 Rule 1. A step that changes a setup holds its lock, so officers, commands and desks take turns.
 Rule 2. The draft is written first, and has the election's id. So the next run finds the key and
         the freeze of a run that was killed, and makes no second one.
@@ -32,7 +35,7 @@ from quorate_office.roll.electorates.secret import stored_ids
 from quorate_office.roll.electorates.writing import abandon, is_written
 from quorate_office.roll.shares.weighting import state_weighting
 from quorate_office.roll.voter_counts import count_weights
-from quorate_office.sealed.election_key import Backup, ElectionKey, WantedKey
+from quorate_office.sealed.election_key import Backup, ElectionKey, WantedKey, foreign_backup
 from quorate_office.sealed.key_records import record_abandoned
 from quorate_office.sealed.passphrase import forget_passphrases
 from quorate_office.sealed.setup_folder import SetupFolder, delete_document, missing_keys
@@ -56,7 +59,8 @@ def draft(client: Client, setup: SetupFolder) -> Drafted:
     with setup.locked():
         clear_if_thawed(client, setup)
         written, terms = setup.election()
-        if (frozen := setup.definition()) is not None:
+        frozen = setup.definition()
+        if frozen is not None:
             raise local_error(
                 f"{setup.file}: the roll has been frozen for it since {setup.definition_file.name} "
                 f"was made (fingerprint {format_fingerprint(frozen.e)}). "
@@ -67,12 +71,12 @@ def draft(client: Client, setup: SetupFolder) -> Drafted:
         if is_taken(client, written.name):
             return Drafted(ActionResult(ActionOutcome.NAME_TAKEN))
         warnings = draft_warnings(client, setup, written)
-        act = ActionResult(ActionOutcome.DONE, warnings=warnings)
+        result = ActionResult(ActionOutcome.DONE, warnings=warnings)
         if terms.key_holder:
-            return Drafted(act)
+            return Drafted(result)
         delete_document(setup.own_keys_file)  # the officer held the key before
-        made, is_new = setup.write_draft(written.name, terms.trustees)
-        return Drafted(act, is_new, missing_keys(made, setup))
+        new_draft, is_new = setup.write_draft(written.name, terms.trustees)
+        return Drafted(result, is_new, missing_keys(new_draft, setup))
 
 
 def collect(setup: SetupFolder) -> bool:
@@ -80,7 +84,7 @@ def collect(setup: SetupFolder) -> bool:
     with setup.locked():
         definition = require_definition(setup)
         accepts = setup.accepts(definition)
-        if missing := absent_trustees(definition, {each.trustee for each in accepts}):
+        if missing := absent_trustees(definition, {accept.trustee for accept in accepts}):
             raise NotDone(
                 f"{missing} did not accept yet, or the file is not beside {setup.file}: "
                 + hint(setup, f"quorate trustee accept {setup.definition_file.name}")
@@ -95,57 +99,68 @@ def thaw(client: Client, setup: SetupFolder, *, discard: bool = False) -> Action
     """
     with setup.locked():
         election_id = setup.election_id()
-        begun = setup.definition()
+        definition = setup.definition()
         if election_id is None:
-            act = DONE
-        elif (begun and begun.codes) or is_written(client, election_id):
-            act = _give_up_electorate(client, setup, election_id)
+            result = DONE
+        elif (definition and definition.codes) or is_written(client, election_id):
+            result = _give_up_electorate(client, setup, election_id)
         else:
-            act = _unfreeze(client, setup, election_id, discard=discard)
-        if discard and act.outcome == ActionOutcome.DONE:
+            result = _unfreeze(client, setup, election_id, discard=discard)
+        if discard and result.outcome == ActionOutcome.DONE:
             forget_passphrases(setup.file.parent, setup.file.name)
             setup.delete()
-    return act
+    return result
 
 
 def _unfreeze(
     client: Client, setup: SetupFolder, election_id: bytes, *, discard: bool
 ) -> ActionResult:
-    act = client.unfreeze_roll(election_id)
-    begun = setup.definition()
-    if act.outcome == ActionOutcome.DONE:
+    """End a setup's freeze of the roll, and clear the setup."""
+    result = client.unfreeze_roll(election_id)
+    definition = setup.definition()
+    if result.outcome == ActionOutcome.DONE:
         _clear(client, setup, election_id)
-    elif act.outcome != ActionOutcome.ACT_REFUSED or _is_logged(client, "freeze", setup):
-        return act  # frozen, and yet refused: it is announced
-    elif begun is None and (discard or setup.is_held):
+        return DONE
+    if result.outcome != ActionOutcome.ACT_REFUSED or _is_logged(client, "freeze", setup):
+        return result  # frozen, and yet refused: it is announced
+
+    # This cluster knows of no freeze for the setup.
+    if definition is None and (discard or setup.is_held):
         _clear(client, setup, election_id)
-    elif begun and (discard or begun.cluster == client.get_roll_head().cluster):
-        setup.clear()  # frozen on another cluster, or before a restore: rule 4
-    else:
-        return act
-    return DONE
+        return DONE
+    if definition is not None and (discard or definition.cluster == client.get_roll_head().cluster):
+        setup.clear()  # frozen on another cluster, or before a restore: the key stays, by rule 4
+        return DONE
+    return result
 
 
 def _give_up_electorate(client: Client, setup: SetupFolder, election_id: bytes) -> ActionResult:
+    """Drop a setup's own list of voters, and clear the setup."""
     if is_announced(client, setup.definition()):
         return ActionResult(ActionOutcome.ACT_REFUSED, refused_because="it is announced")
     if is_written(client, election_id):
-        if (act := client.drop_electorate(election_id)).outcome == ActionOutcome.DONE:
+        result = client.drop_electorate(election_id)
+        if result.outcome == ActionOutcome.DONE:
             _clear(client, setup, election_id)
-        return act
+        return result
     clear_if_thawed(client, setup)
-    setup.clear()  # if it was written on another cluster, or before a restore: rule 4
+    setup.clear()  # written on another cluster, or before a restore: the key stays, by rule 4
     return DONE
 
 
 def clear_if_thawed(client: Client, setup: SetupFolder) -> None:
-    """Finish a `thaw` that was killed, or that was done by the election's id. Hold the lock."""
+    """Finish a `thaw` that was killed, or that was done by the election's id.
+
+    The caller holds the setup's lock.
+    """
     election_id = setup.election_id()
-    begun = setup.definition()
-    if begun is not None and begun.codes:
-        is_gone = not is_written(client, begun.election_id) and not is_announced(client, begun)
+    definition = setup.definition()
+    if definition is not None and definition.codes:
+        is_gone = not is_written(client, definition.election_id) and not is_announced(
+            client, definition
+        )
         if is_gone and _is_logged(client, "drop-electorate", setup):
-            _clear(client, setup, begun.election_id)
+            _clear(client, setup, definition.election_id)
     elif election_id is not None and _is_logged(client, "thaw", setup):
         _clear(client, setup, election_id)
 
@@ -153,11 +168,13 @@ def clear_if_thawed(client: Client, setup: SetupFolder) -> None:
 def drop_electorate(client: Client, setup: SetupFolder, election_id: bytes) -> None:
     """Drop a setup's unannounced electorate and its secret, if it has them."""
     with suppress(LocalError):  # a damaged code list is no reason to hold up an election
-        if election_id in stored_ids(codes := setup.codes()):
+        codes = setup.codes()
+        if election_id in stored_ids(codes):
             abandon(client, codes, election_id)
 
 
 def _clear(client: Client, setup: SetupFolder, election_id: bytes) -> None:
+    """Delete all that an abandoned setup has made: links, electorate, key and files."""
     if setup.links() is not None:
         client.put_relay(election_id, ())
     drop_electorate(client, setup, election_id)
@@ -166,20 +183,24 @@ def _clear(client: Client, setup: SetupFolder, election_id: bytes) -> None:
     setup.clear()
 
 
-def _is_logged(client: Client, what: str, setup: SetupFolder) -> bool:
-    wanted = what, to_base64(setup.election_id() or b"")
+def _is_logged(client: Client, action_name: str, setup: SetupFolder) -> bool:
+    """Return whether the audit log has this action for the setup's election."""
+    election_id = to_base64(setup.election_id() or b"")
     return any(
-        (row.what, row.object.get("id")) == wanted for row in client.read_audit_log().actions
+        action.what == action_name and action.object.get("id") == election_id
+        for action in client.read_audit_log().actions
     )
 
 
 def key_of(setup: SetupFolder) -> ElectionKey | None:
     """Return the officer's key for a setup, if it was made and is here."""
-    if (election_id := setup.election_id()) is None:
+    election_id = setup.election_id()
+    if election_id is None:
         return None
     key = ElectionKey.at(setup.file.parent, election_id)
-    made = setup.own_keys()
-    return key if (key.holds(made.trustee.signing_key) if made else key.exists) else None
+    public_keys = setup.own_keys()
+    is_here = key.holds(public_keys.trustee.signing_key) if public_keys else key.exists
+    return key if is_here else None
 
 
 def lacks_key(setup: SetupFolder) -> bool:
@@ -189,26 +210,29 @@ def lacks_key(setup: SetupFolder) -> bool:
 
 def restore_key(setup: SetupFolder, backup: Backup, passphrase: str) -> None:
     """Put the officer's key for a setup in place, before the election is announced."""
-    if (made := setup.own_keys()) is None:
-        text = "this is the backup of another key; choose this election's"
-        raise local_error(text, code="backup-foreign")
-    own = made.trustee
-    title = setup.election()[0].name
-    wanted = WantedKey(made.election_id, own.signing_key, title, own.name)
-    ElectionKey.at(setup.file.parent, made.election_id).restore(backup, wanted, passphrase)
+    public_keys = setup.own_keys()
+    if public_keys is None:
+        raise foreign_backup()
+    officer = public_keys.trustee
+    written, _ = setup.election()
+    wanted = WantedKey(public_keys.election_id, officer.signing_key, written.name, officer.name)
+    ElectionKey.at(setup.file.parent, wanted.election_id).restore(backup, wanted, passphrase)
 
 
 def find_sealed(client: Client, name: str) -> SealedElection:
     """Return a sealed election. Raises NotFound, also for one that is not sealed."""
-    if not (e := client.get_election(name).sealed):
+    election_hash = client.get_election(name).sealed
+    if not election_hash:
         raise NotFound(f"{name}: its ballots are not sealed; this command is for sealed elections")
-    return client.get_sealed_election(name, e=e)
+    return client.get_sealed_election(name, e=election_hash)
 
 
 def is_announced(client: Client, definition: Definition | None) -> bool:
     """Return whether the cluster has exactly this election."""
+    if definition is None:
+        return False
     try:
-        return bool(definition and client.get_election(definition.title).sealed == definition.e)
+        return client.get_election(definition.title).sealed == definition.e
     except NotFound:
         return False
 
@@ -225,18 +249,22 @@ def is_taken(client: Client, name: str) -> bool:
 def draft_warnings(client: Client, setup: SetupFolder, written: WrittenElection) -> list[Message]:
     """Return warnings about the rules of an election's file, which no node has seen yet."""
     weights = count_weights(client, written.definition.groups, setup.file.parent)
-    asked = state_weighting(written, weights).definition
-    found = [Message(it.text, it.code, **it.params) for it in find_pitfalls(asked, weights)]
-    if asked.uses_weights and written.sealed:
-        found += filter(
-            None, [secret_weights_warning(weights, asked.weight_unit, written.sealed.min_class)]
-        )
-    return found
+    definition = state_weighting(written, weights).definition
+    warnings = [
+        Message(pitfall.text, pitfall.code, **pitfall.params)
+        for pitfall in find_pitfalls(definition, weights)
+    ]
+    if definition.uses_weights and written.sealed:
+        warning = secret_weights_warning(weights, definition.weight_unit, written.sealed.min_class)
+        if warning:
+            warnings.append(warning)
+    return warnings
 
 
 def require_future_end(client: Client, setup: SetupFolder, written: WrittenElection) -> None:
     """Refuse an election in which nobody could vote."""
-    if (ends := from_microseconds(written.definition.ends_us)) <= client.cluster_clock():
+    ends = from_microseconds(written.definition.ends_us)
+    if ends <= client.cluster_clock():
         raise local_error(
             f"{setup.file}: ends ({ends:%Y-%m-%d %H:%M} UTC) has passed, so nobody could vote; "
             "nothing was sent",
@@ -246,7 +274,8 @@ def require_future_end(client: Client, setup: SetupFolder, written: WrittenElect
 
 def require_definition(setup: SetupFolder) -> Definition:
     """Return the definition for which the roll is frozen."""
-    if (definition := setup.definition()) is None:
+    definition = setup.definition()
+    if definition is None:
         first = command("freeze" if setup.draft() else "draft", setup)
         raise local_error(
             f"{setup.definition_file}: is missing; first: {first}", code="setup-not-frozen"
@@ -255,14 +284,16 @@ def require_definition(setup: SetupFolder) -> Definition:
 
 
 def absent_trustees(definition: Definition, numbers: set[int]) -> str:
-    """Name the trustees who lack these numbers."""
+    """Name the trustees whose numbers (from 1) are not among `numbers`."""
     trustees = enumerate(definition.trustees, 1)
-    return join_names([each.name for number, each in trustees if number not in numbers])
+    return join_names([trustee.name for number, trustee in trustees if number not in numbers])
 
 
 def join_names(names: Sequence[str]) -> str:
     """Join names as in a sentence: `A, B and C`."""
-    return " and ".join(filter(None, (", ".join(names[:-1]), *names[-1:])))
+    if len(names) <= 1:
+        return "".join(names)
+    return f"{', '.join(names[:-1])} and {names[-1]}"
 
 
 def hint(setup: SetupFolder, by_hand: str) -> str:

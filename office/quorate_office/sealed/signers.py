@@ -1,7 +1,7 @@
-"""Which of a sealed election's nodes can still sign for it.
+"""Finds out which of a sealed election's nodes can still sign for it.
 
 The definition names its nodes by their receipt keys, and a majority of those keys must sign each
-step until the election is final. A member with the same name and a new key signs nothing.
+step until the election is final. A node with the same name and a new key signs nothing.
 """
 
 from collections.abc import Collection, Iterable
@@ -24,13 +24,13 @@ class SigningNodes:
     election: str
     needed: int
     can_sign: tuple[str, ...]
-    """A member that answers holds the key."""
+    """A node that answers holds the key."""
     unknown: tuple[str, ...]
-    """The member does not answer, or does not report its key."""
+    """The node does not answer, or does not report its key."""
     key_missing: tuple[str, ...]
-    """The member was removed, or has another key now."""
+    """The node was removed, or has another key now."""
     not_exported: tuple[str, ...]
-    """Those of `can_sign` that have no record of an export of the key."""
+    """The nodes of `can_sign` that have no record of an export of their key."""
     ca_replaced: bool = False
     """The definition names none of the cluster's CAs, as after a restore. No key helps then."""
 
@@ -41,26 +41,26 @@ class SigningNodes:
         members: Iterable[NodeStatus],
         authorities: Collection[x509.Certificate] = (),
     ) -> Self:
-        """Compare a definition with the members' status and, if given, the cluster's CAs."""
-        is_named = any(names_authority(each, definition) for each in authorities)
-        members = list(members)
-        holders = {member.receipt_key: member for member in members if member.receipt_key}
-        silent = {member.name for member in members if not member.receipt_key}
-        held = {node.name: holders[node.key] for node in definition.nodes if node.key in holders}
-        others = [node.name for node in definition.nodes if node.name not in held]
+        """Compare a definition with the nodes' status and, if given, the cluster's CAs."""
+        is_ca_named = any(names_authority(authority, definition) for authority in authorities)
+        statuses = list(members)
+        by_key = {status.receipt_key: status for status in statuses if status.receipt_key}
+        silent = {status.name for status in statuses if not status.receipt_key}
+        holders = {node.name: by_key[node.key] for node in definition.nodes if node.key in by_key}
+        others = [node.name for node in definition.nodes if node.name not in holders]
         return cls(
             election=definition.title,
             needed=definition.majority,
-            can_sign=tuple(held),
+            can_sign=tuple(holders),
             unknown=tuple(name for name in others if name in silent),
             key_missing=tuple(name for name in others if name not in silent),
-            not_exported=tuple(name for name, by in held.items() if not by.receipt_key_exported),
-            ca_replaced=bool(authorities) and not is_named,
+            not_exported=tuple(name for name in holders if not holders[name].receipt_key_exported),
+            ca_replaced=bool(authorities) and not is_ca_named,
         )
 
     @property
     def is_stuck(self) -> bool:
-        """Whether it cannot be finished, even if every silent member comes back with its key."""
+        """Whether it cannot be finished, even if every silent node comes back with its key."""
         return self.ca_replaced or len(self.can_sign) + len(self.unknown) < self.needed
 
     @property
@@ -80,7 +80,7 @@ class SigningNodes:
 
     @property
     def advice(self) -> str:
-        """What to do; empty if nothing is wrong, or if members are only silent."""
+        """The operator's next step. Empty if nothing is wrong, or if nodes are only silent."""
         if self.ca_replaced:
             return "annul it with `quorate election annul`, and hold it again"
         if not self.key_missing:
@@ -94,21 +94,22 @@ class SigningNodes:
 
 def receipt_key_warnings(client: Client, definition: Definition) -> list[Message]:
     """Return a warning for receipt keys that are gone, or that a lost disk would take with it."""
-    members = client.cluster_status().nodes
-    if not any(member.receipt_key for member in members):
+    statuses = client.cluster_status().nodes
+    if not any(status.receipt_key for status in statuses):
         unchecked = "the nodes' receipt keys were not checked: only officers can see them"
         return [Message(unchecked, code="receipt-keys-unchecked")]
-    nodes = SigningNodes.of(definition, members)
+    nodes = SigningNodes.of(definition, statuses)
     warnings = list[Message]()
     if absent := ", ".join((*nodes.key_missing, *nodes.unknown)):
         warnings.append(Message(nodes.summary, code="receipt-keys-absent", nodes=absent))
     if unsaved := ", ".join(nodes.not_exported):
         loss = f"fewer than {nodes.needed} nodes keep their keys"
+        if nodes.needed == 1:
+            loss = "that key is lost"
         text = (
-            f"no export of the receipt key is recorded for {unsaved}. If "
-            f"{'that key is lost' if nodes.needed == 1 else loss}, this election cannot be "
-            "finished. Ask the operator to start `quorate backups run`, or to run `quorate node "
-            "export-receipt-key` for each"
+            f"no export of the receipt key is recorded for {unsaved}. If {loss}, this election "
+            "cannot be finished. Ask the operator to start `quorate backups run`, or to run "
+            "`quorate node export-receipt-key` for each"
         )
         warnings.append(Message(text, code="receipt-keys-unsaved", nodes=unsaved))
     return warnings
