@@ -26,12 +26,12 @@ def begin(settings: Settings) -> None:
     """
     with settings.client() as client:
         name = practice.begin(client, Path.cwd())
-    first, *others = (each.casefold() for each in practice.SAMPLE_MEMBERS)
-    vote = command_line("quorate", "vote", name, "--as", first, *settings.flags())
+    first, *others = (member.casefold() for member in practice.SAMPLE_MEMBERS)
+    vote_command = command_line("quorate", "vote", name, "--as", first, *settings.flags())
     console.print_result(
         {"election": name, "group": practice.GROUP, "codes": CODES_FILE},
         f"the election {name} is open; the sample members' codes are in {CODES_FILE}",
-        f"next: {vote}  (or as {', '.join(others)})",
+        f"next: {vote_command}  (or as {', '.join(others)})",
         as_json=settings.json,
     )
 

@@ -41,30 +41,45 @@ _CODES = {
     ELECTION_CODES: "it has its own list of voters, who get codes for this election alone",
     LASTING_CODES: "it has its own list of voters, who use their lasting codes",
 }
+_MAX_WEIGHTS_LISTED = 5
+_MIN_TRUSTEES_FOR_RECOVERY = 3
+"""With fewer trustees, the others cannot rebuild a lost key."""
+_UNIT_SECONDS = {"d": 86_400, "h": 3_600, "m": 60, "s": 1}
+_DURATION_PARTS = 2
+_QUORUM_NOUNS = {
+    "ballots": ("ballots", "votes"),
+    "present": ("present", "votes present"),
+    "represented": ("present or represented", "votes present or represented"),
+}
+"""For each thing that a quorum can count: the noun for its heads, and that for its weight."""
 
 
 def definition_lines(definition: Definition) -> Iterator[str]:
-    """Yield the lines, without the election's name."""
-    opens = definition.opens_us
+    """Yield the lines that describe a plain definition, without the election's name."""
+    opens = "as soon as it is announced"
+    if definition.opens_us:
+        opens = format_time(from_microseconds(definition.opens_us))
     yield definition.title
     yield f"  for      {', '.join(definition.groups)}"
-    yield (
-        "  opens    "
-        f"{format_time(from_microseconds(opens)) if opens else 'as soon as it is announced'}"
-    )
+    yield f"  opens    {opens}"
     yield f"  ends     {format_time(from_microseconds(definition.ends_us))}"
-    yield from (f"  note     {words}" for words in rule_lines(definition))
+    for rule in rule_lines(definition):
+        yield f"  note     {rule}"
     yield from ballot_lines(definition)
 
 
 def rule_lines(definition: Definition, *, is_public: bool = False) -> Iterator[str]:
-    """Yield the rules that differ from the defaults. `is_public`: whatever its audience was."""
-    yield from (words for term, words in _RULES.items() if getattr(definition, term))
+    """Yield the rules that differ from the defaults.
+
+    `is_public` overrides the definition's audience, since officers can make it public later.
+    """
+    for setting, rule in _RULES.items():
+        if getattr(definition, setting):
+            yield rule
     if definition.turnout == "officers":
         yield "only officers see how many have voted while it is open"
-    yield from _access_lines(
-        definition, members_only=definition.audience == MEMBERS and not is_public
-    )
+    members_only = definition.audience == MEMBERS and not is_public
+    yield from _access_lines(definition, members_only=members_only)
 
 
 def _access_lines(
@@ -73,7 +88,7 @@ def _access_lines(
     if definition.codes:
         yield _CODES[definition.codes]
     if definition.paper_s:
-        yield f"paper ballots count too, until {_wait(definition.paper_s)} after the end"
+        yield f"paper ballots count too, until {_span_in_words(definition.paper_s)} after the end"
     if definition.weight_unit:
         yield f"weights are shares, in units of {definition.weight_unit}"
     if definition.latecomers:
@@ -89,7 +104,8 @@ def ballot_lines(
 ) -> Iterator[str]:
     """Yield the description and the questions with their rules, each after a blank line."""
     if definition.description:
-        yield from ("", *prose_lines(definition.description))
+        yield ""
+        yield from prose_lines(definition.description)
     for number, question in enumerate(definition.questions, 1):
         yield ""
         yield from question_lines(number, question)
@@ -99,160 +115,192 @@ def ballot_lines(
             entitled=entitled,
             weight_unit=definition.weight_unit,
         )
-        yield from (f"   {sentence}" for sentence in rules + describe_tie_rule(question))
+        for sentence in rules + describe_tie_rule(question):
+            yield f"   {sentence}"
 
 
 def question_lines(number: int, question: Question) -> Iterator[str]:
     """Yield a question as it stands on the ballot paper."""
     first, *rest = question.text.splitlines()
     yield f"{number}. {first}"
-    yield from (f"   {line}" for line in (*rest, *prose_lines(question.description)))
+    for line in (*rest, *prose_lines(question.description)):
+        yield f"   {line}"
     yield f"   ({_instructions(question)})"
     for choice, details in zip_longest(question.choices, question.details):
         yield f"     {choice}"
-        yield from (
-            f"       {line}".rstrip() for line in (_details_lines(details) if details else ())
-        )
+        if details:
+            for line in _details_lines(details):
+                yield f"       {line}".rstrip()
 
 
 def _details_lines(details: ChoiceDetails) -> Iterator[str]:
     yield from detail_lines(details, None)
-    files = (("a long statement", details.statement_file), ("a photo", details.photo))
-    if attached := [what for what, digest in files if digest]:
+    attached = list[str]()
+    if details.statement_file:
+        attached.append("a long statement")
+    if details.photo:
+        attached.append("a photo")
+    if attached:
         yield f"(with {' and '.join(attached)})"
 
 
 def _instructions(question: Question) -> str:
     """Describe how to answer a question, and how it is counted."""
-    least = question.min
-    most = question.max
-    every = len(question.choices)
-    few = f"{most}" if least == most else f"up to {most}" if least == 1 else f"{least} to {most}"
+    parts = [_task(question)]
+    if question.seats > 1:
+        if question.counting_method.lists or question.seats > len(question.candidates):
+            parts.append(f"{question.seats} seats")
+        else:
+            parts.append(f"{question.seats} are elected")
+    if question.counting_method is not PLURALITY:
+        parts.append(question.method)
+    if not question.blank:
+        parts.append("it must be answered")
+    if question.shuffle:
+        parts.append("each voter sees another order")
+    return "; ".join(parts)
+
+
+def _task(question: Question) -> str:
+    """Describe what the voter does with the choices."""
     if question.kind == "choosing":
-        task = "choose one" if most == 1 else f"choose {few}"
-    elif question.kind == "ranking":
-        task = "put them in order" if most == every else f"put {few} in order"
-    elif question.counting_method.yes_or_no:
-        task = f"answer for each: {yes_no_words(question)}"
-    elif question.grades:
-        task = f"give each a grade: {', '.join(question.grades)}"
-    else:
-        task = f"give each 0 to {question.best}"
-    seats = f"; {question.seats} are elected" if question.seats > 1 else ""
-    if seats and (question.counting_method.lists or question.seats > len(question.candidates)):
-        seats = f"; {question.seats} seats"
-    blank = "" if question.blank else "; it must be answered"
-    rule = "" if question.counting_method is PLURALITY else f"; {question.method}"
-    order = "; each voter sees another order" if question.shuffle else ""
-    return f"{task}{seats}{rule}{blank}{order}"
+        return "choose one" if question.max == 1 else f"choose {_how_many(question)}"
+    if question.kind == "ranking":
+        ranks_all = question.max == len(question.choices)
+        return "put them in order" if ranks_all else f"put {_how_many(question)} in order"
+    if question.counting_method.yes_or_no:
+        return f"answer for each: {yes_no_words(question)}"
+    if question.grades:
+        return f"give each a grade: {', '.join(question.grades)}"
+    return f"give each 0 to {question.best}"
 
 
-_MAX_WEIGHTS_LISTED = 5  # weights
-_MIN_TRUSTEES_FOR_RECOVERY = 3  # trustees at least, so that the others can rebuild a lost key
+def _how_many(question: Question) -> str:
+    if question.min == question.max:
+        return str(question.max)
+    if question.min == 1:
+        return f"up to {question.max}"
+    return f"{question.min} to {question.max}"
 
 
 def sealed_terms_lines(terms: SealedTerms) -> Iterator[str]:
     """Yield the sealed terms of an election file."""
-    yield from _key_holder("you") if terms.key_holder else _trustees(terms.trustees)
-    yield from _waits(terms.wait_board, terms.wait_last, terms.complaints)
-    yield from _small(terms.small, terms.min_cast)
+    if terms.key_holder:
+        yield from _key_holder_lines("you")
+    else:
+        yield from _trustee_lines(terms.trustees)
+    yield from _wait_lines(terms.wait_board, terms.wait_last, terms.complaints)
+    yield from _rare_weight_lines(terms.small, terms.min_cast)
     if terms.page:
         yield f"  page     {terms.page.hex()}"
 
 
 def sealed_definition_lines(definition: SealedDefinition, *, frozen: bool = True) -> Iterator[str]:
     """Yield everything that trustees accept; with the fingerprint if it is `frozen`."""
-    d = definition
-    yield d.title
+    yield definition.title
     if frozen:
-        yield f"  fingerprint  {format_fingerprint(d.e)}"
-    yield f"  for      {', '.join(d.groups)}"
-    if d.opens_us:  # a meeting's vote opens when it is announced
-        yield f"  opens    {format_time(from_microseconds(d.opens_us))}"
-    yield f"  ends     {format_time(from_microseconds(d.ends_us))}"
-    if d.close_by_hand:
+        yield f"  fingerprint  {format_fingerprint(definition.e)}"
+    yield f"  for      {', '.join(definition.groups)}"
+    if definition.opens_us:  # a meeting's vote opens when it is announced
+        yield f"  opens    {format_time(from_microseconds(definition.opens_us))}"
+    yield f"  ends     {format_time(from_microseconds(definition.ends_us))}"
+    if definition.close_by_hand:
         yield f"  note     {_RULES['close_by_hand']}"
-    yield f"  voters   {_classes(d)}"
-    yield f"  nodes    {', '.join(node.name for node in d.nodes)}"
-    names = [trustee.name for trustee in d.trustees]
-    yield from _key_holder(f"the officer ({names[0]})") if d.key_holder else _trustees(names)
-    yield from _waits(d.wait_board_s, d.wait_last_s, d.complaints_s)
-    yield from _small(d.small, d.min_cast)
-    if d.page:
-        yield f"  page     {d.page.hex()}"
-    yield from (f"  note     {each}" for each in _access_lines(d, members_only=bool(d.audience)))
-    replaced = "any that has not voted" if d.codes else f"{d.reissues} lost ones"
+
+    classes = definition.classes
+    voters = sum(weight_class.holders for weight_class in classes)
+    total_weight = sum(weight_class.holders * weight_class.weight for weight_class in classes)
+    yield f"  voters   {_voters_by_weight(definition, voters)}"
+    yield f"  nodes    {', '.join(node.name for node in definition.nodes)}"
+    names = [trustee.name for trustee in definition.trustees]
+    if definition.key_holder:
+        yield from _key_holder_lines(f"the officer ({names[0]})")
+    else:
+        yield from _trustee_lines(names)
+    yield from _wait_lines(definition.wait_board_s, definition.wait_last_s, definition.complaints_s)
+    yield from _rare_weight_lines(definition.small, definition.min_cast)
+    if definition.page:
+        yield f"  page     {definition.page.hex()}"
+    for rule in _access_lines(definition, members_only=bool(definition.audience)):
+        yield f"  note     {rule}"
+    replaced = "any that has not voted" if definition.codes else f"{definition.reissues} lost ones"
     yield f"  letters  {replaced} may be replaced"
-    voters = sum(each.holders for each in d.classes)
-    weight = sum(each.holders * each.weight for each in d.classes)
-    yield from ballot_lines(d, Headcount(voters, weight))
+    yield from ballot_lines(definition, Headcount(voters, total_weight))
 
 
-def _wait(seconds: int) -> str:
-    """Return a span of time in words: `1 day, 12:00:00`."""
-    return str(timedelta(seconds=seconds)).removesuffix(", 0:00:00") if seconds else "none"
+def _span_in_words(seconds: int) -> str:
+    """Return a span of time such as `1 day, 12:00:00`."""
+    if not seconds:
+        return "none"
+    return str(timedelta(seconds=seconds)).removesuffix(", 0:00:00")
 
 
-def _trustees(names: Sequence[str]) -> Iterator[str]:
+def _trustee_lines(names: Sequence[str]) -> Iterator[str]:
     yield f"  opened   by {', then '.join(names)}"
-    enough = len(names) // 2 + 1
+    majority = len(names) // 2 + 1
     if len(names) == 1:
         yield "           who can find out who voted what"
     else:
-        yield f"           {enough} of them together could find out who voted what"
+        yield f"           {majority} of them together could find out who voted what"
     if len(names) < _MIN_TRUSTEES_FOR_RECOVERY:
         yield "           if a key is lost, no vote can be counted"
 
 
-def _key_holder(who: str) -> Iterator[str]:
-    yield f"  opened   by {who}, with one key; if it is lost, no vote can be counted"
+def _key_holder_lines(holder: str) -> Iterator[str]:
+    yield f"  opened   by {holder}, with one key; if it is lost, no vote can be counted"
     yield "           the officer, whoever controls the machine with the key, and whoever"
     yield "           serves the voting page could find out who voted what"
 
 
-def _waits(board_s: int, last_s: int, complaints_s: int) -> Iterator[str]:
-    yield f"  waits    {_wait(board_s)} before the first opens, {_wait(last_s)} before the last,"
-    yield f"           {_wait(complaints_s)} for complaints about the outcome"
+def _wait_lines(first_s: int, last_s: int, complaints_s: int) -> Iterator[str]:
+    first = _span_in_words(first_s)
+    last = _span_in_words(last_s)
+    yield f"  waits    {first} before the first opens, {last} before the last,"
+    yield f"           {_span_in_words(complaints_s)} for complaints about the outcome"
 
 
-def _small(small: str, least: int) -> Iterator[str]:
-    if small == "withhold" and least > 1:
+def _rare_weight_lines(policy: str, least: int) -> Iterator[str]:
+    """Yield what happens if so few ballots have one weight that they could be told apart."""
+    if policy == "withhold" and least > 1:
         yield f"  note     fewer than {least} ballots of equal weight stay sealed, and don't count"
-    elif small == "accept":
+    elif policy == "accept":
         yield "  note     every ballot counts; the only one of a weight can be read from the record"
 
 
-def _classes(definition: SealedDefinition) -> str:
-    count = sum(each.holders for each in definition.classes)
-    if [each.weight for each in definition.classes] == [1]:
-        return f"{count:,}"
-    shown = [
-        f"{each.holders:,} with {_weight(each.weight, definition.weight_unit)}"
-        for each in definition.classes[:_MAX_WEIGHTS_LISTED]
-    ]
-    more = len(definition.classes) - len(shown)
-    return f"{count:,}: {', '.join(shown)}{f', and {more} weights more' if more else ''}"
+def _voters_by_weight(definition: SealedDefinition, voters: int) -> str:
+    """Return the number of voters, and how many have each of the first few weights."""
+    classes = definition.classes
+    if [weight_class.weight for weight_class in classes] == [1]:
+        return f"{voters:,}"
+    parts = list[str]()
+    for weight_class in classes[:_MAX_WEIGHTS_LISTED]:
+        weight = _format_weight(weight_class.weight, definition.weight_unit)
+        parts.append(f"{weight_class.holders:,} with {weight}")
+    if unlisted := len(classes) - len(parts):
+        parts.append(f"and {unlisted} weights more")
+    return f"{voters:,}: {', '.join(parts)}"
 
 
-def _weight(weight: int, unit: str) -> str:
+def _format_weight(weight: int, unit: str) -> str:
     return WeightUnit(unit).format(weight) if unit else f"{weight:,}"
 
 
 def voting_period(election: Election) -> str:
     """Describe the voting period and, if known, the number of eligible voters."""
     ends = format_time(election.end_time.ToDatetime(UTC))
-    state = election.state
-    words = f"open until {ends}"
-    if state == ElectionState.ANNOUNCED:
-        words = f"open from {format_time(election.open_time.ToDatetime(UTC))} to {ends}"
-    elif state != ElectionState.OPEN:
-        words = f"closed since {ends}" + ", awaits paper ballots" * election.paper.awaited
-    may = f"; {election.turnout.eligible:,} may vote" if election.HasField("turnout") else ""
-    return f"{words}{may}"
+    if election.state == ElectionState.ANNOUNCED:
+        period = f"open from {format_time(election.open_time.ToDatetime(UTC))} to {ends}"
+    elif election.state == ElectionState.OPEN:
+        period = f"open until {ends}"
+    else:
+        period = f"closed since {ends}{_paper_suffix(election)}"
+    if election.HasField("turnout"):
+        period += f"; {election.turnout.eligible:,} may vote"
+    return period
 
 
-_SECONDS = {"d": 86_400, "h": 3_600, "m": 60, "s": 1}
-_PARTS = 2  # of a span of time: 3d 4h
+def _paper_suffix(election: Election) -> str:
+    return ", awaits paper ballots" if election.paper.awaited else ""
 
 
 def state_of(election: Election) -> str:
@@ -261,13 +309,13 @@ def state_of(election: Election) -> str:
 
 
 def end_of(election: Election) -> datetime:
-    """Return when it ends."""
+    """Return the election's end."""
     return election.end_time.ToDatetime(UTC)
 
 
 def summary_json(election: Election) -> dict[str, object]:
     """Return the JSON data that lists of elections show."""
-    return {
+    document: dict[str, object] = {
         "name": election.name,
         "state": state_of(election),
         "end_time": format_iso(end_of(election)),
@@ -277,22 +325,32 @@ def summary_json(election: Election) -> dict[str, object]:
         "annulled_because": election.annulled_because,
         "expire_time": _optional_time(election, "expire_time"),
         "delete_time": _optional_time(election, "delete_time"),
-    } | ({"paper": _paper_json(election)} if election.HasField("paper") else {})
+    }
+    if election.HasField("paper"):
+        document["paper"] = _paper_json(election)
+    return document
 
 
 def _paper_json(election: Election) -> dict[str, object]:
     paper = election.paper
-    fields = {name: getattr(paper, name) for name in ("awaited", "ballots", "late_marks", "marks")}
-    return fields | {"deadline": format_iso(paper.deadline.ToDatetime(UTC))}
+    return {
+        "awaited": paper.awaited,
+        "ballots": paper.ballots,
+        "late_marks": paper.late_marks,
+        "marks": paper.marks,
+        "deadline": format_iso(paper.deadline.ToDatetime(UTC)),
+    }
 
 
-def _optional_time(election: Election, field: Literal["expire_time", "delete_time"]) -> str | None:
-    at: Timestamp = getattr(election, field)
-    return format_iso(at.ToDatetime(UTC)) if election.HasField(field) else None
+def _optional_time(
+    election: Election, field: Literal["open_time", "expire_time", "delete_time"]
+) -> str | None:
+    timestamp: Timestamp = getattr(election, field)
+    return format_iso(timestamp.ToDatetime(UTC)) if election.HasField(field) else None
 
 
 def ballots_state(election: Election) -> str:
-    """Return that it awaits paper, or when its ballots were or will be deleted; often ""."""
+    """Return the list's note on an election's ballots: awaited, deleted or expiring. Often ""."""
     if election.paper.awaited:
         return "awaits paper"
     if election.HasField("delete_time"):
@@ -302,20 +360,22 @@ def ballots_state(election: Election) -> str:
     return ""
 
 
-def election_json(now: ElectionDetails) -> dict[str, object]:
+def election_json(details: ElectionDetails) -> dict[str, object]:
     """Return all details of an election as JSON data."""
-    election = now.election
-    definition = now.definition
-    return summary_json(election) | {
+    election = details.election
+    definition = details.definition
+    clock = details.cluster_time
+    document = summary_json(election) | {
         "title": definition.title,
-        "open_time": format_iso(election.open_time.ToDatetime(UTC))
-        if election.HasField("open_time")
-        else None,
-        "cluster_time": None if now.cluster_time is None else format_iso(now.cluster_time),
+        "open_time": _optional_time(election, "open_time"),
+        "cluster_time": None if clock is None else format_iso(clock),
         "turnout": turnout_json(election),
-        "quorums": {key: check.as_json() for key, check in now.quorums.items()},
-        **({"open_quorums": now.open_quorums} if now.definition.paper_s else {}),
-        "withdrawn": withdrawn_names(definition.questions, now.withdrawn),
+        "quorums": {question_id: check.as_json() for question_id, check in details.quorums.items()},
+    }
+    if definition.paper_s:
+        document["open_quorums"] = details.open_quorums
+    return document | {
+        "withdrawn": withdrawn_names(definition.questions, details.withdrawn),
         "definition": definition.as_json(),
         "definition_hash": election.definition_hash.hex() or None,
         "sealed": format_fingerprint(election.sealed) if election.sealed else None,
@@ -334,56 +394,66 @@ def turnout_json(election: Election) -> Mapping[str, int] | None:
     return {name: getattr(election.turnout, name) for name in names}
 
 
-def election_rows(now: ElectionDetails) -> Iterator[tuple[str, str]]:
+def election_rows(details: ElectionDetails) -> Iterator[tuple[str, str]]:
     """Yield the label and value of each row above the questions."""
-    election = now.election
-    definition = now.definition
+    election = details.election
+    definition = details.definition
     yield "election", election.name
     if definition.title != election.name:
         yield "title", definition.title
     if election.sealed:
         yield "fingerprint", format_fingerprint(election.sealed)
-    yield "state", state_of(election) + ", awaits paper ballots" * election.paper.awaited
+    yield "state", state_of(election) + _paper_suffix(election)
     if election.annulled_because:
         yield "reason", election.annulled_because
-    opens, ends = (t.ToDatetime(UTC) for t in (election.open_time, election.end_time))
-    clock = now.cluster_time
+    yield from _time_rows(election, details.cluster_time)
+    yield from _turnout_rows(election, definition)
+    yield from _retention_rows(election)
+    for line in _quorum_lines(details):
+        yield "quorum", line
+    for line in withdrawal_lines(definition.questions, details.withdrawn):
+        yield "withdrawn", line
+    if election.creator:
+        yield "creator", election.creator
+    for group in election.groups:
+        yield "group", group
+    yield from _correction_rows(election, definition.weight_unit)
+    rules = rule_lines(definition, is_public=not election.members_only)
+    for note in (*rules, *election.warnings):
+        yield "note", note
+
+
+def _time_rows(election: Election, clock: datetime | None) -> Iterator[tuple[str, str]]:
     if election.HasField("open_time"):
+        opens = election.open_time.ToDatetime(UTC)
         yield "opens", format_time(opens) + _countdown(clock, opens)
+    ends = end_of(election)
     if clock is not None and has_ended_early(election, clock):
         yield "end", f"{format_time(ends)}, but a wrong clock has ended it early"
     else:
         yield "end", format_time(ends) + _countdown(clock, ends)
-    yield from _turnout_rows(election, definition)
+
+
+def _retention_rows(election: Election) -> Iterator[tuple[str, str]]:
     if election.HasField("delete_time"):
         yield "ballots", f"deleted {format_time(election.delete_time.ToDatetime(UTC))}"
     elif election.HasField("expire_time"):
         expires = format_time(election.expire_time.ToDatetime(UTC))
         unless = "" if election.HasField("finish_time") else ", or later if it finishes later"
         yield "ballots", f"will be deleted {expires}{unless}"
-    yield from (("quorum", words) for words in _quorum_lines(now))
-    yield from (
-        ("withdrawn", words) for words in withdrawal_lines(definition.questions, now.withdrawn)
-    )
-    if election.creator:
-        yield "creator", election.creator
-    yield from (("group", group) for group in election.groups)
-    yield from _correction_rows(election, definition.weight_unit)
-    rules = rule_lines(definition, is_public=not election.members_only)
-    yield from (("note", words) for words in rules)
-    yield from (("note", warning) for warning in election.warnings)
 
 
 def _turnout_rows(election: Election, definition: Definition) -> Iterator[tuple[str, str]]:
     turnout = election.turnout
     paper = election.paper
-    if election.HasField("turnout") and (turnout.voted or not definition.by_hands):
-        weighted = turnout.eligible_weight > 0 and bool(
-            turnout.voted_weight or not definition.by_hands
-        )
+    # A show of hands gets a turnout, or a weight, only once it has one.
+    shows_turnout = turnout.voted > 0 or not definition.by_hands
+    shows_weight = turnout.voted_weight > 0 or not definition.by_hands
+    if election.HasField("turnout") and shows_turnout:
+        weighted = turnout.eligible_weight > 0 and shows_weight
         yield "voted", format_turnout(turnout, weighted=weighted, unit=definition.weight_unit)
     if paper.marks:
-        late = f" ({paper.late_marks:,} after the end)" * bool(paper.late_marks)
+        late = f" ({paper.late_marks:,} after the end)" if paper.late_marks else ""
         yield "paper", f"marks: {paper.marks:,}{late}, ballots entered: {paper.ballots:,}"
     if paper.awaited:
         until = format_time(paper.deadline.ToDatetime(UTC))
@@ -392,83 +462,104 @@ def _turnout_rows(election: Election, definition: Definition) -> Iterator[tuple[
 
 
 def _correction_rows(election: Election, unit: str) -> Iterator[tuple[str, str]]:
-    made = election.corrections
+    corrections = election.corrections
     if election.HasField("restore"):
         lost_after = format_time(election.restore.data_time.ToDatetime(UTC))
         yield "restored", f"to {lost_after}; later ballots count only if they were cast again"
-    if made.added:
-        yield "added", f"{made.added:,} of at most {made.may_add:,} forgotten members"
-    if made.rekeyed:
-        yield "replaced", f"codes: {made.rekeyed:,}"
-    if made.disputed:
-        weight = f", {'shares' if unit else 'weight'}: {_weight(made.disputed_weight, unit)}"
-        weight *= made.disputed_weight > made.disputed
-        what = "ballots or paper marks" if made.disputed_marks else "ballots"
-        effect = "no ballot is taken out" if made.disputed_marks else "they still count"
-        yield "disputed", f"{what}: {made.disputed:,}{weight}; {effect}"
-    for end in made.extensions:
+    if corrections.added:
+        yield "added", f"{corrections.added:,} of at most {corrections.may_add:,} forgotten members"
+    if corrections.rekeyed:
+        yield "replaced", f"codes: {corrections.rekeyed:,}"
+    if corrections.disputed:
+        yield "disputed", _describe_disputes(corrections, unit)
+    for end in corrections.extensions:
         yield "extended", f"to {format_time(end.ToDatetime(UTC))}"
-    if made.closed_early:
+    if corrections.closed_early:
         yield "closed", "early, by an officer"
-    for each in made.notices:
-        yield "notice", f"{format_time(each.time.ToDatetime(UTC))}: {each.text}"
+    for notice in corrections.notices:
+        yield "notice", f"{format_time(notice.time.ToDatetime(UTC))}: {notice.text}"
 
 
-def _corrections_json(made: Corrections) -> dict[str, object]:
-    counts = ("added", "may_add", "rekeyed", "disputed", "disputed_weight", "closed_early")
-    return {name: getattr(made, name) for name in counts} | {
-        "extensions": [format_iso(end.ToDatetime(UTC)) for end in made.extensions],
+def _describe_disputes(corrections: Corrections, unit: str) -> str:
+    amount = f"{corrections.disputed:,}"
+    if corrections.disputed_weight > corrections.disputed:
+        noun = "shares" if unit else "weight"
+        amount += f", {noun}: {_format_weight(corrections.disputed_weight, unit)}"
+    if corrections.disputed_marks:
+        return f"ballots or paper marks: {amount}; no ballot is taken out"
+    return f"ballots: {amount}; they still count"
+
+
+def _corrections_json(corrections: Corrections) -> dict[str, object]:
+    return {
+        "added": corrections.added,
+        "may_add": corrections.may_add,
+        "rekeyed": corrections.rekeyed,
+        "disputed": corrections.disputed,
+        "disputed_weight": corrections.disputed_weight,
+        "closed_early": corrections.closed_early,
+        "extensions": [format_iso(end.ToDatetime(UTC)) for end in corrections.extensions],
         "notices": [
-            {"text": each.text, "time": format_iso(each.time.ToDatetime(UTC))}
-            for each in made.notices
+            {"text": notice.text, "time": format_iso(notice.time.ToDatetime(UTC))}
+            for notice in corrections.notices
         ],
     }
 
 
-_QUORUM_UNITS = {
-    "ballots": ("ballots", "votes"),
-    "present": ("present", "votes present"),
-    "represented": ("present or represented", "votes present or represented"),
-}
-
-
-def _quorum_lines(now: ElectionDetails) -> Iterator[str]:
+def _quorum_lines(details: ElectionDetails) -> Iterator[str]:
     """Yield the turnout against each quorum, with its questions unless all share it."""
-    sharing = dict[tuple[QuorumCheck, str], list[str]]()
-    checks = now.quorums
-    for question in now.definition.questions:
+    questions = details.definition.questions
+    checks = details.quorums
+    ids_by_quorum = dict[tuple[QuorumCheck, str], list[str]]()
+    for question in questions:
         if question.quorum and question.id in checks:
-            key = checks[question.id], question.quorum.counts
-            sharing.setdefault(key, []).append(question.id)
-    for (check, counted), ids in sharing.items():
-        (heads, votes), unit = _QUORUM_UNITS[counted], WeightUnit(now.definition.weight_unit)
-        measures = (
-            (check.heads, heads, WeightUnit()),
-            (check.weight, votes.replace("votes", "shares") if unit else votes, unit),
+            quorum = (checks[question.id], question.quorum.counts)
+            ids_by_quorum.setdefault(quorum, []).append(question.id)
+
+    for (check, counted), question_ids in ids_by_quorum.items():
+        if question_ids[0] not in details.open_quorums:
+            state = "reached" if check.met else "not reached"
+        elif details.election.paper.awaited:
+            state = "waits for paper"
+        else:
+            state = "depends on uncounted paper"
+        figures = _quorum_figures(check, counted, WeightUnit(details.definition.weight_unit))
+        line = f"{state}: {figures}"
+        if len(question_ids) != len(questions):
+            line += f" ({', '.join(question_ids)})"
+        yield line
+
+
+def _quorum_figures(check: QuorumCheck, counted: str, unit: WeightUnit) -> str:
+    """Return how many heads and how much weight a quorum has, and needs."""
+    heads_noun, weight_noun = _QUORUM_NOUNS[counted]
+    if unit:
+        weight_noun = weight_noun.replace("votes", "shares")
+    figures = list[str]()
+    if heads := check.heads:
+        plain = WeightUnit()
+        figures.append(
+            f"{plain.format(heads.voted)} {heads_noun}, {plain.format(heads.needed)} needed"
         )
-        counts = "; ".join(
-            f"{each.format(of.voted)} {noun}, {each.format(of.needed)} needed"
-            for of, noun, each in measures
-            if of
+    if weight := check.weight:
+        figures.append(
+            f"{unit.format(weight.voted)} {weight_noun}, {unit.format(weight.needed)} needed"
         )
-        which = "" if len(ids) == len(now.definition.questions) else f" ({', '.join(ids)})"
-        state = "reached" if check.met else "not reached"
-        if ids[0] in now.open_quorums:
-            state = (
-                "waits for paper" if now.election.paper.awaited else "depends on uncounted paper"
-            )
-        yield f"{state}: {counts}{which}"
+    return "; ".join(figures)
 
 
 def withdrawn_names(
     questions: Sequence[Question], withdrawn: Mapping[str, Sequence[int]]
 ) -> dict[str, list[str]]:
     """Return the names of the candidates who have withdrawn, by question id."""
-    return {
-        each.id: [name for at, name in enumerate(each.choices) if at in withdrawn[each.id]]
-        for each in questions
-        if each.id in withdrawn
-    }
+    names = dict[str, list[str]]()
+    for question in questions:
+        if question.id in withdrawn:
+            choices = enumerate(question.choices)
+            names[question.id] = [
+                name for index, name in choices if index in withdrawn[question.id]
+            ]
+    return names
 
 
 def withdrawal_lines(
@@ -476,7 +567,8 @@ def withdrawal_lines(
 ) -> Iterator[str]:
     """Yield each candidate who has withdrawn, with the question's id if there are several."""
     for question_id, names in withdrawn_names(questions, withdrawn).items():
-        yield from (f"{name} ({question_id})" if len(questions) > 1 else name for name in names)
+        for name in names:
+            yield f"{name} ({question_id})" if len(questions) > 1 else name
 
 
 def format_turnout(turnout: Turnout, *, weighted: bool = False, unit: str = "") -> str:
@@ -485,8 +577,10 @@ def format_turnout(turnout: Turnout, *, weighted: bool = False, unit: str = "") 
     if turnout.eligible:
         text += f" ({turnout.voted * 100 // turnout.eligible} %)"
     if weighted:
-        voted, of = map(WeightUnit(unit).format, (turnout.voted_weight, turnout.eligible_weight))
-        text += f", with {voted} of {of} {'shares' if unit else 'votes'}"
+        weight_unit = WeightUnit(unit)
+        voted = weight_unit.format(turnout.voted_weight)
+        eligible = weight_unit.format(turnout.eligible_weight)
+        text += f", with {voted} of {eligible} {'shares' if unit else 'votes'}"
     return text
 
 
@@ -494,11 +588,11 @@ def format_duration(seconds: float) -> str:
     """Return a span of time in its two greatest parts: `3d 4h`, `59s`."""
     left = max(0, int(seconds))
     parts = list[str]()
-    for unit, size in _SECONDS.items():
+    for unit, size in _UNIT_SECONDS.items():
         if left >= size or parts:
             parts.append(f"{left // size}{unit}")
             left %= size
-    return " ".join(parts[:_PARTS]) or "0s"
+    return " ".join(parts[:_DURATION_PARTS]) or "0s"
 
 
 def _countdown(clock: datetime | None, moment: datetime) -> str:

@@ -15,7 +15,7 @@ from quorate_counting.publishing.certificate import MAX_ORGANISATION_LENGTH
 from quorate_office.publishing import fetch_publication, with_tellers, write_certificate
 
 
-def _organisation(value: str) -> str:
+def _check_organisation(value: str) -> str:
     if len(value) > MAX_ORGANISATION_LENGTH:
         raise typer.BadParameter(f"must be at most {MAX_ORGANISATION_LENGTH} characters")
     return value
@@ -32,7 +32,7 @@ def certificate(  # noqa: PLR0913 - one argument per option
         typer.Option(
             "--organisation",
             metavar="TEXT",
-            callback=_organisation,
+            callback=_check_organisation,
             help="The body that voted. Default: a line to fill in by hand.",
             show_default=False,
         ),
@@ -64,16 +64,16 @@ def certificate(  # noqa: PLR0913 - one argument per option
     """
     if settings.json:
         raise typer.BadParameter("a certificate is HTML; for JSON, use `quorate election result`")
-    tag = language.value if language else document_language(Path())
+    language_tag = language.value if language else document_language(Path())
     with settings.client() as client:
         results = client.get_results(name)
         require_available(results)
-        publication = fetch_publication(client, name, results, language=tag)
+        publication = fetch_publication(client, name, results, language=language_tag)
         publication = with_tellers(client, Path(), publication)
     page = write_certificate(
         publication,
         organisation=organisation,
-        language=tag,
+        language=language_tag,
         zone=None if zone is None else ZoneInfo(zone),
     )
     if to is None:

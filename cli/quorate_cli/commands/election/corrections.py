@@ -1,4 +1,4 @@
-"""Curing mistakes: `quorate election admit`, `replace-code`, `dispute` and `notice`."""
+"""Correcting a running election: `admit`, `replace-code`, `dispute` and `notice`."""
 
 from typing import Annotated
 
@@ -31,7 +31,7 @@ from quorate_office.elections import corrections
 from quorate_office.roll import members
 from quorate_office.roll.credentials import CODES_FILE, CodeList
 from quorate_office.roll.directory import Directory
-from quorate_office.roll.electorates.announced import Replaced
+from quorate_office.roll.electorates.announced import Electorate, Replaced
 from quorate_office.roll.voter_counts import list_scale
 
 ElectionArgument = Annotated[str, name_argument("ELECTION", "The election's or meeting's name.")]
@@ -69,50 +69,65 @@ def admit(  # noqa: PLR0913 - a new member has that many properties
 
     Example: quorate election admit board "Ben Bold" --new --email ben@example.org
     """
-    if not new and (namesake or {email, group, weight, member_number} != {None}):
+    has_details = any(value is not None for value in (email, group, weight, member_number))
+    if not new and (namesake or has_details):
         raise typer.BadParameter("details need --new; `quorate roll edit` changes a member")
-    letters = load_codes(codes)
+    code_list = load_codes(codes)
     with settings.client() as client:
-        votes = members.read_weight(client, letters, weight or "") if new else 1
-        details = corrections.NewMember(
-            email or "", group or "", votes, member_number or "", namesake
-        )
-        electorate = corrections.require_electorate(client, letters, election)
-        try:
-            login = name if new else corrections.find_login(electorate, name)
-        except NotFound as error:
-            hint = "for somebody who is not on it yet, add --new --email ADDRESS"
-            raise NotFound(f"{error}; {hint}") from None
+        votes = members.read_weight(client, code_list, weight or "") if new else 1
+        electorate = corrections.require_electorate(client, code_list, election)
+        new_member = None
+        if new:
+            login = name
+            new_member = corrections.NewMember(
+                email=email or "",
+                group=group or "",
+                weight=votes,
+                member_number=member_number or "",
+                namesake=namesake,
+            )
+        else:
+            login = _find_member(electorate, name)
         if weight:
-            scale = list_scale(Directory(client, letters))
+            scale = list_scale(Directory(client, code_list))
             console.print_note(part_note(votes, scale._replace(total=scale.total + votes)))
         if new or not any(electorate.entries([login])):
             warn_of_kept_ballots(client, login)
             confirm(f"Let {login} vote in {election}? This cannot be undone.", yes=yes)
         with changing_roll(settings):
-            member, is_new = corrections.admit(
-                client, letters, election, login, new=details if new else None
-            )
-    outcome = "DONE" if is_new else "UNCHANGED"
-    shown = member.display_name
-    console.print_result(
-        {"election": election, "outcome": outcome, "voter": member.login_id},
-        f"admitted: {shown} can vote in {election}"
-        if is_new
-        else f"unchanged: {shown} is among the voters of {election} already",
-        _how_to_invite(settings, letters, election, member.login_id),
-        as_json=settings.json,
-    )
+            member, is_new = corrections.admit(client, code_list, election, login, new=new_member)
+    if is_new:
+        outcome = "DONE"
+        message = f"admitted: {member.display_name} can vote in {election}"
+    else:
+        outcome = "UNCHANGED"
+        message = f"unchanged: {member.display_name} is among the voters of {election} already"
+    document = {"election": election, "outcome": outcome, "voter": member.login_id}
+    advice = _how_to_invite(settings, code_list, election, member.login_id)
+    console.print_result(document, message, advice, as_json=settings.json)
+
+
+def _find_member(electorate: Electorate, name: str) -> str:
+    """Return a member's login id. The error for an unknown one points to --new."""
+    try:
+        return corrections.find_login(electorate, name)
+    except NotFound as error:
+        hint = "for somebody who is not on it yet, add --new --email ADDRESS"
+        raise NotFound(f"{error}; {hint}") from None
 
 
 def _how_to_invite(settings: Settings, codes: CodeList, election: str, login: str) -> str:
-    flags = [*settings.flags(), *["--codes", str(codes.path)] * (str(codes.path) != CODES_FILE)]
-    if (letter := codes.get(login)) is not None and letter.email:
-        words = ["mail", "invite", *with_names(flags, election)]
-        return f"To send the invitation: {command_line('quorate', *words)}"
-    words = ["letters", str(codes.path), *settings.flags(), f"--election={election}"]
-    words += [f"--only={login}", "--output", "late-letter"]
-    return f"They have no e-mail address. To print a letter: {command_line('quorate', *words)}"
+    """Return a sentence with the command that gets a member their code, by mail or on paper."""
+    letter = codes.get(login)
+    if letter is not None and letter.email:
+        flags = list(settings.flags())
+        if str(codes.path) != CODES_FILE:
+            flags += ["--codes", str(codes.path)]
+        command = command_line("quorate", "mail", "invite", *with_names(flags, election))
+        return f"To send the invitation: {command}"
+    options = [f"--election={election}", f"--only={login}", "--output", "late-letter"]
+    command = command_line("quorate", "letters", str(codes.path), *settings.flags(), *options)
+    return f"They have no e-mail address. To print a letter: {command}"
 
 
 @with_settings
@@ -127,29 +142,29 @@ def replace_code(
 
     Example: quorate election replace-code board "Ada Lovelace"
     """
-    letters = load_codes(codes)
+    code_list = load_codes(codes)
     with settings.client() as client:
-        electorate = corrections.require_electorate(client, letters, election)
+        electorate = corrections.require_electorate(client, code_list, election)
         login = corrections.find_login(electorate, name)
         with interrupt_hint(settings.election_command("show", election)):
-            done = corrections.replace_code(client, letters, election, login)
-    print_other_codes(done)
-    if (replaced := done.here.outcome) is None:
-        raise done.failure
+            new_code = corrections.replace_code(client, code_list, election, login)
+    print_other_codes(new_code)
+    replaced = new_code.here.outcome
+    if replaced is None:
+        raise new_code.failure
     if replaced == Replaced.OWN_KEYS:
         raise rejected("KEYS_ARE_HERS")
     if replaced == Replaced.HAS_VOTED:
-        words = ["election", "dispute", *with_names(settings.flags(), election, login)]
-        later = "; they have a new code for later elections" * (electorate.kind == LASTING_CODES)
-        raise Rejected(
-            "HAS_CAST",
-            f"the code of {login} has voted, and that ballot stays{later}. If they did not cast "
-            f"it: {command_line('quorate', *words)}",
-        )
+        dispute_arguments = with_names(settings.flags(), election, login)
+        dispute_command = command_line("quorate", "election", "dispute", *dispute_arguments)
+        problem = f"the code of {login} has voted, and that ballot stays"
+        if electorate.kind == LASTING_CODES:
+            problem += "; they have a new code for later elections"
+        raise Rejected("HAS_CAST", f"{problem}. If they did not cast it: {dispute_command}")
     console.print_result(
         {"election": election, "outcome": "DONE", "voter": login},
         f"replaced: the code of {login} for {election}",
-        _how_to_invite(settings, letters, electorate.name, login),
+        _how_to_invite(settings, code_list, electorate.name, login),
         as_json=settings.json,
     )
 
@@ -169,18 +184,19 @@ def dispute(
 
     Example: quorate election dispute board "Ada Lovelace" --yes
     """
-    letters = load_codes(codes)
+    code_list = load_codes(codes)
     with settings.client() as client:
-        electorate = corrections.require_electorate(client, letters, election)
+        electorate = corrections.require_electorate(client, code_list, election)
         login = corrections.find_login(electorate, name)
         is_marked = corrections.is_marked(client, electorate, election, login)
-        what, effect = ("paper mark", "stays") if is_marked else ("ballot", "still counts")
-        confirm(f"Record that {login} disputes their {what}? This cannot be undone.", yes=yes)
+        disputed = "paper mark" if is_marked else "ballot"
+        confirm(f"Record that {login} disputes their {disputed}? This cannot be undone.", yes=yes)
         with interrupt_hint(settings.election_command("show", election)):
-            outcome = require_done(corrections.record_dispute(client, letters, election, login))
+            outcome = require_done(corrections.record_dispute(client, code_list, election, login))
+    effect = "stays" if is_marked else "still counts"
     console.print_result(
         {"election": election, "outcome": outcome, "voter": login},
-        f"recorded: the {what} of {login} in {election} is disputed; it {effect}",
+        f"recorded: the {disputed} of {login} in {election} is disputed; it {effect}",
         as_json=settings.json,
     )
 
@@ -200,11 +216,13 @@ def notice(
 
     Example: quorate election notice board "Ben Bold's name is spelt Ben Boldt." --yes
     """
-    repeated = action_id(request_id_hex)
+    repeated_id = action_id(request_id_hex)
     with settings.client() as client:
         confirm(f"Put this notice on the ballot of {election}? It cannot be removed.", yes=yes)
         with interrupt_hint(settings.election_command("show", election)):
-            outcome = require_done(corrections.post_notice(client, election, text, act_id=repeated))
+            outcome = require_done(
+                corrections.post_notice(client, election, text, act_id=repeated_id)
+            )
     document = {"election": election, "outcome": outcome}
     console.print_result(document, f"posted: the notice on {election}", as_json=settings.json)
     offer_correction_mail(settings, election)

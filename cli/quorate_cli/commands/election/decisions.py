@@ -1,4 +1,4 @@
-"""What decision rules ask of officers: `withdraw-candidate`, `casting-vote` and `runoff`."""
+"""The commands that follow from decision rules: `withdraw-candidate`, `casting-vote`, `runoff`."""
 
 from collections.abc import Sequence
 from enum import StrEnum
@@ -7,7 +7,8 @@ from typing import Annotated
 
 import typer
 
-from quorate_cli.commands.election.create import progress_of, show_preview
+from quorate_cli.commands.election.create import progress_of
+from quorate_cli.commands.election.drafts import show_preview
 from quorate_cli.commands.election.sealed_setup import draft_sealed
 from quorate_cli.options.actions import (
     action_id,
@@ -78,23 +79,24 @@ def withdraw_candidate(  # noqa: PLR0913 - an action's usual options
 
     Example: quorate election withdraw-candidate board "Ben Okri"
     """
-    repeated = action_id(request_id_hex)
+    repeated_id = action_id(request_id_hex)
     with settings.client() as client:
-        found = decisions.find_candidacies(client, name, candidate, question_id)
-        asked = _only([it.question.id for it in found], f"{candidate} stands in several questions")
-        [who] = found
-        whom = f"{who.name} from the question {asked} of {name}"
-        console.print_note(" ".join(describe_withdrawal(who.question)))
-        confirm(f"Withdraw {whom}? This cannot be undone.", yes=yes or repeated is not None)
+        candidacies = decisions.find_candidacies(client, name, candidate, question_id)
+        question_ids = [candidacy.question.id for candidacy in candidacies]
+        _require_one(question_ids, f"{candidate} stands in several questions")
+        [candidacy] = candidacies
+        subject = f"{candidacy.name} from the question {candidacy.question.id} of {name}"
+        console.print_note(" ".join(describe_withdrawal(candidacy.question)))
+        confirm(f"Withdraw {subject}? This cannot be undone.", yes=yes or repeated_id is not None)
         with interrupt_hint(settings.election_command("show", name)):
-            act = decisions.withdraw(client, name, who, act_id=repeated)
+            result = decisions.withdraw(client, name, candidacy, act_id=repeated_id)
     document = {
         "election": name,
-        "outcome": require_done(act),
-        "question": asked,
-        "candidate": who.name,
+        "outcome": require_done(result),
+        "question": candidacy.question.id,
+        "candidate": candidacy.name,
     }
-    console.print_result(document, f"withdrawn: {whom}", as_json=settings.json)
+    console.print_result(document, f"withdrawn: {subject}", as_json=settings.json)
     offer_correction_mail(settings, name)
 
 
@@ -120,34 +122,37 @@ def casting_vote(  # noqa: PLR0913 - an action's usual options
 
     Example: quorate election casting-vote agm no --question fee
     """
-    repeated = action_id(request_id_hex)
+    repeated_id = action_id(request_id_hex)
     is_for = vote is Vote.YES
     decision = "adopted" if is_for else "rejected"
     with settings.client() as client:
         motions = decisions.find_tied_motions(client, name, question_id)
-        asked = _only(motions, "several motions allow a casting vote")
+        _require_one(motions, "several motions allow a casting vote")
+        [motion] = motions
         confirm(
-            f"Record the chair's {vote} on the motion {asked} of {name}? It will be {decision}, "
+            f"Record the chair's {vote} on the motion {motion} of {name}? It will be {decision}, "
             "and this cannot be undone.",
-            yes=yes or repeated is not None,
+            yes=yes or repeated_id is not None,
         )
         with interrupt_hint(settings.election_command("result", name)):
-            act = decisions.give_casting_vote(client, name, asked, yes=is_for, act_id=repeated)
+            result = decisions.give_casting_vote(
+                client, name, motion, yes=is_for, act_id=repeated_id
+            )
     document = {
         "election": name,
-        "outcome": require_done(act),
-        "question": asked,
+        "outcome": require_done(result),
+        "question": motion,
         "casting_vote": vote.value,
         "decision": decision,
     }
-    message = f"{decision} by the chair's casting vote: the motion {asked} of {name}"
+    message = f"{decision} by the chair's casting vote: the motion {motion} of {name}"
     console.print_result(document, message, as_json=settings.json)
 
 
-def _only(question_ids: Sequence[str], why: str) -> str:
+def _require_one(question_ids: Sequence[str], problem: str) -> None:
+    """Ask for --question if a command could apply to several questions."""
     if len(question_ids) > 1:
-        raise typer.BadParameter(f"{why}; say which: --question {', '.join(question_ids)}")
-    return question_ids[0]
+        raise typer.BadParameter(f"{problem}; say which: --question {', '.join(question_ids)}")
 
 
 @with_settings
@@ -191,8 +196,9 @@ def runoff(  # noqa: PLR0913 - an election has that many properties
             client, name, ends=ends, name=new_name or "", title=title or "", language=language
         )
         if planned.sealed is None and output is None:
-            letters = load_codes(codes) if planned.definition.has_electorate(sealed=False) else None
-            _announce(settings, client, name, planned, letters, yes=yes)
+            has_electorate = planned.definition.has_electorate(sealed=False)
+            code_list = load_codes(codes) if has_electorate else None
+            _announce(settings, client, name, planned, code_list, yes=yes)
             return
         if planned.sealed is not None and title:
             raise typer.BadParameter("a sealed election's title is its name; use --name")
@@ -209,35 +215,39 @@ def runoff(  # noqa: PLR0913 - an election has that many properties
 def _announce(  # noqa: PLR0913 - a run-off, and where its codes go
     settings: Settings,
     client: Client,
-    first: str,
+    first_round: str,
     planned: WrittenElection,
     codes: CodeList | None,
     *,
     yes: bool,
 ) -> None:
+    """Show a plain run-off, ask, and announce it, unless an earlier run has."""
     name = planned.name
     definition = planned.definition
     ends = format_iso(from_microseconds(definition.ends_us))
-    if not (was_done := progress_of(settings, client, planned).is_announced):
+    was_announced = progress_of(settings, client, planned).is_announced
+    if not was_announced:
         folder = Path() if codes is None else codes.path.parent
         show_preview(settings, definition, capacity_warnings(client, folder, definition))
         confirm(f"Announce {name}? It can't be changed afterwards.", yes=yes)
         options = ["--end", ends, f"--name={name}", f"--title={definition.title}", "--yes"]
-        options += ["--codes", str(codes.path)] if codes is not None else []
-        again = with_names(options, first)
+        if codes is not None:
+            options += ["--codes", str(codes.path)]
+        again = with_names(options, first_round)
         with (
             retry_hint(settings, ["election", "list"], "election", "runoff", *again),
-            electorate_progress(shown=not settings.json) as step,
+            electorate_progress(shown=not settings.json) as report,
         ):
-            act = drafting.create(client, planned, codes=codes, report=step)
-        require_done(act)
-        print_warnings(act.warnings)
+            result = drafting.create(client, planned, codes=codes, report=report)
+        require_done(result)
+        print_warnings(result.warnings)
     document = {
         "election": name,
-        "outcome": "UNCHANGED" if was_done else "DONE",
+        "outcome": "UNCHANGED" if was_announced else "DONE",
         "definition_hash": to_base64(drafting.hash_of(definition)),
         "end_time": ends,
     }
     period = voting_period(client.get_election(name, as_officer=True))
-    message = f"{'already ' * was_done}announced: {name}, {period}"
+    verb = "already announced" if was_announced else "announced"
+    message = f"{verb}: {name}, {period}"
     console.print_result(document, message, as_json=settings.json)

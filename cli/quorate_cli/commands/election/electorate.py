@@ -1,5 +1,10 @@
-"""Who votes and who reads: `quorate election voters`, `codes`, `electorate`, `link`, `disclose`."""
+"""The commands about who votes in an election, and who may read it.
 
+They are `voters`, `codes`, `electorate`, `link` and `disclose`. An election's electorate is its own
+list of voters, which is fixed when it is announced.
+"""
+
+from dataclasses import dataclass
 from pathlib import Path
 from typing import Annotated
 
@@ -18,8 +23,29 @@ from quorate_office.letters.mailing import parse_root_url
 from quorate_office.organisation.settings import Organisation
 from quorate_office.roll.electorates import export
 from quorate_office.roll.shares.units import weight_unit
+from quorate_proto.v1.roll_pb2 import Voter
 
 OutputOption = Annotated[Path, file_option("--output", "The file to write.", "FILE.csv")]
+
+
+@dataclass(frozen=True)
+class _Participation:
+    """The ways in which the voters of one election have taken part."""
+
+    election: str
+    voted: frozenset[str] | None
+    """The login ids of those who have voted. None if officers may not see that."""
+    marked: set[int] | None
+    """The numbers of those who are marked for paper. None if the election takes no paper."""
+
+    def has_voted(self, entry: Voter) -> bool | None:
+        return None if self.voted is None else entry.name in self.voted
+
+    def is_marked(self, entry: Voter) -> bool:
+        return self.marked is not None and entry.number in self.marked
+
+    def is_disputed(self, entry: Voter) -> bool:
+        return self.election in entry.disputed_in
 
 
 @with_settings
@@ -37,42 +63,54 @@ def voters(settings: Settings, election: ElectionArgument, codes: CodesOption = 
         voted = None if is_meeting else electorate.voted(election)
         entries = list(electorate.entries())
         missing = electorate.missing()
-        has_paper = not electorate.is_meeting and client.get_election(election).HasField("paper")
-        marked = {it.member for it in (client.list_paper_marks(election) if has_paper else ())}
-    unit = weight_unit(electorate.codes) if any(it.weight > 1 for it in entries) else WeightUnit()
-    rows = [
-        {
-            "login_id": each.name,
-            "display_name": each.display_name or each.name,
-            "weight": each.weight or 1,
-            "voted": None if voted is None else each.name in voted,
-            "disputed": election in each.disputed_in,
-        }
-        | ({"on_paper": each.number in marked} if has_paper else {})
-        | ({"share": unit.format(each.weight or 1)} if unit else {})
-        for each in entries
-    ]
+        marked = None
+        if not electorate.is_meeting and client.get_election(election).HasField("paper"):
+            marked = {mark.member for mark in client.list_paper_marks(election)}
+    participation = _Participation(election, voted, marked)
+    is_weighted = any(entry.weight > 1 for entry in entries)
+    unit = weight_unit(electorate.codes) if is_weighted else WeightUnit()
     if settings.json:
-        console.print_json({"voters": rows, "missing": [each.login_id for each in missing]})
+        document = {
+            "voters": [_voter_json(entry, participation, unit) for entry in entries],
+            "missing": [member.login_id for member in missing],
+        }
+        console.print_json(document)
         return
-    words: dict[object, str] = {True: "yes", False: "no", None: "", "paper": "on paper"}
-    table = [
-        (
-            *(str(row[key]) for key in ("display_name", "login_id")),
-            unit.format(entry.weight or 1),
-            "disputed"
-            if row["disputed"]
-            else words["paper" if entry.number in marked else row["voted"]],
-        )
-        for row, entry in zip(rows, entries, strict=True)
-    ]
-    table += [(each.display_name, each.login_id, "", "not admitted") for each in missing]
-    console.print_table(("name", "login id", "share" if unit else "weight", "voted"), table)
+
+    rows = [_voter_row(entry, participation, unit) for entry in entries]
+    rows += [(member.display_name, member.login_id, "", "not admitted") for member in missing]
+    console.print_table(("name", "login id", "share" if unit else "weight", "voted"), rows)
     if voted is not None:
-        also = ", or are marked for paper" * bool(marked)
-        console.print_line(f"{len(voted):,} of {len(entries):,} have voted{also}")
+        on_paper = ", or are marked for paper" if marked else ""
+        console.print_line(f"{len(voted):,} of {len(entries):,} have voted{on_paper}")
     elif not is_meeting:
         console.print_note("note: in this secret ballot, officers do not see who has voted")
+
+
+def _voter_json(entry: Voter, participation: _Participation, unit: WeightUnit) -> dict[str, object]:
+    weight = entry.weight or 1
+    document: dict[str, object] = {
+        "login_id": entry.name,
+        "display_name": entry.display_name or entry.name,
+        "weight": weight,
+        "voted": participation.has_voted(entry),
+        "disputed": participation.is_disputed(entry),
+    }
+    if participation.marked is not None:
+        document["on_paper"] = participation.is_marked(entry)
+    if unit:
+        document["share"] = unit.format(weight)
+    return document
+
+
+def _voter_row(entry: Voter, participation: _Participation, unit: WeightUnit) -> tuple[str, ...]:
+    if participation.is_disputed(entry):
+        voted = "disputed"
+    elif participation.is_marked(entry):
+        voted = "on paper"
+    else:
+        voted = {True: "yes", False: "no", None: ""}[participation.has_voted(entry)]
+    return entry.display_name or entry.name, entry.name, unit.format(entry.weight or 1), voted
 
 
 @with_settings
@@ -129,11 +167,11 @@ def link(settings: Settings, election: ElectionArgument, url: UrlOption = None) 
         raise LocalError("the address of the voting site is not set; give it with --url")
     with settings.client() as client:
         root = parse_root_url(site, allow_lan=True)
-        found = export.read_link(root, election, client.get_read_token(election))
+        auditors_link = export.read_link(root, election, client.get_read_token(election))
     if settings.json:
-        console.print_json({"election": election, "link": found})
+        console.print_json({"election": election, "link": auditors_link})
     else:
-        console.print_text(f"{found}\n")
+        console.print_text(f"{auditors_link}\n")
 
 
 @with_settings
@@ -149,10 +187,10 @@ def disclose(
 
     Example: quorate election disclose board --yes
     """
-    repeated = action_id(request_id_hex)
+    repeated_id = action_id(request_id_hex)
     with settings.client() as client:
         confirm(f"Let anybody read {election}? This cannot be undone.", yes=yes)
         with interrupt_hint(["log", *settings.flags()]):
-            outcome = require_done(corrections.disclose(client, election, act_id=repeated))
+            outcome = require_done(corrections.disclose(client, election, act_id=repeated_id))
     document = {"election": election, "outcome": outcome}
     console.print_result(document, f"public: {election}", as_json=settings.json)

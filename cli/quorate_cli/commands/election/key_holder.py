@@ -1,4 +1,8 @@
-"""`announce FILE` for every sealed election, and `open` for `key_holder = "officer"`."""
+"""The commands that use the key of a sealed election, if the officer holds it.
+
+`announce FILE` makes the key and announces the election. It also announces one with trustees.
+`open` decrypts the ballots, checks the count and publishes it.
+"""
 
 from collections.abc import Mapping, Sequence
 from pathlib import Path
@@ -18,7 +22,7 @@ from quorate_cli.output.elections import sealed_definition_lines
 from quorate_cli.output.outcomes import Rejected
 from quorate_cli.output.progress import electorate_progress
 from quorate_cli.output.times import format_time
-from quorate_client import LocalError, SealedStage
+from quorate_client import Client, LocalError, SealedElection, SealedStage
 from quorate_client.files.io import write_file
 from quorate_counting.definition import ELECTION_CODES
 from quorate_office.capacity import setup_warnings
@@ -40,11 +44,12 @@ from quorate_proto.signing.encoding import FieldReader, from_json
 from quorate_record.formats.definition import Definition, format_fingerprint
 from quorate_record.trustees.keystore import KeyFile
 
-ROLL_FROZEN = (
+ROLL_FROZEN_LATE = (
     "the roll is frozen from the announcement until voting has ended: nobody can be removed or "
-    "change group or weight, and new members cannot vote in this election"
+    "change group or weight"
 )
-ROLL_FROZEN_LATE = ROLL_FROZEN.partition(", and new")[0]
+"""The warning for an election with `late_roll`, in which new members can vote."""
+ROLL_FROZEN = f"{ROLL_FROZEN_LATE}, and new members cannot vote in this election"
 
 PassphraseOption = Annotated[
     Path | None,
@@ -73,90 +78,119 @@ def announce_file(
     yes: bool,
 ) -> None:
     """Announce a sealed election, or finish what an earlier run began."""
-    file = setup.file
-    passphrase = ""
     if sheet is not None and sheet.exists():
         raise LocalError(f"{sheet}: already exists; choose another name")
-    relay_files(settings, file)
+    relay_files(settings, setup.file)
     with settings.client() as client:
-        shown, is_done, warnings, seen = announcing.review(client, setup)
-        is_held = bool(shown.key_holder)
+        review = announcing.review(client, setup)
+        is_held = bool(review.definition.key_holder)
         if sheet is not None and not is_held:
             raise typer.BadParameter('--sheet needs key_holder = "officer"')
-        if is_new := not (is_held and is_done):
-            if is_held and not shown.codes:
-                warnings = [*warnings, ROLL_FROZEN_LATE if shown.late_roll else ROLL_FROZEN]
-            lines = sealed_definition_lines(shown, frozen=not is_held)
-            console.print_preview(*lines, as_json=settings.json)
-            console.warn(*warnings, *setup_warnings(client, setup))
-            if is_held and shown.codes == ELECTION_CODES:
-                warn_if_empty(setup.codes())
-            confirm(f"Announce {shown.title}? It can't be changed afterwards.", yes=yes)
+        is_new = not (is_held and review.is_done)
+        warnings = list(review.warnings)
+        passphrase = ""
+        if is_new:
+            warnings += _freeze_warnings(review.definition)
+            _show_and_confirm(settings, client, setup, review.definition, warnings, yes=yes)
             passphrase = _read_passphrase(words_from)
             if not passphrase and (key := setups.key_of(setup)):
                 passphrase = _ask_passphrase(key.read())
         with (
             interrupt_hint(["election", "list", *settings.flags()]),
-            electorate_progress(shown=not settings.json) as step,
+            electorate_progress(shown=not settings.json) as report,
         ):
-            done = announcing.announce(
-                client, setup, passphrase, seen=seen, makes_key=True, progress=step
+            announcement = announcing.announce(
+                client, setup, passphrase, seen=review.seen, makes_key=True, progress=report
             )
-    require_done(done.act)
-    printed = dict[str, str]()
+    require_done(announcement.act)
+    folder = setup.file.parent
+    sheet_facts = dict[str, str]()
     if sheet is not None:
         words = passphrase or _read_passphrase(words_from)
-        printed = _write_sheet(file.parent, done.definition, sheet, words)
-    _print_announcement(settings, file.parent, done, warnings, printed, is_new=is_new)
+        sheet_facts = _write_sheet(folder, announcement.definition, sheet, words)
+    _print_announcement(settings, folder, announcement, warnings, sheet_facts, is_new=is_new)
+
+
+def _freeze_warnings(definition: Definition) -> list[str]:
+    """Return a warning if announcing also freezes the roll. With trustees, `freeze` has."""
+    if not definition.key_holder or definition.codes:
+        return []
+    return [ROLL_FROZEN_LATE if definition.late_roll else ROLL_FROZEN]
+
+
+def _show_and_confirm(  # noqa: PLR0913 - all that the officer must see
+    settings: Settings,
+    client: Client,
+    setup: SetupFolder,
+    definition: Definition,
+    warnings: Sequence[str],
+    *,
+    yes: bool,
+) -> None:
+    is_held = bool(definition.key_holder)
+    lines = sealed_definition_lines(definition, frozen=not is_held)
+    console.print_preview(*lines, as_json=settings.json)
+    console.warn(*warnings, *setup_warnings(client, setup))
+    if is_held and definition.codes == ELECTION_CODES:
+        warn_if_empty(setup.codes())
+    confirm(f"Announce {definition.title}? It can't be changed afterwards.", yes=yes)
 
 
 def _write_sheet(folder: Path, definition: Definition, sheet: Path, words: str) -> dict[str, str]:
     """Write the key's sheet. Return its path, and any passphrase that was drawn for it."""
-    file = ElectionKey.at(folder, definition.election_id).read()
-    printed = {"sheet": str(sheet)}
-    if not file.has_passphrase():
-        file, used = with_passphrase(file, words)
-        printed |= {} if words else {"passphrase": used}
+    key_file = ElectionKey.at(folder, definition.election_id).read()
+    facts = {"sheet": str(sheet)}
+    if not key_file.has_passphrase():  # a sheet always needs one
+        key_file, passphrase = with_passphrase(key_file, words)
+        if not words:
+            facts["passphrase"] = passphrase
     language = Organisation.load(folder).for_officers.language
-    write_file(sheet, write_sheet(file, definition.title, is_meeting=False, language=language))
-    return printed
+    write_file(sheet, write_sheet(key_file, definition.title, is_meeting=False, language=language))
+    return facts
 
 
 def _print_announcement(  # noqa: PLR0913 - all that the command reports
     settings: Settings,
     folder: Path,
-    done: Announcement,
+    announcement: Announcement,
     warnings: Sequence[str],
-    printed: Mapping[str, str],
+    sheet_facts: Mapping[str, str],
     *,
     is_new: bool,
 ) -> None:
-    name = done.definition.title
-    e = format_fingerprint(done.definition.e)
-    outcome = "DONE" if is_new else "UNCHANGED"
-    is_signed = done.stage != SealedStage.ANNOUNCED
-    document = {"election": name, "outcome": outcome, "e": e, "stage": done.stage.name}
-    ready = "do not send the letters until a majority of the nodes has signed it"
-    if is_signed:
-        ready = "a majority of the nodes has signed it: send the letters"
-    lines = [f"{ready}. Each must show:", f"  fingerprint  {e}"]
-    if done.definition.key_holder:
-        remember_folder(folder, done.definition.election_id)
-        document["key"] = str(ElectionKey.at(folder, done.definition.election_id).path)
-        lines = [
-            lines[1],
-            f"  key          {document['key']}",
-            *(f"  {kind:13}{value}" for kind, value in printed.items()),
-            *["Write the sheet's passphrase down. It is not shown again."]
-            * ("passphrase" in printed),
+    definition = announcement.definition
+    name = definition.title
+    fingerprint = format_fingerprint(definition.e)
+    is_signed = announcement.stage != SealedStage.ANNOUNCED
+    document = {
+        "election": name,
+        "outcome": "DONE" if is_new else "UNCHANGED",
+        "e": fingerprint,
+        "stage": announcement.stage.name,
+    }
+    lines = [f"announced: {name}" if is_new else f"already announced: {name}"]
+    if definition.key_holder:
+        remember_folder(folder, definition.election_id)
+        document["key"] = str(ElectionKey.at(folder, definition.election_id).path)
+        facts = {"fingerprint": fingerprint, "key": document["key"], **sheet_facts}
+        lines += [f"  {label:13}{value}" for label, value in facts.items()]
+        if "passphrase" in sheet_facts:
+            lines.append("Write the sheet's passphrase down. It is not shown again.")
+        lines += [
             "Copy the key to a safe place that is not a server. Without it no vote can be counted,",
             "and with it every vote can be read.",
-            *["Send no invitations until a majority of the nodes has signed it."] * (not is_signed),
-            f"After the end: {command_line('quorate', *settings.election_command('open', name))}",
         ]
-    message = f"{'announced' if is_new else 'already announced'}: {name}"
+        if not is_signed:
+            lines.append("Send no invitations until a majority of the nodes has signed it.")
+        open_command = command_line("quorate", *settings.election_command("open", name))
+        lines.append(f"After the end: {open_command}")
+    else:
+        advice = "do not send the letters until a majority of the nodes has signed it"
+        if is_signed:
+            advice = "a majority of the nodes has signed it: send the letters"
+        lines += [f"{advice}. Each must show:", f"  fingerprint  {fingerprint}"]
     console.print_result(
-        {**document, **printed, "warnings": warnings}, message, *lines, as_json=settings.json
+        {**document, **sheet_facts, "warnings": warnings}, *lines, as_json=settings.json
     )
 
 
@@ -208,40 +242,57 @@ def open_(  # noqa: PLR0913 - one argument per option
         election, key = key_holder.find_held(client, Path(), name)
         election = key_holder.await_board(client, election)
         passphrase = ""
-        if is_new := election.stage in {SealedStage.OPENING, SealedStage.COUNTED}:
+        is_new = election.stage in {SealedStage.OPENING, SealedStage.COUNTED}
+        if is_new:
             require_resumed(election)
             confirm(f"Open the ballots of {name}, and publish the result?", yes=yes)
             if election.response.waits_for:
                 passphrase = _prepare_key(key, election.definition, backup, words_from)
         elif election.stage in {SealedStage.ANNOUNCED, SealedStage.READY, SealedStage.OPEN}:
-            early = "; `quorate election close` ends it now" * election.definition.close_by_hand
-            raise Rejected("ELECTION_OPEN", f"voting ends at {format_time(election.ends)}{early}")
+            problem = f"voting ends at {format_time(election.ends)}"
+            if election.definition.close_by_hand:
+                problem += "; `quorate election close` ends it now"
+            raise Rejected("ELECTION_OPEN", problem)
         with (
             interrupt_hint(settings.election_command("status", name)),
-            electorate_progress("steps", shown=not settings.json) as step,
+            electorate_progress("steps", shown=not settings.json) as report,
         ):
-            require_done(
-                key_holder.open_and_publish(
-                    client, Path(), name, passphrase, never_opened=never_opened, progress=step
-                )
+            result = key_holder.open_and_publish(
+                client, Path(), name, passphrase, never_opened=never_opened, progress=report
             )
+            require_done(result)
         election = setups.find_sealed(client, name)
         undecided = client.get_undecided(name)
+    _print_opening(settings, name, election, undecided, is_new=is_new)
+
+
+def _print_opening(
+    settings: Settings,
+    name: str,
+    election: SealedElection,
+    undecided: Sequence[str],
+    *,
+    is_new: bool,
+) -> None:
+    """Report the published result: what was not counted, and the officer's next steps."""
     withheld = FieldReader(from_json(election.response.outcome)).array("withheld")
-    lines = [f"{'opened, checked and' if is_new else 'already'} published: the result of {name}"]
+    verb = "opened, checked and published" if is_new else "already published"
+    lines = [f"{verb}: the result of {name}"]
     if withheld:
         least = election.definition.min_cast
         lines.append(f"Where fewer than {least} ballots have one weight, they are not counted.")
     if undecided:
-        asked = ", ".join(undecided)
+        questions = ", ".join(undecided)
         lacking = "withheld" if withheld else "uncounted paper"
-        lines.append(f"No decision on {asked}: {lacking} ballots could change the outcome.")
+        lines.append(f"No decision on {questions}: {lacking} ballots could change the outcome.")
     lines.append(f"See it: {command_line('quorate', *settings.election_command('result', name))}")
     if election.stage != SealedStage.FINAL:
-        confirm_it = command_line("quorate", *settings.election_command("confirm", name))
-        tell = command_line("quorate", "mail", "results", *with_names(settings.flags(), name))
-        lines.append(f"Tell the members, and give them time to object: {tell}")
-        lines.append(f"Make it final, which also deletes the key: {confirm_it}")
+        mail_command = command_line(
+            "quorate", "mail", "results", *with_names(settings.flags(), name)
+        )
+        confirm_command = command_line("quorate", *settings.election_command("confirm", name))
+        lines.append(f"Tell the members, and give them time to object: {mail_command}")
+        lines.append(f"Make it final, which also deletes the key: {confirm_command}")
     document = {
         "election": name,
         "outcome": "DONE" if is_new else "UNCHANGED",

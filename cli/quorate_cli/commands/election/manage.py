@@ -68,53 +68,58 @@ def extend(  # noqa: PLR0913 - two ways to say when
     Example: quorate election extend lunch --for 30m
     """
     ends = end_time(end, duration, datetime.now(UTC))
-    repeated = request_id(request_id_hex)
-    by = load_optional_voter(settings, voter, key)
+    repeated_id = request_id(request_id_hex)
+    voter_key = load_optional_voter(settings, voter, key)
     with settings.client() as client:
-        if repeated is None:
+        if repeated_id is None:
             ends = future_end_time(client, end, duration)
         election = client.get_election(name)
-        before = election.end_time.ToDatetime(UTC)
-        if by is None and election.sealed:
+        old_end = election.end_time.ToDatetime(UTC)
+        if voter_key is None and election.sealed:
             with interrupt_hint(settings.election_command("status", name)):
-                outcome = _extended(manage.extend(client, name, ends, act_id=repeated))
-        elif by is None:
+                outcome = _extended(manage.extend(client, name, ends, act_id=repeated_id))
+        elif voter_key is None:
             outcome = _extend_as_officer(client, settings, name, ends, action_id(request_id_hex))
         else:
             with interrupt_hint(settings.election_command("show", name)):
-                answer = client.extend_election(name, end_time=ends, by=by, request_id=repeated)
+                answer = client.extend_election(
+                    name, end_time=ends, by=voter_key, request_id=repeated_id
+                )
             outcome = require_outcome(
                 answer, ExtendElectionOutcome.EXTENDED, ExtendElectionOutcome.END_TIME_NOT_LATER
             )
         if outcome == "END_TIME_NOT_LATER":
             raise Rejected(
                 outcome,
-                f"the end may only be moved to a later time: it is {format_time(before)}, "
+                f"the end may only be moved to a later time: it is {format_time(old_end)}, "
                 f"and you gave {format_time(ends)}; --for counts from now",
             )
-        if repeated is not None:  # the first request's end stands, or a later one
+        if repeated_id is not None:  # the first request's end stands, or a later one
             ends = client.get_election(name).end_time.ToDatetime(UTC)
     document = {"election": name, "outcome": outcome, "end_time": format_iso(ends)}
-    so_far = "" if ends == before else f"; it was {format_time(before)}"
-    message = f"extended: {name}, open until {format_time(ends)}{so_far}"
+    message = f"extended: {name}, open until {format_time(ends)}"
+    if ends != old_end:
+        message += f"; it was {format_time(old_end)}"
     console.print_result(document, message, as_json=settings.json)
 
 
 def _extend_as_officer(
-    client: Client, settings: Settings, name: str, ends: datetime, repeated: bytes | None
+    client: Client, settings: Settings, name: str, ends: datetime, repeated_id: bytes | None
 ) -> str:
-    own_id = repeated or new_request_id()[:ID_BYTES]
-    again = with_names(["--end", format_iso(ends), "--request-id", own_id.hex()], name)
+    """Extend a plain election. If the outcome is unknown, the error says how to repeat it."""
+    attempt_id = repeated_id or new_request_id()[:ID_BYTES]
+    again = with_names(["--end", format_iso(ends), "--request-id", attempt_id.hex()], name)
     with retry_hint(
         settings, settings.election_command("show", name), "election", "extend", *again
     ):
-        return _extended(manage.extend(client, name, ends, act_id=own_id))
+        return _extended(manage.extend(client, name, ends, act_id=attempt_id))
 
 
-def _extended(act: ActionResult) -> str:
-    if act.outcome == ActionOutcome.END_TIME_NOT_LATER:
-        return act.outcome.name
-    require_done(act)
+def _extended(result: ActionResult) -> str:
+    """Return the outcome's name. An end that is not later is left for the caller to explain."""
+    if result.outcome == ActionOutcome.END_TIME_NOT_LATER:
+        return result.outcome.name
+    require_done(result)
     return "EXTENDED"
 
 
@@ -131,32 +136,33 @@ def close(
 
     Example: quorate election close board
     """
-    repeated = action_id(request_id_hex)
-    if repeated is None and (yes or in_terminal()):
+    repeated_id = action_id(request_id_hex)
+    if repeated_id is None and (yes or in_terminal()):
         with settings.client() as client:
             if doubt := doubt_about_closing(client, name):
                 console.warn(*doubt.messages)
-            _name_paper_deadline(client, name)
-    confirm(f"End {name} now? Nobody can vote afterwards.", yes=yes or repeated is not None)
+            _note_paper_deadline(client, name)
+    confirm(f"End {name} now? Nobody can vote afterwards.", yes=yes or repeated_id is not None)
     with settings.client() as client, interrupt_hint(settings.election_command("show", name)):
-        act = manage.close(client, name, despite_objection=True, act_id=repeated)
-        document: dict[str, object] = {"election": name, "outcome": require_done(act)}
+        result = manage.close(client, name, despite_objection=True, act_id=repeated_id)
+        document: dict[str, object] = {"election": name, "outcome": require_done(result)}
         lines = [f"closed: {name}"]
         with suppress(QuorateError):  # it is closed all the same
-            if (election := client.get_election(name)).paper.awaited:
+            election = client.get_election(name)
+            if election.paper.awaited:
                 lines.append(f"next: {describe_awaited_paper(election)}")
                 document["paper_deadline"] = format_iso(election.paper.deadline.ToDatetime(UTC))
     console.print_result(document, *lines, as_json=settings.json)
 
 
-def _name_paper_deadline(client: Client, name: str) -> None:
+def _note_paper_deadline(client: Client, name: str) -> None:
     with suppress(NotFound):  # closing it reports that
-        now = client.get_election_details(name, as_officer=True)
-        if early := paper_deadline_after_closing(now):
-            planned = format_time(now.election.paper.deadline.ToDatetime(UTC))
+        details = client.get_election_details(name, as_officer=True)
+        if new_deadline := paper_deadline_after_closing(details):
+            planned = format_time(details.election.paper.deadline.ToDatetime(UTC))
             console.print_note(
                 f"note: ending it now moves the deadline for paper ballots to "
-                f"{format_time(early)}, from {planned}"
+                f"{format_time(new_deadline)}, from {planned}"
             )
 
 
@@ -169,17 +175,17 @@ def publish(settings: Settings, name: NameArgument, request_id_hex: RequestIdOpt
 
     Example: quorate election publish board
     """
-    repeated = action_id(request_id_hex)
+    repeated_id = action_id(request_id_hex)
     lines = [f"published: the result of {name}"]
     with settings.client() as client, interrupt_hint(settings.election_command("show", name)):
         if election_or_empty(client, name).sealed:
-            confirm_it = command_line("quorate", *settings.election_command("confirm", name))
-            lines.append(f"It is provisional until you confirm it: {confirm_it}")
-        outcome = require_done(manage.publish(client, name, act_id=repeated))
+            confirm_command = command_line("quorate", *settings.election_command("confirm", name))
+            lines.append(f"It is provisional until you confirm it: {confirm_command}")
+        outcome = require_done(manage.publish(client, name, act_id=repeated_id))
     console.print_result({"election": name, "outcome": outcome}, *lines, as_json=settings.json)
 
 
-def _reason(value: str) -> str:
+def _check_reason(value: str) -> str:
     try:
         manage.check_reason(value)
     except UsageError as error:
@@ -197,7 +203,7 @@ def annul(
             "--reason",
             metavar="TEXT",
             help="Why the election is annulled. Voters will see this.",
-            callback=_reason,
+            callback=_check_reason,
         ),
     ],
     yes: YesOption = False,
@@ -210,21 +216,23 @@ def annul(
 
     Example: quorate election annul lunch --reason "the wrong list of choices"
     """
-    repeated = action_id(request_id_hex)
-    confirm(f"Annul {name}? Its ballots will be discarded.", yes=yes or repeated is not None)
+    repeated_id = action_id(request_id_hex)
+    confirm(f"Annul {name}? Its ballots will be discarded.", yes=yes or repeated_id is not None)
     with settings.client() as client, interrupt_hint(settings.election_command("show", name)):
-        ended = manage.annul(client, Path(), name, reason, act_id=repeated)
-    act = ended.act
+        ended = manage.annul(client, Path(), name, reason, act_id=repeated_id)
+    result = ended.act
     if ended.is_key_spent:
         console.print_note(_key_advice(ended))
-    if act.outcome == ActionOutcome.ELECTION_ANNULLED:
+    if result.outcome == ActionOutcome.ELECTION_ANNULLED:
         outcome = "ALREADY_ANNULLED"  # the command repeated, or another officer
     else:
-        outcome = {"DONE": "WITHDRAWN"}.get(done := require_done(act), done)
+        outcome = require_done(result)
+        if outcome == "DONE":  # nobody had voted, so the election is gone
+            outcome = "WITHDRAWN"
     message = f"annulled: {name}; nobody had voted, and its name is free again"
-    if act.annulled_because:
-        message = f"annulled: {name}; voters will see the reason: {act.annulled_because}"
-    document = {"election": name, "outcome": outcome, "annulled_because": act.annulled_because}
+    if result.annulled_because:
+        message = f"annulled: {name}; voters will see the reason: {result.annulled_because}"
+    document = {"election": name, "outcome": outcome, "annulled_because": result.annulled_because}
     console.print_result(document, message, as_json=settings.json)
 
 
@@ -244,8 +252,11 @@ def confirm_outcome(settings: Settings, name: NameArgument, yes: YesOption = Fal
                 "`quorate election casting-vote`"
             )
         publication = find_publication(client, name)
-        for swayed in swayed_by_disputes(publication) if publication else ():
-            console.print_note(f"note: disputed votes may have changed the outcome of {swayed.id}")
+        if publication is not None:
+            for swayed in swayed_by_disputes(publication):
+                console.print_note(
+                    f"note: disputed votes may have changed the outcome of {swayed.id}"
+                )
         confirm(f"Confirm the outcome of {name}? This cannot be undone.", yes=yes)
         with interrupt_hint(settings.election_command("status", name)):
             ended = manage.confirm(client, Path(), name)
@@ -280,10 +291,10 @@ def take_over(
 
     Example: quorate election take-over lunch --to grace
     """
-    repeated = action_id(request_id_hex)
+    repeated_id = action_id(request_id_hex)
     with settings.client() as client, interrupt_hint(settings.election_command("show", name)):
-        outcome = require_done(client.take_over_election(name, to=to, act_id=repeated))
+        outcome = require_done(client.take_over_election(name, to=to, act_id=repeated_id))
     document = {"election": name, "outcome": outcome, "creator": to}
-    whose = f"now belongs to {to}" if to else "can now be changed only by officers"
-    message = f"taken over: {name} {whose}"
+    ownership = f"now belongs to {to}" if to else "can now be changed only by officers"
+    message = f"taken over: {name} {ownership}"
     console.print_result(document, message, as_json=settings.json)

@@ -1,4 +1,4 @@
-"""`quorate election resume`: the officer's statement after a restore."""
+"""`quorate election resume`: letting sealed elections go on after the cluster was restored."""
 
 from pathlib import Path
 from typing import Annotated
@@ -49,7 +49,8 @@ def resume(
         names = restored.held_elections(client) if name is None else [name]
         files = [(str(path), read_record(path)) for path in record or ()]
         records = restored.records_by_election(files, names)
-        if (lacking := [each for each in names if each not in records]) and not no_record:
+        lacking = [election for election in names if election not in records]
+        if lacking and not no_record:
             raise typer.BadParameter(
                 f"give the old cluster's newest record of {', '.join(lacking)} with --record, or "
                 "state with --no-record that nobody has one"
@@ -58,13 +59,14 @@ def resume(
             confirm(f"Is the old cluster gone for good? This resumes {', '.join(names)}.", yes=yes)
         with interrupt_hint(["log", *settings.flags()]):
             require_done(restored.resume(client, names, records))
-    lines = [
-        f"resumed: {each}; see "
-        + command_line("quorate", *settings.election_command("status", each))
-        for each in names
-    ]
+    lines = list[str]()
+    for election in names:
+        status_command = command_line("quorate", *settings.election_command("status", election))
+        lines.append(f"resumed: {election}; see {status_command}")
+    if not names:
+        lines.append("no election is on hold")
     document = {"resumed": names, "adopted": list(records)}
-    console.print_result(document, *(lines or ["no election is on hold"]), as_json=settings.json)
+    console.print_result(document, *lines, as_json=settings.json)
 
 
 def restore_note(election: SealedElection) -> str:
@@ -76,4 +78,6 @@ def restore_note(election: SealedElection) -> str:
         )
     if election.is_on_hold:
         return "it is on hold since a restore, and the old cluster may have a newer record"
-    return "it was restored without the keys that its count needs" * election.is_uncountable
+    if election.is_uncountable:
+        return "it was restored without the keys that its count needs"
+    return ""

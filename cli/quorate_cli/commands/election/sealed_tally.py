@@ -1,4 +1,8 @@
-"""Tallying a sealed election: `hand-in`, `declare-lost`, `proceed` and `extend-opening`."""
+"""The officer's commands while trustees open the ballots of a sealed election.
+
+`hand-in` submits a trustee's file. `declare-lost`, `extend-opening` and `proceed` unblock an
+opening that is stuck.
+"""
 
 from pathlib import Path
 from typing import Annotated
@@ -15,21 +19,15 @@ from quorate_cli.options.common import (
 )
 from quorate_cli.options.prompts import YesOption, confirm
 from quorate_cli.output import console
-from quorate_client import (
-    LocalError,
-)
+from quorate_client import LocalError
 from quorate_client.files.io import read_file_or_pipe
 from quorate_client.sealed.files import read_record
 from quorate_office.sealed import opening
-from quorate_office.sealed.actions import (
-    hash_of_evidence,
-    read_loss,
-    read_trustee_file,
-)
+from quorate_office.sealed.actions import hash_of_evidence, read_loss, read_trustee_file
 from quorate_office.sealed.setups import find_sealed
 from quorate_proto.signing.encoding import to_base64
 from quorate_record.evidence import MAX_BYTES as MAX_EVIDENCE_BYTES
-from quorate_record.trustees.files import MAX_BYTES as MAX_PAPER_BYTES
+from quorate_record.trustees.files import MAX_BYTES as MAX_TRUSTEE_FILE_BYTES
 from quorate_record.trustees.files import LossObjection
 
 
@@ -48,13 +46,13 @@ def hand_in(
     Example: quorate election hand-in ada.qopening
     """
     try:
-        taken = read_trustee_file(read_record(file))
+        trustee_file = read_trustee_file(read_record(file))
     except ValueError as error:
         raise LocalError(f"{file}: {error}; is it the file from `quorate trustee open`?") from None
     with settings.client() as client:
-        step = to_base64(opening.hand_in(client, taken))
+        step = to_base64(opening.hand_in(client, trustee_file))
     message = f"handed in: {file}; a majority of the nodes has it"
-    if isinstance(taken, LossObjection):
+    if isinstance(trustee_file, LossObjection):
         message = "handed in: the trustee still has their key, so nobody may stand in"
     console.print_result({"file": str(file), "step": step}, message, as_json=settings.json)
 
@@ -79,20 +77,21 @@ def declare_lost(
 
     Example: quorate election declare-lost board ben.takes.json
     """
-    content = read_file_or_pipe(file, MAX_PAPER_BYTES)
+    content = read_file_or_pipe(file, MAX_TRUSTEE_FILE_BYTES)
     with settings.client() as client:
         definition = find_sealed(client, name).definition
         try:
-            _, whose, opener = loss = read_loss(definition, content)
+            loss = read_loss(definition, content)
         except ValueError as error:
             raise LocalError(f"{file}: {error}") from None
-        confirm(f"Has {whose} told you that their key is lost? {opener} will stand in.", yes=yes)
+        question = f"Has {loss.owner} told you that their key is lost? {loss.opener} will stand in."
+        confirm(question, yes=yes)
         with interrupt_hint(settings.election_command("status", name)):
             outcome = require_done(opening.declare_lost(client, loss))
-    document = {"election": name, "outcome": outcome, "trustee": whose, "opener": opener}
+    document = {"election": name, "outcome": outcome, "trustee": loss.owner, "opener": loss.opener}
     console.print_result(
         document,
-        f"declared: the key of {whose} is lost, and {opener} stands in",
+        f"declared: the key of {loss.owner} is lost, and {loss.opener} stands in",
         "The other trustees now fetch the record and run: quorate trustee give-share "
         f"{name}.qrecord",
         as_json=settings.json,
@@ -148,22 +147,24 @@ def proceed(
     Example: quorate election proceed board --evidence dropped.json
     """
     with settings.client() as client:
-        known = [_hash_of(file) for file in evidence_files or ()]
+        evidence = [_hash_of(file) for file in evidence_files or ()]
         try:
-            override = opening.plan_override(client, name, known)
+            plan = opening.plan_override(client, name, evidence)
         except ValueError as error:
             raise LocalError(f"{name}: {error}") from None
-        what = f"{len(known)} pieces of evidence and {override.missing} missing ballots"
-        confirm(f"Let layer {override.layer} be opened in spite of {what}?", yes=yes)
+        overruled = f"{len(evidence)} pieces of evidence and {plan.missing} missing ballots"
+        confirm(f"Let layer {plan.layer} be opened in spite of {overruled}?", yes=yes)
         with interrupt_hint(settings.election_command("status", name)):
-            outcome = require_done(opening.override(client, override))
+            outcome = require_done(opening.override(client, plan))
     document = {
         "election": name,
         "outcome": outcome,
-        "layer": override.layer,
-        "evidence": override.listed,
+        "layer": plan.layer,
+        "evidence": plan.listed,
     }
-    console.print_result(document, f"{name}: continues in spite of {what}", as_json=settings.json)
+    console.print_result(
+        document, f"{name}: continues in spite of {overruled}", as_json=settings.json
+    )
 
 
 def _hash_of(file: Path) -> bytes:

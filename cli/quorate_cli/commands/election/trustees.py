@@ -80,7 +80,7 @@ def trustees(  # noqa: PLR0913 - one argument per option
     """
     relay = TrusteeRelay(file)
     mailer = mailer_beside(file)
-    addresses = dict(map(_address, emails or ()))
+    addresses = dict(map(_parse_address, emails or ()))
     with settings.client() as client:
         if addresses or url or not relay.is_used:
             site = url or relay.contacts().site or mailer.organisation.site
@@ -95,19 +95,22 @@ def trustees(  # noqa: PLR0913 - one argument per option
             relay.remind()
         if lost is not None:
             _declare_lost(client, relay, lost, yes=yes)
-        shown: Mapping[str, object] = {}
-        for progress in _watch(client, relay, mailer) if watch else [relay.advance(client, mailer)]:
-            if (document := _document(relay, progress, links=links)) != shown:
-                lines = _lines(relay, progress, links=links)
+        updates = _watch(client, relay, mailer) if watch else [relay.advance(client, mailer)]
+        last_printed: Mapping[str, object] = {}
+        for progress in updates:
+            document = _progress_json(relay, progress, links=links)
+            if document != last_printed:
+                lines = _progress_lines(relay, progress, links=links)
                 console.print_result(document, *lines, as_json=settings.json)
-                shown = document
+                last_printed = document
 
 
 def _watch(client: Client, relay: TrusteeRelay, mailer: Mailer) -> Iterator[Progress]:
-    """Advance again and again, until the election is over."""
+    """Relay files and send mail at each poll, until the election is over."""
     while True:
         try:
-            yield (progress := relay.advance(client, mailer, polling=True))
+            progress = relay.advance(client, mailer, polling=True)
+            yield progress
             if progress.contacts.finished:
                 return
         except (NotDone, Unknown) as error:
@@ -115,7 +118,7 @@ def _watch(client: Client, relay: TrusteeRelay, mailer: Mailer) -> Iterator[Prog
         time.sleep(POLL_S)
 
 
-def _address(typed: str) -> tuple[str, str]:
+def _parse_address(typed: str) -> tuple[str, str]:
     name, equals, address = typed.partition("=")
     if not equals:
         raise typer.BadParameter(
@@ -125,35 +128,42 @@ def _address(typed: str) -> tuple[str, str]:
 
 
 def _declare_lost(client: Client, relay: TrusteeRelay, name: str, *, yes: bool) -> None:
-    offer = next((each for each in relay.progress(client).offers if each.owner == name), None)
+    offers = relay.progress(client).offers
+    offer = next((offer for offer in offers if offer.owner == name), None)
     if offer is None:
         raise LocalError(f"no offer to stand in for {name} is waiting; another trustee makes it")
     confirm(f"Has {name} told you that their key is lost? {offer.opener} will stand in.", yes=yes)
     require_done(opening.declare_lost(client, offer))
 
 
-def _document(relay: TrusteeRelay, progress: Progress, *, links: bool) -> dict[str, object]:
+def _progress_json(relay: TrusteeRelay, progress: Progress, *, links: bool) -> dict[str, object]:
     stage = progress.election.stage if progress.election else progress.step
     return {
         "stage": stage.name if stage else "",
         "e": relay.fingerprint(),
         "awaited": progress.awaited,
         "reported_lost": list(progress.reported_lost),
-        "offers": [{"trustee": each.owner, "opener": each.opener} for each in progress.offers],
+        "offers": [{"trustee": offer.owner, "opener": offer.opener} for offer in progress.offers],
         "trustees": [
-            {
-                "name": name,
-                "email": contact.email,
-                "tasks": [turn.task.value for turn in progress.turns if turn.trustee == name],
-                "mail_error": contact.problem,
-            }
-            | ({"link": progress.contacts.link(name)} if links else {})
-            for name, contact in progress.contacts.trustees.items()
+            _trustee_json(progress, name, with_link=links) for name in progress.contacts.trustees
         ],
     }
 
 
-def _lines(relay: TrusteeRelay, progress: Progress, *, links: bool) -> Iterator[str]:
+def _trustee_json(progress: Progress, name: str, *, with_link: bool) -> dict[str, object]:
+    contact = progress.contacts.trustees[name]
+    document: dict[str, object] = {
+        "name": name,
+        "email": contact.email,
+        "tasks": [turn.task.value for turn in progress.turns if turn.trustee == name],
+        "mail_error": contact.problem,
+    }
+    if with_link:
+        document["link"] = progress.contacts.link(name)
+    return document
+
+
+def _progress_lines(relay: TrusteeRelay, progress: Progress, *, links: bool) -> Iterator[str]:
     contacts = progress.contacts
     file = relay.setup.file
     width = max(map(len, contacts.trustees), default=0)

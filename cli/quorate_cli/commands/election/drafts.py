@@ -1,0 +1,276 @@
+"""From a file to an election: `quorate election draft`, `drafts` and `announce`."""
+
+from collections.abc import Generator, Sequence
+from contextlib import contextmanager, suppress
+from datetime import UTC, datetime
+from pathlib import Path
+from typing import Annotated
+
+import typer
+
+from quorate_cli.commands.election.key_holder import PassphraseOption, SheetOption, announce_file
+from quorate_cli.commands.election.sealed_setup import draft_sealed
+from quorate_cli.options.actions import (
+    action_id,
+    interrupt_hint,
+    print_warnings,
+    require_done,
+)
+from quorate_cli.options.codes import CodesOption, load_codes, setup_of, warn_if_empty
+from quorate_cli.options.common import (
+    NameArgument,
+    RequestIdOption,
+    Settings,
+    file_argument,
+    file_name,
+    name_argument,
+    with_settings,
+)
+from quorate_cli.options.prompts import (
+    YesOption,
+    confirm,
+)
+from quorate_cli.output import console
+from quorate_cli.output.console import command_line
+from quorate_cli.output.elections import definition_lines, voting_period
+from quorate_cli.output.outcomes import (
+    rejected,
+)
+from quorate_cli.output.progress import electorate_progress
+from quorate_cli.output.times import format_iso
+from quorate_client import (
+    LocalError,
+)
+from quorate_counting.definition import ELECTION_CODES, Definition
+from quorate_office.capacity import capacity_warnings
+from quorate_office.election_toml import example as written_example
+from quorate_office.election_toml import format_election_file, read_draft_file, read_election_file
+from quorate_office.elections import drafting
+from quorate_office.elections.drafting import definition_of, draft_or_empty
+from quorate_office.elections.refusals import EndPassedError
+from quorate_office.roll.credentials import CodeList
+from quorate_office.sealed.setup_folder import SetupFolder
+from quorate_proto.signing.encoding import to_base64
+from quorate_proto.v1.office_pb2 import Draft
+
+_PAGE_SIZE = 1000
+NOT_SEALED = "not sealed: anyone who runs a node or has its disk can find out who voted what"
+
+
+@with_settings
+def draft(
+    settings: Settings,
+    file: Annotated[
+        Path | None, file_argument("FILE.toml", "The file that describes the election.")
+    ] = None,
+    example: Annotated[
+        bool,
+        typer.Option("--example", help="Print an example file to start from, and do nothing else."),
+    ] = False,
+) -> None:
+    """Save a draft of an election. Only officers can see it.
+
+    For the registrar. Shows what voters will read. Edit the file and repeat until it is right, then
+    run `quorate election announce`. If the file names trustees, the election is sealed, and this
+    writes the file that the trustees need to make their keys.
+
+    Example: quorate election draft --example > board.toml
+    """
+    if example:
+        console.print_text(written_example(datetime.now(UTC)))
+        return
+    if file is None:
+        raise typer.BadParameter("give the election's file; --example prints one to start from")
+    written = read_draft_file(file)
+    with settings.client() as client, _naming_file(file):
+        if written.sealed is not None:
+            drafting.require_future_end(client, written.definition)
+            draft_sealed(settings, client, file, written)
+            return
+        with interrupt_hint(["election", "drafts", *settings.flags()]):
+            saved = drafting.save_draft(client, file.parent, written)
+        require_done(saved.act)
+        folder = (setup_of(file, None).codes_file or file).parent
+        warnings = [*saved.draft.warnings, *capacity_warnings(client, folder, written.definition)]
+    document = {
+        "election": written.name,
+        "outcome": "DONE" if saved.is_new else "UNCHANGED",
+        "definition_hash": to_base64(saved.draft.definition_hash),
+        "warnings": warnings,
+    }
+    verb = "drafted" if saved.is_new else "unchanged"
+    next_command = command_line("quorate", *settings.election_command("announce", written.name))
+    message = f"{verb}: {written.name}; to announce it: {next_command}"
+    show_preview(settings, definition_of(saved.draft), warnings)
+    console.print_result(document, message, as_json=settings.json)
+
+
+@contextmanager
+def _naming_file(file: Path) -> Generator[None]:
+    """Put the file's name before an error that says that its end has passed."""
+    try:
+        yield
+    except EndPassedError as error:
+        raise LocalError(f"{file}: {error}") from None
+
+
+def show_preview(settings: Settings, definition: Definition, warnings: Sequence[str] = ()) -> None:
+    """Show a plain election as voters will read it."""
+    console.print_preview(*definition_lines(definition), "", NOT_SEALED, as_json=settings.json)
+    print_warnings(warnings)
+
+
+@with_settings
+def drafts(
+    settings: Settings,
+    name: Annotated[
+        str | None,
+        name_argument("NAME", "The draft to print or discard. Default: list all drafts."),
+    ] = None,
+    discard: Annotated[bool, typer.Option("--discard", help="Delete the draft.")] = False,
+) -> None:
+    """List the drafts, or print one as a file that you can edit.
+
+    Example: quorate election drafts board > board.toml
+    """
+    if name is None:
+        if discard:
+            raise typer.BadParameter("--discard needs the draft's NAME")
+        _list_drafts(settings)
+    elif discard:
+        _discard_draft(settings, name)
+    else:
+        _print_draft(settings, name)
+
+
+def _list_drafts(settings: Settings) -> None:
+    with settings.client() as client:
+        all_drafts = client.list_drafts(page_size=_PAGE_SIZE)
+    if settings.json:
+        console.print_json([_draft_json(draft) for draft in all_drafts])
+    else:
+        console.print_table(("draft", "title"), [(draft.name, draft.title) for draft in all_drafts])
+
+
+def _discard_draft(settings: Settings, name: str) -> None:
+    with settings.client() as client:
+        draft = client.get_draft(name)
+        with interrupt_hint(["election", "drafts", *settings.flags()]):
+            result = drafting.discard(client, _codes_for(draft, None), name, draft.definition_hash)
+    document = {"election": name, "outcome": require_done(result)}
+    console.print_result(document, f"discarded: the draft {name}", as_json=settings.json)
+
+
+def _print_draft(settings: Settings, name: str) -> None:
+    with settings.client() as client:
+        draft = client.get_draft(name)
+    definition = definition_of(draft)
+    if settings.json:
+        console.print_json(_draft_json(draft) | {"definition": definition.as_json()})
+    else:
+        console.print_text(format_election_file(name, definition))
+
+
+def _codes_for(draft: Draft, codes_file: Path | None) -> CodeList | None:
+    """Return the code list, unless a draft has no electorate and so needs none.
+
+    A draft that uses weights gets it if it can be read, to see that their unit is settled.
+    """
+    if not draft.name or definition_of(draft).has_electorate(sealed=False):
+        return load_codes(codes_file)
+    if definition_of(draft).uses_weights:
+        with suppress(LocalError):
+            return load_codes(codes_file)
+    return None
+
+
+@with_settings
+def announce(  # noqa: PLR0913 - one argument per option
+    settings: Settings,
+    name: NameArgument,
+    *,
+    yes: YesOption = False,
+    request_id_hex: RequestIdOption = None,
+    words_from: PassphraseOption = None,
+    sheet: SheetOption = None,
+    codes: CodesOption = None,
+) -> None:
+    """Announce a draft, which makes it an election.
+
+    For the registrar. Shows the election and asks you to confirm. Afterwards nothing can be
+    changed, except that the end can be postponed. For a sealed election, give its file instead of
+    its name. With key_holder = "officer" that is the whole setup: it makes your key and fixes who
+    may vote. Safe to interrupt and repeat.
+
+    Example: quorate election announce board
+
+    Example: quorate election announce board.toml
+    """
+    if name.endswith(".toml"):
+        _announce_file(settings, setup_of(file_name(name), codes), words_from, sheet, yes=yes)
+        return
+    if sheet is not None:
+        raise typer.BadParameter("--sheet needs the election's file, such as board.toml")
+    repeated_id = action_id(request_id_hex)
+    outcome = "UNCHANGED"
+    with settings.client() as client:
+        draft = draft_or_empty(client, name)  # it has no name if it is announced already
+        seen = draft.definition_hash or drafting.election_or_empty(client, name).definition_hash
+        if not seen:
+            raise rejected("DRAFT_NOT_FOUND", name)
+        code_list = _codes_for(draft, codes)
+        warnings = list(draft.warnings)
+        if draft.name:
+            definition = definition_of(draft)
+            warnings += capacity_warnings(client, (codes or Path()).parent, definition)
+            show_preview(settings, definition, warnings)
+            if code_list is not None and definition.codes == ELECTION_CODES:
+                warn_if_empty(code_list)
+            confirm(f"Announce {name}? It can't be changed afterwards.", yes=yes)
+        if draft.name or repeated_id is not None:
+            with (
+                interrupt_hint(settings.election_command("show", name)),
+                electorate_progress(shown=not settings.json) as report,
+            ):
+                result = drafting.announce(
+                    client, name, seen, act_id=repeated_id, codes=code_list, progress=report
+                )
+            outcome = require_done(result)
+        election = client.get_election_details(name, as_officer=True).election
+    document = {
+        "election": name,
+        "outcome": outcome,
+        "definition_hash": to_base64(seen),
+        "end_time": format_iso(election.end_time.ToDatetime(UTC)),
+        "warnings": warnings,
+    }
+    verb = "already announced" if outcome == "UNCHANGED" else "announced"
+    message = f"{verb}: {name}, {voting_period(election)}"
+    console.print_result(document, message, as_json=settings.json)
+
+
+def _announce_file(
+    settings: Settings,
+    setup: SetupFolder,
+    words_from: Path | None,
+    sheet: Path | None,
+    *,
+    yes: bool,
+) -> None:
+    """Announce a sealed election. Raises LocalError for the file of any other."""
+    file = setup.file
+    written = None
+    with suppress(LocalError):  # trustees may have accepted its definition, whatever it says now
+        written = read_election_file(file)
+    if written is not None and written.sealed is None:
+        by_name = command_line("quorate", *settings.election_command("announce", written.name))
+        raise LocalError(f"{file} names no trustees, so its draft is announced by name: {by_name}")
+    announce_file(settings, setup, words_from, sheet, yes=yes)
+
+
+def _draft_json(draft: Draft) -> dict[str, object]:
+    return {
+        "election": draft.name,
+        "title": draft.title,
+        "definition_hash": to_base64(draft.definition_hash),
+    }

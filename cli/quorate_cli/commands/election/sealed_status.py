@@ -1,0 +1,238 @@
+"""`quorate election status`: a sealed election's progress and next step, from setup to result."""
+
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+from datetime import UTC, datetime
+from pathlib import Path
+from typing import Annotated
+
+from quorate_cli.commands.election.restored import restore_note
+from quorate_cli.commands.election.sealed_setup import next_step, relay_files
+from quorate_cli.options.common import (
+    Settings,
+    file_name,
+    name_argument,
+    with_settings,
+)
+from quorate_cli.output import console
+from quorate_cli.output.console import command_line, with_names
+from quorate_cli.output.times import format_iso, format_time
+from quorate_client import (
+    LocalError,
+    SealedElection,
+    SealedStage,
+)
+from quorate_client.validation import from_microseconds
+from quorate_office.refusal import describe_awaited_paper
+from quorate_office.sealed import setups
+from quorate_office.sealed.setup_folder import SetupFolder, Step, setup_status
+from quorate_office.sealed.setups import find_sealed, join_names
+from quorate_proto.v1.election_pb2 import Election
+
+_FROZEN = "the roll stands still; waits for the trustees to accept"
+"""A released value of the JSON field `stage`. The text output has plainer words."""
+_STAGE_TEXTS = {
+    SealedStage.ANNOUNCED: "announced; the nodes have yet to sign it, so nobody can vote",
+    SealedStage.READY: "announced, and not open yet",
+    SealedStage.OPEN: "open",
+    SealedStage.CLOSED: "closed; the nodes are agreeing on the list of ballots",
+    SealedStage.OPENING: "closed; the trustees open the ballots",
+    SealedStage.COUNTED: "counted, and not published",
+    SealedStage.PROVISIONAL: "published; open to complaints",
+    SealedStage.FINAL: "final",
+    SealedStage.ANNULLED: "annulled",
+}
+_WAIT = "wait a moment for the nodes; if nothing changes, see `quorate status`"
+_VOTE = "voters cast their ballots; the fingerprint is on their letters"
+_NEXT_WITHOUT_COMMAND = {
+    SealedStage.ANNOUNCED: _WAIT,
+    SealedStage.READY: _VOTE,
+    SealedStage.OPEN: _VOTE,
+    SealedStage.CLOSED: _WAIT,
+}
+"""The next step at the stages in which the officer has nothing to run."""
+_FETCH_RECORD = ("record", "fetch")
+
+
+@dataclass(frozen=True)
+class _SetupProgress:
+    """The stage of an election that is not announced yet, and the command that moves it on."""
+
+    stage: str
+    command: str
+    missing: Sequence[str] = ()
+    """The trustees whose files are missing."""
+
+
+@with_settings
+def status(
+    settings: Settings,
+    name: Annotated[
+        str,
+        name_argument(
+            "NAME|FILE.toml", "The election's name or, before it is announced, its file."
+        ),
+    ],
+) -> None:
+    """Show a sealed election's progress and the next step.
+
+    Example: quorate election status board.toml
+    """
+    if not name.endswith(".toml"):
+        _show_announced(settings, name)
+        return
+    setup = SetupFolder(file_name(name))
+    relay_files(settings, setup.file)
+    definition = setup.definition()
+    if definition is not None:
+        with settings.client() as client:
+            is_announced = setups.is_announced(client, definition)
+        if is_announced:
+            _show_announced(settings, definition.title)
+            return
+
+    progress = _setup_progress(setup)
+    stage_text = progress.stage
+    if progress.stage == _FROZEN:
+        stage_text = "waits for the trustees to accept"
+        if definition is None or not definition.codes:
+            stage_text = f"the roll is frozen; {stage_text}"
+    lines = [f"{name}: {stage_text}"]
+    if progress.missing:
+        lines.append(f"missing: {join_names(progress.missing)}")
+    lines.append(f"next: {progress.command}")
+    # Programs get the name under which the command was released.
+    released = progress.command.replace("quorate election collect", "quorate election accepts", 1)
+    document = {
+        "file": name,
+        "stage": progress.stage,
+        "missing": progress.missing,
+        "next": released,
+    }
+    console.print_result(document, *lines, as_json=settings.json)
+
+
+def _setup_progress(setup: SetupFolder) -> _SetupProgress:
+    file = setup.file
+    if not file.exists():
+        raise LocalError(f"{file}: no such file")
+    step, missing = setup_status(setup, datetime.now(UTC))
+    if setup.is_held and step != Step.THAW:  # `announce` does all the other steps
+        return _SetupProgress("not announced yet", next_step("announce", file))
+
+    def trustees_run(command: str, needed_file: Path) -> str:
+        return f"quorate trustee {command} {needed_file.name} (each of them)"
+
+    stages = {
+        Step.DRAFT: ("not drafted yet", next_step("draft", file)),
+        Step.KEYS: ("waits for the trustees' keys", trustees_run("new", setup.draft_file)),
+        Step.FREEZE: ("all trustees' keys are here", next_step("freeze", file)),
+        Step.THAW: ("its end has passed before it was announced", next_step("thaw", file)),
+        Step.ACCEPT: (_FROZEN, trustees_run("accept", setup.definition_file)),
+        Step.COLLECT: ("all trustees have accepted", next_step("accepts", file)),
+        Step.CHECK: ("waits for the trustees to check", trustees_run("check", setup.accepts_file)),
+        Step.ANNOUNCE: ("all trustees have checked", next_step("announce", file)),
+    }
+    stage, command = stages[step]
+    return _SetupProgress(stage, command, missing)
+
+
+def _show_announced(settings: Settings, name: str) -> None:
+    with settings.client() as client:
+        election = find_sealed(client, name)
+        now = client.cluster_clock()
+        # Only an election with an electorate can have paper ballots or added members.
+        listed = client.get_election(name) if election.definition.codes else Election()
+    if settings.json:
+        console.print_json(_announced_json(name, election, listed))
+        return
+    rows = list(_state_rows(name, election, listed, now))
+    if election.is_deleted:
+        rows.append(("record", f"deleted {_format_us(election.response.deleted_us)}"))
+    else:
+        rows += _next_rows(settings, name, election, listed)
+    console.print_table(("", ""), rows, header=False)
+
+
+def _announced_json(name: str, election: SealedElection, listed: Election) -> dict[str, object]:
+    def optional_time(microseconds: int) -> str | None:
+        return format_iso(from_microseconds(microseconds)) if microseconds else None
+
+    response = election.response
+    document: dict[str, object] = {
+        "election": name,
+        "e": election.fingerprint,
+        "stage": election.stage.name,
+        "end_time": format_iso(election.ends),
+        "waits_for": response.waits_for,
+        "may_open": optional_time(response.may_open_us),
+        "overdue": optional_time(response.overdue_us),
+        "voted": response.voted,
+        "annulled_because": response.annulled_because,
+        "deleted": election.is_deleted,
+        "on_hold": election.is_on_hold,
+        "record_is_behind": response.restored.record_is_behind,
+    }
+    if election.definition.paper_s:
+        document["awaits_paper"] = listed.paper.awaited
+    return document
+
+
+def _state_rows(
+    name: str, election: SealedElection, listed: Election, now: datetime
+) -> Iterator[tuple[str, str]]:
+    response = election.response
+    definition = election.definition
+    yield "election", name
+    yield "fingerprint", election.fingerprint
+    if listed.paper.awaited:
+        yield "state", "closed; waits for paper ballots"
+    else:
+        yield "state", _STAGE_TEXTS.get(election.stage, election.stage.name.lower())
+    yield "end", format_time(election.ends)
+    yield "trustees", ", ".join(trustee.name for trustee in definition.trustees)
+    if response.voted:
+        voters = sum(weight_class.holders for weight_class in definition.classes)
+        yield "voted", f"{response.voted:,} of {voters + listed.corrections.added:,}"
+    if response.annulled_because:
+        yield "reason", response.annulled_because
+    if note := restore_note(election):
+        yield "restored", note
+    if response.waits_for:
+        yield "turn", f"{response.waits_for} has to open the ballots"
+        if from_microseconds(response.may_open_us) > now:
+            yield "from", _format_us(response.may_open_us)
+        yield "until", _format_us(response.overdue_us)
+
+
+def _next_rows(
+    settings: Settings, name: str, election: SealedElection, listed: Election
+) -> Iterator[tuple[str, str]]:
+    command = _next_command(election)
+    if listed.paper.awaited:
+        yield "next", describe_awaited_paper(listed)
+    elif election.stage in _NEXT_WITHOUT_COMMAND:
+        yield "next", _NEXT_WITHOUT_COMMAND[election.stage]
+    else:
+        yield "next", command_line("quorate", *command, *with_names(settings.flags(), name))
+    if election.stage == SealedStage.OPENING and command == _FETCH_RECORD:
+        yield "then", "quorate election hand-in FILE, with the file that the trustee sends back"
+
+
+def _next_command(election: SealedElection) -> tuple[str, str]:
+    stage = election.stage
+    if election.is_on_hold:
+        return "election", "resume"
+    if election.is_uncountable:
+        return "election", "annul"
+    if election.definition.key_holder and stage in {SealedStage.OPENING, SealedStage.COUNTED}:
+        return "election", "open"
+    if stage == SealedStage.COUNTED:
+        return "election", "publish"
+    if stage == SealedStage.PROVISIONAL:
+        return "election", "confirm"
+    return _FETCH_RECORD
+
+
+def _format_us(microseconds: int) -> str:
+    return format_time(from_microseconds(microseconds))
