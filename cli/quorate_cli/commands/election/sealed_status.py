@@ -129,7 +129,7 @@ def _setup_progress(setup: SetupFolder) -> _SetupProgress:
         Step.FREEZE: ("all trustees' keys are here", next_step("freeze", file)),
         Step.THAW: ("its end has passed before it was announced", next_step("thaw", file)),
         Step.ACCEPT: (_FROZEN, trustees_run("accept", setup.definition_file)),
-        Step.COLLECT: ("all trustees have accepted", next_step("accepts", file)),
+        Step.COLLECT: ("all trustees have accepted", next_step("collect", file)),
         Step.CHECK: ("waits for the trustees to check", trustees_run("check", setup.accepts_file)),
         Step.ANNOUNCE: ("all trustees have checked", next_step("announce", file)),
     }
