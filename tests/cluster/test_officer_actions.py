@@ -163,9 +163,7 @@ def row_of(action: Any) -> dict[str, Any]:
     return row
 
 
-def test_the_log_of_actions_proves_who_has_signed_what(
-    cluster: LocalCluster, client: Client
-) -> None:
+def test_audit_log_proves_who_signed_each_action(cluster: LocalCluster, client: Client) -> None:
     announced(client, "proven", define())
     action = client.list_actions()[-1]
     row = row_of(action)
@@ -187,7 +185,7 @@ def act(cluster: LocalCluster, role: str, **fields: Any) -> office_pb2.ActRespon
         return office_pb2_grpc.OfficeServiceStub(channel).Act(request, timeout=10)
 
 
-def test_only_the_registrar_acts_and_only_with_her_signature(cluster: LocalCluster) -> None:
+def test_action_needs_the_registrars_certificate_and_signature(cluster: LocalCluster) -> None:
     for role, words in {"registrar": "not signed", "operator": "registrar"}.items():
         with pytest.raises(grpc.RpcError, match=words) as refused:
             act(cluster, role, signature=b"s" * 70)
@@ -210,13 +208,13 @@ def test_an_error_is_named_with_its_limit_for_people_and_for_programs(client: Cl
     assert bad.field_violations[0].field == "questions[1].choices[1]"
 
 
-def test_a_group_that_nobody_is_in_is_told(client: Client) -> None:
+def test_group_without_members_gets_a_warning(client: Client) -> None:
     definition = Definition("Board", (CHAIR,), ("Staff",), ends_us=2**50)
     warnings = client.put_draft("slip", definition).warnings
     assert list(warnings) == ["nobody on the roll is in the group Staff; there is staff"]
 
 
-def test_slips_in_an_election_to_be_are_told_to_officers_and_voters(client: Client) -> None:
+def test_officers_and_voters_are_warned_of_likely_typos_in_a_new_election(client: Client) -> None:
     planned = {"groups": ["Staff"], "choices": ["yes", "no"]}
     for by in (None, VOTERS["ada"]):
         told = client.find_warnings(**planned, by=by)

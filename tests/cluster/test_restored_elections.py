@@ -175,7 +175,7 @@ def quorate(tmp_path, capsys):
     return run
 
 
-def test_elections_wait_for_the_statement_and_then_finish(old, tmp_path, quorate):
+def test_restored_elections_are_on_hold_until_resumed_and_then_finish(old, tmp_path, quorate):
     with restored(old.backups, tmp_path / "first", key=old.key) as client:
         client.set_creator_groups(None)  # by an officer whom no definition knows
         assert client.list_held_elections() == [old.vote, *CLOSED]
@@ -227,7 +227,7 @@ def test_elections_wait_for_the_statement_and_then_finish(old, tmp_path, quorate
         record(client, "next")
 
 
-def test_without_keys_a_record_changes_only_by_adoption(old, tmp_path, quorate):
+def test_record_restored_without_keys_changes_only_by_adopting_a_newer_one(old, tmp_path, quorate):
     with restored(old.plain, tmp_path, nodes=1) as client, officer_at_desk(tmp_path) as desk:
         for content, why in ((b"junk", "not a record"), (old.newer["later final"], "another")):
             with pytest.raises(InvalidRequest, match=why):
@@ -278,7 +278,7 @@ def trustee_link(client, site, definition):
     return RelayLink(f"{site}/", tokens[0])
 
 
-def test_the_site_tells_voters_and_stops_trustees(old, tmp_path):
+def test_site_informs_voters_of_a_restore_and_stops_trustees(old, tmp_path):
     with (
         restored(old.plain, tmp_path) as client,
         web_app(Profile.load(tmp_path / "cluster")) as site,

@@ -198,7 +198,7 @@ def test_only_the_reviewed_file_is_announced_and_only_with_a_saved_key(client, t
     )
 
 
-def test_links_are_in_the_store_and_an_old_file_of_them_is_taken_up(client, tmp_path):
+def test_links_are_kept_in_the_store_and_an_old_file_of_them_is_imported(client, tmp_path):
     links = invite(client, setup := write(tmp_path, TRUSTEES)).links()
     assert not setup.links_file.parent.exists()
     old = write(tmp_path, TRUSTEES)
@@ -207,7 +207,7 @@ def test_links_are_in_the_store_and_an_old_file_of_them_is_taken_up(client, tmp_
     assert [each.links() for each in TrusteeRelay.all_in(old.file.parent)] == [links]
 
 
-def test_links_go_with_the_elections_file_once_nobody_needs_them(client, tmp_path):
+def test_links_are_deleted_with_the_elections_file_once_nobody_needs_them(client, tmp_path):
     relay = invite(client, setup := write(tmp_path, TRUSTEES))
     announcing.freeze(client, setup)
     setup.file.unlink()

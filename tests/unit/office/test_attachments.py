@@ -55,7 +55,7 @@ def test_the_largest_photo_fits_the_desks_container() -> None:
 
 
 @pytest.mark.long
-def test_even_noise_fits() -> None:
+def test_photo_of_random_noise_fits_the_size_limit() -> None:
     noise = bytes(255 * (byte & 1) for byte in shake_128().digest(480 * 480 * 3))
     assert shown(encoded(Image.frombytes("RGB", (480, 480), noise), "PNG")).size == (480, 480)
 
@@ -68,7 +68,9 @@ def test_even_noise_fits() -> None:
         ("CMYK", (0, 0, 0, 255), "JPEG", 0),
     ],
 )
-def test_colours_survive(mode: str, colour: int | tuple[int, ...], kind: str, grey: int) -> None:
+def test_photo_keeps_its_colours(
+    mode: str, colour: int | tuple[int, ...], kind: str, grey: int
+) -> None:
     image = shown(encoded(Image.new(mode, (20, 20), colour), kind))
     assert image.convert("L").getpixel((5, 5)) == pytest.approx(grey, abs=2)
 
@@ -83,7 +85,7 @@ def test_colours_survive(mode: str, colour: int | tuple[int, ...], kind: str, gr
     ],
     ids=["empty", "svg", "gif", "cut short"],
 )
-def test_other_files_are_refused(source: bytes) -> None:
+def test_file_that_is_no_supported_image_is_refused(source: bytes) -> None:
     with pytest.raises(LocalError, match="not a JPEG, PNG or WebP"):
         prepare_photo(source)
 
@@ -97,7 +99,7 @@ def test_too_many_pixels_are_refused(monkeypatch: pytest.MonkeyPatch) -> None:
             prepare_photo(encoded(Image.new("RGB", (9, 9)), kind, progressive=True))
 
 
-def test_a_statement_becomes_a_file_by_its_bytes() -> None:
+def test_statement_becomes_an_attachment_above_a_size_in_bytes() -> None:
     assert prepare_statement("ä" * 500) == "ä" * 500
     content = ("ä" * 501).encode()
     assert prepare_statement("ä" * 501) == Attachment(sha256(content).hexdigest(), content)

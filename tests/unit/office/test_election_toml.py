@@ -31,14 +31,14 @@ def file(tmp_path: Path) -> Path:
     return tmp_path / "board.toml"
 
 
-def test_the_example_is_an_election(file: Path) -> None:
+def test_example_file_parses_as_an_election(file: Path) -> None:
     file.write_text(EXAMPLE)
     found = read_election_file(file)
     assert found.name == "board"
     assert [question.max for question in found.definition.questions] == [1, 2, 3, 1]
 
 
-def test_every_term_of_the_example_can_be_switched_on_and_written_down_again(file: Path) -> None:
+def test_example_with_every_setting_enabled_survives_a_round_trip(file: Path) -> None:
     file.write_text(re.sub(r"^# (?=\w+ = )", "", EXAMPLE, flags=re.MULTILINE))
     found = read_election_file(file)
     told = found.definition.as_json()
@@ -55,7 +55,7 @@ def test_a_written_file_lets_voters_choose_more_when_its_seats_are_edited(file: 
     assert read_election_file(file).definition.questions[1].max == 3
 
 
-def test_a_file_of_windows_is_read_too(file: Path) -> None:
+def test_file_saved_on_windows_is_read(file: Path) -> None:
     file.write_bytes(b"\xef\xbb\xbf" + EXAMPLE.replace("\n", "\r\n").encode())
     assert read_election_file(file).name == "board"
 
@@ -155,9 +155,7 @@ def test_a_list_that_is_open_at_the_end_of_the_file_is_named(file: Path) -> None
 
 
 @pytest.mark.parametrize("line", ["ends = .*\n", "name = .*\n", "sealed = .*\n"])
-def test_what_stands_below_the_questions_is_reported_where_it_belongs(
-    file: Path, line: str
-) -> None:
+def test_election_setting_below_a_question_is_reported_as_misplaced(file: Path, line: str) -> None:
     found = re.search(f"^{line}", EXAMPLE, re.MULTILINE)
     assert found is not None
     file.write_text(EXAMPLE.replace(found[0], "") + found[0])
@@ -221,7 +219,7 @@ def test_trustees_are_one_to_seven_people_who_can_be_distinguished(file: Path, n
         read_election_file(file)
 
 
-def test_names_are_written_in_the_one_way_that_readers_take_for_granted(file: Path) -> None:
+def test_names_of_a_sealed_election_are_unicode_normalized(file: Path) -> None:
     written = SEALED.replace('name = "board"', 'name = "Zu\u0308rich"')
     file.write_text(f'trustees = ["Zoe\u0308"]\n{written}')
     found = read_election_file(file)
@@ -230,7 +228,7 @@ def test_names_are_written_in_the_one_way_that_readers_take_for_granted(file: Pa
     assert found.sealed.trustees == ("Zo\u00eb",)
 
 
-def test_waits_may_be_nothing_and_are_written_as_people_say_them(file: Path) -> None:
+def test_waits_are_read_as_durations_and_may_be_zero(file: Path) -> None:
     file.write_text(f'{TRUSTEES}wait_board = 0\nwait_last = "12h"\n{SEALED}')
     sealed = read_election_file(file).sealed
     assert sealed is not None
@@ -301,7 +299,7 @@ threshold = {{ at_least = "5/100" }}
 
 
 @pytest.mark.parametrize(("own", "quorums"), [("", 1), ("quorum = false\n", 3)])
-def test_rules_are_read_and_written_down_again(file: Path, own: str, quorums: int) -> None:
+def test_rules_survive_a_round_trip(file: Path, own: str, quorums: int) -> None:
     file.write_text(f'description = "Welcome."\n{RULES}{own}')
     found = read_election_file(file)
     fee = found.definition.questions[0]
@@ -411,7 +409,7 @@ def test_a_key_holder_has_its_own_defaults_and_is_written_back(more):
         ({"trustees": ["Ann"]}, "trustees"),
     ],
 )
-def test_a_key_holder_is_the_officer_and_nobody_else(more, place):
+def test_key_holder_other_than_the_officer_is_refused(more, place):
     with pytest.raises(ElectionFileError) as refused:
         parse_election_table(HELD | more)
     assert refused.value.place == (place,)

@@ -36,7 +36,7 @@ def client(cluster, tmp_path):
     return cluster.office(tmp_path).connect()
 
 
-def test_creating_goes_on_where_it_stopped(cluster, client):
+def test_interrupted_creation_is_finished_by_the_next_attempt(cluster, client):
     cluster.error = Unknown("?", b"")
     with pytest.raises(Unknown):
         drafting.create(client, WRITTEN)
@@ -48,7 +48,7 @@ def test_creating_goes_on_where_it_stopped(cluster, client):
         drafting.create(client, WrittenElection("lunch", replace(LUNCH, title="Other")))
 
 
-def test_another_officers_draft_is_replaced_only_by_one_who_saw_it(cluster, client, tmp_path):
+def test_draft_is_replaced_only_by_an_officer_who_has_seen_it(cluster, client, tmp_path):
     cluster.drafts["lunch"] = other = replace(LUNCH, title="Other")
     assert drafting.create(client, WRITTEN).outcome == ActionOutcome.DRAFT_CHANGED
     unseen = drafting.save_draft(client, tmp_path, WRITTEN, replaces=b"")

@@ -99,7 +99,7 @@ def test_a_run_off_does_not_warn_of_weights_that_only_another_question_used() ->
         ("schulze", {"01": 3, "10": 3}, {"default_option": "Dan"}, "Ann Ben Dan", "schulze"),
     ],
 )
-def test_a_tie_that_stands_goes_to_a_run_off(method, votes, fields, choices, then) -> None:
+def test_unbroken_tie_goes_to_a_run_off(method, votes, fields, choices, then) -> None:
     first = published(counted(method, votes, ties="none", **fields))
     [question] = plan_runoff(first, name="again", ends=ENDS).definition.questions
     assert (" ".join(question.choices), question.method, question.seats) == (choices, then, 1)
@@ -121,7 +121,7 @@ def test_a_repeat_has_the_undecided_questions_without_those_who_withdrew() -> No
         ("fr", "board : second tour", "Board : second tour"),
     ],
 )
-def test_only_a_language_that_the_desk_lacks_changes_titles(
+def test_titles_are_translated_only_into_a_language_that_the_desk_lacks(
     own: str, name: str, title: str
 ) -> None:
     language = Organisation(language=own).document_language()

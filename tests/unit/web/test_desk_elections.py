@@ -72,7 +72,7 @@ def next_task(desk):
     return re.findall(f'(?:{leads})="(.*?)"', desk.get("/").text)[0]
 
 
-def test_the_first_page_leads_from_nothing_to_the_invitations(desk, cluster):
+def test_home_page_leads_a_new_organisation_to_its_first_invitations(desk, cluster):
     cluster.voted = 0
     assert next_task(desk) == "/welcome"
     assert desk.post("/settings", data=CLUB).url.path == "/"
@@ -120,7 +120,7 @@ def test_one_remembered_switch_shows_all_options_and_changes_no_value(desk, clus
 
 
 @pytest.mark.long
-def test_the_summary_states_once_each_default_that_can_decide(desk, cluster):
+def test_draft_summary_states_each_decisive_default_once(desk, cluster):
     enrol(cluster, *["full"] * 7)
     motion = {"q1.text": "Fee?", "q1.method": "motion", "q0.choices": "Ann\nBen", "quorum": "1/3"}
     page = desk.post("/draft/write", data=shown(desk.get("/draft/new").text) | TYPED | motion).text
@@ -182,7 +182,7 @@ def test_a_damaged_settings_file_is_reported_and_not_overwritten(desk, tmp_path)
 
 
 @pytest.mark.long
-def test_a_template_needs_only_words_and_offers_the_rolls_groups(desk, cluster):
+def test_template_needs_only_texts_and_offers_the_groups_of_the_roll(desk, cluster):
     enrol(cluster, "full", "full", "youth", practice.GROUP)
     counted = {}
     for template in QUESTION_TEMPLATES:
@@ -221,7 +221,7 @@ def test_the_preview_shows_an_unfinished_ballot_and_stores_nothing(desk, cluster
     ("command", "field"),
     [("add", "q1.text"), ("add-motion", "q1.text"), ("details-0", "q0.c0_statement")],
 )
-def test_a_button_of_the_form_continues_where_it_was_pressed(desk, command, field):
+def test_form_button_puts_the_focus_on_the_field_to_continue_at(desk, command, field):
     page = desk.post("/draft/write", data={**fields_of("x", LUNCH, "UTC"), "do": command}).text
     assert re.findall(r'<\w+ id="([^"]*)"[^>]* autofocus', page) == [field]
 
@@ -261,7 +261,7 @@ def seen(minutes, voted):
     return ElectionDetails(election, written.definition, NOON + timedelta(minutes=minutes))
 
 
-def test_the_chart_joins_what_the_desk_has_seen_and_draws_the_quorum(tmp_path):
+def test_turnout_chart_joins_the_samples_and_draws_the_quorum(tmp_path):
     for minutes, voted in ((10, 4), (20, 4), (30, 4), (50, 20)):
         turnout.record(tmp_path, seen(minutes, voted))
     now = seen(100, 30)

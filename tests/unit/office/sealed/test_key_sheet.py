@@ -46,7 +46,7 @@ def test_the_page_and_its_qr_code_restore_the_key_only_with_the_passphrase(file)
         TEXT.replace("5", "S", 1).encode(),
     ],
 )
-def test_how_the_lines_are_typed_does_not_matter(content):
+def test_sheet_is_read_however_its_lines_are_typed(content):
     assert content != TEXT.encode()
     assert parse_backup(content) == SHEET
 
@@ -76,6 +76,6 @@ def test_a_typo_is_found_in_its_line(number):
         ("Minutes of the meeting. " * 50, "not the backup"),
     ],
 )
-def test_other_mistakes_are_named(text, problem):
+def test_incomplete_or_foreign_text_gets_an_error_that_names_the_mistake(text, problem):
     with pytest.raises(LocalError, match=problem):
         parse_backup(text.encode())

@@ -16,7 +16,7 @@ NEW_KEYS = [NodeStatus(name=node.name, receipt_key=b"k" * 32) for node in DEFINI
 OLD_KEYS = [NodeStatus(name=node.name, receipt_key=node.key) for node in DEFINITION.nodes]
 
 
-def test_lost_keys_are_to_be_imported_but_after_a_restore_the_election_is_to_be_annulled():
+def test_advice_is_to_import_lost_keys_but_to_annul_after_a_restore():
     authority = x509.load_der_x509_certificate(people.authority()[1])
     same_ca = replace(DEFINITION, ca=ca_fingerprint(authority))
     assert "import-receipt-key" in SigningNodes.of(same_ca, NEW_KEYS, [authority]).advice
