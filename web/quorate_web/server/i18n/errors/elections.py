@@ -1,4 +1,8 @@
-"""The wording of errors about elections."""
+"""The wording of errors about elections.
+
+Each text replaces, on the pages, that of the message with this code. Its placeholders are that
+message's parameters.
+"""
 
 from quorate_web.server.i18n import lazy
 

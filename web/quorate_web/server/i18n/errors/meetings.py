@@ -1,4 +1,8 @@
-"""The wording of errors about meetings."""
+"""The wording of errors about meetings.
+
+Each text replaces, on the pages, that of the message with this code. Its placeholders are that
+message's parameters.
+"""
 
 from quorate_web.server.i18n import lazy
 

@@ -1,4 +1,8 @@
-"""The wording of errors about the member list."""
+"""The wording of errors about the member list.
+
+Each text replaces, on the pages, that of the message with this code. Its placeholders are that
+message's parameters.
+"""
 
 from quorate_web.server.i18n import lazy
 
