@@ -122,3 +122,11 @@ async def test_cached_election_is_not_served_once_the_nodes_hide_it():
     nodes.get_sealed_election.side_effect = NotFound("no such election")
     with pytest.raises(NotFound):
         await cache.get(ELECTION_HASH)
+
+
+def test_access_log_names_the_receipt_and_its_file(browser, caplog):
+    with caplog.at_level("INFO", "quorate_web"):
+        browser.get("/receipt")
+        browser.get("/receipt.ballot")
+    assert "GET receipt: 303" in caplog.text
+    assert "GET receipt_file: 303" in caplog.text

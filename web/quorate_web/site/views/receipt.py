@@ -10,6 +10,7 @@ from collections.abc import Awaitable, Callable
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from datetime import timedelta
+from functools import wraps
 
 from starlette.responses import Response
 
@@ -124,7 +125,8 @@ def _last_ballot_view(
     """Make an endpoint of a view of the ballot that this browser cast last."""
 
     @page
-    async def asked(ctx: RequestContext) -> Response:
+    @wraps(view)  # The access log shows the view's name.
+    async def endpoint(ctx: RequestContext) -> Response:
         if ctx.request.method == "POST":  # a reload of the review page that page.js has replaced
             return redirect("/receipt")
         saved = _last_ballot(ctx)
@@ -137,7 +139,7 @@ def _last_ballot_view(
             return ctx.show_message(*messages.NO_RECEIPT, status=503, again={})
         return await view(ctx, saved, checked)
 
-    return asked
+    return endpoint
 
 
 async def _check_last_ballot(ctx: RequestContext, ballot: SavedBallot) -> CheckedBallot:
