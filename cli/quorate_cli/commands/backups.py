@@ -40,10 +40,7 @@ from quorate_client.validation import format_duration, parse_duration
 from quorate_office.sharing import KEY_FILE
 from quorate_operations.backups.archive import Archive
 from quorate_operations.backups.check import check_backups
-from quorate_operations.backups.desk import (
-    DESK,
-    REGISTRAR,
-)
+from quorate_operations.backups.desk import DESK, REGISTRAR
 from quorate_operations.backups.folder import StoredBackup
 from quorate_operations.backups.keys import ensure_backup_key, load_identity
 from quorate_operations.backups.off_site import check_target, noted_problem
@@ -180,14 +177,15 @@ def run(  # noqa: PLR0913  one argument per option
 
 
 def _run_once(scheduler: Scheduler, *, as_json: bool) -> None:
+    """Make one backup. A failed off-site copy is an error, although the backup stays."""
     events: list[object] = []
-    made = event_loop.run(scheduler.once(events.append))
-    console.warn(*made.warnings)
-    document = _made_json(made)
-    lines = [_made_line(made)]
+    result = event_loop.run(scheduler.once(events.append))
+    console.warn(*result.warnings)
+    document = _made_json(result)
+    lines = [_made_line(result)]
     for event in events:
         if isinstance(event, CopyFailed):
-            raise CopyFailed(f"{made.backup.path} was written, but not copied to {event}")
+            raise CopyFailed(f"{result.backup.path} was written, but not copied to {event}")
         if isinstance(event, CopyMade):
             document["off_site"] = _copied_json(event)
             lines.append(_copied_line(event))
@@ -236,10 +234,12 @@ def _event_json(event: BackupMade | CopyMade | QuorateError) -> dict[str, object
     return {"event": "made", **_made_json(event)}
 
 
-def _made_line(made: BackupMade) -> str:
-    keys = f"receipt keys: {', '.join(made.receipt_keys) or 'none'}"
-    deleted = f"; deleted {pluralize(len(made.deleted), 'older backup')}" if made.deleted else ""
-    return f"written and verified: {made.backup.path} ({keys}){deleted}"
+def _made_line(result: BackupMade) -> str:
+    keys = f"receipt keys: {', '.join(result.receipt_keys) or 'none'}"
+    line = f"written and verified: {result.backup.path} ({keys})"
+    if result.deleted:
+        line += f"; deleted {pluralize(len(result.deleted), 'older backup')}"
+    return line
 
 
 def _copied_line(copy: CopyMade) -> str:
@@ -251,12 +251,12 @@ def _copied_json(copy: CopyMade) -> dict[str, object]:
     return {"target": str(copy.target), "name": copy.backup.path.name, "deleted": copy.deleted}
 
 
-def _made_json(made: BackupMade) -> dict[str, object]:
+def _made_json(result: BackupMade) -> dict[str, object]:
     return {
-        **_stored_json(made.backup),
-        "receipt_keys": list(made.receipt_keys),
-        "deleted": [str(path.absolute()) for path in made.deleted],
-        "warnings": list(made.warnings),
+        **_stored_json(result.backup),
+        "receipt_keys": list(result.receipt_keys),
+        "deleted": [str(path.absolute()) for path in result.deleted],
+        "warnings": list(result.warnings),
     }
 
 

@@ -20,12 +20,7 @@ from quorate_cli.output.outcomes import (
     RetryableError,
 )
 from quorate_cli.output.progress import count_progress
-from quorate_client import (
-    LocalError,
-    NotDone,
-    Unknown,
-    VoterKey,
-)
+from quorate_client import LocalError, NotDone, Unknown, VoterKey
 from quorate_client.files.io import write_file
 from quorate_client.sealed.files import read_sealed_ballot
 from quorate_office.bundle import (

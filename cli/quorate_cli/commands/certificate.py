@@ -26,9 +26,7 @@ from quorate_cli.output.certificates import (
 from quorate_client.profile import OFFICER_ROLES, OfficerRole
 from quorate_operations.pki.ca_rotation import rotate_ca
 from quorate_operations.pki.due import renew_due
-from quorate_operations.pki.inventory import (
-    list_certificates,
-)
+from quorate_operations.pki.inventory import list_certificates
 from quorate_operations.pki.issue import issue_node, issue_officer
 from quorate_operations.pki.issue import renew as renew_certificates
 from quorate_operations.pki.revoke import revoke as revoke_certificates

@@ -15,18 +15,11 @@ import typer
 
 from quorate_cli.commands import chaos_run
 from quorate_cli.options.chaos_target import Target, keep_options, with_target
-from quorate_cli.options.common import (
-    check_timeout,
-)
+from quorate_cli.options.common import check_timeout
 from quorate_cli.output import console
 from quorate_cli.output.times import event_timestamp, with_event_time
 from quorate_client import NotDone, Profile
-from quorate_operations.chaos.model import (
-    Fault,
-    NodeState,
-    Repair,
-    find_leader,
-)
+from quorate_operations.chaos.model import Fault, NodeState, Repair, find_leader
 
 _ELECTION_TIMEOUT_S = 10.0  # how long `kill-leader` waits for the next leader
 _ROUND_S = 2.0  # the limit for asking all nodes once, which a silent node uses up

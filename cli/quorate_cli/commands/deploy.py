@@ -46,7 +46,7 @@ def check(  # noqa: PLR0913  one argument per option
     directory: FolderArgument,
     *,
     node: NodeOption = None,
-    found: Annotated[
+    found_ids: Annotated[
         list[str] | None,
         typer.Option(
             "--found",
@@ -74,7 +74,7 @@ def check(  # noqa: PLR0913  one argument per option
         plan = plan_machines(node or (), Ports())
         check_domains(domain or ())
     cluster_ids = {}
-    for pair in found or ():
+    for pair in found_ids or ():
         name, _, cluster_id = pair.partition("=")
         cluster_ids[name] = cluster_id
     check_machines(directory, plan.nodes, cluster_ids, replace)

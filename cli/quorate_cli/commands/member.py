@@ -36,10 +36,7 @@ from quorate_cli.output.membership import (
 )
 from quorate_cli.output.outcomes import CommandInterrupted, Rejected, RetryableError
 from quorate_client import Client, NodeCondition, Purpose, Unknown
-from quorate_operations.members.change import (
-    Membership,
-    MembershipChange,
-)
+from quorate_operations.members.change import Membership, MembershipChange
 from quorate_proto.v1.members_pb2 import Member
 
 app = typer.Typer(help="List, add, remove, move and replace the cluster's nodes.")

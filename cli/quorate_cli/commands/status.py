@@ -15,15 +15,7 @@ from quorate_cli.output import console, live
 from quorate_cli.output.clocks import clock_fields
 from quorate_cli.output.status import node_json, print_nodes
 from quorate_cli.output.times import format_iso
-from quorate_client import (
-    Client,
-    LocalError,
-    NotDone,
-    Profile,
-    QuorateError,
-    Survey,
-    event_loop,
-)
+from quorate_client import Client, LocalError, NotDone, Profile, QuorateError, Survey, event_loop
 from quorate_client.validation import format_duration
 from quorate_common.system import WINDOWS
 from quorate_office.checks.continuous.backup_status import BackupStatus, OffSiteStatus
@@ -190,7 +182,7 @@ def _officer_expiry_warnings(profile: Profile) -> Iterator[str]:
         try:
             end = read_certificates(officer.certificate)[0].not_valid_after_utc
         except LocalError:
-            continue  # reported verb the certificate is used
+            continue  # reported when the certificate is used
         if end - now <= RENEWAL_WINDOW:
             verb = "has expired, on" if end <= now else "expires on"
             advice = "the holder of ca.key can renew it"

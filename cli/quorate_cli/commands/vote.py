@@ -30,14 +30,8 @@ from quorate_cli.options.common import (
 from quorate_cli.options.failover import showing_failover
 from quorate_cli.options.prompts import CodeFromOption, CodeOption, load_voter
 from quorate_cli.output.ballots import FollowUpCommands
-from quorate_cli.output.outcomes import (
-    CommandInterrupted,
-)
-from quorate_client import (
-    NotFound,
-    VoterKey,
-    new_request_id,
-)
+from quorate_cli.output.outcomes import CommandInterrupted
+from quorate_client import NotFound, VoterKey, new_request_id
 from quorate_client.files.ballot_file import SavedBallot, read_ballot
 from quorate_client.sealed.files import is_sealed_ballot
 from quorate_common.sample_members import is_practice

@@ -45,7 +45,10 @@ _OUTSIDER_OUTCOMES = {CastBallotOutcome.GROUP_NOT_ALLOWED, CastBallotOutcome.ELE
 
 
 def is_settled(settings: Settings, ballot: SavedBallot) -> bool:
-    """Return whether a ballot without its answers has a final outcome, so that none are needed."""
+    """Return whether it is pointless to ask for a ballot's answers again: its outcome is final.
+
+    A ballot that still has its answers is simply sent again, so the cluster is not asked about it.
+    """
     if ballot.filled:
         return False
     return _look_up(settings, ballot).outcome != CheckBallotOutcome.NOT_COUNTED_YET
@@ -80,7 +83,8 @@ class Caster:
     def cast(self, ballot: SavedBallot, *, repeated: bool) -> None:
         """Cast a ballot, through its ballot file if it has one."""
         if self.follow_up.file is None:
-            self._show(ballot, self._send(ballot, repeated=repeated), repeated=repeated)
+            answer = self._send(ballot, repeated=repeated)
+            self._print_receipt(ballot, answer, repeated=repeated)
             return
         with lock_ballot(self.follow_up.file, ballot) as locked:
             if locked.saved.counted:
@@ -93,7 +97,7 @@ class Caster:
         try:
             answer = self._send(locked.saved, repeated=not locked.new)
         except Unknown:
-            raise
+            raise  # the file stays: the retry needs its id
         except QuorateError as error:
             # Keep the file if an earlier command may have cast it, and this one got no verdict.
             is_verdict = isinstance(error, Rejected) and not isinstance(error, Deleted)
@@ -102,19 +106,19 @@ class Caster:
             raise
         try:
             locked.save_receipt(answer.receipt.cluster_time.ToJsonString())
-        except LocalError as error:  # the file is as it was: it still finds the ballot
+        except LocalError as error:  # the file is unchanged, and still has the ballot's id
             message = f"the ballot is counted, but its receipt was not kept ({error})"
             raise LocalError(f"{message}; repeat the command to get it") from error
-        self._show(locked.saved, answer, repeated=not locked.new)
+        self._print_receipt(locked.saved, answer, repeated=not locked.new)
 
-    def _show(self, ballot: SavedBallot, answer: CastBallot, *, repeated: bool) -> None:
+    def _print_receipt(self, ballot: SavedBallot, answer: CastBallot, *, repeated: bool) -> None:
         advice = f"ask any time: {self.follow_up.check(ballot)}"
         if repeated:  # the choice of this request may not be the one that was counted
             advice = "the choice that counts is that of the first request with this id"
         show_receipt(ballot, answer.receipt, advice, repeated=repeated, as_json=self.settings.json)
 
     def _send(self, ballot: SavedBallot, *, repeated: bool) -> CastBallot:
-        """Cast the ballot and return the answer that it is counted. Prints nothing."""
+        """Cast the ballot, and return the answer with its receipt. Raises unless it is counted."""
         try:
             with self.settings.client() as client:
                 if ballot.vote is None:
@@ -152,7 +156,7 @@ class Caster:
 def _cast_choice(
     client: Client, by: VoterKey, ballot: SavedBallot, *, repeated: bool
 ) -> CastBallot:
-    """Cast a choice as typed; if that is unknown, as the ballot spells it.
+    """Cast a choice as typed. If the ballot has no such choice, try again in its spelling.
 
     A rejection changes nothing, so the second request has the same id.
     """
@@ -166,16 +170,18 @@ def _cast_choice(
     try:
         ballot_spelling = _as_on_the_ballot(client, ballot.election, typed_choice)
     except NotDone as error:
-        if repeated:  # the command before may have got further
+        if repeated:  # an earlier command may have cast it in the right spelling
             raise Unknown(str(error), ballot.ballot_id) from error
         raise
-    return answer if ballot_spelling == typed_choice else send(ballot_spelling)
+    if ballot_spelling == typed_choice:
+        return answer
+    return send(ballot_spelling)
 
 
 def _as_on_the_ballot(client: Client, election: str, typed_choice: str) -> str:
     """Return the ballot's spelling of a typed choice, or the text itself if none matches.
 
-    Raises Rejected if the ballot needs advice than one choice.
+    Raises Rejected if the ballot needs more than one choice.
     """
     details = client.get_election_details(election)
     question, *other_questions = details.definition.questions

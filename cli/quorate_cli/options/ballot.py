@@ -31,11 +31,7 @@ from quorate_client.files.ballot_file import Answers
 from quorate_common.files.parsing import parse_json
 from quorate_counting import Question
 from quorate_counting.definition import Definition
-from quorate_counting.naming import (
-    contains_digits,
-    find_choice,
-    read_vote,
-)
+from quorate_counting.naming import contains_digits, find_choice, read_vote
 from quorate_counting.paper import offered
 from quorate_counting.registry import PLURALITY
 

@@ -30,9 +30,7 @@ from quorate_client import LocalError, Profile
 from quorate_client.profile import FILE_NAME
 from quorate_operations.chaos.docker import ComposeTarget, Project
 from quorate_operations.chaos.local import LocalTarget
-from quorate_operations.chaos.model import (
-    ChaosTarget,
-)
+from quorate_operations.chaos.model import ChaosTarget
 
 P = ParamSpec("P")
 _option = functools.partial(typer.Option, rich_help_panel="Which cluster")

@@ -49,7 +49,7 @@ class Screen:
         )
         with Progress(*columns, console=self.console) as progress:
             task = progress.add_task(title, total=total)
-            yield lambda done: progress.update(task, completed=done)
+            yield lambda completed: progress.update(task, completed=completed)
 
     async def follow(self, done: Callable[[], int], show: Callable[[int], None]) -> None:
         """Pass the value of `done()` to `show` at every tick, until cancelled."""

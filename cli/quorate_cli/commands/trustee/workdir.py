@@ -64,7 +64,7 @@ WordsOption = Annotated[
 
 
 class Refused(QuorateError):  # noqa: N818 - an outcome, shown as one
-    """A trustee rule forbids the step; the message names the rule."""
+    """The rules for trustees forbid this step. The message names the rule."""
 
     exit_code = 3
     code = "refused"
