@@ -8,12 +8,12 @@ Rule 4. An item without a vote is numbered like a vote.
 """
 
 import re
-from collections.abc import Collection
+from collections.abc import Collection, Iterator
 from itertools import count, product
 from math import inf
 from string import ascii_lowercase
 
-from quorate_client import Meeting
+from quorate_client import Meeting, MeetingVote
 
 _INSERTED = re.compile(r"-[0-9a-f]{6}-([0-9]+[a-z]+)")
 _FOLLOW_UP = re.compile(r"(?:-(?:runoff|repeat|hands)){1,100}$")
@@ -22,46 +22,90 @@ _FOLLOW_UP = re.compile(r"(?:-(?:runoff|repeat|hands)){1,100}$")
 def vote_numbers(meeting: Meeting) -> dict[str, str]:
     """Return each item's number, such as "2" or "2a", by its name."""
     numbers = dict[str, str]()
-    places = count(1)
-    for vote in meeting.agenda:
-        if (first := _FOLLOW_UP.sub("", vote.name)) == vote.name or not meeting.vote(first):
-            inserted = _INSERTED.fullmatch(vote.name.removeprefix(meeting.name))
-            numbers[vote.name] = inserted[1] if inserted else str(next(places))
-    for vote in sorted(meeting.votes, key=lambda each: each.hands_us or each.opened_us or inf):
+    whole_numbers = count(1)
+    for item in meeting.agenda:
+        if _is_follow_up(meeting, item.name):
+            continue
+        inserted = _INSERTED.fullmatch(item.name.removeprefix(meeting.name))
+        numbers[item.name] = inserted[1] if inserted else str(next(whole_numbers))
+
+    # Only the follow-ups are left. They come last, so that they take no inserted vote's letter.
+    for vote in sorted(meeting.votes, key=_order_of_holding):
         if vote.name not in numbers:
-            numbers[vote.name] = _lettered(numbers[_FOLLOW_UP.sub("", vote.name)], numbers.values())
+            original_number = numbers[_original_name(vote.name)]
+            numbers[vote.name] = _with_free_letter(original_number, numbers.values())
     return numbers
 
 
+def _original_name(name: str) -> str:
+    return _FOLLOW_UP.sub("", name)
+
+
+def _is_follow_up(meeting: Meeting, name: str) -> bool:
+    """Return whether a vote is a run-off, repeat or show of hands of another vote (rule 3)."""
+    original = _original_name(name)
+    return original != name and meeting.vote(original) is not None
+
+
+def _order_of_holding(vote: MeetingVote) -> float:
+    """Return a sort key: the time at which a vote was entered or opened. Unopened ones go last."""
+    return vote.hands_us or vote.opened_us or inf
+
+
 def renumbering_warning(before: Meeting, after: Meeting) -> str:
-    """Return a warning if numbers have shifted, or "". A file shifts titles from name to name."""
-    old, new = ({it.name: it.draft.title for it in each.agenda} for each in (before, after))
-    was = vote_numbers(before)
-    now = vote_numbers(after)
-    for name in old.keys() & new:
-        is_elsewhere = old[name] in new.values() or new[name] in old.values()
-        if was[name] != now[name] or (old[name] != new[name] and is_elsewhere):
-            invite = "; if the members are invited, tell them: see `quorate mail invite --again`"
-            warning = "other votes have new numbers now; rewording or skipping a vote keeps them"
-            return warning if after.began_us else warning + invite
-    return ""
+    """Return a warning if a change has given items other numbers, or else ""."""
+    if not _is_renumbered(before, after):
+        return ""
+    warning = "other votes have new numbers now; rewording or skipping a vote keeps them"
+    if after.began_us:
+        return warning
+    return warning + "; if the members are invited, tell them: see `quorate mail invite --again`"
 
 
-def new_vote_name(meeting: Meeting, act_id: bytes, position: int) -> str:
-    """Return a name with which a vote at this place, from 1, leaves the others their numbers.
+def _is_renumbered(before: Meeting, after: Meeting) -> bool:
+    old_titles = {item.name: item.draft.title for item in before.agenda}
+    new_titles = {item.name: item.draft.title for item in after.agenda}
+    old_numbers = vote_numbers(before)
+    new_numbers = vote_numbers(after)
+    for name in old_titles.keys() & new_titles.keys():
+        if old_numbers[name] != new_numbers[name]:
+            return True
+        # A meeting's file names its votes by position. Moving one there keeps every name and
+        # number, and shifts the titles from name to name.
+        old_title = old_titles[name]
+        new_title = new_titles[name]
+        is_elsewhere = old_title in new_titles.values() or new_title in old_titles.values()
+        if old_title != new_title and is_elsewhere:
+            return True
+    return False
 
-    One `act_id` always gets the same vote. With `position` 0, the vote gets a whole number.
+
+def new_vote_name(meeting: Meeting, action_id: bytes, position: int) -> str:
+    """Return a name with which a vote at this position, from 1, leaves the others their numbers.
+
+    One `action_id` always gets the same name. With `position` 0, the vote gets a whole number.
     """
-    name = f"{meeting.name}-{act_id.hex()[:6]}"
+    name = f"{meeting.name}-{action_id.hex()[:6]}"
     numbers = vote_numbers(meeting)
-    known = min((each for each in numbers if each.startswith(name)), default="")
-    if known or not 0 < position <= len(meeting.agenda):
-        return known or name
-    before = numbers[meeting.agenda[position - 2].name] if position > 1 else "0"
-    return f"{name}-{_lettered(before, numbers.values())}"
+    existing = [other for other in numbers if other.startswith(name)]
+    if existing:
+        return min(existing)  # the others are its follow-ups
+    if not 0 < position <= len(meeting.agenda):
+        return name
+    previous_number = "0"
+    if position > 1:
+        previous_number = numbers[meeting.agenda[position - 2].name]
+    return f"{name}-{_with_free_letter(previous_number, numbers.values())}"
 
 
-def _lettered(number: str, taken: Collection[str]) -> str:
-    whole = number.rstrip(ascii_lowercase)
-    letters = ("".join(each) for size in count(1) for each in product(ascii_lowercase, repeat=size))
-    return next(whole + each for each in letters if whole + each not in taken)
+def _with_free_letter(number: str, taken: Collection[str]) -> str:
+    """Return the first of "2a", "2b", …, "2z", "2aa", … that is not taken."""
+    whole_number = number.rstrip(ascii_lowercase)
+    candidates = (whole_number + suffix for suffix in _letter_suffixes())
+    return next(candidate for candidate in candidates if candidate not in taken)
+
+
+def _letter_suffixes() -> Iterator[str]:
+    for length in count(1):
+        for letters in product(ascii_lowercase, repeat=length):
+            yield "".join(letters)

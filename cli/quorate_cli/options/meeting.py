@@ -1,6 +1,7 @@
 """The arguments and options that the `quorate meeting` commands share."""
 
 from collections.abc import Iterable, Sequence
+from contextlib import suppress
 from pathlib import Path
 from typing import Annotated
 
@@ -8,7 +9,7 @@ import typer
 
 from quorate_cli.options import prompts
 from quorate_cli.options.actions import print_warnings
-from quorate_cli.options.common import file_option, name_argument
+from quorate_cli.options.common import Settings, file_option, name_argument
 from quorate_cli.options.mail_account import as_option_error, with_given
 from quorate_cli.output import console
 from quorate_client import Client, LocalError, Meeting
@@ -56,10 +57,27 @@ def organisation_of(codes: Path | None, url: str | None) -> Organisation:
 
 def code_list(codes: Path | None) -> CodeList | None:
     """Return the code list, which a second officer may not have. Raises LocalError."""
-    letters = open_codes(codes or Path(CODES_FILE))
-    if codes is not None and not letters.exists:
+    member_list = open_codes(codes or Path(CODES_FILE))
+    if member_list.exists:
+        return member_list
+    if codes is not None:
         raise LocalError(f"{codes}: no such file; `quorate roll import --codes` writes it")
-    return letters if letters.exists else None
+    return None
+
+
+def readable_codes(codes: Path | None) -> CodeList | None:
+    """Return the code list if it can be read. The chair can do without it."""
+    with suppress(LocalError):
+        return code_list(codes)
+    return None
+
+
+def flags_with_codes(settings: Settings, codes: Path | None) -> list[str]:
+    """Return the flags with which a suggested command uses the same cluster and folder."""
+    flags = list(settings.flags())
+    if codes:
+        flags += ["--codes", str(codes)]
+    return flags
 
 
 def find_members(
@@ -68,14 +86,16 @@ def find_members(
     """Return the meeting's member for each text. Raises LocalError unless it fits exactly one."""
     terms = client.get_meeting(meeting).terms
     directory = Directory(client, code_list(codes))
-    return directory, list(map(MeetingMembers(directory, terms, guests=guests).find, typed))
+    members = MeetingMembers(directory, terms, guests=guests)
+    return directory, [members.find(text) for text in typed]
 
 
 def vote_name(client: Client, name: str, which: str | None, *, asks: bool = True) -> str:
     """Return the name of the vote that was typed, if any. Raises LocalError.
 
-    A place that is not the vote's number on the screens gets a warning. With `asks`, a terminal
-    asks too: that is for commands that change something without a question of their own.
+    A typed digit is a place in the list. After an inserted vote such as 2a, that differs from the
+    number on the screens, and gets a warning. With `asks`, a terminal asks too: that is for
+    commands that change something without a question of their own.
     """
     if not which:
         return ""
@@ -83,10 +103,13 @@ def vote_name(client: Client, name: str, which: str | None, *, asks: bool = True
     vote = find_item(meeting, which)
     numbers = vote_numbers(meeting)
     if which not in {vote.name, numbers[vote.name]}:
-        both = [vote, *(each for each in meeting.agenda if numbers[each.name] == which)]
-        named = (f"vote {numbers[it.name]} ({it.name}, {quoted(it.draft.title)})" for it in both)
-        doubt = f"place {which} in the list is {', not '.join(named)}; give the vote's name instead"
-        console.warn(doubt)
+        with_that_number = [item for item in meeting.agenda if numbers[item.name] == which]
+        descriptions = [
+            f"vote {numbers[item.name]} ({item.name}, {quoted(item.draft.title)})"
+            for item in (vote, *with_that_number)
+        ]
+        contrast = ", not ".join(descriptions)
+        console.warn(f"place {which} in the list is {contrast}; give the vote's name instead")
         if asks and prompts.in_terminal():
             prompts.confirm(f"Go on with {vote.name}?", yes=False)
     return vote.name
@@ -95,8 +118,13 @@ def vote_name(client: Client, name: str, which: str | None, *, asks: bool = True
 def print_vote_warnings(
     client: Client, meeting: Meeting, warnings: Sequence[str], *saved: str
 ) -> None:
-    """Print the warnings about the `saved` votes. That of rare weights comes once, as at a desk."""
-    kept = [each for each in warnings if not each.endswith(UNMASKS)]
-    if len(kept) < len(warnings):
-        kept += filter(None, [weighting.totals_warning(Directory(client, None), meeting, *saved)])
-    print_warnings(kept)
+    """Print the nodes' warnings about the `saved` votes.
+
+    The nodes warn of rare weights for each vote. That is replaced by one warning, as at the desk.
+    """
+    to_print = [warning for warning in warnings if not warning.endswith(UNMASKS)]
+    if len(to_print) < len(warnings):
+        single_warning = weighting.totals_warning(Directory(client, None), meeting, *saved)
+        if single_warning:
+            to_print.append(single_warning)
+    print_warnings(to_print)

@@ -35,12 +35,14 @@ def attendance_line(meeting: Meeting) -> str:
     if check is None:
         return line
     unit = WeightUnit(meeting.terms.weight_unit)
-    weight = "{} shares" if unit else "a weight of {}"
-    needed = [
-        *([str(check.heads.needed)] if check.heads else []),
-        *([weight.format(unit.format(check.weight.needed))] if check.weight else []),
-    ]
-    return f"{line}: {'quorate' if check.met else 'NOT quorate'}, {' and '.join(needed)} needed"
+    needed = list[str]()
+    if check.heads:
+        needed.append(str(check.heads.needed))
+    if check.weight:
+        amount = unit.format(check.weight.needed)
+        needed.append(f"{amount} shares" if unit else f"a weight of {amount}")
+    verdict = "quorate" if check.met else "NOT quorate"
+    return f"{line}: {verdict}, {' and '.join(needed)} needed"
 
 
 def attendance_json(meeting: Meeting) -> dict[str, object]:
@@ -49,7 +51,7 @@ def attendance_json(meeting: Meeting) -> dict[str, object]:
     check = None if is_deleted else meeting.quorum
     return {
         "presence": _presence_json(meeting.presence),
-        "quorate": check and check.met,
+        "quorate": None if check is None else check.met,
         "attendance_deleted": is_deleted,
     }
 
@@ -65,47 +67,58 @@ def meeting_lines(meeting: Meeting) -> Iterator[str]:
     facts = {
         "groups": ", ".join(terms.groups),
         "starts": format_time(from_microseconds(terms.starts_us)) if terms.starts_us else "",
-        "quorum": " ".join(describe_quorum(terms.quorum, weight_unit=terms.weight_unit)).replace(
-            "Quorum: ", ""
-        )
-        if terms.quorum
-        else "none",
-        "votes count": _rule(meeting),
+        "quorum": _describe_quorum(meeting),
+        "votes count": _describe_weighting_rule(meeting),
         "proxies": f"at most {terms.max_proxies} for each holder" if terms.max_proxies else "none",
         "check-in": "by phone or at the door" if terms.self_check_in else "at the door",
-        "paper": "allowed" * terms.paper,
+        "paper": "allowed" if terms.paper else "",
         "codes": _CODES[terms.codes],
-        "audience": "members only" * meeting.members_only,
-        "officers": "see who has voted in secret votes" * terms.officers_see_voters,
+        "audience": "members only" if meeting.members_only else "",
+        "officers": "see who has voted in secret votes" if terms.officers_see_voters else "",
         "fingerprint": LetterElection.of_meeting(meeting.name, terms).e,
         "attendance": attendance_line(meeting),
     }
-    yield from (f"  {label:<12} {value}" for label, value in facts.items() if value)
+    for label, value in facts.items():
+        if value:
+            yield f"  {label:<12} {value}"
 
 
-def _rule(meeting: Meeting) -> str:
-    unstated = "as each vote says" if weighting.has_weights(meeting) else ""
-    return {True: "by weight", False: "one vote each", None: unstated}[weighting.rule_of(meeting)]
+def _describe_quorum(meeting: Meeting) -> str:
+    terms = meeting.terms
+    if not terms.quorum:
+        return "none"
+    sentences = describe_quorum(terms.quorum, weight_unit=terms.weight_unit)
+    return " ".join(sentences).replace("Quorum: ", "")
+
+
+def _describe_weighting_rule(meeting: Meeting) -> str:
+    rule = weighting.rule_of(meeting)
+    if rule is None:
+        return "as each vote says" if weighting.has_weights(meeting) else ""
+    return "by weight" if rule else "one vote each"
 
 
 def _manner(vote: MeetingVote) -> str:
-    draft = vote.draft
-    return (
-        "secret" * draft.secret or "roll call" * draft.roll_call or "by hands" * bool(vote.hands_us)
-    )
+    """Return how a vote is taken, or "" for an ordinary vote by phone."""
+    if vote.draft.secret:
+        return "secret"
+    if vote.draft.roll_call:
+        return "roll call"
+    return "by hands" if vote.hands_us else ""
 
 
 def vote_state(meeting: Meeting, vote: MeetingVote) -> str:
     """Return a vote's state for a table: `open, secret, 2 on paper`."""
     if not vote.draft.questions:
         return "no vote"
-    words = (
-        "waits for paper" if vote.awaits_paper else vote.state.name.lower(),
-        "on the screen" * (vote == meeting.shown),
-        _manner(vote),
-        f"{vote.paper_marks} on paper" * bool(vote.paper_marks),
-    )
-    return ", ".join(filter(None, words))
+    words = ["waits for paper" if vote.awaits_paper else vote.state.name.lower()]
+    if vote == meeting.shown:
+        words.append("on the screen")
+    if manner := _manner(vote):
+        words.append(manner)
+    if vote.paper_marks:
+        words.append(f"{vote.paper_marks} on paper")
+    return ", ".join(words)
 
 
 def vote_traits(meeting: Meeting, vote: MeetingVote) -> str:
@@ -114,7 +127,7 @@ def vote_traits(meeting: Meeting, vote: MeetingVote) -> str:
     traits = [_manner(vote), weighting.describe_weighting(meeting, vote).lower()]
     if weighting.sorts_by_weight(meeting, draft):
         traits.append("every ballot counts" if draft.count_every_ballot else "rare weights secret")
-    return "".join(f", {each}" for each in traits if each)
+    return "".join(f", {trait}" for trait in traits if trait)
 
 
 def meeting_json(meeting: Meeting) -> dict[str, object]:
@@ -125,7 +138,7 @@ def meeting_json(meeting: Meeting) -> dict[str, object]:
         "title": terms.title,
         "state": meeting.state.name,
         "groups": list(terms.groups),
-        "quorum": terms.quorum and terms.quorum.as_json(),
+        "quorum": terms.quorum.as_json() if terms.quorum else None,
         "max_proxies": terms.max_proxies,
         "self_check_in": terms.self_check_in,
         "weighted": weighting.rule_of(meeting),
@@ -134,7 +147,7 @@ def meeting_json(meeting: Meeting) -> dict[str, object]:
         "officers_see_voters": terms.officers_see_voters,
         "paper": terms.paper,
         "weight_unit": terms.weight_unit or None,
-        "shown": meeting.shown and meeting.shown.name,
+        "shown": meeting.shown.name if meeting.shown else None,
         "fingerprint": LetterElection.of_meeting(meeting.name, terms).e or None,
         "starts": time_json(terms.starts_us),
         "began": time_json(meeting.began_us),
@@ -149,13 +162,13 @@ def agenda_json(meeting: Meeting) -> dict[str, dict[str, object]]:
     """Return every item of the agenda in its order, by name."""
     numbers = vote_numbers(meeting)
     return {
-        each.name: {
-            "item": each.name,
-            "number": numbers[each.name],
-            "title": each.draft.title,
-            "has_vote": bool(each.draft.questions),
+        item.name: {
+            "item": item.name,
+            "number": numbers[item.name],
+            "title": item.draft.title,
+            "has_vote": bool(item.draft.questions),
         }
-        for each in meeting.agenda
+        for item in meeting.agenda
     }
 
 
@@ -170,7 +183,7 @@ def vote_json(vote: MeetingVote) -> dict[str, object]:
         "count_every_ballot": vote.draft.count_every_ballot,
         "questions": [question.as_json() for question in vote.draft.questions],
         "excluded": list(vote.draft.excluded),
-        "presence": vote.presence and _presence_json(vote.presence),
+        "presence": _presence_json(vote.presence) if vote.presence else None,
         "ballots": vote.ballots,
         "roll_call": vote.draft.roll_call,
         "by_hands": bool(vote.hands_us),
@@ -197,36 +210,45 @@ def member_json(member: Member) -> dict[str, object]:
 
 
 def states_of(attendees: Sequence[Attendee]) -> Iterator[str]:
-    """Yield `present`, `represented`, `left` or `absent` for each. All present must be listed."""
-    present = {each.member.number for each in attendees if each.present}
-    for each in attendees:
-        if each.present:
+    """Yield `present`, `represented`, `left` or `absent` for each attendee.
+
+    The list must include everybody who is present, since a proxy counts only if its holder is.
+    """
+    present = {attendee.member.number for attendee in attendees if attendee.present}
+    for attendee in attendees:
+        if attendee.present:
             yield "present"
-        elif each.holder and each.holder.number in present:
+        elif attendee.holder and attendee.holder.number in present:
             yield "represented"
         else:
-            yield "left" if each.stays else "absent"
+            yield "left" if attendee.stays else "absent"
 
 
 def attendees_json(attendees: Sequence[Attendee]) -> list[dict[str, object]]:
     """Return members with their stays and the proxies that they have given."""
+    states = states_of(attendees)
     return [
-        {
-            **member_json(each.member),
-            "weight": each.member.weight,
-            "state": state,
-            "stays": [
-                {"arrived": time_json(stay.arrived_us), "left": time_json(stay.left_us)}
-                for stay in each.stays
-            ],
-            "proxies": [
-                {
-                    "holder": member_json(proxy.holder),
-                    "given": time_json(proxy.given_us),
-                    "ended": time_json(proxy.ended_us),
-                }
-                for proxy in each.proxies
-            ],
-        }
-        for each, state in zip(attendees, states_of(attendees), strict=True)
+        _attendee_json(attendee, state) for attendee, state in zip(attendees, states, strict=True)
     ]
+
+
+def _attendee_json(attendee: Attendee, state: str) -> dict[str, object]:
+    stays = [
+        {"arrived": time_json(stay.arrived_us), "left": time_json(stay.left_us)}
+        for stay in attendee.stays
+    ]
+    proxies = [
+        {
+            "holder": member_json(proxy.holder),
+            "given": time_json(proxy.given_us),
+            "ended": time_json(proxy.ended_us),
+        }
+        for proxy in attendee.proxies
+    ]
+    return {
+        **member_json(attendee.member),
+        "weight": attendee.member.weight,
+        "state": state,
+        "stays": stays,
+        "proxies": proxies,
+    }

@@ -1,6 +1,8 @@
-"""The job that settles requests for proxies, and tells each member where theirs stands.
+"""The background job for absent members' proxy requests.
 
-A mail has no instruction and no code. It is noted after it is sent, so a kill may repeat one.
+It brings the requests in step with their meeting, and mails each member the state of theirs. A
+mail contains no voting instruction and no code. It is recorded after it is sent, so a crash in
+between may send it twice.
 """
 
 import time
@@ -27,63 +29,91 @@ from quorate_office.roll.languages import language_of
 
 POLL_S = 3
 RETRY_S = 300
+"""The pause after a failed mail. Each further pause is longer by this much."""
 MAX_ATTEMPTS = 24
-"""Each further pause is longer by RETRY_S."""
 _MAILS_PER_TURN = 10
 
 
 def follow_up(folder: Path, connect: Callable[[], Client], mailer: Callable[[], Mailer]) -> None:
-    """Do what is due. One desk at a time calls this."""
+    """Settle all requests, and send the mails that are due. One desk at a time calls this."""
     for name in proxy_requests.meetings_with_requests(folder):
         with connect() as client, suppress(NotFound):
             meeting, requests = proxy_requests.settle(client, folder, name)
-            due = [each for each in requests.values() if 0 < each.mail_due <= time.time()]
+            due = [request for request in requests.values() if 0 < request.mail_due <= time.time()]
             for request in due[:_MAILS_PER_TURN]:
-                if _has_room(folder, sender := mailer()):
+                sender = mailer()
+                if _can_send_now(folder, sender):
                     directory = Directory(client, open_codes(sender.codes, background=True))
-                    _tell(directory, sender, meeting, request)
+                    _notify_member(directory, sender, meeting, request)
 
 
-def _has_room(folder: Path, mailer: Mailer) -> bool:
+def _can_send_now(folder: Path, mailer: Mailer) -> bool:
+    """Return whether the mail account has its login, and is within its rate and daily limit."""
     account = mailer.organisation.mail
     now = time.time()
     with MailQueue.open(folder, create=False) as queue:
-        sent = queue.handovers(now, account.daily_limit or 1)
-    is_early = account.rate and sent and now < sent[-1] + 60 / account.rate
-    return not (is_early or 0 < account.daily_limit <= len(sent) or mailer.lacks_login())
+        sent_times = queue.handovers(now, account.daily_limit or 1)
+    if account.rate and sent_times and now < sent_times[-1] + 60 / account.rate:
+        return False
+    if 0 < account.daily_limit <= len(sent_times):
+        return False
+    return not mailer.lacks_login()
 
 
-def _tell(directory: Directory, mailer: Mailer, meeting: Meeting, request: Request) -> None:
+def _notify_member(
+    directory: Directory, mailer: Mailer, meeting: Meeting, request: Request
+) -> None:
+    """Mail a member the state of their request, and record the attempt."""
+    next_due = _send_mail(directory, mailer, meeting, request)
+
+    def record_attempt(current: Request) -> Request:
+        counted = current._replace(mails=current.mails + 1)
+        if _version(current) != _version(request):
+            return counted  # it has changed meanwhile, so another mail is due
+        return counted._replace(mail_due=next_due)
+
+    changes = {request.member: record_attempt}
+    proxy_requests.change_requests(directory.client, directory.store.folder, meeting, changes)
+
+
+def _version(request: Request) -> tuple[str, int, int]:
+    return request.state, request.at_us, request.card
+
+
+def _send_mail(directory: Directory, mailer: Mailer, meeting: Meeting, request: Request) -> float:
+    """Send the mail. Return the request's new `mail_due`: 0, the time of a retry, or NOT_SENT."""
     members = MeetingMembers(directory, meeting.terms, guests=True)
-    due = float(NOT_SENT)
     member = members.get(request.member)
-    if member and member.email and mailer.has_account(meeting.terms.groups):
-        language = language_of(directory.codes, request.login) or mailer.organisation.language
-        gettext = translations(language).gettext
-        title = one_line(meeting.terms.title)
-        holders = (each.holder for each in meeting.proxies if each.member == request.member)
-        holder = next((it.display_name for it in map(members.get, holders) if it), "")
-        contact = mailer.organisation.contact
-        texts = [
-            Wording(language).plain("mail.greeting", name=member.display_name),
-            *describe_request(request, holder, gettext),
-            gettext("If that is wrong, tell the election officers."),
-            contact and gettext("Contact: %(contact)s") % {"contact": contact},
-        ]
-        sender = replace(mailer.organisation, language=language)
-        subject = gettext("Your proxy: %(title)s") % {"title": title}
-        mail = compose_note(sender, subject, title, [*map(one_line, filter(None, texts))])
-        try:
-            about = LetterElection.of_meeting(meeting.name, meeting.terms)
-            mailer.send_one(mail._replace(to=member.email), about)
-            due = 0
-        except LocalError:  # the reply may quote the address, so it is not logged
-            if request.mails < MAX_ATTEMPTS:
-                due = time.time() + RETRY_S * (request.mails + 1)
+    if not (member and member.email and mailer.has_account(meeting.terms.groups)):
+        return NOT_SENT
 
-    def note(now: Request) -> Request:
-        is_told = (now.state, now.at_us, now.card) == (request.state, request.at_us, request.card)
-        return now._replace(mails=now.mails + 1, mail_due=due if is_told else now.mail_due)
+    language = language_of(directory.codes, request.login) or mailer.organisation.language
+    gettext = translations(language).gettext
+    paragraphs = [
+        Wording(language).plain("mail.greeting", name=member.display_name),
+        *describe_request(request, _holder_name(members, meeting, request.member), gettext),
+        gettext("If that is wrong, tell the election officers."),
+    ]
+    if contact := mailer.organisation.contact:
+        paragraphs.append(gettext("Contact: %(contact)s") % {"contact": contact})
+    title = one_line(meeting.terms.title)
+    subject = gettext("Your proxy: %(title)s") % {"title": title}
+    sender = replace(mailer.organisation, language=language)
+    mail = compose_note(sender, subject, title, [one_line(text) for text in paragraphs if text])
 
-    folder = directory.store.folder
-    proxy_requests.change_requests(directory.client, folder, meeting, {request.member: note})
+    try:
+        about = LetterElection.of_meeting(meeting.name, meeting.terms)
+        mailer.send_one(mail._replace(to=member.email), about)
+    except LocalError:  # the reply may quote the address, so it is not logged
+        if request.mails >= MAX_ATTEMPTS:
+            return NOT_SENT
+        return time.time() + RETRY_S * (request.mails + 1)
+    return 0
+
+
+def _holder_name(members: MeetingMembers, meeting: Meeting, member_number: int) -> str:
+    """Return the name of the person who holds a member's proxy, or ""."""
+    for proxy in meeting.proxies:
+        if proxy.member == member_number and (holder := members.get(proxy.holder)):
+            return holder.display_name
+    return ""

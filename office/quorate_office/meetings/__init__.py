@@ -1,9 +1,19 @@
-"""The officers' tools for a meeting, which the desk and the command line share.
+"""The officers' tools for a general meeting, which the desk and the command line share.
 
-`chairing` begins and ends one. `members` finds members, and `door` checks them in and records their
-proxies. `agenda` drafts votes, `votes` opens and closes them, and `secret` counts the secret ones.
-`codes` keeps a meeting's own list of members, and replaces their codes.
-`minutes` collects what happened, with the `attendance`.
-`weighting` says how votes count, and `guards` which steps are mistakes.
+A meeting has *terms* (its settings) and an agenda. A vote is a *draft* until it opens, and an
+election of the same name from then on. Opening fixes its *entitled set*: the members who are
+present, and those whose proxy a present person holds. A *holder* casts the absent member's ballot
+with a *voting card*, which is a further entry on the roll. The cluster knows members and cards
+only by their numbers.
+
+| Task | Modules |
+|---|---|
+| Preparing | `changes`, `meeting_toml`, `file_import`, `agenda`, `weighting` |
+| Keys and codes | `meeting_key`, `codes` |
+| Absent members | `absence`, `proxy_requests` |
+| The door | `members`, `door`, `guests`, `walk_ins` |
+| Chairing | `chairing`, `votes`, `secret`, `hands`, `guards`, `overview` |
+| Afterwards | `minutes`, `attendance`, `participants`, `audit` |
+
 A change that the cluster refuses raises `refusals.MeetingRefused`.
 """

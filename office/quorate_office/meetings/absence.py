@@ -1,12 +1,17 @@
-"""The member who cannot come: making and withdrawing a request, and the officer's decision.
+"""Requests for a proxy: an absent member makes or withdraws one, and an officer decides on it.
 
-Each step is safe to repeat, and raises LocalError or MeetingRefused.
+A request names a holder in free text, and may instruct them how to vote. Accepting it gives the
+proxy. `proxy_requests` stores the requests.
+
+A form or a decision passes `seen`, the `at_us` of the request as it was shown, so that nobody
+overwrites or accepts a version that they have not read. Each step is safe to repeat, and raises
+LocalError or MeetingRefused.
 """
 
 import json
 import time
 from collections import Counter
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from contextlib import suppress
 from pathlib import Path
 from typing import NamedTuple
@@ -35,13 +40,16 @@ from quorate_office.meetings.proxy_requests import (
 from quorate_office.meetings.refusals import MeetingRefused
 from quorate_office.meetings.votes import is_unopened
 from quorate_office.meetings.walk_ins import look_alikes
-from quorate_office.roll.directory import Directory
+from quorate_office.roll.directory import Directory, Member
 
 MAX_TEXT_CHARS = 200
-"""Of a holder's name, and of the reason for a refusal."""
+"""The limit for a holder's name, and for the reason of a refusal."""
 PROMPT_MAILS = 6
+"""A member gets this many mails without delay."""
 MAIL_GAP_S = 3600
-"""After that many mails to a member, the confirmation of a change waits this long."""
+"""After those, the confirmation of a change waits this long."""
+_MAX_NAME_WORDS = 8
+"""How many words of a holder's name are looked up one by one."""
 
 
 class StaleFormError(Exception):
@@ -58,39 +66,47 @@ class Sender(NamedTuple):
 
 def instructable(meeting: Meeting) -> list[MeetingVote]:
     """Return the votes for which a form takes instructions."""
-    return [each for each in meeting.votes if is_unopened(each) and not each.draft.secret]
+    return [vote for vote in meeting.votes if is_unopened(vote) and not vote.draft.secret]
 
 
 def instruct(vote: MeetingVote, answers: Sequence[Answer | None]) -> Instruction:
     """Return the instruction to give these valid answers to a vote as it is worded."""
-    return Instruction(wording_digest(vote.draft), answers, _words(vote, answers, untranslated))
+    words = _describe_answers(vote, answers, untranslated)
+    return Instruction(wording_digest(vote.draft), answers, words)
 
 
 def describe(instruction: Instruction, vote: MeetingVote, gettext: Translate) -> str:
     """Return an instruction on one line, also if it is for an earlier wording."""
-    words = [gettext(it) if it in YES_NO_GRADES else it for it in instruction.words]
     if instruction.fits(vote):
-        words = _words(vote, instruction.answers, gettext)
+        words = _describe_answers(vote, instruction.answers, gettext)
+    else:
+        words = [gettext(word) if word in YES_NO_GRADES else word for word in instruction.words]
     return " / ".join(words)
 
 
-def _words(vote: MeetingVote, answers: Sequence[Answer | None], gettext: Translate) -> list[str]:
-    return [
-        describe_answer(question, answer, gettext, str)
-        if answer
-        else (gettext("No instruction") if answer is None else gettext("Blank"))
-        for question, answer in zip(vote.draft.questions, answers, strict=True)
-    ]
+def _describe_answers(
+    vote: MeetingVote, answers: Sequence[Answer | None], gettext: Translate
+) -> list[str]:
+    words = list[str]()
+    for question, answer in zip(vote.draft.questions, answers, strict=True):
+        if answer is None:
+            words.append(gettext("No instruction"))
+        elif not answer:
+            words.append(gettext("Blank"))
+        else:
+            words.append(describe_answer(question, answer, gettext, str))
+    return words
 
 
-def _line(text: str) -> str:
-    if len(text := " ".join(text.split())) > MAX_TEXT_CHARS:
+def _tidy_line(text: str) -> str:
+    line = " ".join(text.split())
+    if len(line) > MAX_TEXT_CHARS:
         problem = f"shorten this to {MAX_TEXT_CHARS} characters"
         raise local_error(problem, code="request-too-long", most=MAX_TEXT_CHARS)
-    return visible(text)
+    return visible(line)
 
 
-def submit(  # noqa: C901, PLR0913, PLR0917 - a whole form
+def submit(  # noqa: PLR0913, PLR0917 - a whole form
     client: Client,
     folder: Path,
     name: str,
@@ -107,49 +123,95 @@ def submit(  # noqa: C901, PLR0913, PLR0917 - a whole form
     A change raises StaleFormError unless `seen` is the request's `at_us`.
     `is_edit`: an officer corrects the request, which still lapses with the code that made it.
     """
-    meeting = settle(client, folder, name)[0]
-    holder = holder and _line(holder)
+    meeting, _ = settle(client, folder, name)
+    if holder:
+        holder = _tidy_line(holder)
+    _require_taking_requests(meeting, sender)
+    card = next((proxy.card for proxy in meeting.proxies if proxy.member == sender.number), 0)
+
+    def change(old: Request) -> Request:
+        if holder is None:
+            new = _withdrawn(old, card, sender)
+        else:
+            new = _with_holder(old, holder, card)._replace(
+                instructions=_instructions_to_store(meeting, old, instructions, sender),
+                login_key=old.login_key if is_edit and old.stands else sender.login_key,
+                reason="",
+            )
+        if _as_stored(new) == _as_stored(old):
+            return old
+        if old.at_us and seen != str(old.at_us):
+            raise StaleFormError
+        changed_us = max(old.at_us + 1, int(time.time() * 1e6))
+        return new._replace(at_us=changed_us, mail_due=_confirmation_due(old))
+
+    change_requests(client, folder, meeting, {sender.number: change}, login=sender.login)
+    follow_meeting(client, folder, name)
+
+
+def _require_taking_requests(meeting: Meeting, sender: Sender) -> None:
     if meeting.state == MeetingState.ENDED:
         raise MeetingRefused(ActionOutcome.MEETING_ENDED)
     if not meeting.terms.max_proxies:
         raise MeetingRefused(ActionOutcome.PROXY_LIMIT)
+    # Once the meeting has begun, only officers enter forms.
     if sender.login_key and meeting.state != MeetingState.PLANNED:
         raise MeetingRefused(ActionOutcome.MEETING_IN_USE)
-    card = next((each.card for each in meeting.proxies if each.member == sender.number), 0)
-    offered = {each.name: each for each in instructable(meeting)}
 
-    def change(old: Request) -> Request:
-        given = {vote: each for vote, each in instructions.items() if vote in offered}
-        if not sender.login_key:  # the officer's form could not show these
-            given = {
-                v: it for v, it in old.instructions.items() if not it.fits(offered.get(v))
-            } | given
-        key = old.login_key if is_edit and old.stands else sender.login_key
-        new = old._replace(instructions=given, login_key=key, reason="")
-        if holder is None and old.stands:
-            new = old.ended("withdrawn")
-        elif holder is None:  # a member can also end a proxy that came from no request
-            new = old.ended("withdrawn")._replace(card=card) if card and sender.login_key else old
-        elif not old.stands:
-            new = new._replace(state="waiting", holder=holder, card=-card or old.card)
-        elif not card or holder.casefold() != old.holder.casefold():
-            new = new._replace(state="waiting", holder=holder)
-        if json.dumps(new, default=repr) == json.dumps(old, default=repr):  # as stored
-            return old
-        if old.at_us and seen != str(old.at_us):
-            raise StaleFormError
-        due = max(old.mail_due, 0) or time.time() + MAIL_GAP_S * (old.mails >= PROMPT_MAILS)
-        return new._replace(at_us=max(old.at_us + 1, int(time.time() * 1e6)), mail_due=due)
 
-    change_requests(client, folder, meeting, {sender.number: change}, login=sender.login)
-    follow_meeting(client, folder, name)
+def _withdrawn(old: Request, card: int, sender: Sender) -> Request:
+    """Return the request after a withdrawal. `card` is that of the member's proxy, or 0."""
+    if old.stands:
+        return old.ended("withdrawn")
+    if card and sender.login_key:  # a member can also end a proxy that came from no request
+        return old.ended("withdrawn")._replace(card=card)
+    return old
+
+
+def _with_holder(old: Request, holder: str, card: int) -> Request:
+    """Return the request that names this holder. `card` is that of the member's proxy, or 0."""
+    if not old.stands:
+        # The minus marks a proxy that is older than the request; see `Request.card`.
+        return old._replace(state="waiting", holder=holder, card=-card if card else old.card)
+    if card and holder.casefold() == old.holder.casefold():
+        return old
+    return old._replace(state="waiting", holder=holder)
+
+
+def _instructions_to_store(
+    meeting: Meeting, old: Request, submitted: Mapping[str, Instruction], sender: Sender
+) -> dict[str, Instruction]:
+    offered = {vote.name: vote for vote in instructable(meeting)}
+    instructions = dict[str, Instruction]()
+    if not sender.login_key:
+        # An officer's form cannot show instructions for another wording, so it must not erase them.
+        for name, instruction in old.instructions.items():
+            if not instruction.fits(offered.get(name)):
+                instructions[name] = instruction
+    for name, instruction in submitted.items():
+        if name in offered:
+            instructions[name] = instruction
+    return instructions
+
+
+def _as_stored(request: Request) -> str:
+    """Return a form for comparing: stored answers come back as lists, and new ones are tuples."""
+    return json.dumps(request, default=repr)
+
+
+def _confirmation_due(old: Request) -> float:
+    """Return when to mail the confirmation of a change. A mail that is pending keeps its time."""
+    if old.mail_due > 0:
+        return old.mail_due
+    delay_s = MAIL_GAP_S if old.mails >= PROMPT_MAILS else 0
+    return time.time() + delay_s
 
 
 def _is_as_seen(request: Request | None, seen: str) -> bool:
     return request is not None and request.stands and str(request.at_us) == seen
 
 
-def _changed() -> LocalError:
+def _changed_error() -> LocalError:
     problem = "this request has changed since you saw it; check it again"
     return local_error(problem, code="request-changed")
 
@@ -157,45 +219,54 @@ def _changed() -> LocalError:
 def accept(  # noqa: PLR0913 - a request, and the decision
     directory: Directory, meeting: Meeting, number: int, seen: str, holder: str, *, is_guest: bool
 ) -> door.GivenProxy:
-    """Give the proxy of a settled request to whom `holder` names. `seen` is its `at_us`."""
+    """Accept a member's request, and give their proxy to the person whom `holder` names.
+
+    The caller has run `settle`. If the member changes the request meanwhile, the proxy ends again.
+    """
     client = directory.client
     folder = directory.store.folder
     name = meeting.name
     members = MeetingMembers(directory, meeting.terms, guests=True)
 
-    def as_seen() -> Request | None:
-        found = read_requests(folder, meeting, [number]).get(number)
-        return found if _is_as_seen(found, seen) else None
+    def read_if_unchanged() -> Request | None:
+        request = read_requests(folder, meeting, [number]).get(number)
+        return request if _is_as_seen(request, seen) else None
 
-    def change(now: Request) -> Request:
-        if _is_as_seen(now, seen):
-            return now.accepted(given.card)
-        return now._replace(state="waiting" if now.stands else now.state, card=given.card)
+    def record_card(current: Request) -> Request:
+        if _is_as_seen(current, seen):
+            return current.accepted(given.card)
+        # `settle` revokes the card of a request that is not accepted.
+        state = "waiting" if current.stands else current.state
+        return current._replace(state=state, card=given.card)
 
     with directory.codes.locked():
-        if (member := members.get(number)) is None or (request := as_seen()) is None:
-            raise _changed()
-        replace = request.state == "waiting"
+        member = members.get(number)
+        request = None if member is None else read_if_unchanged()
+        if member is None or request is None:
+            raise _changed_error()
         if not holder.strip():
             raise local_error("the name is missing", code="name-missing")
+        replace = request.state == "waiting"
         if is_guest:
             _, given = door.give_proxy_to_guest(directory, name, member, holder, replace=replace)
         else:
             given = door.give_proxy(directory, name, member, members.find(holder), replace=replace)
-        change_requests(client, folder, meeting, {number: change})
-    if not as_seen():
+        change_requests(client, folder, meeting, {number: record_card})
+    if read_if_unchanged() is None:
         follow_meeting(client, folder, name)
-        raise _changed()
+        raise _changed_error()
     return given
 
 
 def refuse(directory: Directory, meeting: Meeting, number: int, seen: str, reason: str) -> None:
-    """Refuse a settled request. A proxy that came from it ends."""
+    """Refuse a member's request. A proxy that came from it ends. The caller has run `settle`."""
 
-    def change(now: Request) -> Request:
-        if now.stands and not _is_as_seen(now, seen):
-            raise _changed()
-        return now.ended("refused", _line(reason)) if now.stands else now
+    def change(current: Request) -> Request:
+        if not current.stands:
+            return current
+        if not _is_as_seen(current, seen):
+            raise _changed_error()
+        return current.ended("refused", _tidy_line(reason))
 
     change_requests(directory.client, directory.store.folder, meeting, {number: change})
     follow_meeting(directory.client, directory.store.folder, meeting.name)
@@ -205,41 +276,59 @@ def suggest_holder(directory: Directory, members: MeetingMembers, request: Reque
     """Return the number of the one person whom a request seems to name, or 0."""
     with suppress(LocalError):
         return members.find(request.holder).number
-    found = {each.number for each in look_alikes(directory, request.holder)}
-    for word in () if found else filter(str.istitle, request.holder.split()[:8]):
-        with suppress(LocalError):
-            found.add(members.find(word.strip(",.()")).number)
-    found.discard(request.member)
-    return found.pop() if len(found) == 1 else 0
+    candidates = {member.number for member in look_alikes(directory, request.holder)}
+    if not candidates:
+        # The name may be part of a phrase, such as "my neighbour Archer".
+        for word in request.holder.split()[:_MAX_NAME_WORDS]:
+            if word.istitle():
+                with suppress(LocalError):
+                    candidates.add(members.find(word.strip(",.()")).number)
+    candidates.discard(request.member)
+    return candidates.pop() if len(candidates) == 1 else 0
 
 
 def expected(
     directory: Directory, meeting: Meeting, wanted: Mapping[int, int | str]
 ) -> tuple[Headcount, QuorumCheck | None]:
-    """Return who attends if only the holders come. `wanted` adds holders, by number or name."""
-    holders: dict[int, int | str] = {each.member: each.holder for each in meeting.proxies}
-    held = Counter(holders.values())
-    for member, holder in wanted.items():
-        if held[holder] < meeting.terms.max_proxies:
-            held[holders.get(member, "")] -= 1
-            held[holder] += 1
-            holders[member] = holder
-    coming = {*holders.values()} - holders.keys()
-    people = directory.by_numbers({n for n in (*holders, *coming) if isinstance(n, int)})
+    """Forecast the attendance and the quorum, if only the holders of proxies come.
 
-    def total(is_counted: Callable[[int], bool]) -> Headcount:
-        weights = [each.weight for number, each in people.items() if is_counted(number)]
-        return Headcount(len(weights), sum(weights))
-
-    members = meeting.presence.members
+    `wanted` has the requested holder of further members: a number, or the name of a stranger.
+    """
+    holders = _holders_after_requests(meeting, wanted)
+    coming = set(holders.values()) - holders.keys()
+    numbers = {person for person in (*holders, *coming) if isinstance(person, int)}
+    members = directory.by_numbers(numbers)
+    present = [member for number, member in members.items() if number in coming]
+    represented = [member for number, member in members.items() if holders.get(number) in coming]
+    presence = Presence(meeting.presence.members, _headcount(present), _headcount(represented))
     quorum = meeting.terms.quorum
-    there = Presence(members, total(coming.__contains__), total(lambda n: holders.get(n) in coming))
-    check = check_quorum(quorum, there.attending, members, there) if quorum else None
-    return there.attending, check
+    if not quorum:
+        return presence.attending, None
+    return presence.attending, check_quorum(quorum, presence.attending, presence.members, presence)
+
+
+def _holders_after_requests(
+    meeting: Meeting, wanted: Mapping[int, int | str]
+) -> dict[int, int | str]:
+    """Return each member's holder, if all requests within the limit of proxies were accepted."""
+    holders: dict[int, int | str] = {proxy.member: proxy.holder for proxy in meeting.proxies}
+    proxies_held = Counter(holders.values())
+    for member, holder in wanted.items():
+        if proxies_held[holder] < meeting.terms.max_proxies:
+            former_holder = holders.get(member, "")
+            proxies_held[former_holder] -= 1
+            proxies_held[holder] += 1
+            holders[member] = holder
+    return holders
+
+
+def _headcount(members: Iterable[Member]) -> Headcount:
+    weights = [member.weight for member in members]
+    return Headcount(len(weights), sum(weights))
 
 
 def describe_request(request: Request, holder: str, gettext: Translate) -> list[str]:
-    """Tell a member where their request stands. `holder` has their proxy now, if anybody has."""
+    """Return sentences on the state of a request. `holder` names who has the proxy, or is ""."""
     texts = {
         "waiting": gettext("We have your request. The election officers have yet to accept it."),
         "accepted": gettext("Your request is accepted.") if holder else "",
@@ -256,4 +345,4 @@ def describe_request(request: Request, holder: str, gettext: Translate) -> list[
         lines.append(text % {"name": holder})
     elif request.at_us and request.state != "waiting":
         lines.append(gettext("Nobody holds your proxy."))
-    return [*filter(None, lines)]
+    return [line for line in lines if line]

@@ -17,16 +17,15 @@ def add_vote(  # noqa: PLR0913 - a vote and its place
     *,
     name: str = "",
     position: int = 0,
-    act_id: bytes | None = None,
+    action_id: bytes | None = None,
 ) -> VoteResult:
-    """Prepare a vote, by default as the last. A repeat with its `name` or `act_id` adds none."""
+    """Prepare a vote, by default as the last. A repeat with its `name` or `action_id` adds none."""
     if meeting.item(name):
         return VoteResult(ActionOutcome.DONE, name=name)
     position = min(position, MAX_MEETING_VOTES)
-    require(
-        put := client.put_vote(meeting.name, draft, name=name, position=position, act_id=act_id)
-    )
-    return put
+    result = client.put_vote(meeting.name, draft, name=name, position=position, act_id=action_id)
+    require(result)
+    return result
 
 
 def reword_vote(  # noqa: PLR0913 - a vote, its place, and what the officer saw
@@ -47,21 +46,24 @@ def reword_vote(  # noqa: PLR0913 - a vote, its place, and what the officer saw
     if seen is not None and vote.draft == draft and not position:
         return VoteResult(ActionOutcome.DONE, name=vote.name)
     position = min(position, MAX_MEETING_VOTES)
-    old = vote.draft.digest
-    if seen not in {None, old.hex()} and old != draft.digest:
+    old_digest = vote.draft.digest
+    if seen not in {None, old_digest.hex()} and old_digest != draft.digest:
         raise MeetingRefused(ActionOutcome.DRAFT_CHANGED)
     keep_wording(client, folder, meeting, vote, draft)
-    put = client.put_vote(meeting.name, draft, name=vote.name, replaces=old, position=position)
-    require(put)
+    result = client.put_vote(
+        meeting.name, draft, name=vote.name, replaces=old_digest, position=position
+    )
+    require(result)
     follow_meeting(client, folder, meeting.name)
     keep_rule(client, meeting)
-    return put
+    return result
 
 
 def show_vote(client: Client, meeting: str, name: str) -> None:
-    """Put an unopened vote on the projector and the phones, or none with ""."""
-    shown = client.get_meeting(meeting).shown
-    if name != (shown.name if shown else ""):
+    """Put an unopened vote on the projector and the phones. The name "" takes it off."""
+    shown_vote = client.get_meeting(meeting).shown
+    shown_name = shown_vote.name if shown_vote else ""
+    if name != shown_name:
         require(client.show_vote(meeting, name))
 
 

@@ -8,10 +8,7 @@ from collections import defaultdict
 from collections.abc import Iterable, Sequence
 from typing import NamedTuple
 
-from quorate_client import (
-    AttendanceEvent,
-    AttendanceKind,
-)
+from quorate_client import AttendanceEvent, AttendanceKind
 from quorate_office.roll.directory import Member
 from quorate_proto.signing.folding import fold
 from quorate_record.meetings import MeetingTerms
@@ -45,21 +42,27 @@ class Attendee(NamedTuple):
         return bool(self.stays) and not self.stays[-1].left_us
 
     @property
+    def took_part(self) -> bool:
+        """Whether the member has ever checked in, or given a proxy."""
+        return bool(self.stays or self.proxies)
+
+    @property
     def holder(self) -> Member | None:
         """The holder of the member's proxy, if one stands."""
-        return next((each.holder for each in self.proxies if not each.ended_us), None)
+        return next((proxy.holder for proxy in self.proxies if not proxy.ended_us), None)
 
 
 def attendees(
     roll: Sequence[Member], terms: MeetingTerms, events: Iterable[AttendanceEvent]
 ) -> list[Attendee]:
-    """Replay a meeting's journal. Somebody who has since left the roll is named by number."""
-    known = {each.number: each for each in roll if each.number}
+    """Replay a meeting's attendance log. Somebody who has left the roll is named by number."""
+    members = {member.number: member for member in roll if member.number}
     stays = defaultdict[int, list[Stay]](list)
     proxies = defaultdict[int, list[Representation]](list)
     for event in events:
-        for number in filter(None, (event.member, event.holder)):
-            known.setdefault(number, unnamed_member(number))
+        for number in (event.member, event.holder):
+            if number:
+                members.setdefault(number, unnamed_member(number))
         match event.kind:
             case AttendanceKind.ARRIVED:
                 stays[event.member].append(Stay(event.at_us))
@@ -67,29 +70,31 @@ def attendees(
             case AttendanceKind.LEFT:
                 stays[event.member][-1] = stays[event.member][-1]._replace(left_us=event.at_us)
             case AttendanceKind.PROXY_GIVEN:
-                proxies[event.member].append(Representation(known[event.holder], event.at_us))
+                proxies[event.member].append(Representation(members[event.holder], event.at_us))
             case AttendanceKind.PROXY_ENDED:
                 _end_proxy(proxies[event.member], event.at_us)
     return [
-        Attendee(each, tuple(stays[number]), tuple(proxies[number]))
-        for number, each in known.items()
-        if each.group in terms.groups or stays[number] or proxies[number]
+        Attendee(member, tuple(stays[number]), tuple(proxies[number]))
+        for number, member in members.items()
+        if member.group in terms.groups or stays[number] or proxies[number]
     ]
 
 
 def only_represented(attendance: Sequence[Attendee]) -> list[Attendee]:
     """Return the members who never came, and whose proxy stood while its holder was present."""
-    stays = {each.member.number: each.stays for each in attendance}
-    return [
-        each
-        for each in attendance
-        if not each.stays
-        if any(
-            max(given_us, arrived_us) < min(ended_us or math.inf, left_us or math.inf)
-            for holder, given_us, ended_us in each.proxies
-            for arrived_us, left_us in stays.get(holder.number, ())
-        )
-    ]
+    stays = {attendee.member.number: attendee.stays for attendee in attendance}
+
+    def has_counted(proxy: Representation) -> bool:
+        return any(_overlap(proxy, stay) for stay in stays.get(proxy.holder.number, ()))
+
+    absent = [attendee for attendee in attendance if not attendee.stays]
+    return [attendee for attendee in absent if any(map(has_counted, attendee.proxies))]
+
+
+def _overlap(proxy: Representation, stay: Stay) -> bool:
+    begin_us = max(proxy.given_us, stay.arrived_us)
+    end_us = min(proxy.ended_us or math.inf, stay.left_us or math.inf)
+    return begin_us < end_us
 
 
 def _end_proxy(given: list[Representation], at_us: int) -> None:
@@ -98,11 +103,27 @@ def _end_proxy(given: list[Representation], at_us: int) -> None:
 
 
 def by_name(members: Iterable[Member]) -> list[Member]:
-    """Return members in the order of the roll's pages."""
-    return sorted(members, key=lambda it: (list(map(fold, it.display_name.split())), it.login_id))
+    """Return members sorted by name, as the pages of the member list are."""
+    return sorted(members, key=_name_order)
+
+
+def _name_order(member: Member) -> tuple[list[str], str]:
+    words = [fold(word) for word in member.display_name.split()]
+    return words, member.login_id
 
 
 def unnamed_member(number: int) -> Member:
     """Return a member of whom only the number is known."""
     name = str(number)
-    return Member(name, name, "", 1, number, "", "", own_keys=False, key_pairs=0, has_code=False)
+    return Member(
+        login_id=name,
+        display_name=name,
+        group="",
+        weight=1,
+        number=number,
+        email="",
+        member_number="",
+        own_keys=False,
+        key_pairs=0,
+        has_code=False,
+    )

@@ -1,4 +1,8 @@
-"""The audit of a meeting's entitled sets: in every vote, a member or their card, never both.
+"""The audit of who was entitled in each vote of a meeting.
+
+A vote's entitled set lists the members who were present and the proxies that counted. The audit
+compares it with the roll and with the actions that officers have signed. Above all, either a member
+may vote or the voting card of their proxy, never both.
 
 `audit_offline` checks the shows of hands, the paper ballots and the roll calls.
 """
@@ -11,6 +15,7 @@ from quorate_client.api.audit_log import sealed_names, with_election_names
 from quorate_client.sealed.definition import added_voters
 from quorate_client.validation import from_microseconds
 from quorate_office.meetings.audit_offline import offline_problems
+from quorate_office.meetings.members import electorate_id
 from quorate_proto.signing.electorate import GUEST
 from quorate_proto.signing.encoding import to_base64
 from quorate_record.audit.meeting import SignedRow, card_problems, log_problems, revoked_proxies
@@ -27,23 +32,28 @@ def audit_meeting(client: Client, name: str) -> list[str]:
     meeting = client.get_meeting(name)
     terms = meeting.terms
     opened = [vote for vote in meeting.votes if vote.presence and not vote.deleted]
-    sets = [client.get_entitled(name, vote.name) for vote in opened]  # before the logs, which grow
+    # The logs only grow. Reading them last makes sure that they cover these sets.
+    entitled_sets = [client.get_entitled(name, vote.name) for vote in opened]
     log = client.read_audit_log()
-    electorate = terms.meeting_id if terms.has_electorate else b""
-    roll = added_voters(client.get_roll_log(electorate=electorate))
-    findings = [] if log.is_complete else ["the audit log does not have the root that nodes report"]
+    roll = added_voters(client.get_roll_log(electorate=electorate_id(terms)))
+
+    findings = list[str]()
+    if not log.is_complete:
+        findings.append("the audit log does not have the root that nodes report")
     if any(vote.draft.secret and vote.takes_paper for vote in opened):
         log = with_election_names(log, sealed_names(client.list_elections()))
     signed = [row for row in log.actions if row.signed and not row.error]
-    for shown, entitled in zip(opened, sets, strict=True):
-        vote = shown.name
-        rows = _rows_for(shown, signed)
-        problems = [*log_problems(entitled, vote, rows), *card_problems(entitled, roll.get)]
-        problems += revoked_proxies(entitled, vote, rows)
-        problems += excess_proxies(terms, entitled, vote, rows)
-        problems += person_problems(terms, entitled, roll)
-        problems += offline_problems(client, meeting, shown, entitled, signed)
-        findings += (f"{vote}: {problem}" for problem in problems)
+    for vote, entitled in zip(opened, entitled_sets, strict=True):
+        rows = _rows_for(vote, signed)
+        problems = [
+            *log_problems(entitled, vote.name, rows),
+            *card_problems(entitled, roll.get),
+            *revoked_proxies(entitled, vote.name, rows),
+            *excess_proxies(terms, entitled, vote.name, rows),
+            *person_problems(terms, entitled, roll),
+            *offline_problems(client, meeting, vote, entitled, signed),
+        ]
+        findings += [f"{vote.name}: {problem}" for problem in problems]
     return findings
 
 
@@ -51,21 +61,27 @@ def _rows_for(vote: MeetingVote, signed: Sequence[AuditLogEntry]) -> list[Signed
     """Return the log as if a show of hands had been opened at the time when it was held."""
     if not vote.hands_us:
         return [(row.what, row.object) for row in signed]
-    held = from_microseconds(vote.opened_us)
-    return [
-        ("meeting-open" if row.what == "meeting-hands" else row.what, row.object)
-        for row in signed
-        if row.what not in {"meeting", "meeting-revoke"} or row.at <= held
-    ]
+    held_at = from_microseconds(vote.opened_us)
+    rows = list[SignedRow]()
+    for row in signed:
+        if row.what in {"meeting", "meeting-revoke"} and row.at > held_at:
+            continue  # a later change of the terms, or a later revocation, did not apply yet
+        action = "meeting-open" if row.what == "meeting-hands" else row.what
+        rows.append((action, row.object))
+    return rows
 
 
 def person_problems(
     terms: MeetingTerms, entitled: EntitledSet, roll: Mapping[int, tuple[str, int]]
 ) -> Iterator[str]:
-    """Check that members are people on the roll, and that guests are guests and nobody else."""
-    guests = {number for number, it in roll.items() if terms.has_electorate and it[0] == GUEST}
-    for number in (*entitled.present, *(each.member for each in entitled.proxies)):
-        if number not in roll or is_card_group(roll[number][0]):
+    """Yield a problem for each member who is no person on the roll, and each false guest."""
+    groups = {number: group for number, (group, _) in roll.items()}
+    guests = set[int]()
+    if terms.has_electorate:
+        guests = {number for number, group in groups.items() if group == GUEST}
+    represented = [proxy.member for proxy in entitled.proxies]
+    for number in (*entitled.present, *represented):
+        if number not in groups or is_card_group(groups[number]):
             yield f"number {number} is present or represented, and is not a person on the roll"
         elif number in guests:
             yield f"number {number} is present or represented as a member, and is a guest"
@@ -76,18 +92,28 @@ def person_problems(
 def excess_proxies(
     terms: MeetingTerms, entitled: EntitledSet, vote: str, rows: Sequence[SignedRow]
 ) -> Iterator[str]:
-    """Check the limit on proxies, if the vote opened under these terms. Others are not kept."""
-    opening = to_base64(entitled.digest)
-    digest = to_base64(terms.digest)
-    times = [
-        at for at, (what, it) in enumerate(rows) if what == "meeting" and it["terms"] == digest
-    ]
-    openings = [
-        at
-        for at, (_, it) in enumerate(rows)
-        if (it.get("vote"), it.get("entitled")) == (vote, opening)
-    ]
-    if times and openings and times[-1] < openings[-1]:
-        for holder, held in Counter(each.holder for each in entitled.proxies).items():
-            if held > terms.max_proxies:
-                yield f"member {holder} holds {held} proxies; the limit is {terms.max_proxies}"
+    """Yield a problem for each holder who has more proxies than the terms allow."""
+    if not _opened_under(terms, entitled, vote, rows):
+        return  # the log has only the digest of earlier terms, so their limit is unknown
+    proxies_held = Counter(proxy.holder for proxy in entitled.proxies)
+    for holder, count in proxies_held.items():
+        if count > terms.max_proxies:
+            yield f"member {holder} holds {count} proxies; the limit is {terms.max_proxies}"
+
+
+def _opened_under(
+    terms: MeetingTerms, entitled: EntitledSet, vote: str, rows: Sequence[SignedRow]
+) -> bool:
+    """Return whether the vote's last opening is later in the log than these terms."""
+    terms_digest = to_base64(terms.digest)
+    entitled_digest = to_base64(entitled.digest)
+    terms_index = None
+    opening_index = None
+    for index, (action, fields) in enumerate(rows):
+        if action == "meeting" and fields["terms"] == terms_digest:
+            terms_index = index
+        if fields.get("vote") == vote and fields.get("entitled") == entitled_digest:
+            opening_index = index
+    if terms_index is None or opening_index is None:
+        return False
+    return terms_index < opening_index

@@ -1,5 +1,7 @@
 """The audit of what officers enter in a meeting's vote: hands, paper, and a roll call's names.
 
+A *mark* records that somebody was given a paper ballot.
+
 Rule 1: a show of hands has the totals that an officer signed, and no more than were entitled.
 Rule 2: an officer has signed each mark for paper, for somebody who was entitled, and only once.
 Rule 3: there are no more papers than marks, and as many as the officer signed when finishing.
@@ -33,18 +35,18 @@ def offline_problems(
     signed: Sequence[AuditLogEntry],
 ) -> Iterator[str]:
     """Yield each violation of the rules in an opened vote. `signed` was read after `meeting`."""
-    own = _since_opening(meeting, vote, signed)
-    if not own or vote.state == VoteState.ANNULLED:
+    rows = _since_opening(meeting, vote, signed)
+    if not rows or vote.state == VoteState.ANNULLED:
         return
-    is_hands = bool(vote.hands_us) or own[0].what == "meeting-hands"
+    is_hands = bool(vote.hands_us) or rows[0].what == "meeting-hands"
     publication = None
     if vote.state == VoteState.PUBLISHED and (is_hands or vote.draft.roll_call):
         publication = find_publication(client, vote.name)
     if is_hands:
-        yield from hands_problems(vote, entitled, own[0], publication)
-    yield from paper_problems(vote, entitled, own)
+        yield from hands_problems(vote, entitled, rows[0], publication)
+    yield from paper_problems(vote, entitled, rows)
     if publication and vote.draft.roll_call:
-        yield from roll_call_problems(publication, entitled, own, client.list_roll_call(vote.name))
+        yield from roll_call_problems(publication, entitled, rows, client.list_roll_call(vote.name))
 
 
 def _since_opening(
@@ -52,10 +54,11 @@ def _since_opening(
 ) -> list[AuditLogEntry]:
     """Return the vote's last opening, and then the rows about its paper."""
     rows = list[AuditLogEntry]()
-    opening = (to_base64(meeting.terms.meeting_id), vote.name)
+    meeting_id = to_base64(meeting.terms.meeting_id)
     for row in signed:
         if row.what in {"meeting-open", "meeting-hands"}:
-            rows = [row] if (row.object.get("meeting"), row.object.get("vote")) == opening else rows
+            if row.object.get("meeting") == meeting_id and row.object.get("vote") == vote.name:
+                rows = [row]
         elif rows and row.what in {"paper", "paper-done"} and row.object.get("name") == vote.name:
             rows.append(row)
     return rows
@@ -76,13 +79,12 @@ def hands_problems(
     for measure, totals, most in zip(hands._fields, hands, entitled.presence.voting, strict=True):
         if sum(totals) > most:
             yield f"the {measure} of the show of hands add up to {sum(totals)}, of {most} entitled"
-    for question, result in publication.counted if publication else ():
-        is_weighted = publication and publication.definition.is_weighted(question)
-        counts = [
-            (result, hands.weights if is_weighted else hands.heads),
-            (result.heads, hands.heads),
-        ]
-        if any(each and (*each.counts, each.blank) != totals for each, totals in counts):
+    if publication is None:
+        return
+    for question, result in publication.counted:
+        totals = hands.weights if publication.definition.is_weighted(question) else hands.heads
+        heads_differ = result.heads and (*result.heads.counts, result.heads.blank) != hands.heads
+        if (*result.counts, result.blank) != totals or heads_differ:
             yield "the result has other totals than the show of hands that the officer signed"
 
 
@@ -96,18 +98,17 @@ def paper_problems(
             yield f"number {number} is marked for paper, and was not entitled"
         if times > 1:
             yield f"number {number} is marked for paper more than once"
-    is_over = vote.state != VoteState.OPEN and not vote.awaits_paper  # or the log may have more
+    # Until the vote is over, the log may have marks that are newer than `vote`.
+    is_over = vote.state != VoteState.OPEN and not vote.awaits_paper
     if vote.paper_marks > len(marks) or (is_over and vote.paper_marks < len(marks)):
         yield f"it has {vote.paper_marks} marks for paper, and officers have signed {len(marks)}"
     if vote.paper_ballots > vote.paper_marks:
         yield f"it has {vote.paper_ballots} papers for {vote.paper_marks} marks"
+    if not is_over:
+        return
     for row in rows:
         stated = row.object.get("marks"), row.object.get("papers")
-        if (
-            is_over
-            and row.what == "paper-done"
-            and stated != (vote.paper_marks, vote.paper_ballots)
-        ):
+        if row.what == "paper-done" and stated != (vote.paper_marks, vote.paper_ballots):
             yield "it has other numbers of marks and papers than the officer signed when finishing"
 
 
@@ -118,34 +119,39 @@ def roll_call_problems(
     votes: Iterable[RollCallVote],
 ) -> Iterator[str]:
     """Yield each violation of rule 4."""
-    listed = list(votes)
+    named_votes = list(votes)
     voters = entitled.voters
-    named = Counter(each.member for each in listed)
+    named = Counter(vote.member for vote in named_votes)
     if strangers := sorted(named - Counter(voters.values())):
         yield f"the roll call names number {strangers[0]} twice, or without being entitled"
         return
     marks = {row.object.get("number") for row in rows if row.what == "paper"}
     marked = {member for number, member in voters.items() if number in marks}
-    for each in listed:
-        if each.on_paper != (each.member in marked):
-            yield f"the roll call and the marks disagree on whether {each.member} voted on paper"
-    if len(listed) != publication.voted or not _adds_up(publication, entitled, listed):
+    for vote in named_votes:
+        if vote.on_paper != (vote.member in marked):
+            yield f"the roll call and the marks disagree on whether {vote.member} voted on paper"
+    if len(named_votes) != publication.voted or not _adds_up(publication, entitled, named_votes):
         yield "the roll call's answers do not add up to the result"
 
 
 def _adds_up(
     publication: Publication, entitled: EntitledSet, votes: Sequence[RollCallVote]
 ) -> bool:
-    ballots = [(cast("list[Any]", from_json(each.vote)), each.member) for each in votes]
+    """Return whether counting the roll call's answers gives the published results."""
+    ballots = [(cast("list[Any]", from_json(vote.vote)), vote.member) for vote in votes]
     if any(len(answers) != len(publication.results) for answers, _ in ballots):
         return False
-    for at, (question, result) in enumerate(publication.counted):
+    for index, (question, result) in enumerate(publication.counted):
         heads = Counter[bytes]()
         weights = Counter[bytes]()
         for answers, member in ballots:
-            if answers[at] != SPOILT and check(question, answers[at]):
+            answer = answers[index]
+            if answer == SPOILT:
+                packed = SPOILT_PACKED
+            elif check(question, answer):  # it returns the problem of an invalid answer
                 return False
-            packed = SPOILT_PACKED if answers[at] == SPOILT else pack(question, answers[at])
+            else:
+                packed = pack(question, answer)
             heads[packed] += 1
             weights[packed] += entitled.weights.get(member, 1)
         weighted = publication.definition.is_weighted(question)
@@ -153,12 +159,12 @@ def _adds_up(
             weighted=weighted, withdrawn=result.withdrawn, presence=entitled.presence, heads=heads
         )
         lot = bytes.fromhex(publication.definition_hash)
-        if _totals(count(question, weights if weighted else heads, lot, context)) != _totals(
-            result
-        ):
+        recount = count(question, weights if weighted else heads, lot, context)
+        if _totals(recount) != _totals(result):
             return False
     return True
 
 
 def _totals(result: Result) -> object:
+    """Return the figures of a result, for comparing."""
     return result.counts, result.blank, result.void, result.pairs, result.grades, result.heads

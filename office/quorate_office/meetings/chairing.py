@@ -17,52 +17,60 @@ from quorate_office.sealed.key_records import record_abandoned
 
 
 class Ending(NamedTuple):
-    """`is_new`: this call ended the meeting. Its key stays while a secret vote is `uncounted`."""
+    """The result of `end_meeting`."""
 
     is_new: bool
+    """Whether this call ended the meeting."""
     uncounted: list[str]
+    """The secret votes that are not counted yet. The meeting's key stays while there are any."""
 
 
-def begin_meeting(client: Client, name: str, letters: CodeList | None = None) -> bool:
-    """Let members check in. Return whether they could not before.
+def begin_meeting(client: Client, name: str, codes: CodeList | None = None) -> bool:
+    """Begin a meeting, so that members can check in. Return False if it had begun already.
 
     Raises MeetingRefused and LocalError.
     """
-    follow_members(client, letters, meeting := client.get_meeting(name))
-    if is_new := meeting.state != MeetingState.OPEN:
-        settled_unit(letters)
+    meeting = client.get_meeting(name)
+    follow_members(client, codes, meeting)
+    is_new = meeting.state != MeetingState.OPEN
+    if is_new:
+        settled_unit(codes)
         require(client.begin_meeting(name))
-    if letters is not None:
-        follow_meeting(client, letters.store.folder, name)
+    if codes is not None:
+        follow_meeting(client, codes.store.folder, name)
     end_stale_proxies(client, name)
     return is_new
 
 
 def end_meeting(
-    client: Client, folder: Path, letters: CodeList | None, name: str, *, force: bool = False
+    client: Client, folder: Path, codes: CodeList | None, name: str, *, force: bool = False
 ) -> Ending:
     """End a meeting, fix its minutes' names and weights, and make its secret votes final.
 
     Raises MeetingRefused, and without `force` a LocalError for `guards.objection_to_ending`.
     """
     meeting = client.get_meeting(name)
-    if is_new := meeting.state != MeetingState.ENDED:
+    is_new = meeting.state != MeetingState.ENDED
+    if is_new:
         guards.require_papers_finished(meeting)
         if not force and (objection := guards.objection_to_ending(meeting)):
             raise LocalError(objection)
         if meeting.state == MeetingState.OPEN:
-            follow_members(client, letters, meeting)
+            follow_members(client, codes, meeting)
             end_stale_proxies(client, name)
-            participants.keep_names(client, folder, letters, meeting)
-        act = client.end_meeting(name)
-        if is_new := act.outcome != ActionOutcome.MEETING_ENDED:  # or another officer was faster
-            require(act)
+            participants.keep_names(client, folder, codes, meeting)
+        result = client.end_meeting(name)
+        if result.outcome == ActionOutcome.MEETING_ENDED:
+            is_new = False  # another officer was faster
+        else:
+            require(result)
         meeting = client.get_meeting(name)
     follow_meeting(client, folder, name)
     if not meeting.is_attendance_deleted:
         events = client.list_attendance(name)
-        participants.fixed_participants(client, folder, letters, meeting, events)
-    return Ending(is_new, secret.finish(client, folder, name))
+        participants.fixed_participants(client, folder, codes, meeting, events)
+    uncounted = secret.finish(client, folder, name)
+    return Ending(is_new, uncounted)
 
 
 def delete_meeting(client: Client, folder: Path, name: str) -> None:

@@ -1,7 +1,8 @@
 """Changes a meeting's terms and several of its votes together.
 
-Each is an action of its own. What can be foreseen is refused before the first. After any other
-refusal the earlier ones are undone, so only the audit log shows the attempt.
+The cluster has no transaction for this: the terms and each vote are signed actions of their own.
+So every refusal that can be foreseen comes before the first action. After any other refusal, the
+earlier actions are undone, and only the audit log shows the attempt.
 """
 
 from collections.abc import Iterable, Mapping, Sequence
@@ -43,28 +44,32 @@ class Changed(NamedTuple):
 
 def create_meeting(
     client: Client,
-    letters: CodeList,
+    codes: CodeList,
     terms: MeetingTerms,
     names: Iterable[str],
-    act_id: bytes | None = None,
+    action_id: bytes | None = None,
 ) -> tuple[str, Sequence[str]]:
     """Create a meeting under the first free name, unless one has its id. Raises MeetingRefused.
 
     Returns its name, and the nodes' warnings.
     """
-    taken = {each.name for each in client.list_elections(page_size=_PAGE_SIZE)}
-    taken |= {each.name for each in client.list_drafts(page_size=_PAGE_SIZE)}
-    for each in client.list_meetings():
-        taken.add(each.name)
-        is_alike = each.title == terms.title
-        if is_alike and client.get_meeting(each.name).terms.meeting_id == terms.meeting_id:
-            return each.name, ()
+    taken = {election.name for election in client.list_elections(page_size=_PAGE_SIZE)}
+    taken |= {draft.name for draft in client.list_drafts(page_size=_PAGE_SIZE)}
+    for summary in client.list_meetings():
+        taken.add(summary.name)
+        if summary.title != terms.title:
+            continue
+        if client.get_meeting(summary.name).terms.meeting_id == terms.meeting_id:
+            return summary.name, ()  # this call is a repeat
+
     name = next(name for name in names if name not in taken)
-    check_rules(terms := with_unit_of(letters, terms), ())
-    with creating(letters, terms):
-        require(put := client.put_meeting(name, terms, act_id=act_id))
-    follow_members(client, letters, client.get_meeting(name))
-    return name, put.warnings
+    terms = with_unit_of(codes, terms)
+    check_rules(terms, ())
+    with creating(codes, terms):
+        result = client.put_meeting(name, terms, act_id=action_id)
+        require(result)
+    follow_members(client, codes, client.get_meeting(name))
+    return name, result.warnings
 
 
 def with_access_of(old: MeetingTerms, terms: MeetingTerms) -> MeetingTerms:
@@ -89,21 +94,30 @@ def allow_paper(client: Client, meeting: Meeting, *, allowed: bool = True) -> No
 
 
 def change_terms(
-    client: Client, letters: CodeList, meeting: Meeting, wanted: MeetingTerms
+    client: Client, codes: CodeList, meeting: Meeting, wanted: MeetingTerms
 ) -> Changed:
     """Change a meeting's settings. Its unopened votes follow a new rule of weighting."""
     old = meeting.terms
-    terms = replace(with_access_of(old, wanted), meeting_id=old.meeting_id, charter=old.charter)
-    terms = replace(terms, weight_unit=old.weight_unit)
-    drafts = follow_rule(meeting, weighted=terms.weighted)
+    terms = replace(
+        with_access_of(old, wanted),
+        meeting_id=old.meeting_id,
+        charter=old.charter,
+        weight_unit=old.weight_unit,
+    )
     if terms.weighted in {None, rule_of(meeting)}:  # not asked, or not changed
         terms = replace(terms, weighted=old.weighted)
         drafts = {}
-    warnings = change_meeting(client, meeting.name, meeting, terms, drafts).values()
-    follow_members(client, letters, replace(meeting, terms=terms))
-    sorted_by_weight = (each for each in drafts.values() if sorts_by_weight(meeting, each))
-    withholds = not all(each.count_every_ballot for each in sorted_by_weight)
-    return Changed(list(dict.fromkeys(chain(*warnings))), withholds)
+    else:
+        drafts = follow_rule(meeting, weighted=terms.weighted)
+    warnings_by_name = change_meeting(client, meeting.name, meeting, terms, drafts)
+    follow_members(client, codes, replace(meeting, terms=terms))
+
+    distinct_warnings = list(dict.fromkeys(chain(*warnings_by_name.values())))
+    withholds = any(
+        sorts_by_weight(meeting, draft) and not draft.count_every_ballot
+        for draft in drafts.values()
+    )
+    return Changed(distinct_warnings, withholds)
 
 
 def change_meeting(
@@ -113,12 +127,15 @@ def change_meeting(
     terms: MeetingTerms,
     drafts: Mapping[str, VoteDraft],
 ) -> dict[str, tuple[str, ...]]:
-    """Store what differs from `known`. Return the cluster's warnings, by each name that changed.
+    """Store the terms and drafts that differ from `known`, which is None for a new meeting.
 
+    Returns the cluster's warnings, by the name of the meeting or vote that changed.
     Raises MeetingRefused, InvalidRequest and LocalError, after which the meeting is as it was.
     """
-    old = {vote.name: vote.draft.digest for vote in known.agenda} if known else {}
-    changed = {vote: draft for vote, draft in drafts.items() if draft.digest != old.get(vote)}
+    old_digests = {vote.name: vote.draft.digest for vote in known.agenda} if known else {}
+    changed = {
+        vote: draft for vote, draft in drafts.items() if draft.digest != old_digests.get(vote)
+    }
     _check_votes(client, known, changed)
     check_rules(terms, changed.values())
     if terms.paper and not terms.has_electorate:
@@ -127,23 +144,31 @@ def change_meeting(
             "create a new meeting, and allow paper ballots there",
             code="meeting-paper-impossible",
         )
-    done: dict[str, tuple[str, ...]] = {}
-    if terms.digest != (before := known.terms.digest if known else b""):
-        require(put := client.put_meeting(name, terms, replaces=before))
-        done[name] = tuple(put.warnings)
+
+    warnings: dict[str, tuple[str, ...]] = {}
+    old_terms_digest = known.terms.digest if known else b""
+    if terms.digest != old_terms_digest:
+        result = client.put_meeting(name, terms, replaces=old_terms_digest)
+        require(result)
+        warnings[name] = tuple(result.warnings)
+    stored: dict[str, VoteDraft] = {}
     try:
         for vote, draft in changed.items():
-            require(put := client.put_vote(name, draft, name=vote, replaces=old.get(vote, b"")))
-            done[vote] = tuple(put.warnings)
+            result = client.put_vote(name, draft, name=vote, replaces=old_digests.get(vote, b""))
+            require(result)
+            stored[vote] = draft
+            warnings[vote] = tuple(result.warnings)
     except (MeetingRefused, InvalidRequest, LocalError):
-        _undo(client, name, known, terms, {vote: changed[vote] for vote in done if vote != name})
+        _undo(client, name, known, terms, stored)
         raise
-    return done
+    return warnings
 
 
 def _check_votes(client: Client, known: Meeting | None, changed: Mapping[str, VoteDraft]) -> None:
+    """Raise the refusals that the cluster is certain to give for these drafts."""
     votes = {vote.name: vote for vote in known.agenda} if known else {}
-    if (count := len(votes.keys() | changed.keys())) > MAX_MEETING_VOTES:
+    count = len(votes.keys() | changed.keys())
+    if count > MAX_MEETING_VOTES:
         reason = f"the meeting would have {count} votes, and {MAX_MEETING_VOTES} are allowed"
         raise _refusal(ActionOutcome.MEETING_FULL, reason)
     for name, draft in changed.items():
@@ -156,10 +181,10 @@ def _check_votes(client: Client, known: Meeting | None, changed: Mapping[str, Vo
             raise _refusal(
                 ActionOutcome.VOTE_OPENED, f"{name} has been opened, so it cannot change"
             )
-    if any(each.needs_format_6 for each in changed.values()) and not can_store_rule(client):
+    if any(draft.needs_format_6 for draft in changed.values()) and not can_store_rule(client):
         raise NotDone(NEEDS_FORMAT_6)
-    has_items = not all(each.questions for each in changed.values())
-    if has_items and client.get_roll_head().data_format < DataFormat.V7:
+    has_item_without_vote = not all(draft.questions for draft in changed.values())
+    if has_item_without_vote and client.get_roll_head().data_format < DataFormat.V7:
         raise NotDone(NEEDS_FORMAT_7)
 
 
@@ -174,6 +199,7 @@ def _undo(
     terms: MeetingTerms,
     stored: Mapping[str, VoteDraft],
 ) -> None:
+    """Take back the terms and the `stored` drafts, in reverse order."""
     if known is None:
         client.delete_meeting(name)
         return

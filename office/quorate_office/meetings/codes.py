@@ -1,4 +1,7 @@
-"""A meeting's own list of members, and the cures for a code that went astray.
+"""A meeting's own list of members, and what to do about a lost or misused voting code.
+
+A meeting can have an *electorate*: its own signed copy of the members of its groups. Codes for that
+meeting alone are derived from a secret that is stored beside the member list.
 
 Rule 1. The secret of the codes is stored before the meeting exists, and the entries are written
         after that. So the next `follow_members` finishes a creation that was interrupted.
@@ -40,39 +43,41 @@ log = logging.getLogger(__name__)
 
 
 @contextmanager
-def creating(letters: CodeList | None, terms: MeetingTerms) -> Generator[None]:
+def creating(codes: CodeList | None, terms: MeetingTerms) -> Generator[None]:
     """Store a new meeting's secret, and delete it if the meeting is refused. Raises LocalError."""
     if not terms.has_electorate:
         yield
         return
-    if letters is None:
+    if codes is None:
         raise LocalError(
             "a meeting with its own list of members needs the member list's folder; run this "
             "there, or give --codes"
         )
-    make_secret(letters, terms.meeting_id)
+    make_secret(codes, terms.meeting_id)
     try:
         yield
     except (MeetingRefused, InvalidRequest):
-        delete_secrets(letters, [terms.meeting_id])
+        delete_secrets(codes, [terms.meeting_id])
         raise
 
 
-def follow_members(
-    client: Client, letters: CodeList | None, meeting: Meeting
-) -> QuorateError | None:
-    """Bring a meeting's electorate and unit in step with the member list. Return why it failed."""
+def follow_members(client: Client, codes: CodeList | None, meeting: Meeting) -> QuorateError | None:
+    """Bring a meeting's electorate and unit of weights in step with the member list.
+
+    Returns the error that prevented it, if any. By rule 2 it is not raised.
+    """
     if meeting.state == MeetingState.ENDED:
         return None
     try:
-        is_outdated = with_unit_of(letters, meeting.terms) != meeting.terms
+        has_outdated_unit = with_unit_of(codes, meeting.terms) != meeting.terms
         if meeting.terms.has_electorate:
-            listed = CodeList(Path(os.devnull), live=True) if letters is None else letters
-            if electorate := Electorate.of(client, listed, meeting.name):
+            member_list = CodeList(Path(os.devnull), live=True) if codes is None else codes
+            if electorate := Electorate.of(client, member_list, meeting.name):
                 electorate.sync()
-        if is_outdated:
+        if has_outdated_unit:
             old = client.get_meeting(meeting.name).terms
-            if (terms := with_unit_of(letters, old)) != old:
+            terms = with_unit_of(codes, old)
+            if terms != old:
                 require(client.put_meeting(meeting.name, terms, replaces=old.digest))
     except QuorateError as error:
         log.info("%s does not follow the member list here: %s", meeting.name, error)
@@ -81,14 +86,14 @@ def follow_members(
 
 
 def require_entry(directory: Directory, meeting: Meeting, member: Member) -> None:
-    """Follow the member list. Raises QuorateError, with the reason, if the member stays outside."""
+    """Make sure that a member is in the meeting's electorate. Raises QuorateError if not."""
     client = directory.client
-    letters = directory.codes
-    problem = follow_members(client, letters, meeting)
+    codes = directory.codes
+    problem = follow_members(client, codes, meeting)
     if not meeting.terms.has_electorate or meeting.state == MeetingState.ENDED:
         return
     entries = client.list_entries(meeting.terms.meeting_id, names=[member.login_id])
-    if member.number not in {each.number for each in entries}:
+    if member.number not in {entry.number for entry in entries}:
         raise problem or local_error(
             f"{member.display_name} cannot join the meeting during a secret vote; try again when "
             "it is counted",
@@ -107,19 +112,19 @@ def replace_code(
 ) -> NewCode:
     """Give a member and their voting cards new keys, as `corrections.replace_code` does."""
     client = directory.client
-    letters = directory.codes
+    codes = directory.codes
     name = member.display_name
     require_entry(directory, meeting, member)
-    done = corrections.replace_code(
-        client, letters, meeting.name, member.login_id, email=email or None, everywhere=everywhere
+    new_code = corrections.replace_code(
+        client, codes, meeting.name, member.login_id, email=email or None, everywhere=everywhere
     )
     follow_meeting(client, directory.store.folder)
-    if done.here.outcome == Replaced.OWN_KEYS:
+    if new_code.here.outcome == Replaced.OWN_KEYS:
         problem = Message(
             f"{name} has keys of their own, and no code", code="meeting-own-keys", name=name
         )
-        return done._replace(here=done.here._replace(outcome=None, problem=problem))
-    return done
+        return new_code._replace(here=new_code.here._replace(outcome=None, problem=problem))
+    return new_code
 
 
 def who_has_voted(client: Client, meeting: Meeting, members: Iterable[Member]) -> set[int]:
@@ -130,9 +135,9 @@ def who_has_voted(client: Client, meeting: Meeting, members: Iterable[Member]) -
     vote = meeting.current
     if not meeting.terms.officers_see_voters or vote is None or vote.state != VoteState.OPEN:
         return set()
-    names = [each.login_id for each in members]
+    names = [member.login_id for member in members]
     entries = client.list_entries(meeting.terms.meeting_id, names=names, voted_in=vote.name)
-    return {each.number for each in entries}
+    return {entry.number for entry in entries}
 
 
 def dispute(client: Client, meeting: Meeting, vote: MeetingVote, member: Member) -> int:
@@ -141,14 +146,15 @@ def dispute(client: Client, meeting: Meeting, vote: MeetingVote, member: Member)
     Returns how many ballots that is. They still count. Raises LocalError and MeetingRefused.
     """
     proxies = client.get_entitled(meeting.name, vote.name).proxies
-    numbers = [member.number, *(each.card for each in proxies if each.holder == member.number)]
+    cards = [proxy.card for proxy in proxies if proxy.holder == member.number]
+    numbers = [member.number, *cards]
     disputed = 0
     for number in numbers:
-        act = client.record_dispute(vote.name, number)
-        if act.outcome in {ActionOutcome.DONE, ActionOutcome.ALREADY_DISPUTED}:
+        result = client.record_dispute(vote.name, number)
+        if result.outcome in {ActionOutcome.DONE, ActionOutcome.ALREADY_DISPUTED}:
             disputed += 1
-        elif act.outcome != ActionOutcome.HAS_NOT_CAST:
-            raise MeetingRefused(act.outcome, act.refused_because)
+        elif result.outcome != ActionOutcome.HAS_NOT_CAST:
+            raise MeetingRefused(result.outcome, result.refused_because)
     if not disputed:
         raise local_error(
             f"the code of {member.display_name} cast no ballot in this vote; if somebody else has "

@@ -1,6 +1,6 @@
-"""Checking members and guests in and out, their codes, and proxies. Each step is safe to repeat.
+"""The door of a meeting: checking people in and out, showing their codes, and recording proxies.
 
-Everything here raises MeetingRefused.
+Each step is safe to repeat, and raises MeetingRefused if the cluster refuses it.
 """
 
 from collections.abc import Iterator, Mapping
@@ -38,25 +38,32 @@ class GivenProxy(NamedTuple):
 
 
 def set_attendance(directory: Directory, meeting: str, number: int, *, present: bool) -> Movement:
-    """Check a member in or out."""
+    """Check a member or guest in or out, and return what follows from it."""
     before = directory.client.get_meeting(meeting, numbers=True)
     members = MeetingMembers(directory, before.terms)
     if present and (member := members.get(number)):
         require_entry(directory, before, member)
     require(directory.client.set_attendance(meeting, number, present=present))
-    proxies = [each for each in before.proxies if number in {each.member, each.holder}]
-    involved = {number, *(each.member for each in proxies), *(each.holder for each in proxies)}
+
+    involved = {number}
+    for proxy in before.proxies:
+        if number in {proxy.member, proxy.holder}:
+            involved |= {proxy.member, proxy.holder}
     names = members.names(involved)
-    is_new = present != (number in before.present)
-    notes = (_on_arrival if present else _on_leaving)(before, names, number) if is_new else ()
-    return Movement(names.get(number, str(number)), is_new, list(notes))
+    name = names.get(number, str(number))
+    was_present = number in before.present
+    if present == was_present:
+        return Movement(name, is_new=False, notes=[])
+    describe = _notes_on_arrival if present else _notes_on_leaving
+    return Movement(name, is_new=True, notes=list(describe(before, names, number)))
 
 
 def check_in_scanned(directory: Directory, meeting: str, text: str) -> Movement:
     """Check in the member whose QR code has this text. Raises LocalError if there is none."""
-    found = directory.client.get_meeting(meeting)
-    follow_members(directory.client, directory.codes, found)
-    if (member := MeetingMembers(directory, found.terms, guests=True).scanned(text)) is None:
+    current = directory.client.get_meeting(meeting)
+    follow_members(directory.client, directory.codes, current)
+    member = MeetingMembers(directory, current.terms, guests=True).scanned(text)
+    if member is None:
         raise local_error(
             "this code belongs to no member of the meeting, or is from another invitation; search "
             "by name",
@@ -65,47 +72,55 @@ def check_in_scanned(directory: Directory, meeting: str, text: str) -> Movement:
     return set_attendance(directory, meeting, member.number, present=True)
 
 
-def _represented(meeting: Meeting, names: Mapping[int, str], holder: int) -> str:
-    held = {each.member for each in meeting.proxies if each.holder == holder} - meeting.present
-    return ", ".join(sorted(names[each] for each in held if each in names))
+def _names_represented_by(meeting: Meeting, names: Mapping[int, str], holder: int) -> str:
+    """Return the names of the absent members whose proxies somebody holds, on one line."""
+    members = {proxy.member for proxy in meeting.proxies if proxy.holder == holder}
+    absent = members - meeting.present
+    return ", ".join(sorted(names[number] for number in absent if number in names))
 
 
-def _holder(meeting: Meeting, member: int) -> int:
-    return next((each.holder for each in meeting.proxies if each.member == member), 0)
+def _holder_of(meeting: Meeting, member: int) -> int:
+    """Return the number of the person who holds a member's proxy, or 0."""
+    return next((proxy.holder for proxy in meeting.proxies if proxy.member == member), 0)
 
 
-def _on_arrival(before: Meeting, names: Mapping[int, str], number: int) -> Iterator[Message]:
-    if holder := names.get(_holder(before, number)):
+def _notes_on_arrival(before: Meeting, names: Mapping[int, str], number: int) -> Iterator[Message]:
+    if holder := names.get(_holder_of(before, number)):
         yield Message(f"their proxy for {holder} has ended", code="proxy-ended", name=holder)
-    if held := _represented(before, names, number):
-        yield Message(f"they also vote for: {held}", code="proxies-count", names=held)
-    is_voting = before.current is not None and before.current.state == VoteState.OPEN
-    if is_voting and before.entitled and number not in before.entitled.present:
+    if represented := _names_represented_by(before, names, number):
+        yield Message(f"they also vote for: {represented}", code="proxies-count", names=represented)
+    is_vote_open = before.current is not None and before.current.state == VoteState.OPEN
+    if is_vote_open and before.entitled and number not in before.entitled.present:
         yield Message(
             "a vote is open already; they can vote from the next one on", code="arrived-late"
         )
 
 
-def _on_leaving(before: Meeting, names: Mapping[int, str], number: int) -> Iterator[Message]:
-    if held := _represented(before, names, number):
-        text = f"until they return, nobody represents: {held}"
-        yield Message(text, code="proxies-rest", names=held)
-    if (holder := _holder(before, number)) in before.present and (name := names.get(holder)):
+def _notes_on_leaving(before: Meeting, names: Mapping[int, str], number: int) -> Iterator[Message]:
+    if represented := _names_represented_by(before, names, number):
+        text = f"until they return, nobody represents: {represented}"
+        yield Message(text, code="proxies-rest", names=represented)
+    holder = _holder_of(before, number)
+    name = names.get(holder)
+    if name and holder in before.present:
         text = f"{name} votes for them from the next vote on"
         yield Message(text, code="proxy-counts", name=name)
 
 
 def valid_letter(directory: Directory, meeting: Meeting, member: Member) -> Letter:
-    """Return the entry for a member's link. Raises LocalError unless its code is accepted."""
+    """Return a member's code for this meeting. Raises LocalError if no valid one is known here."""
     client = directory.client
     codes = directory.codes
     require_entry(directory, meeting, member)
     if electorate := Electorate.of(client, codes, meeting.name):
         letters = electorate.letters([member.login_id])
     else:
-        own = filter(None, [codes.get(member.login_id)])
+        stored = codes.get(member.login_id)
         voter = client.get_voter(member.login_id)
-        letters = [*check_against_roll(list(own), [voter], directory.head.cluster, ()).letters]
+        checked = check_against_roll(
+            [stored] if stored else [], [voter], directory.head.cluster, ()
+        )
+        letters = list(checked.letters)
     for letter in letters:
         if letter.code:
             return letter
@@ -114,12 +129,13 @@ def valid_letter(directory: Directory, meeting: Meeting, member: Member) -> Lett
 
 
 def show_code(directory: Directory, meeting: Meeting, member: Member) -> Letter:
-    """Return `valid_letter`, once the audit log says that the door shows it. Raises LocalError."""
+    """Return a member's code, and note in the audit log that it was shown. Raises LocalError."""
     if member.own_keys:
         text = f"{member.display_name} has keys of their own, and no code"
         raise local_error(text, code="meeting-own-keys", name=member.display_name)
     letter = valid_letter(directory, meeting, member)
     require(directory.client.record_shown_code(meeting.name, member.number))
+    # The login id may be a mail address, which not every officer may see.
     if "@" in letter.name and not directory.shows_addresses:
         return letter._replace(name="")  # a link works without the login id
     return letter
@@ -139,16 +155,18 @@ def give_proxy(
     _require_member(member)
     client = directory.client
     end_stale_proxies(client, meeting)
-    found = client.get_meeting(meeting, numbers=replace)
-    code = ""
-    for each in (member, holder):
-        require_entry(directory, found, each)
+    current = client.get_meeting(meeting, numbers=replace)
+    require_entry(directory, current, member)
+    require_entry(directory, current, holder)
+    holder_code = ""
     with suppress(LocalError):
-        code = valid_letter(directory, found, holder).code
-    if replace and _holder(found, member.number) not in {0, holder.number}:
-        _require_free_holder(found, holder.number)
+        holder_code = valid_letter(directory, current, holder).code
+    has_other_holder = _holder_of(current, member.number) not in {0, holder.number}
+    if replace and has_other_holder:
+        _require_free_holder(current, holder.number)
         revoke_proxy(client, meeting, member.number)
-    require(given := client.give_proxy(meeting, member.number, holder.number, holder_code=code))
+    given = client.give_proxy(meeting, member.number, holder.number, holder_code=holder_code)
+    require(given)
     warning = Message(
         f"the code of {holder.display_name} is not here, so their phone cannot use this proxy in a "
         "secret vote; revoke it, and record it where the codes file is",
@@ -158,13 +176,16 @@ def give_proxy(
 
 
 def _require_free_holder(meeting: Meeting, holder: int) -> None:
-    """Refuse what the nodes would refuse only after the former proxy has ended."""
-    if _holder(meeting, holder):
+    """Raise the nodes' refusals of a new proxy early, before the former proxy is revoked."""
+    if _holder_of(meeting, holder):
         raise MeetingRefused(ActionOutcome.PROXY_CHAIN)
-    if sum(each.holder == holder for each in meeting.proxies) >= meeting.terms.max_proxies:
+    proxies_held = [proxy for proxy in meeting.proxies if proxy.holder == holder]
+    if len(proxies_held) >= meeting.terms.max_proxies:
         raise MeetingRefused(ActionOutcome.PROXY_LIMIT)
-    if any(it.sealed and it.state in {VoteState.OPEN, VoteState.CLOSED} for it in meeting.votes):
-        raise MeetingRefused(ActionOutcome.ANOTHER_VOTE_OPEN)  # no card can be added
+    for vote in meeting.votes:
+        if vote.sealed and vote.state in {VoteState.OPEN, VoteState.CLOSED}:
+            # No voting card can be added until a secret vote is counted.
+            raise MeetingRefused(ActionOutcome.ANOTHER_VOTE_OPEN)
 
 
 def give_proxy_to_guest(
@@ -172,16 +193,16 @@ def give_proxy_to_guest(
 ) -> tuple[Member, GivenProxy]:
     """Like `give_proxy`, for the guest of this name. A new one stays only if the proxy is given."""
     _require_member(member)
-    found = directory.client.get_meeting(meeting)
-    follow_members(directory.client, directory.codes, found)
+    current = directory.client.get_meeting(meeting)
+    follow_members(directory.client, directory.codes, current)
     with directory.codes.locked():
-        is_new = find_guest(directory, found, name) is None
-        guest = add_guest(directory, found, name)
+        is_new = find_guest(directory, current, name) is None
+        guest = add_guest(directory, current, name)
         try:
             return guest, give_proxy(directory, meeting, member, guest, replace=replace)
         except MeetingRefused:
             if is_new:
-                remove_guest(directory.client, found, guest)
+                remove_guest(directory.client, current, guest)
             raise
 
 
@@ -200,13 +221,15 @@ def revoke_proxy(client: Client, meeting: str, member: int) -> None:
 
 
 def end_stale_proxies(client: Client, meeting: str) -> None:
-    """Finish a removal that was interrupted before it had ended the member's proxies.
+    """End the proxies of people who are no longer on the roll.
 
-    The nodes do not count such a proxy, but refuse others because of it.
+    A member's removal leaves them behind if it is interrupted. The nodes do not count such a proxy,
+    but refuse others because of it.
     """
-    found = client.get_meeting(meeting, numbers=True)
-    numbers = {number for each in found.proxies for number in (each.member, each.holder)}
-    numbers -= {each.number for each in voters_by_number(client, numbers)}
-    if numbers and found.terms.has_electorate:
-        numbers -= {each.number for each in guests_of(client, found.terms.meeting_id)}
-    end_proxies(client, numbers)
+    current = client.get_meeting(meeting, numbers=True)
+    people = {proxy.member for proxy in current.proxies}
+    people |= {proxy.holder for proxy in current.proxies}
+    removed = people - {voter.number for voter in voters_by_number(client, people)}
+    if removed and current.terms.has_electorate:
+        removed -= {guest.number for guest in guests_of(client, current.terms.meeting_id)}
+    end_proxies(client, removed)

@@ -1,4 +1,8 @@
-"""Members who lose their vote because the holder of their proxy is excluded from it."""
+"""Members who lose their vote because the holder of their proxy is excluded from it.
+
+A vote can exclude members, for example for a conflict of interest. An excluded member cannot vote
+for others either. The chair is warned of such *lost proxies*, and the minutes name them.
+"""
 
 import json
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
@@ -6,7 +10,7 @@ from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from quorate_client import AuditLog, Client, Meeting, MeetingVote
 from quorate_common.messages import Message
 from quorate_office.meetings.attendance import attendees
-from quorate_office.meetings.members import MeetingMembers
+from quorate_office.meetings.members import MeetingMembers, electorate_id
 from quorate_office.meetings.participants import replay_weights
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.directory import Directory
@@ -19,7 +23,7 @@ Review = Callable[[Mapping[int, Message]], None]
 
 def lost_proxies(proxies: Iterable[Proxy], excluded: Collection[int]) -> list[Proxy]:
     """Return the proxies that excluded members hold for members who are not excluded."""
-    return [each for each in proxies if each.holder in excluded and each.member not in excluded]
+    return [proxy for proxy in proxies if proxy.holder in excluded and proxy.member not in excluded]
 
 
 def lost_in_vote(
@@ -29,12 +33,12 @@ def lost_in_vote(
 
     This replays the attendance, which stays when the vote's entitled set is deleted.
     """
-    own = to_base64(meeting.terms.meeting_id), vote.name
+    opening_of_vote = to_base64(meeting.terms.meeting_id), vote.name
     openings = [
         index
         for index, row in enumerate(log.actions)
         if row.what in ("meeting-open", "meeting-hands")
-        and (row.object["meeting"], row.object["vote"]) == own
+        and (row.object["meeting"], row.object["vote"]) == opening_of_vote
     ]
     if not vote.draft.excluded or not openings:
         return []
@@ -55,37 +59,41 @@ def lost_in_vote(
 
 def _members_before(client: Client, meeting: Meeting, log: AuditLog, index: int) -> Collection[int]:
     """Return the numbers of a meeting's members before a row of the audit log."""
-    electorate = meeting.terms.meeting_id if meeting.terms.has_electorate else b""
-    later = {
+    electorate = electorate_id(meeting.terms)
+    later_batches = {
         row.object["seq"]
         for row in log.actions[index:]
         if row.what == "roll" and row.object.get("electorate", "") == to_base64(electorate)
     }
     rows = map(json.loads, client.get_roll_log(electorate=electorate))
-    batches = (row for row in rows if "acts" in row and row["seq"] not in later)
+    batches = (row for row in rows if "acts" in row and row["seq"] not in later_batches)
     weights, _ = replay_weights(meeting.terms, batches)
     return weights.keys()
 
 
 def describe(members: MeetingMembers, lost: Sequence[Proxy]) -> dict[int, Message]:
-    """Name each member of `lost_proxies`, by their number."""
-    names = members.names(number for each in lost for number in (each.member, each.holder))
-    found = dict[int, Message]()
-    for each in lost:
-        member, holder = (names.get(it, str(it)) for it in (each.member, each.holder))
+    """Return a warning for each lost proxy, by the number of the member who gave it."""
+    names = members.names([proxy.member for proxy in lost] + [proxy.holder for proxy in lost])
+    messages = dict[int, Message]()
+    for proxy in lost:
+        member = names.get(proxy.member, str(proxy.member))
+        holder = names.get(proxy.holder, str(proxy.holder))
         text = (
             f"{member} has no vote in this one, because their proxy {holder} is excluded; to let "
             "them vote, give the proxy to somebody else before it opens"
         )
-        found[each.member] = Message(text, code="proxy-excluded", member=member, holder=holder)
-    return found
+        messages[proxy.member] = Message(text, code="proxy-excluded", member=member, holder=holder)
+    return messages
 
 
 def warnings(
-    client: Client, letters: CodeList | None, meeting: Meeting, excluded: Collection[int]
+    client: Client, codes: CodeList | None, meeting: Meeting, excluded: Collection[int]
 ) -> dict[int, Message]:
-    """Return `describe` for a vote that excludes these members, with the proxies that stand now."""
-    proxies = client.get_meeting(meeting.name, numbers=True).proxies if excluded else ()
-    if not (lost := lost_proxies(proxies, excluded)):
+    """Return a warning for each proxy that would be lost if a vote excluded these members now."""
+    if not excluded:
         return {}
-    return describe(MeetingMembers(Directory(client, letters), meeting.terms), lost)
+    proxies = client.get_meeting(meeting.name, numbers=True).proxies
+    lost = lost_proxies(proxies, excluded)
+    if not lost:
+        return {}
+    return describe(MeetingMembers(Directory(client, codes), meeting.terms), lost)

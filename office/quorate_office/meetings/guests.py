@@ -31,14 +31,14 @@ def find_guest(directory: Directory, meeting: Meeting, name: str) -> Member | No
     """Return the guest who has exactly this name."""
     guests = MeetingMembers(directory, meeting.terms).guests.values()
     key = name_key(name)
-    return next((each for each in guests if name_key(each.display_name) == key), None)
+    return next((guest for guest in guests if name_key(guest.display_name) == key), None)
 
 
 def add_guest(directory: Directory, meeting: Meeting, name: str) -> Member:
     """Return the guest of this name, who is added if there is none. Raises LocalError."""
     name = tidy(name)
     electorate = meeting.terms.meeting_id
-    _check(directory, meeting, name)
+    _check_name(directory, meeting, name)
     with directory.codes.locked():  # or a double click would add two
         if known := find_guest(directory, meeting, name):
             return known
@@ -64,7 +64,8 @@ def add_guest(directory: Directory, meeting: Meeting, name: str) -> Member:
     return as_guest(Voter(name=login, display_name=name, number=number, key_pairs=1))
 
 
-def _check(directory: Directory, meeting: Meeting, name: str) -> None:
+def _check_name(directory: Directory, meeting: Meeting, name: str) -> None:
+    """Raise LocalError unless the meeting can have a guest of this name."""
     if not meeting.terms.has_electorate:
         raise local_error(
             f"{meeting.name} has no list of members of its own, so only members can hold proxies; "
@@ -88,13 +89,16 @@ def _check(directory: Directory, meeting: Meeting, name: str) -> None:
 
 
 def remove_guest(client: Client, meeting: Meeting, guest: Member) -> None:
-    """Take back `add_guest`. The nodes refuse that during a secret vote, and the guest stays."""
+    """Undo `add_guest`. The nodes refuse that during a secret vote, and the guest then stays."""
     removal = RollChange(Remove(guest.number), guest.login_id)
     client.change_electorate(meeting.terms.meeting_id, [(removal, None)])
 
 
 def all_guests(client: Client) -> Iterator[Voter]:
     """Yield the guests of every meeting, also of those that have ended."""
-    for each in client.list_meetings() if client.get_roll_head().takes_details else ():
-        terms = client.get_meeting(each.name).terms
-        yield from guests_of(client, terms.meeting_id) if terms.has_electorate else ()
+    if not client.get_roll_head().takes_details:
+        return
+    for summary in client.list_meetings():
+        terms = client.get_meeting(summary.name).terms
+        if terms.has_electorate:
+            yield from guests_of(client, terms.meeting_id)

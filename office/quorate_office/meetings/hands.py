@@ -1,5 +1,8 @@
 """A show of hands: checking its totals, the outcome that they give, and entering them.
 
+`plan_hands` finds the vote and who was entitled, `preview_hands` checks and counts the typed
+totals, and `enter_hands` stores them. That may be long after the hands were raised.
+
 Rule 1: whatever can be refused is checked before an open vote is annulled.
 Rule 2: an annulled vote stays in the minutes, and its copy takes the totals.
 Rule 3: each step first looks at what is done, so a repeat finishes an interrupted entry.
@@ -60,11 +63,11 @@ class HandsPlan:
     """What entering a show of hands would do.
 
     Attributes:
-        vote: the vote that was named, or the copy that it has got.
-        presence: who was entitled when it was held.
+        vote: the vote that was named, or the latest copy that replaces it.
+        presence: who was entitled when the hands were raised.
         held_us: when that was; 0 for now.
-        has_changed: the members or their weights have changed since. Today's count.
-        weights: of those entitled, by member number.
+        has_changed: whether members or weights have changed since. The nodes count with today's.
+        weights: the weight of each entitled member, by number.
         lost: the proxies that do not count, because their holders are excluded.
     """
 
@@ -78,7 +81,7 @@ class HandsPlan:
 
     @property
     def definition(self) -> Definition:
-        """The definition of its election."""
+        """The definition of the election that records the show of hands."""
         return self.vote.draft.definition_by_hands(self.meeting.terms, self.held_us)
 
     @property
@@ -88,13 +91,18 @@ class HandsPlan:
 
     @property
     def measures(self) -> tuple[str, ...]:
-        """The fields of `Hands` that its rules need."""
+        """The totals that the vote's rules need: "heads", "weights" or both."""
         return measures_of(self.definition)
 
     @property
     def takes_blanks(self) -> bool:
         """Whether abstentions are blank votes. A motion has a choice for them."""
         return self.question.blank and not self.question.counting_method.is_motion
+
+    @property
+    def choice_of_others(self) -> int | None:
+        """The default for the `others` of `add_up`: yes on a motion, and otherwise no vote."""
+        return 0 if self.question.counting_method.is_motion else None
 
     @property
     def is_entered(self) -> bool:
@@ -108,7 +116,7 @@ class HandsPlan:
 
 
 class Entered(NamedTuple):
-    """The vote that has the totals. `annulled` names the one that it replaces, if any."""
+    """The result of `enter_hands`. `annulled` names the vote that `vote` replaces, or is ""."""
 
     meeting: Meeting
     vote: MeetingVote
@@ -138,69 +146,83 @@ def objection_to_hands(meeting: Meeting, vote: MeetingVote) -> Message | None:
 def plan_hands(client: Client, meeting: str, which: str, *, held_us: int = 0) -> HandsPlan:
     """Check that a vote can be a show of hands, or is one. Raises MeetingRefused and LocalError.
 
-    A `held_us` without seconds means the end of that minute. After the meeting's end, its default
-    is `first_held_us`.
+    `which` names the vote as for `votes.find_vote`. A `held_us` without seconds means the end of
+    that minute. After the meeting's end, its default is `first_held_us`.
     """
-    found = client.get_meeting(meeting)
-    vote = votes.find_vote(found, which)
-    if objection := objection_to_hands(found, vote):
+    current = client.get_meeting(meeting)
+    vote = votes.find_vote(current, which)
+    if objection := objection_to_hands(current, vote):
         raise MeetingRefused(ActionOutcome.VOTE_INVALID, objection)
-    vote = _with_copies(found, vote)[-1]
+    vote = _chain_of_copies(current, vote)[-1]
     if _is_entered(vote) and vote.presence:
         weights = dict[int, int]()
         with suppress(NotFound):  # the attendance is deleted
-            weights = _weights(client.get_entitled(meeting, vote.name))
-        return HandsPlan(found, vote, vote.presence, vote.opened_us, weights=weights)
+            weights = _entitled_weights(client.get_entitled(meeting, vote.name))
+        return HandsPlan(current, vote, vote.presence, vote.opened_us, weights=weights)
+
     if vote.state in {VoteState.CLOSED, VoteState.PUBLISHED}:
-        raise _over(vote)
-    if found.state == MeetingState.PLANNED:
+        raise _vote_over_error(vote)
+    if current.state == MeetingState.PLANNED:
         raise MeetingRefused(ActionOutcome.MEETING_NOT_OPEN)
     if client.get_roll_head().data_format < DataFormat.V6:
         raise NotDone(NEEDS_FORMAT_6)
-    guards.require_no_other_vote(found, vote.name)
+    guards.require_no_other_vote(current, vote.name)
     if not votes.is_unopened(vote):
-        _check_room_for_copy(client, found, vote)
+        _check_room_for_copy(client, current, vote)
+
     now_us = validation.timestamp(client.cluster_clock(), "now").ToMicroseconds()
-    held_us = _check_time(found, held_us or first_held_us(found, which), now_us)
+    held_us = _check_time(current, held_us or first_held_us(current, which), now_us)
     entitled = client.get_entitled(meeting, vote.name, held_us=held_us or now_us)
-    lost = exclusions.lost_proxies(entitled.proxies, vote.draft.excluded)
-    has_changed = have_members_changed(client, found, held_us)
-    return HandsPlan(found, vote, entitled.presence, held_us, has_changed, _weights(entitled), lost)
+    return HandsPlan(
+        meeting=current,
+        vote=vote,
+        presence=entitled.presence,
+        held_us=held_us,
+        has_changed=have_members_changed(client, current, held_us),
+        weights=_entitled_weights(entitled),
+        lost=exclusions.lost_proxies(entitled.proxies, vote.draft.excluded),
+    )
 
 
-def _with_copies(meeting: Meeting, vote: MeetingVote) -> list[MeetingVote]:
+def _chain_of_copies(meeting: Meeting, vote: MeetingVote) -> list[MeetingVote]:
     """Return the annulled votes that a vote replaces, itself, and the copies that replace it."""
-    found = [vote]
-    while before := [each for each in meeting.votes if hands_name(each.name) == found[0].name]:
-        found[:0] = before
-    while found[-1].state == VoteState.ANNULLED and (
-        copy := meeting.vote(hands_name(found[-1].name))
-    ):
-        found.append(copy)
-    return found
+    chain = [vote]
+    while original := _replaced_by(meeting, chain[0].name):
+        chain.insert(0, original)
+    while chain[-1].state == VoteState.ANNULLED:
+        copy = meeting.vote(hands_name(chain[-1].name))
+        if copy is None:
+            break
+        chain.append(copy)
+    return chain
+
+
+def _replaced_by(meeting: Meeting, name: str) -> MeetingVote | None:
+    """Return the vote of which the named one is the copy, if there is one."""
+    return next((vote for vote in meeting.votes if hands_name(vote.name) == name), None)
 
 
 def first_held_us(meeting: Meeting, which: str) -> int:
     """Return the time of the show of hands that an entry after the meeting corrects, or 0."""
-    found = _with_copies(meeting, votes.find_vote(meeting, which))
-    times = [each.opened_us for each in found if each.hands_us and each.state == VoteState.ANNULLED]
-    return times[-1] if times and meeting.ended_us else 0
+    chain = _chain_of_copies(meeting, votes.find_vote(meeting, which))
+    annulled = [vote for vote in chain if vote.hands_us and vote.state == VoteState.ANNULLED]
+    return annulled[-1].opened_us if annulled and meeting.ended_us else 0
 
 
-def cautions(client: Client, letters: CodeList | None, plan: HandsPlan) -> list[Message]:
-    """Return what the chair must know before confirming: lost proxies, and later changes."""
+def cautions(client: Client, codes: CodeList | None, plan: HandsPlan) -> list[Message]:
+    """Return the warnings to show before the chair confirms: lost proxies, and later changes."""
     meeting = plan.meeting
-    found = list[Message]()
+    warnings = list[Message]()
     if plan.lost:
-        members = MeetingMembers(Directory(client, letters), meeting.terms)
-        found += exclusions.describe(members, plan.lost).values()
+        members = MeetingMembers(Directory(client, codes), meeting.terms)
+        warnings += exclusions.describe(members, plan.lost).values()
     if plan.held_us and not plan.is_entered:
-        first = _with_copies(meeting, plan.vote)[0]
-        found += changes_since(client, letters, meeting, first, plan.held_us)
-    return found
+        original = _chain_of_copies(meeting, plan.vote)[0]
+        warnings += changes_since(client, codes, meeting, original, plan.held_us)
+    return warnings
 
 
-def _weights(entitled: EntitledSet) -> dict[int, int]:
+def _entitled_weights(entitled: EntitledSet) -> dict[int, int]:
     return {member: entitled.weights.get(member, 1) for member in entitled.voters.values()}
 
 
@@ -208,7 +230,7 @@ def _is_entered(vote: MeetingVote) -> bool:
     return bool(vote.hands_us) and vote.state != VoteState.ANNULLED
 
 
-def _over(vote: MeetingVote) -> MeetingRefused:
+def _vote_over_error(vote: MeetingVote) -> MeetingRefused:
     text = (
         f"{vote.name}: this vote is over; to replace its result by a show of hands, annul it first"
     )
@@ -216,6 +238,7 @@ def _over(vote: MeetingVote) -> MeetingRefused:
 
 
 def _check_room_for_copy(client: Client, meeting: Meeting, vote: MeetingVote) -> None:
+    """Raise now if the cluster would refuse the copy, after the vote was annulled (rule 1)."""
     if meeting.state == MeetingState.ENDED:
         if not vote.hands_us or meeting.is_attendance_deleted:
             raise MeetingRefused(ActionOutcome.MEETING_ENDED)
@@ -229,26 +252,28 @@ def _check_room_for_copy(client: Client, meeting: Meeting, vote: MeetingVote) ->
 
 
 def _check_time(meeting: Meeting, held_us: int, now_us: int) -> int:
+    """Return the time to record, or 0 for now. Raises LocalError if it is outside the meeting."""
     if not held_us:
         if meeting.ended_us:
             text = "the meeting has ended; say with --held when the show of hands was held"
             raise local_error(text, code="hands-time-missing")
         return 0
     last_us = meeting.ended_us or now_us
-    end_us = held_us if held_us % _MINUTE_US else held_us + _MINUTE_US - 1
+    has_seconds = held_us % _MINUTE_US != 0
+    end_us = held_us if has_seconds else held_us + _MINUTE_US - 1
     if end_us < meeting.began_us or held_us > last_us:
         text = "that time is not during the meeting, or is in the future; check its time zone"
         raise local_error(text, code="hands-time-outside")
     return min(end_us, last_us)
 
 
-def scale_of(plan: HandsPlan, letters: CodeList | None) -> Scale:
-    """Return the scale of the meeting's shares, with what the member list knows of it."""
+def scale_of(plan: HandsPlan, codes: CodeList | None) -> Scale:
+    """Return the scale in which to read typed weights: the meeting's unit, total and largest."""
     unit = WeightUnit(plan.meeting.terms.weight_unit)
-    listed = share_settings(letters)
-    known = listed.scale({}) if listed.unit == unit else Scale(unit)
+    settings = share_settings(codes)
+    scale = settings.scale({}) if settings.unit == unit else Scale(unit)
     largest = max(plan.weights.values(), default=0)
-    return known._replace(total=plan.presence.members.weight, largest=largest)
+    return scale._replace(total=plan.presence.members.weight, largest=largest)
 
 
 def read_total(text: str, measure: str, scale: Scale, page_mark: str = "") -> int:
@@ -258,29 +283,35 @@ def read_total(text: str, measure: str, scale: Scale, page_mark: str = "") -> in
 
 
 def add_up(plan: HandsPlan, named: Iterable[tuple[int, int, str]], others: int | None) -> Hands:
-    """Return the totals of single members' hands. Raises LocalError.
+    """Return the totals for hands that were recorded member by member. Raises LocalError.
 
-    `named` has each one's place in the totals, number and name. Everybody else who is entitled
-    counts at the place `others`. The place None, or one beyond the last, is for not voting.
+    `named` has the index of the choice, the number and the name of each member. Everybody else who
+    is entitled counts for the choice `others`. The index after the last choice is for blank votes.
+    None, or a higher index, is for not voting.
     """
-    places = dict[int, int]()
-    for place, number, name in named:
+    choices = dict[int, int]()
+    for choice, number, name in named:
         if number not in plan.weights:
             text = f"{quoted(name)} was not entitled to vote; check the attendance"
             raise local_error(text, code="hands-not-entitled", name=name)
-        if places.setdefault(number, place) != place:
+        if choices.setdefault(number, choice) != choice:
             text = f"{quoted(name)} is counted for two choices; keep one"
             raise local_error(text, code="hands-twice", name=name)
-    raised = [
-        [weight for number, weight in plan.weights.items() if places.get(number, others) == place]
-        for place in range(len(plan.question.choices) + 1)
-    ]
-    totals = {"heads": tuple(map(len, raised)), "weights": tuple(map(sum, raised))}
-    return Hands(**{measure: totals[measure] for measure in plan.measures})
+
+    heads = list[int]()
+    weights = list[int]()
+    for choice in range(len(plan.question.choices) + 1):
+        voters = [number for number in plan.weights if choices.get(number, others) == choice]
+        heads.append(len(voters))
+        weights.append(sum(plan.weights[number] for number in voters))
+    return Hands(
+        heads=tuple(heads) if "heads" in plan.measures else (),
+        weights=tuple(weights) if "weights" in plan.measures else (),
+    )
 
 
 def preview_hands(plan: HandsPlan, hands: Hands) -> Publication:
-    """Return the result that these totals would give. A tie for the lot stands here.
+    """Return the result that these totals would give. A tie that the lot would decide stays a tie.
 
     Raises MeetingRefused and LocalError if they cannot be right.
     """
@@ -310,7 +341,7 @@ def preview_hands(plan: HandsPlan, hands: Hands) -> Publication:
 
 
 def verdict_of(preview: Publication) -> tuple[object, ...]:
-    """Return what the chair confirms of a preview."""
+    """Return the outcome of a preview without its figures, for comparing."""
     [result] = preview.results
     return result.decision, result.elected, result.runoff
 
@@ -319,18 +350,17 @@ def _check_totals(plan: HandsPlan, hands: Hands) -> None:
     voting = plan.presence.voting
     if problem := hands.why_unfit(plan.definition):
         raise local_error(f"the totals do not fit: {problem}", code="hands-unfit")
-    if not any(map(any, hands)):
+    if not any(hands.heads) and not any(hands.weights):
         text = "all totals are 0; enter how many voted for each choice"
         raise local_error(text, code="hands-none")
-    if plan.has_changed and (
-        sum(hands.heads) > voting.voters or sum(hands.weights) > voting.weight
-    ):
+    if plan.has_changed and hands.exceeds(voting):
         text = (
             "those entitled have fewer votes than that today, and the members or their weights "
             "have changed since that time; if the numbers are right, undo that change first"
         )
         raise MeetingRefused(ActionOutcome.TOO_MANY_HANDS, Message(text, code="hands-too-many-now"))
-    if (total := sum(hands.heads)) > voting.voters:
+    total = sum(hands.heads)
+    if total > voting.voters:
         because = Message(
             f"that is {total} votes, and only {voting.voters} members were entitled; check the "
             "numbers and the attendance",
@@ -356,23 +386,28 @@ def _check_totals(plan: HandsPlan, hands: Hands) -> None:
 
 
 def _check_possible(plan: HandsPlan, hands: Hands) -> None:
+    """Raise LocalError for a total by weight that the entitled members cannot have raised."""
     weights = sorted(plan.weights.values())
     unit = WeightUnit(plan.meeting.terms.weight_unit)
-    if plan.has_changed:  # the chair has added up the weights of that time
-        total = next((each for each in hands.weights if 0 < each < weights[0]), None)
+    if plan.has_changed:
+        # The chair has added up the weights of that time, so only a total that is too small shows.
+        impossible = next((total for total in hands.weights if 0 < total < weights[0]), None)
     else:
-        total = impossible_total(hands, weights)
-    if total is not None:
-        shown, least, most = (as_message(each, unit) for each in (total, weights[0], weights[-1]))
-        raise local_error(
-            f"these hands cannot add up to {shown}, since those entitled have from {least} to "
-            f"{most} each; give the sum of their {'shares' if unit else 'weights'}, or name them "
-            "with --member",
-            code="hands-impossible",
-            total=shown,
-            least=least,
-            most=most,
-        )
+        impossible = impossible_total(hands, weights)
+    if impossible is None:
+        return
+    total = as_message(impossible, unit)
+    least = as_message(weights[0], unit)
+    most = as_message(weights[-1], unit)
+    raise local_error(
+        f"these hands cannot add up to {total}, since those entitled have from {least} to "
+        f"{most} each; give the sum of their {'shares' if unit else 'weights'}, or name them "
+        "with --member",
+        code="hands-impossible",
+        total=total,
+        least=least,
+        most=most,
+    )
 
 
 def impossible_total(hands: Hands, ascending: Sequence[int]) -> int | None:
@@ -381,13 +416,20 @@ def impossible_total(hands: Hands, ascending: Sequence[int]) -> int | None:
     Any k members weigh between the k lightest and the k heaviest. A total within those bounds
     passes, since a chair may have rounded it.
     """
-    least = list(accumulate(ascending, initial=0))
-    most = list(accumulate(reversed(ascending), initial=0))
-    counts = hands.heads or [bisect_left(most, each) for each in hands.weights]
-    everybody = sum(hands.weights)
-    together = max(sum(counts), bisect_left(most, everybody) * (not hands.heads))
-    for members, total in (*zip(counts, hands.weights, strict=True), (together, everybody)):
-        if members >= len(least) or not least[members] <= total <= most[members]:
+    lightest = list(accumulate(ascending, initial=0))
+    heaviest = list(accumulate(reversed(ascending), initial=0))
+    grand_total = sum(hands.weights)
+    if hands.heads:
+        head_counts = list(hands.heads)
+        all_heads = sum(head_counts)
+    else:
+        # Heads were not counted. Assume the fewest members who can reach each total.
+        head_counts = [bisect_left(heaviest, total) for total in hands.weights]
+        all_heads = max(sum(head_counts), bisect_left(heaviest, grand_total))
+
+    to_check = [*zip(head_counts, hands.weights, strict=True), (all_heads, grand_total)]
+    for members, total in to_check:
+        if members > len(ascending) or not lightest[members] <= total <= heaviest[members]:
             return total
     return None
 
@@ -403,14 +445,14 @@ def enter_hands(  # noqa: PLR0913 - a vote, its totals, what the chair saw, and 
     seen: str | None = None,
     shown: Publication | None = None,
     gettext: Translate = untranslated,
-    letters: CodeList | None = None,
+    codes: CodeList | None = None,
 ) -> Entered:
     """Enter a show of hands, after annulling its vote if that is open.
 
-    `seen` and `letters` are as in `votes.open_vote`. The outcome must be that of the preview
+    `seen` and `codes` are as in `votes.open_vote`. The outcome must be that of the preview
     `shown`. Raises MeetingRefused and LocalError.
     """
-    follow_members(client, letters, client.get_meeting(meeting))
+    follow_members(client, codes, client.get_meeting(meeting))
     follow_meeting(client, folder, meeting)
     plan = plan_hands(client, meeting, which, held_us=held_us)
     vote = plan.vote
@@ -420,33 +462,45 @@ def enter_hands(  # noqa: PLR0913 - a vote, its totals, what the chair saw, and 
     if shown and verdict_of(shown) != verdict_of(expected):
         text = "the attendance has changed, and with it the outcome; look at it again"
         raise MeetingRefused(ActionOutcome.ATTENDANCE_DIFFERS, Message(text, code="hands-changed"))
+
     if plan.annuls:
-        votes.annul_vote(
-            client, folder, vote.name, gettext("Replaced by a show of hands."), is_replaced=True
-        )
-    found = client.get_meeting(meeting)
+        reason = gettext("Replaced by a show of hands.")
+        votes.annul_vote(client, folder, vote.name, reason, is_replaced=True)
+    current = client.get_meeting(meeting)
     name = vote.name
+    # A vote without ballots is prepared again when it is annulled, and needs no copy.
+    latest = votes.find_vote(current, name)
+    if latest.state == VoteState.ANNULLED:
+        name = votes.add_after(client, current, latest, hands_name(name), vote.draft)
+
     is_new = False
-    if (now := votes.find_vote(found, name)).state == VoteState.ANNULLED:
-        name = votes.add_after(client, found, now, hands_name(name), vote.draft)
     if not _is_entered(vote):
         digest = vote.draft.digest
-        act = client.enter_hands(meeting, name, hands, held_us=plan.held_us, draft=digest)
-        if is_new := act.outcome != ActionOutcome.VOTE_OPENED:  # or another officer was faster
-            require(act)
-    found = client.get_meeting(meeting)
-    vote = votes.find_vote(found, name)
+        result = client.enter_hands(meeting, name, hands, held_us=plan.held_us, draft=digest)
+        if result.outcome != ActionOutcome.VOTE_OPENED:  # or another officer was faster
+            require(result)
+            is_new = True
+
+    current = client.get_meeting(meeting)
+    vote = votes.find_vote(current, name)
     if not is_new and not _has_totals(client, vote, expected):
-        raise _over(vote)
+        raise _vote_over_error(vote)
     follow_meeting(client, folder, meeting)
-    annulled = next((it.name for it in found.votes if hands_name(it.name) == name), "")
-    return Entered(found, vote, is_new, annulled)
+    annulled = _replaced_by(current, name)
+    return Entered(current, vote, is_new, annulled.name if annulled else "")
 
 
 def _has_totals(client: Client, vote: MeetingVote, expected: Publication) -> bool:
+    """Return whether a vote is a show of hands with exactly the expected totals."""
     if not _is_entered(vote):
         return False
-    if (results := client.wait_results(vote.name)).outcome != GetResultsOutcome.AVAILABLE:
+    results = client.wait_results(vote.name)
+    if results.outcome != GetResultsOutcome.AVAILABLE:
         return False
-    [found], [result] = fetch_publication(client, vote.name, results).results, expected.results
-    return (found.counts, found.blank, found.heads) == (result.counts, result.blank, result.heads)
+    [actual] = fetch_publication(client, vote.name, results).results
+    [wanted] = expected.results
+    return (actual.counts, actual.blank, actual.heads) == (
+        wanted.counts,
+        wanted.blank,
+        wanted.heads,
+    )

@@ -1,6 +1,8 @@
 """A meeting's key and charter, which are made before members get their links.
 
-The key signs each secret vote for the chair. Without tellers it also opens the ballots.
+The key signs each secret vote for the chair. *Tellers* are the trustees who decrypt the ballots; a
+meeting without tellers uses this key for that too. The *charter* is the part of the terms that
+names the chair's key and the trustees.
 
 Rule 1: on this machine only its file mode protects the key, so that a vote needs no passphrase.
 Rule 2: its backup is encrypted under six words. Restoring it lets another machine take over.
@@ -71,11 +73,12 @@ def needs_key(folder: Path, terms: MeetingTerms) -> bool:
 @contextmanager
 def unlock(folder: Path, terms: MeetingTerms) -> Generator[TrusteeSession]:
     """Yield the meeting's private keys. Raises LocalError."""
-    with _own_key(folder, terms).unlock("") as session:
+    with _require_key(folder, terms).unlock("") as session:
         yield session
 
 
-def _own_key(folder: Path, terms: MeetingTerms) -> ElectionKey:
+def _require_key(folder: Path, terms: MeetingTerms) -> ElectionKey:
+    """Return the meeting's key. Raises LocalError without a charter, or if the key is elsewhere."""
     charter_of(terms)
     if needs_key(folder, terms):
         raise local_error(
@@ -94,7 +97,8 @@ def prepare(client: Client, folder: Path, meeting: str) -> Charter:
     if terms.charter:
         return charter_of(terms)
     invited = list_tellers(client, folder, terms)
-    if waiting := ", ".join(each.name for each in invited if each.keys is None):
+    waiting = ", ".join(teller.name for teller in invited if teller.keys is None)
+    if waiting:
         raise local_error(
             f"these tellers have not made their keys yet: {waiting}",
             code="tellers-not-ready",
@@ -102,9 +106,9 @@ def prepare(client: Client, folder: Path, meeting: str) -> Charter:
         )
     key = ElectionKey.at(folder, terms.meeting_id)
     key.create(Draft(terms.meeting_id, meeting, (client.officer_name(),)), "")
-    own = key.read().trustee
-    trustees = tuple(each.keys for each in invited if each.keys) or (own,)
-    charter = client.make_charter(terms.meeting_id, own.signing_key, trustees)
+    chair = key.read().trustee
+    trustees = tuple(teller.keys for teller in invited if teller.keys) or (chair,)
+    charter = client.make_charter(terms.meeting_id, chair.signing_key, trustees)
     changed = replace(terms, charter=charter.written)
     result = client.put_meeting(meeting, changed, replaces=terms.digest)
     if result.outcome is not ActionOutcome.DONE:
@@ -117,7 +121,7 @@ def key_backup(folder: Path, terms: MeetingTerms, words: str = "") -> tuple[byte
 
     Without `words`, new ones are drawn.
     """
-    backup, words = with_passphrase(_own_key(folder, terms).read(), words)
+    backup, words = with_passphrase(_require_key(folder, terms).read(), words)
     return backup.written, words
 
 
@@ -136,9 +140,9 @@ def lacks_backup(folder: Path, terms: MeetingTerms) -> bool:
 def keep_backup(folder: Path, terms: MeetingTerms, words: str) -> KeyFile:
     """Return the kept backup, which is made if there is none. Raises LocalError for other words."""
     check_passphrase(words)
-    if kept := kept_backup(folder, terms):
-        unlock_file(kept, words)
-        return kept
+    if existing := kept_backup(folder, terms):
+        unlock_file(existing, words)
+        return existing
     backup, _ = key_backup(folder, terms, words)
     write_file(_backup_file(folder, terms), backup)
     forget_passphrases(folder, terms.meeting_id.hex())
@@ -147,7 +151,8 @@ def keep_backup(folder: Path, terms: MeetingTerms, words: str) -> KeyFile:
 
 def forget_backup(folder: Path, terms: MeetingTerms) -> None:
     """Let the next backup have a new passphrase. Raises LocalError."""
-    with writing(file := _backup_file(folder, terms)):
+    file = _backup_file(folder, terms)
+    with writing(file):
         file.unlink(missing_ok=True)
     forget_passphrases(folder, terms.meeting_id.hex())
 
@@ -181,7 +186,7 @@ def invite_tellers(  # noqa: PLR0913 - the tellers, and where their links lead
     set. Otherwise the links made before stop working. With no `names`, there are no tellers.
     """
     terms = client.get_meeting(meeting).terms
-    names = [" ".join(each.split()) for each in names]
+    names = [" ".join(name.split()) for name in names]
     contacts = _read_contacts(folder, terms)
     if renew or not names or list(contacts.trustees) != names:
         contacts = _new_contacts(terms, names, site)
@@ -211,18 +216,21 @@ def _new_contacts(terms: MeetingTerms, names: Sequence[str], site: str) -> Conta
 def list_tellers(client: Client, folder: Path, terms: MeetingTerms) -> list[Teller]:
     """Return the tellers who were invited from this folder. Raises LocalError."""
     contacts = _read_contacts(folder, terms)
-    sent: dict[str, Trustee] = {}
+    if not contacts.trustees:
+        return []
+    public_keys: dict[str, Trustee] = {}
     with suppress(NotFound):  # the invitation was interrupted; making new links repeats it
-        for file in client.get_relay(contacts.tokens[0]).files if contacts.trustees else ():
-            with suppress(ValueError):
-                keys = PublicKeys.read(file.content).trustee
-                sent[keys.name] = keys
-    return [Teller(name, contacts.link(name), sent.get(name)) for name in contacts.trustees]
+        for file in client.get_relay(contacts.tokens[0]).files:
+            with suppress(ValueError):  # the relay also has files of other kinds
+                trustee = PublicKeys.read(file.content).trustee
+                public_keys[trustee.name] = trustee
+    return [Teller(name, contacts.link(name), public_keys.get(name)) for name in contacts.trustees]
 
 
 def retire(client: Client, folder: Path, meeting: str, terms: MeetingTerms) -> None:
     """Delete the meeting's key from this machine, and close the tellers' relay."""
-    if (contacts := _read_contacts(folder, terms)).trustees:
+    contacts = _read_contacts(folder, terms)
+    if contacts.trustees:
         _put_relay(client, meeting, terms, contacts, closed=True)
     with Store(folder, create=False) as store:
         Documents(store, TELLERS).delete(_contacts_name(terms))
@@ -233,7 +241,8 @@ def retire(client: Client, folder: Path, meeting: str, terms: MeetingTerms) -> N
 def _put_relay(
     client: Client, meeting: str, terms: MeetingTerms, contacts: Contacts, *, closed: bool = False
 ) -> None:
-    """The draft has the meeting's id and name, by which web servers find its votes."""
+    """Store the relay through which the tellers exchange their files."""
+    # Web servers find the meeting's votes by the id and the name in this draft.
     draft = Draft(terms.meeting_id, meeting, tuple(contacts.trustees))
     client.put_relay(terms.meeting_id, contacts.tokens, draft=draft.written, closed=closed)
 

@@ -1,4 +1,7 @@
-"""Finds a meeting's members by name, number or QR code. A query costs what it returns."""
+"""Finds a meeting's members by name, number or QR code.
+
+Every lookup is an indexed query of the `Directory`, so none reads the whole member list.
+"""
 
 import json
 import re
@@ -43,18 +46,21 @@ class MeetingMembers:
     """
 
     def __init__(self, directory: Directory, terms: MeetingTerms, *, guests: bool = False) -> None:
-        self._directory, self._terms, self._groups = directory, terms, terms.groups
+        self._directory = directory
+        self._terms = terms
+        self._groups = terms.groups
+        # The electorate whose codes vote here. It is empty if members use their lasting codes.
         self._electorate = terms.meeting_id if terms.codes == ELECTION_CODES else b""
         self._finds_guests = guests
 
     @cached_property
     def guests(self) -> dict[int, Member]:
-        """Those who hold proxies and are no members, by number, in the order of their names."""
+        """The people who hold proxies and are no members, by number, sorted by name."""
         if not self._terms.has_electorate:
             return {}
         entries = guests_of(self._directory.client, self._terms.meeting_id)
-        entries.sort(key=lambda each: each.display_name.casefold())
-        return {each.number: as_guest(each) for each in entries}
+        entries.sort(key=lambda entry: entry.display_name.casefold())
+        return {entry.number: as_guest(entry) for entry in entries}
 
     def search(
         self,
@@ -65,62 +71,65 @@ class MeetingMembers:
         offset: int = 0,
         limit: int,
     ) -> Found:
-        """Return one page of those who match, by name. `among` and `without` have numbers.
+        """Return one page of the matches, sorted by name, with the guests first.
 
-        Guests come first.
+        `among` and `without` are members' numbers. A negative `limit` means all.
         """
         guests = [
-            each
-            for each in self._found_guests().values()
-            if (among is None or each.number in among) and each.number not in without
-            if _has_words(each, text)
+            guest
+            for guest in self._findable_guests().values()
+            if (among is None or guest.number in among) and guest.number not in without
+            if _has_words(guest, text)
         ]
-        shown = guests[offset : offset + limit] if limit >= 0 else guests[offset:]
+        guests_on_page = guests[offset : offset + limit] if limit >= 0 else guests[offset:]
         members, total = self._directory.search(
             text,
             groups=self._groups,
             numbers=among,
             without_numbers=without,
             offset=max(0, offset - len(guests)),
-            limit=limit - len(shown),
+            limit=limit - len(guests_on_page),
         )
-        signed = self._belonging(members)
-        return Found(shown + signed, len(guests) + total - len(members) + len(signed))
+        in_meeting = self._in_meeting(members)
+        dropped = len(members) - len(in_meeting)
+        return Found(guests_on_page + in_meeting, len(guests) + total - dropped)
 
     def get(self, number: int) -> Member | None:
         """Return the member who has a number."""
-        found = self._belonging(self._directory.by_numbers([number]).values())
-        return found[0] if found else self._found_guests().get(number)
+        members = self._in_meeting(self._directory.by_numbers([number]).values())
+        return members[0] if members else self._findable_guests().get(number)
 
     def names(self, numbers: Iterable[int]) -> dict[int, str]:
         """Return a name that `find` accepts for each member or guest. Namesakes get an addition."""
         wanted = set(numbers)
-        found = self._belonging(self._directory.by_numbers(wanted).values())
-        others = wanted - {each.number for each in found}
-        return self._names(found + [self.guests[each] for each in others if each in self.guests])
+        members = self._in_meeting(self._directory.by_numbers(wanted).values())
+        others = wanted - {member.number for member in members}
+        guests = [self.guests[number] for number in others if number in self.guests]
+        return self._distinct_names(members + guests)
 
     def suggest(self, text: str) -> list[str]:
         """Return the first few `names` that match what has been typed."""
-        return list(self._names(self.search(text, limit=MAX_SUGGESTIONS).members).values())
+        matches = self.search(text, limit=MAX_SUGGESTIONS).members
+        return list(self._distinct_names(matches).values())
 
     def find(self, text: str) -> Member:
         """Return the one member whom a name, a part of it, a number or an address means.
 
         Raises LocalError if it fits nobody, or several.
         """
-        found = self._matching(text.strip()) if name_key(text).strip() else []
-        if not found:
+        matches = self._best_matches(text.strip()) if name_key(text).strip() else []
+        if not matches:
             problem = f"no member of the meeting matches {text!r}"
             raise local_error(problem, code="member-unknown", text=text)
-        if len(found) > 1:
-            listed = ", ".join(self._names(found[:MAX_NAMED_MATCHES]).values())
+        if len(matches) > 1:
+            listed = ", ".join(self._distinct_names(matches[:MAX_NAMED_MATCHES]).values())
             raise local_error(
                 f"{text!r} matches several members, such as {listed}; write one of them in full",
                 code="member-ambiguous",
                 names=listed,
                 text=text,
             )
-        return found[0]
+        return matches[0]
 
     def scanned(self, text: str) -> Member | None:
         """Return the member whose door code, personal link or voting code this is.
@@ -129,78 +138,111 @@ class MeetingMembers:
         """
         if door := _DOOR_CODE.search(text):
             return self.get(int(door[1]))
-        if not (code := code_in(text)):
+        code = code_in(text)
+        if not code:
             return None
-        directory = self._directory
-        sql = "SELECT login FROM codes WHERE code = ? AND +list = ?"
-        listed = () if self._electorate else directory.store.query(sql, (code, directory.list))
-        if not (logins := [login for (login,) in listed]):
+        logins = self._logins_in_code_list(code)
+        if not logins:
             try:
-                key = directory.client.voter_by_code(code=code)
+                key = self._directory.client.voter_by_code(code=code)
             except Unauthenticated:
                 return None
-            for guest in self._found_guests().values():
-                if (key.electorate, key.name) == (self._terms.meeting_id, guest.login_id):
+            for guest in self._findable_guests().values():
+                if key.electorate == self._terms.meeting_id and key.name == guest.login_id:
                     return guest
             logins = [key.name] if key.electorate == self._electorate else []
-        return next(iter(self._belonging(map(directory.get, logins))), None)
+        members = self._in_meeting(map(self._directory.get, logins))
+        return members[0] if members else None
 
-    def _matching(self, text: str) -> list[Member]:
-        """Return those of the best kind of match. A whole name or number wins over a part."""
-        directory = self._directory
+    def _logins_in_code_list(self, code: str) -> list[str]:
+        """Return who has this lasting code. The list has no codes that are for one meeting."""
+        if self._electorate:
+            return []
+        sql = "SELECT login FROM codes WHERE code = ? AND +list = ?"
+        rows = self._directory.store.query(sql, (code, self._directory.list))
+        return [login for (login,) in rows]
+
+    def _best_matches(self, text: str) -> list[Member]:
+        """Return the matches of the best kind. A whole name or number wins over a part."""
         key = name_key(text)
-        people = directory.similar(text, text, text)
-        for bracket in re.finditer(r" \(", text):
-            people += directory.similar(text[: bracket.start()])
-        near = self._belonging(map(directory.get, dict.fromkeys(each.login_id for each in people)))
-        near += self._found_guests().values()
+        candidates = self._candidates(text)
         return (
-            [each for each in near if key == name_key(_with_addition(each))]
-            or [each for each in near if key == name_key(each.display_name)]
-            or [each for each in near if fold(text) == fold(each.display_name)]
-            or [each for each in near if key in self._identifiers(each)]
-            or [each for each in self._owners_of_several(text) if key in self._identifiers(each)]
+            [member for member in candidates if key == name_key(_with_addition(member))]
+            or [member for member in candidates if key == name_key(member.display_name)]
+            or [member for member in candidates if fold(text) == fold(member.display_name)]
+            or [member for member in candidates if key in self._identifiers(member)]
+            or self._by_further_member_number(text)
             or self.search(text, limit=MAX_SUGGESTIONS).members
         )
 
-    def _owners_of_several(self, text: str) -> list[Member]:
-        """Return those who match and have several member numbers. The index has only the first."""
-        return self._belonging(self._directory.search(text + NUMBER_SEPARATOR).members)
+    def _candidates(self, text: str) -> list[Member]:
+        """Return the guests, and the members whose name, address or number is like the text."""
+        people = self._directory.similar(text, text, text)
+        for bracket in re.finditer(r" \(", text):  # the text may end in a namesake's addition
+            people += self._directory.similar(text[: bracket.start()])
+        logins = dict.fromkeys(person.login_id for person in people)
+        members = self._in_meeting(map(self._directory.get, logins))
+        return [*members, *self._findable_guests().values()]
 
-    def _found_guests(self) -> dict[int, Member]:
+    def _by_further_member_number(self, text: str) -> list[Member]:
+        """Find members with several member numbers by any of them. The index has only the first."""
+        key = name_key(text)
+        members = self._in_meeting(self._directory.search(text + NUMBER_SEPARATOR).members)
+        return [member for member in members if key in self._identifiers(member)]
+
+    def _findable_guests(self) -> dict[int, Member]:
         return self.guests if self._finds_guests else {}
 
     def _identifiers(self, member: Member) -> set[str]:
-        login = member.login_id if self._directory.shows_addresses else ""  # it may be one
-        numbers = member.member_number, *member.member_number.split(NUMBER_SEPARATOR)
-        return set(map(name_key, (login, *numbers, member.email)))
+        # A login id may be a mail address, which not every officer may see.
+        login = member.login_id if self._directory.shows_addresses else ""
+        single_numbers = member.member_number.split(NUMBER_SEPARATOR)
+        identifiers = [login, member.email, member.member_number, *single_numbers]
+        return {name_key(identifier) for identifier in identifiers}
 
-    def _belonging(self, members: Iterable[Member | None]) -> list[Member]:
-        return [each for each in members if each and each.number and each.group in self._groups]
+    def _in_meeting(self, members: Iterable[Member | None]) -> list[Member]:
+        """Return those who are on the signed roll, and in one of the meeting's groups."""
+        return [
+            member
+            for member in members
+            if member and member.number and member.group in self._groups
+        ]
 
-    def _names(self, members: Collection[Member]) -> dict[int, str]:
+    def _distinct_names(self, members: Collection[Member]) -> dict[int, str]:
         values = {
             "groups": json.dumps(self._groups),
             "list": self._directory.list,
-            "numbers": json.dumps([each.number for each in members]),
+            "numbers": json.dumps([member.number for member in members]),
         }
-        shared = {number for (number,) in self._directory.store.query(_HAVE_NAMESAKES, values)}
-        if any(map(is_guest, members)):
-            uses = Counter(name_key(each.display_name) for each in members)
-            shared.update(each.number for each in members if uses[name_key(each.display_name)] > 1)
+        namesakes = {number for (number,) in self._directory.store.query(_HAVE_NAMESAKES, values)}
+        if any(map(is_guest, members)):  # the store does not know the guests
+            uses = Counter(name_key(member.display_name) for member in members)
+            for member in members:
+                if uses[name_key(member.display_name)] > 1:
+                    namesakes.add(member.number)
         return {
-            each.number: _with_addition(each) if each.number in shared else each.display_name
-            for each in members
+            member.number: _with_addition(member)
+            if member.number in namesakes
+            else member.display_name
+            for member in members
         }
+
+
+def electorate_id(terms: MeetingTerms) -> bytes:
+    """Return the id of a meeting's own list of members, or b"" if it uses the cluster's roll."""
+    return terms.meeting_id if terms.has_electorate else b""
 
 
 def _with_addition(member: Member) -> str:
+    """Return a name with something in brackets that tells namesakes apart."""
     return f"{member.display_name} ({member.member_number or member.email or member.number})"
 
 
 def _has_words(guest: Member, text: str) -> bool:
-    known = f"{fold(guest.display_name)} {spell_out(guest.display_name)}"
-    return all(fold(word) in known or spell_out(word) in known for word in split_words(text))
+    spellings = f"{fold(guest.display_name)} {spell_out(guest.display_name)}"
+    return all(
+        fold(word) in spellings or spell_out(word) in spellings for word in split_words(text)
+    )
 
 
 def as_guest(entry: Voter) -> Member:

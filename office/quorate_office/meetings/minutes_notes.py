@@ -1,7 +1,7 @@
 """What officers add to a meeting's minutes: their names, the chair's notes, earlier wordings.
 
 Each text is a row of the store, so shared desks have it, and two officers can edit different ones.
-The rows go with the meeting's attendance; see `participants`.
+The rows are deleted with the meeting's attendance; see `participants`.
 """
 
 import logging
@@ -38,25 +38,28 @@ def earlier_field(vote: str) -> str:
 
 def wording_of(draft: VoteDraft) -> str:
     """Return what a vote asks, on one line."""
-    parts = [draft.description, *(it for q in draft.questions for it in (q.text, q.description))]
-    return visible(" ".join(" ".join(parts).split()))
+    parts = [draft.description]
+    for question in draft.questions:
+        parts += [question.text, question.description]
+    words = " ".join(parts).split()
+    return visible(" ".join(words))
 
 
 def keep_wording(
     client: Client, folder: Path, meeting: Meeting, vote: MeetingVote, new: VoteDraft
 ) -> None:
     """Store the wording that `new` is about to replace, since the cluster keeps only its hash."""
-    if (old := wording_of(vote.draft)) == wording_of(new) or vote.opened_us or not new.questions:
+    old_wording = wording_of(vote.draft)
+    if old_wording == wording_of(new) or vote.opened_us or not new.questions:
         return
-    field = earlier_field(vote.name)
-    if not any((folder / each).exists() for each in (STORE_FILE, CODES_FILE)):
+    if not any((folder / name).exists() for name in (STORE_FILE, CODES_FILE)):
         log.warning(_NOT_KEPT, vote.name, "this folder has no member list; see --codes")
         return
+    field = earlier_field(vote.name)
     try:
-        lines = dict.fromkeys(
-            [*read_notes(client, folder, meeting).get(field, "").splitlines(), old]
-        )
-        save_notes(client, folder, meeting, {field: "\n".join(lines)[:_MAX_EARLIER_LENGTH]})
+        earlier = read_notes(client, folder, meeting).get(field, "").splitlines()
+        distinct = dict.fromkeys([*earlier, old_wording])
+        save_notes(client, folder, meeting, {field: "\n".join(distinct)[:_MAX_EARLIER_LENGTH]})
     except LocalError as error:  # the meeting must go on
         log.warning(_NOT_KEPT, vote.name, error)
 
@@ -105,22 +108,24 @@ def save_notes(client: Client, folder: Path, meeting: Meeting, changed: Mapping[
                 "INSERT INTO meeting_notes VALUES (?, ?, ?)",
                 [(key, field, text) for field, text in texts.items() if text],
             )
-        if replaced and meeting.ended_us:  # perhaps to remove an erased name; too slow before that
+        # The old text may have had the name of an erased person. Scrubbing it from the file is
+        # too slow while the meeting runs.
+        if replaced and meeting.ended_us:
             store.scrub()
 
 
 def forget_note(client: Client, folder: Path, meeting: Meeting, vote: str) -> None:
     """Remove the texts on a vote that is about to be deleted, so that no later vote has them."""
-    if fields := read_notes(client, folder, meeting).keys() & {
-        vote_field(vote),
-        earlier_field(vote),
-    }:
+    notes = read_notes(client, folder, meeting)
+    fields = [field for field in (vote_field(vote), earlier_field(vote)) if field in notes]
+    if fields:
         save_notes(client, folder, meeting, dict.fromkeys(fields, ""))
 
 
 def check_note(meeting: Meeting, field: str, text: str) -> None:
-    """Raise LocalError unless a tidy text fits one of `max_lengths`."""
-    if len(text) > (most := max_lengths(meeting)[field]):
+    """Raise LocalError if a tidied text is too long for its field, or has invisible characters."""
+    most = max_lengths(meeting)[field]
+    if len(text) > most:
         raise local_error(
             f"{field}: this text has {len(text):,} characters; shorten it to {most:,}",
             code="note-too-long",

@@ -1,10 +1,10 @@
-"""The minutes' words on one vote: how it was taken, and who answered what in a roll call."""
+"""The sentences of the minutes on one vote: how it was taken, and a roll call's answers."""
 
 from collections import defaultdict
 from collections.abc import Callable, Iterator, Sequence
-from typing import cast
+from typing import NamedTuple, cast
 
-from quorate_client import VoteState
+from quorate_client import MeetingVote, VoteState
 from quorate_counting.answers import Answer
 from quorate_counting.display import isolated
 from quorate_counting.publishing.sentences import Translate, display_names, join_names
@@ -16,98 +16,152 @@ _AFTERWARDS_US = 5 * 60 * 1_000_000
 """A show of hands that is entered sooner than this was entered on the spot."""
 
 
+class _AnswerLine(NamedTuple):
+    """An answer in a roll call. The order of the fields is that of the lines in the minutes."""
+
+    rank: int
+    """Real answers come first, then blank, spoilt and missing ones."""
+    first_choice: tuple[object, ...]
+    label: str
+
+
 def describe_taking(
     record: VoteRecord, before: VoteRecord | None, clock: Callable[[int], str], gettext: Translate
 ) -> Iterator[str]:
     """Yield how and when an opened vote was taken. `before` is the vote above it."""
+    if record.vote.hands_us:
+        return _describe_hands(record, before, clock, gettext)
+    return _describe_ballots(record, clock, gettext)
+
+
+def _describe_hands(
+    record: VoteRecord, before: VoteRecord | None, clock: Callable[[int], str], gettext: Translate
+) -> Iterator[str]:
     vote = record.vote
-    opened = clock(record.vote.opened_us)
-    instructed = () if record.instructed is None else (record.instructed,)
-    if vote.hands_us:
-        yield gettext("Show of hands at {}.").format(opened)
-        yield from map(gettext("Represented members with instructions: {}.").format, instructed)
-        if vote.hands_us - vote.opened_us >= _AFTERWARDS_US:
-            yield gettext("The totals were entered afterwards: {}.").format(clock(vote.hands_us))
-        is_annulled = before is not None and before.vote.state == VoteState.ANNULLED
-        if before and is_annulled and before.vote.draft.questions == vote.draft.questions:
-            yield gettext("It replaces vote {}, which was annulled.").format(before.label)
+    yield gettext("Show of hands at {}.").format(clock(vote.opened_us))
+    if record.instructed is not None:
+        yield gettext("Represented members with instructions: {}.").format(record.instructed)
+    if vote.hands_us - vote.opened_us >= _AFTERWARDS_US:
+        yield gettext("The totals were entered afterwards: {}.").format(clock(vote.hands_us))
+    if before is None or before.vote.state != VoteState.ANNULLED:
         return
-    kind = gettext("Roll call") if vote.draft.roll_call else gettext("Vote, not secret")
-    kind = gettext("Secret vote") if vote.draft.secret else kind
-    times = gettext("from {}").format(opened)
-    if vote.closed_us and vote.state != VoteState.OPEN:
-        times = gettext("{} to {}").format(opened, clock(vote.closed_us))
-    sentence = gettext("{kind}, by phone or computer, {times}.")
-    if vote.paper_marks:
-        sentence = gettext("{kind}, by phone or computer and on paper, {times}.")
-    yield sentence.format(kind=kind, times=times)
-    yield from map(gettext("Proxy ballots with instructions: {}.").format, instructed)
-    if (paper := record.publication and record.publication.paper) and paper.marks:
+    if before.vote.draft.questions == vote.draft.questions:
+        yield gettext("It replaces vote {}, which was annulled.").format(before.label)
+
+
+def _describe_ballots(
+    record: VoteRecord, clock: Callable[[int], str], gettext: Translate
+) -> Iterator[str]:
+    vote = record.vote
+    yield _describe_kind_and_time(vote, clock, gettext)
+    if record.instructed is not None:
+        yield gettext("Proxy ballots with instructions: {}.").format(record.instructed)
+    paper = record.publication.paper if record.publication else None
+    if paper and paper.marks:
         yield from describe_paper(paper, gettext)
     if record.tellers:
-        tellers = join_names([isolated(each) for each in record.tellers], gettext)
+        tellers = join_names([isolated(name) for name in record.tellers], gettext)
         yield gettext("The papers were counted by {}.").format(tellers)
     if vote.draft.roll_call and vote.deleted:
         yield gettext("The names were deleted with the ballots.")
+
+
+def _describe_kind_and_time(
+    vote: MeetingVote, clock: Callable[[int], str], gettext: Translate
+) -> str:
+    if vote.draft.secret:
+        kind = gettext("Secret vote")
+    elif vote.draft.roll_call:
+        kind = gettext("Roll call")
+    else:
+        kind = gettext("Vote, not secret")
+
+    opened = clock(vote.opened_us)
+    if vote.closed_us and vote.state != VoteState.OPEN:
+        times = gettext("{} to {}").format(opened, clock(vote.closed_us))
+    else:
+        times = gettext("from {}").format(opened)
+
+    if vote.paper_marks:
+        sentence = gettext("{kind}, by phone or computer and on paper, {times}.")
+    else:
+        sentence = gettext("{kind}, by phone or computer, {times}.")
+    return sentence.format(kind=kind, times=times)
 
 
 def describe_annulled_hands(
     record: VoteRecord, weight: Callable[[int], str], gettext: Translate
 ) -> Iterator[str]:
     """Yield the totals that were entered for a show of hands, if it was annulled."""
-    if (hands := record.annulled_hands) is None:
+    hands = record.annulled_hands
+    if hands is None:
         return
-    labels = (
-        *map(isolated, display_names(record.vote.draft.questions[0], gettext)),
-        gettext("Blank"),
-    )
-    for sentence, totals, show in (
-        (gettext("The annulled totals by weight: {}."), hands.weights, weight),
-        (gettext("The annulled totals by heads: {}."), hands.heads, str),
-    ):
-        shown = totals if any(totals[-1:]) else totals[:-1]
-        if figures := [f"{label} {show(n)}" for label, n in zip(labels, shown, strict=False)]:
-            yield sentence.format(", ".join(figures))
+    choices = [isolated(name) for name in display_names(record.vote.draft.questions[0], gettext)]
+
+    def list_totals(totals: Sequence[int], format_total: Callable[[int], str]) -> str:
+        *counts, blank = totals
+        pairs = zip(choices, counts, strict=False)
+        figures = [f"{choice} {format_total(count)}" for choice, count in pairs]
+        if blank:
+            label = gettext("Blank")
+            figures.append(f"{label} {format_total(blank)}")
+        return ", ".join(figures)
+
+    if hands.weights:
+        sentence = gettext("The annulled totals by weight: {}.")
+        yield sentence.format(list_totals(hands.weights, weight))
+    if hands.heads:
+        sentence = gettext("The annulled totals by heads: {}.")
+        yield sentence.format(list_totals(hands.heads, str))
 
 
-def roll_call_lines(record: VoteRecord, at: int, gettext: Translate) -> list[tuple[str, list[str]]]:
+def roll_call_lines(
+    record: VoteRecord, index: int, gettext: Translate
+) -> list[tuple[str, list[str]]]:
     """Return each answer that was given to the question at this index, with who gave it."""
-    question = record.vote.draft.questions[at]
-    given = defaultdict[tuple[int, Sequence[object], str], list[str]](list)
-    key: tuple[int, tuple[object, ...], str]
+    question = record.vote.draft.questions[index]
+    voters = defaultdict[_AnswerLine, list[str]](list)
     for ballot in record.roll_call:
-        answer = None if ballot.answers is None else ballot.answers[at]
+        answer = None if ballot.answers is None else ballot.answers[index]
         if answer is None:
-            key = 3, (), gettext("Did not vote")
+            line = _AnswerLine(3, (), gettext("Did not vote"))
         elif isinstance(answer, int):
-            key = 2, (), gettext("Spoilt")
+            line = _AnswerLine(2, (), gettext("Spoilt"))
         elif not answer:
-            key = 1, (), gettext("Blank")
+            line = _AnswerLine(1, (), gettext("Blank"))
         else:
-            order = answer[:1] if question.kind == "choosing" else ()
-            key = 0, tuple(order), describe_answer(question, answer, gettext)
-        given[key].append(_describe_voter(ballot, gettext))
-    return [(label, names) for (*_, label), names in sorted(given.items())]
+            first_choice = tuple(answer[:1]) if question.kind == "choosing" else ()
+            line = _AnswerLine(0, first_choice, describe_answer(question, answer, gettext))
+        voters[line].append(_describe_voter(ballot, gettext))
+    return [(line.label, voters[line]) for line in sorted(voters)]
 
 
 def _describe_voter(ballot: NamedBallot, gettext: Translate) -> str:
-    remarks = [gettext("represented by {}").format(isolated(ballot.holder))] * bool(ballot.holder)
-    remarks += [gettext("on paper")] * ballot.on_paper
-    return isolated(ballot.name) + (f" ({', '.join(remarks)})" if remarks else "")
+    remarks = list[str]()
+    if ballot.holder:
+        remarks.append(gettext("represented by {}").format(isolated(ballot.holder)))
+    if ballot.on_paper:
+        remarks.append(gettext("on paper"))
+    name = isolated(ballot.name)
+    return f"{name} ({', '.join(remarks)})" if remarks else name
 
 
 def describe_answer(
     question: Question, answer: Answer, gettext: Translate, quote: Callable[[str], str] = isolated
 ) -> str:
     """Return an answer that is not blank, in words."""
-    names = [quote(each) for each in display_names(question, gettext)]
+    names = [quote(name) for name in display_names(question, gettext)]
     if question.kind == "ranking":
-        ranks = enumerate(cast("Sequence[Sequence[int]]", answer), 1)
-        return ", ".join(f"{place}. {' = '.join(names[n] for n in rank)}" for place, rank in ranks)
+        ranks = list[str]()
+        for place, tied_choices in enumerate(cast("Sequence[Sequence[int]]", answer), 1):
+            tied_names = " = ".join(names[choice] for choice in tied_choices)
+            ranks.append(f"{place}. {tied_names}")
+        return ", ".join(ranks)
     numbers = cast("Sequence[int]", answer)
     if question.kind == "choosing":
         return join_names([names[choice] for choice in numbers], gettext)
     translate = gettext if question.grades == YES_NO_GRADES else quote
-    grades = list(map(translate, question.grades)) or range(question.best + 1)
+    # Without named grades, a score stands for itself.
+    grades = [translate(grade) for grade in question.grades] or range(question.best + 1)
     scored = zip(names, numbers, strict=True)
     return ", ".join(f"{name} ({grades[score]})" for name, score in scored if score >= 0)

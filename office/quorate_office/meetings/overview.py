@@ -3,11 +3,7 @@
 from collections.abc import Sequence
 from typing import NamedTuple
 
-from quorate_client import (
-    Meeting,
-    MeetingVote,
-    SealedElection,
-)
+from quorate_client import Meeting, MeetingVote, SealedElection
 from quorate_counting.decision import awaits_casting_vote
 from quorate_counting.publishing.corrections import describe_corrections
 from quorate_counting.publishing.publication import Publication
@@ -72,41 +68,57 @@ def describe_vote(
     meeting: Meeting, vote: MeetingVote, counted: CountedVote | None, gettext: Translate
 ) -> Item:
     """Return a vote with its rules, and with what its result leaves to do."""
-    names = vote_numbers(meeting)
-    rules = [
-        sentence
-        for each in vote.draft.questions
-        for sentence in describe_rules(
-            each,
-            weighted=vote.draft.weighted if each.weighted is None else each.weighted,
-            gettext=gettext,
-            weight_unit=meeting.terms.weight_unit,
-            names=display_names(each, gettext),
-        )
-        + describe_tie_rule(each, gettext)
-        + describe_reading(each, gettext)
-    ]
-    label = vote.draft.title
-    if len(vote.draft.questions) == 1:
-        label = label.removesuffix(votes.title_for(vote.draft.questions[0].text)).rstrip(": ")
+    numbers = vote_numbers(meeting)
     item = Item(
-        names[vote.name],
-        vote,
-        label,
-        rules,
-        guards.lacks_quorum(meeting, vote),
-        weighting.describe_weighting(meeting, vote, gettext),
-        weighting.sorts_by_weight(meeting, vote.draft),
+        number=numbers[vote.name],
+        vote=vote,
+        label=_label(vote),
+        rules=_describe_all_rules(meeting, vote, gettext),
+        lacks_quorum=guards.lacks_quorum(meeting, vote),
+        counted_by=weighting.describe_weighting(meeting, vote, gettext),
+        sorts_by_weight=weighting.sorts_by_weight(meeting, vote.draft),
     )
     if counted is None:
         return item
+
     publication, sealed = counted
-    withholds = any(it.withheld and it.decision == "undecided" for it in publication.results)
+    tied = [
+        question
+        for question, result in publication.counted
+        if awaits_casting_vote(question, result)
+    ]
+    is_undecided_by_withholding = any(
+        result.withheld and result.decision == "undecided" for result in publication.results
+    )
+    has_weight_classes = sealed is not None and len(sealed.definition.classes) > 1
     return item._replace(
         outcomes=sections(publication, gettext),
         irregularities=describe_remarks(counted, gettext),
-        tied=[each[0] for each in publication.counted if awaits_casting_vote(*each)],
-        needs_runoff=needs_runoff(publication) and votes.runoff_name(vote.name) not in names,
-        has_rare_weights=bool(withholds and sealed and sealed.definition.classes[1:]),
-        needs_repeat=bool(publication.undecided) and votes.repeat_name(vote.name) not in names,
+        tied=tied,
+        needs_runoff=needs_runoff(publication) and votes.runoff_name(vote.name) not in numbers,
+        has_rare_weights=is_undecided_by_withholding and has_weight_classes,
+        needs_repeat=bool(publication.undecided) and votes.repeat_name(vote.name) not in numbers,
     )
+
+
+def _label(vote: MeetingVote) -> str:
+    """Return the title without the question that it repeats: "Run-off: Who?" gives "Run-off"."""
+    if len(vote.draft.questions) != 1:
+        return vote.draft.title
+    [question] = vote.draft.questions
+    return vote.draft.title.removesuffix(votes.title_for(question.text)).rstrip(": ")
+
+
+def _describe_all_rules(meeting: Meeting, vote: MeetingVote, gettext: Translate) -> list[str]:
+    sentences = list[str]()
+    for question in vote.draft.questions:
+        sentences += describe_rules(
+            question,
+            weighted=vote.draft.weighted if question.weighted is None else question.weighted,
+            gettext=gettext,
+            weight_unit=meeting.terms.weight_unit,
+            names=display_names(question, gettext),
+        )
+        sentences += describe_tie_rule(question, gettext)
+        sentences += describe_reading(question, gettext)
+    return sentences

@@ -1,4 +1,7 @@
-"""Absent members' requests for a proxy, as the store has them, and how they follow the meeting.
+"""Stores absent members' requests for a proxy, and keeps them in step with the meeting.
+
+Requests are in the officers' store, and proxies are in the cluster, where each has a voting card.
+No transaction covers both. `settle` makes them agree again, by these rules.
 
 Rule 1. A member has one request for a meeting. One that was made with a code lapses with it.
 Rule 2. A request's card stands only while the request is accepted. The store changes first, and
@@ -34,6 +37,7 @@ from quorate_client import (
 from quorate_counting.answers import Answer
 from quorate_office.letters.proxy_form import wording_digest
 from quorate_office.roll.former_names import meeting_row
+from quorate_office.meetings.members import electorate_id
 from quorate_office.roll.roll_copy import in_pages
 from quorate_office.store.database import STORE_FILE, Store
 from quorate_office.store.locks import retrying
@@ -43,6 +47,7 @@ State = Literal["waiting", "accepted", "refused", "withdrawn", "lapsed"]
 _REQUESTS = """SELECT proxy_requests.* FROM meetings JOIN proxy_requests ON meeting = id
     WHERE meeting_id = ?1 AND (?2 IS NULL OR member IN (SELECT value FROM json_each(?2)))"""
 NOT_SENT = -1
+"""The `mail_due` of a request whose member could not be mailed."""
 log = logging.getLogger(__name__)
 
 
@@ -65,13 +70,16 @@ class Request(NamedTuple):
     """One member's request.
 
     Attributes:
-        holder: as the member wrote it. Empty for the chair.
-        login_key: the public key of the code that made it. Empty for a paper form.
+        member: the number of the absent member.
+        holder: the holder's name, as the member wrote it. Empty for the chair.
+        login_key: the public key of the code that made the request. Empty for a paper form.
         at_us: when its content last changed. A form or a decision names the one that it saw.
-        card: of its proxy. Negated for a proxy from before the request, which rule 2 spares.
-        reason: of a refusal.
-        mail_due: when to tell the member its state; then 0 or NOT_SENT. `mails` counts attempts.
-        instructions: by the vote's name.
+        card: the voting card of its proxy, or 0. The card of a proxy that is older than the request
+            is negated, so that rule 2 spares it.
+        reason: why an officer refused it.
+        mail_due: when to mail the member its state. Afterwards it is 0, or NOT_SENT.
+        mails: how often a mail was attempted.
+        instructions: the member's instructions, by the name of the vote.
     """
 
     member: int
@@ -92,13 +100,23 @@ class Request(NamedTuple):
         return self.state in {"waiting", "accepted"}
 
     def ended(self, state: State, reason: str = "") -> "Request":
-        """Return it without its content, and with a mail due."""
-        empty = self._replace(holder="", instructions={}, at_us=self.at_us + 1)
-        return empty._replace(state=state, reason=reason, mail_due=time.time())
+        """Return the request without its content, and with a mail due."""
+        return self._replace(
+            state=state,
+            reason=reason,
+            holder="",
+            instructions={},
+            at_us=self.at_us + 1,
+            mail_due=time.time(),
+        )
 
     def accepted(self, card: int) -> "Request":
-        """Return it with this proxy, or with 0 once that has ended. A change makes a mail due."""
-        new = self._replace(state="accepted", card=card, at_us=self.at_us + (not card))
+        """Return the request as accepted with a card, or with 0 once its proxy has ended.
+
+        A change makes a mail due.
+        """
+        at_us = self.at_us if card else self.at_us + 1
+        new = self._replace(state="accepted", card=card, at_us=at_us)
         return self if new == self else new._replace(mail_due=time.time())
 
 
@@ -111,35 +129,51 @@ def read_requests(
 
 
 def standing_requests(folder: Path, meeting: Meeting) -> list[Request]:
-    """Return those that stand, or none if the store fails: the chair must be able to go on."""
+    """Return the requests that stand, or none if the store fails: the chair must go on."""
     with suppress(LocalError):
         if meeting.terms.max_proxies:
-            return [each for each in read_requests(folder, meeting).values() if each.stands]
+            requests = read_requests(folder, meeting).values()
+            return [request for request in requests if request.stands]
     return []
 
 
 def count_waiting(meeting: Meeting, standing: Sequence[Request]) -> int:
-    """Return how many wait, or have lost an absent member's proxy. It needs `numbers`."""
-    covered = meeting.present | {each.member for each in meeting.proxies}
-    return sum(each.state == "waiting" or each.member not in covered for each in standing)
+    """Return how many requests need an officer: they wait, or their absent member has no proxy.
+
+    `meeting` was read with `numbers=True`.
+    """
+    covered = meeting.present | {proxy.member for proxy in meeting.proxies}
+    return sum(
+        1 for request in standing if request.state == "waiting" or request.member not in covered
+    )
 
 
 def count_outdated(meeting: Meeting, standing: Sequence[Request], vote: MeetingVote) -> int:
-    """Return how many instructions that holders have are for a vote's earlier wording."""
-    fixed = meeting.entitled if vote.state == VoteState.OPEN else None
-    members = {each.member for each in (fixed or meeting).proxies}
-    given = (it.instructions for it in standing if it.state == "accepted" and it.member in members)
-    wordings = [each[vote.name].wording for each in given if vote.name in each]
-    return len(wordings) - wordings.count(wording_digest(vote.draft))
+    """Return how many of the holders' instructions are for an earlier wording of a vote."""
+    proxies = meeting.proxies
+    if vote.state == VoteState.OPEN and meeting.entitled:
+        proxies = meeting.entitled.proxies
+    represented = {proxy.member for proxy in proxies}
+    wording = wording_digest(vote.draft)
+    outdated = 0
+    for request in standing:
+        if request.state == "accepted" and request.member in represented:
+            instruction = request.instructions.get(vote.name)
+            if instruction is not None and instruction.wording != wording:
+                outdated += 1
+    return outdated
 
 
 def _read(store: Store, meeting: Meeting, members: Collection[int] | None) -> dict[int, Request]:
-    wanted = None if members is None else json.dumps([*members])
-    found = list[Request]()
-    for _, *fields, written in store.query(_REQUESTS, (meeting.terms.meeting_id, wanted)):
-        instructions = {vote: Instruction(*it) for vote, it in json.loads(written).items()}
-        found.append(Request._make((*fields, instructions)))
-    return {each.member: each for each in sorted(found, key=lambda each: each.at_us)}
+    wanted = None if members is None else json.dumps(list(members))
+    requests = list[Request]()
+    # After the meeting's key, the table's columns are the fields of `Request`, in their order.
+    for _, *fields, instructions_json in store.query(_REQUESTS, (meeting.terms.meeting_id, wanted)):
+        stored = json.loads(instructions_json)
+        instructions = {vote: Instruction(*values) for vote, values in stored.items()}
+        requests.append(Request._make((*fields, instructions)))
+    requests.sort(key=lambda request: request.at_us)
+    return {request.member: request for request in requests}
 
 
 def change_requests(  # noqa: PLR0913 - all of one transaction
@@ -151,17 +185,24 @@ def change_requests(  # noqa: PLR0913 - all of one transaction
     login: str = "",
     notes: Collection[tuple[str, int]] = (),
 ) -> None:
-    """Apply each member's change to their request as it is now. With a `login`, it may be new."""
+    """Apply each member's change to their stored request, all in one transaction.
+
+    With a `login`, a request that does not exist is created. `notes` are fields and values to add
+    to the minutes' notes in the same transaction.
+    """
     cluster = client.get_roll_head().cluster
 
     def write() -> None:
         with Store(folder) as store, store.transaction():
             key = meeting_row(store, cluster, meeting)
-            found = _read(store, meeting, changes)
-            for member in changes if login else found:
-                *fields, instructions = changes[member](found.get(member, Request(member, login)))
-                row = key, *fields, json.dumps(dict(instructions))
-                store.query(f"REPLACE INTO proxy_requests VALUES ({','.join('?' * len(row))})", row)  # noqa: S608
+            stored = _read(store, meeting, changes)
+            members = changes if login else stored
+            for member in members:
+                old = stored.get(member, Request(member, login))
+                *fields, instructions = changes[member](old)
+                row = (key, *fields, json.dumps(dict(instructions)))
+                placeholders = ",".join("?" * len(row))
+                store.query(f"REPLACE INTO proxy_requests VALUES ({placeholders})", row)  # noqa: S608
             for note in notes:
                 store.query("INSERT OR IGNORE INTO meeting_notes VALUES (?, ?, ?)", (key, *note))
 
@@ -178,69 +219,92 @@ def meetings_with_requests(folder: Path) -> list[str]:
 
 
 def follow_meeting(client: Client, folder: Path, name: str = "") -> None:
-    """`settle` one meeting, or all. A failure is only logged, since a meeting must go on."""
+    """Settle the named meeting, or all. A failure is only logged, since a meeting must go on."""
     try:
-        for each in meetings_with_requests(folder):
-            if name in {"", each}:
-                settle(client, folder, each)
+        for meeting in meetings_with_requests(folder):
+            if not name or meeting == name:
+                settle(client, folder, meeting)
     except QuorateError as error:
         log.warning("the requests for proxies may be out of date: %s", error)
 
 
 def settle(client: Client, folder: Path, name: str) -> tuple[Meeting, dict[int, Request]]:
-    """Apply the rules. Return the meeting with its `numbers`, and its requests."""
+    """Apply the module's rules. Return the meeting with its `numbers`, and its requests."""
     requests = read_requests(folder, client.get_meeting(name))
     meeting = client.get_meeting(name, numbers=True)  # so it is no older than any request
     _drop_instructions(client, folder, meeting, requests)
     if meeting.state == MeetingState.ENDED:
         if requests:
-            _forget(folder, meeting)
+            _delete_requests(folder, meeting)
         return meeting, {}
-    keys = _login_keys(client, meeting, requests)
-    cards = {each.member: each.card for each in meeting.proxies}
-    seen = {n: (each.at_us, each.card) for n, each in requests.items()}
-    lost = _lost_cards(client, meeting, requests)
+    _update_requests(client, folder, meeting, requests)
 
-    def follow(each: Request) -> Request:
-        number = each.member
-        card = cards.get(each.member, 0)
-        if (each.at_us, each.card) != seen[number]:
-            return each
-        if abs(each.card) in lost:
-            each = each._replace(card=card)
-            if each.state == "accepted":
-                each = each._replace(state="waiting", mail_due=time.time())
-        if not each.stands:
-            return each
-        needs_proxy = each.state == "accepted" and number not in meeting.present
-        if card != abs(each.card) and (card or needs_proxy):
-            each = each.accepted(card)
-        has_lapsed = number not in keys or each.login_key not in {b"", keys[number]}
-        return each.ended("lapsed") if has_lapsed else each
-
-    if changes := {n: follow for n, each in requests.items() if follow(each) != each}:
-        change_requests(client, folder, meeting, changes)
     requests = read_requests(folder, meeting)
-    void = {each.card for each in requests.values() if each.state != "accepted"}
-    revoked = [client.revoke_proxy(name, it.member) for it in meeting.proxies if it.card in void]
-    return client.get_meeting(name, numbers=True) if revoked else meeting, requests
+    void_cards = {request.card for request in requests.values() if request.state != "accepted"}
+    void_proxies = [proxy for proxy in meeting.proxies if proxy.card in void_cards]
+    for proxy in void_proxies:  # rule 2
+        client.revoke_proxy(name, proxy.member)
+    if void_proxies:
+        meeting = client.get_meeting(name, numbers=True)
+    return meeting, requests
+
+
+def _update_requests(
+    client: Client, folder: Path, meeting: Meeting, requests: Mapping[int, Request]
+) -> None:
+    """Let the requests follow the cluster's keys and proxies (rules 1 and 3)."""
+    keys = _login_keys(client, meeting, requests)
+    cards = {proxy.member: proxy.card for proxy in meeting.proxies}
+    lost_cards = _lost_cards(client, meeting, requests)
+
+    def update(request: Request) -> Request:
+        number = request.member
+        as_read = requests[number]
+        if request.at_us != as_read.at_us or request.card != as_read.card:
+            return request  # it has changed meanwhile, and may be newer than `meeting`
+        card = cards.get(number, 0)
+        if abs(request.card) in lost_cards:
+            request = request._replace(card=card)
+            if request.state == "accepted":
+                request = request._replace(state="waiting", mail_due=time.time())
+        if not request.stands:
+            return request
+        needs_proxy = request.state == "accepted" and number not in meeting.present
+        if card != abs(request.card) and (card or needs_proxy):
+            request = request.accepted(card)
+        has_lapsed = number not in keys or request.login_key not in {b"", keys[number]}
+        return request.ended("lapsed") if has_lapsed else request
+
+    changes = {number: update for number, request in requests.items() if update(request) != request}
+    if changes:
+        change_requests(client, folder, meeting, changes)
 
 
 def _lost_cards(client: Client, meeting: Meeting, requests: Mapping[int, Request]) -> set[int]:
-    """Return the cards that a restore took. A card is given before it is stored, so none is new."""
-    ended = {abs(it.card) for it in requests.values()} - {0, *(it.card for it in meeting.proxies)}
-    return ended and ended - {each.card for each in client.list_attendance(meeting.name)}
+    """Return the requests' cards that the cluster has never had, because it was restored.
+
+    A card is given before it is stored, so none of them is merely new.
+    """
+    stored_cards = {abs(request.card) for request in requests.values() if request.card}
+    ended_cards = stored_cards - {proxy.card for proxy in meeting.proxies}
+    if not ended_cards:
+        return set()
+    return ended_cards - {event.card for event in client.list_attendance(meeting.name)}
 
 
 def _login_keys(
     client: Client, meeting: Meeting, numbers: Collection[int], voted_in: str = ""
 ) -> dict[int, bytes]:
-    of = meeting.terms.meeting_id if meeting.terms.has_electorate else b""
-    pages = (client.list_entries(of, numbers=it, voted_in=voted_in) for it in in_pages(numbers))
-    return {each.number: each.public_key for page in pages for each in page}
+    """Return the public keys of these numbers. `voted_in` keeps only those who voted there."""
+    electorate = electorate_id(meeting.terms)
+    keys = dict[int, bytes]()
+    for page in in_pages(numbers):
+        for entry in client.list_entries(electorate, numbers=page, voted_in=voted_in):
+            keys[entry.number] = entry.public_key
+    return keys
 
 
-def _forget(folder: Path, meeting: Meeting) -> None:
+def _delete_requests(folder: Path, meeting: Meeting) -> None:
     sql = """DELETE FROM proxy_requests
         WHERE meeting IN (SELECT id FROM meetings WHERE meeting_id = ?)"""
     with Store(folder) as store:
@@ -250,14 +314,23 @@ def _forget(folder: Path, meeting: Meeting) -> None:
 
 def forget_holder(client: Client, folder: Path, number: int, names: Collection[str]) -> None:
     """Take a person who is about to be erased out of the requests that name them."""
+    folded_names = {fold(name) for name in names}
     for name in meetings_with_requests(folder):
         with suppress(NotFound):
             meeting, requests = settle(client, folder, name)
-            held = {each.member for each in client.list_attendance(name) if each.holder == number}
-            naming = {n for n, it in requests.items() if it.state == "accepted" and n in held}
-            naming |= {n for n, it in requests.items() if fold(it.holder) in map(fold, names)}
-            changes = dict.fromkeys(naming, lambda now: now._replace(holder=now.holder and "?"))
+            events = client.list_attendance(name)
+            represented = {event.member for event in events if event.holder == number}
+            changes = dict[int, Callable[[Request], Request]]()
+            for member, request in requests.items():
+                was_given = request.state == "accepted" and member in represented
+                if was_given or fold(request.holder) in folded_names:
+                    changes[member] = _without_holder_name
             change_requests(client, folder, meeting, changes)
+
+
+def _without_holder_name(request: Request) -> Request:
+    # An empty name would mean the chair.
+    return request._replace(holder="?") if request.holder else request
 
 
 def keeps_instructions(vote: MeetingVote | None) -> bool:
@@ -270,32 +343,71 @@ def keeps_instructions(vote: MeetingVote | None) -> bool:
 def _drop_instructions(
     client: Client, folder: Path, meeting: Meeting, requests: Mapping[int, Request]
 ) -> None:
-    names = {name for each in requests.values() for name in each.instructions}
-    over = {name for name in names if not keeps_instructions(meeting.vote(name))}
-    accepted = {n: it.instructions for n, it in requests.items() if it.state == "accepted"}
+    """Count and delete the instructions that can no longer be followed (rule 4)."""
+    instructed_votes = {name for request in requests.values() for name in request.instructions}
+    finished = {name for name in instructed_votes if not keeps_instructions(meeting.vote(name))}
+    if not finished:
+        return
     counts = list[tuple[str, int]]()
-    for name in over:
-        held = (it for it in map(meeting.vote, (f"{name}-hands", name)) if it and it.presence)
-        if (vote := next(held, None)) and not (vote.draft.secret or vote.deleted):
-            members = {n for n, it in accepted.items() if name in it and it[name].fits(vote)}
-            voters = client.get_entitled(meeting.name, vote.name).voters
-            cards = [card for card, of in voters.items() if card != of and of in members]
-            by_hands = vote.hands_us or vote.state == VoteState.ANNULLED  # which hands may replace
-            cast = cards if by_hands else _login_keys(client, meeting, cards, vote.name)
-            counts.append((_count_field(vote), len(cast)))
+    for name in finished:
+        vote = _vote_as_held(meeting, name)
+        if vote and not (vote.draft.secret or vote.deleted):
+            members = _instructing_members(requests, name, vote)
+            counts.append(
+                (_count_field(vote), _count_proxy_ballots(client, meeting, vote, members))
+            )
 
-    def drop(now: Request) -> Request:
-        kept = {name: each for name, each in now.instructions.items() if name not in over}
-        return now._replace(instructions=kept)
+    def drop(request: Request) -> Request:
+        remaining = {
+            name: instruction
+            for name, instruction in request.instructions.items()
+            if name not in finished
+        }
+        return request._replace(instructions=remaining)
 
-    if changes := {n: drop for n, each in requests.items() if over & each.instructions.keys()}:
-        change_requests(client, folder, meeting, changes, notes=counts)
-        with Store(folder) as store:
-            if meeting.state == MeetingState.PLANNED:
-                store.scrub()
-            else:  # a scrub would hold up the meeting
-                store.query("PRAGMA busy_timeout = 200")
-                store.query("PRAGMA wal_checkpoint(TRUNCATE)")
+    changes = {
+        number: drop
+        for number, request in requests.items()
+        if not finished.isdisjoint(request.instructions)
+    }
+    change_requests(client, folder, meeting, changes, notes=counts)
+    with Store(folder) as store:
+        if meeting.state == MeetingState.PLANNED:
+            store.scrub()
+        else:  # a scrub would hold up the meeting, so only the write-ahead log is emptied
+            store.query("PRAGMA busy_timeout = 200")
+            store.query("PRAGMA wal_checkpoint(TRUNCATE)")
+
+
+def _vote_as_held(meeting: Meeting, name: str) -> MeetingVote | None:
+    """Return the show of hands that replaced a vote, or else the vote, if it has opened."""
+    for candidate in (f"{name}-hands", name):
+        vote = meeting.vote(candidate)
+        if vote and vote.presence:
+            return vote
+    return None
+
+
+def _instructing_members(requests: Mapping[int, Request], name: str, vote: MeetingVote) -> set[int]:
+    """Return the members whose accepted instruction for `name` fits the wording of `vote`."""
+    members = set[int]()
+    for number, request in requests.items():
+        instruction = request.instructions.get(name)
+        if request.state == "accepted" and instruction is not None and instruction.fits(vote):
+            members.add(number)
+    return members
+
+
+def _count_proxy_ballots(
+    client: Client, meeting: Meeting, vote: MeetingVote, members: Collection[int]
+) -> int:
+    """Return how many ballots the holders of these members' proxies have cast in a vote."""
+    voters = client.get_entitled(meeting.name, vote.name).voters
+    cards = [card for card, member in voters.items() if card != member and member in members]
+    # Hands leave no ballots, so every card counts. They may yet replace an annulled vote.
+    if vote.hands_us or vote.state == VoteState.ANNULLED:
+        return len(cards)
+    return len(_login_keys(client, meeting, cards, voted_in=vote.name))
 
 
 def _count_field(vote: MeetingVote) -> str:
@@ -308,8 +420,10 @@ def instructed_ballots(client: Client, folder: Path, meeting: Meeting) -> dict[s
     sql = "SELECT field, text FROM meetings JOIN meeting_notes ON meeting = id WHERE meeting_id = ?"
     with Store(folder, create=False) as store:
         notes = dict(store.query(sql, (meeting.terms.meeting_id,)))
-    return {
-        it.name + "-hands" * (it.state == VoteState.ANNULLED): int(count)
-        for it in meeting.votes
-        if (count := notes.get(_count_field(it)))
-    }
+    counts = dict[str, int]()
+    for vote in meeting.votes:
+        if count := notes.get(_count_field(vote)):
+            # An annulled vote passes its count on to the show of hands that replaces it.
+            name = f"{vote.name}-hands" if vote.state == VoteState.ANNULLED else vote.name
+            counts[name] = int(count)
+    return counts

@@ -1,5 +1,8 @@
 """A meeting's secret votes: opening one, and taking it from the close to its published result.
 
+A secret vote is a sealed election. After the close, the nodes agree on the *board*, its final list
+of encrypted ballots. Then the tellers, or the chair's key alone, decrypt them.
+
 Each step first looks at the cluster's state. So any machine that has the meeting's key can repeat
 it, or continue what another one began.
 """
@@ -61,9 +64,11 @@ __all__ = [
 SLOW_BOARD_US = 5_000_000
 """A board that takes longer may be waiting for a node."""
 _OUTDATED = {ActionOutcome.ROLL_DIFFERS, ActionOutcome.ATTENDANCE_DIFFERS}
+"""Refusals of an announcement that a new attempt, with a new entitled set, can cure."""
 _VOTING = {SealedStage.ANNOUNCED, SealedStage.READY, SealedStage.OPEN}
 _OVER = {SealedStage.PROVISIONAL, SealedStage.FINAL, SealedStage.ANNULLED}
 _FOR_OFFICERS = {"many-unopened", "key-refused"}
+"""The codes of errors in the count that an officer must decide on."""
 
 
 class Progress(NamedTuple):
@@ -86,23 +91,23 @@ def open_secret_vote(
     Raises LocalError if the key is missing, if the result would reveal how somebody voted, or if
     the nodes do not sign the vote in time.
     """
-    found = client.get_meeting(meeting)
-    if (prepared := found.vote(vote)) is None:
+    current = client.get_meeting(meeting)
+    if (prepared := current.vote(vote)) is None:
         return MeetingResult(ActionOutcome.DRAFT_NOT_FOUND)
     if prepared.sealed:
         return MeetingResult(ActionOutcome.VOTE_OPENED)
-    charter = charter_of(found.terms)
-    asked = prepared.draft.definition(found.terms, 0)
+    charter = charter_of(current.terms)
+    definition = prepared.draft.definition(current.terms, 0)
     define = partial(
         client.define_secret_vote,
         charter,
         vote,
-        asked,
+        definition,
         count_every_ballot=prepared.draft.count_every_ballot,
     )
-    with unlock(folder, found.terms) as session:
+    with unlock(folder, current.terms) as session:
         chair = session.keys.signing
-    if prepared.state is VoteState.PREPARED and found.state is MeetingState.OPEN:
+    if prepared.state is VoteState.PREPARED and current.state is MeetingState.OPEN:
         # A refusal must come before the vote is shown as opening.
         define(client.get_entitled(meeting, vote))
 
@@ -111,10 +116,10 @@ def open_secret_vote(
         if opened.entitled is None:
             return opened
         unsigned = define(opened.entitled)
-        definition = sign_as_chair(unsigned, chair)
-        result = client.announce_sealed(definition, (), ())
+        signed = sign_as_chair(unsigned, chair)
+        result = client.announce_sealed(signed, (), ())
         is_done = result.outcome is ActionOutcome.DONE
-        if is_done and actions.await_signatures(client, definition) is SealedStage.ANNOUNCED:
+        if is_done and actions.await_signatures(client, signed) is SealedStage.ANNOUNCED:
             raise local_error(
                 "most servers have not signed this vote yet; it opens when they do; if they were "
                 "replaced since you set up secret votes, annul it and vote openly",
@@ -123,7 +128,8 @@ def open_secret_vote(
         return MeetingResult(result.outcome, refused_because=result.refused_because)
 
     for _ in range(actions.MAX_ATTEMPTS - 1):  # a new voting card changes the roll
-        if (result := attempt()).outcome not in _OUTDATED:
+        result = attempt()
+        if result.outcome not in _OUTDATED:
             return result
     return attempt()
 
@@ -153,14 +159,16 @@ def advance_secret_vote(client: Client, folder: Path, meeting: str, vote: str) -
         return Progress(done=False, waits_for="voting")
     if election.stage is SealedStage.CLOSED:
         return _before_board(client, election)
-    if (teller := election.response.waits_for) and not election.definition.key_holder:
+    teller = election.response.waits_for
+    if teller and not election.definition.key_holder:
         return Progress(done=False, waits_for="teller", name=teller)
     try:
-        if election.response.waits_for:
+        if teller:  # the only trustee is the chair's key
             _open_ballots(client, folder, client.get_meeting(meeting).terms, election)
         published = key_holder.check_and_publish(client, election)
     except LocalError as error:
-        if (code := getattr(message_of(error), "code", "")) in _FOR_OFFICERS:
+        code = getattr(message_of(error), "code", "")
+        if code in _FOR_OFFICERS:
             return Progress(done=False, waits_for="officer")
         if code == "key-busy":  # a desk or a command in this folder is counting it too
             return Progress(done=False, waits_for="nodes")
@@ -171,6 +179,7 @@ def advance_secret_vote(client: Client, folder: Path, meeting: str, vote: str) -
 
 
 def _before_board(client: Client, election: SealedElection) -> Progress:
+    """Return why a closed vote has no board yet."""
     definition = election.definition
     if definition.paper_s and client.get_election(definition.title).paper.awaited:
         return Progress(done=False, waits_for="paper")
@@ -185,7 +194,9 @@ def _missing_nodes(client: Client, election: SealedElection) -> str:
         return ""
     with suppress(QuorateError):
         answering = {node.receipt_key for node in client.cluster_status().nodes}
-        return ", ".join(n.name for n in election.definition.nodes if n.key not in answering)
+        return ", ".join(
+            node.name for node in election.definition.nodes if node.key not in answering
+        )
     return ""
 
 
@@ -205,25 +216,25 @@ def finish(client: Client, folder: Path, meeting: str) -> list[str]:
 
     Returns the votes that are not counted yet. The key stays until there is none.
     """
-    found = client.get_meeting(meeting)
-    for _, election in _elections(client, found):
+    current = client.get_meeting(meeting)
+    for _, election in _elections(client, current):
         if election.stage is SealedStage.PROVISIONAL:
             client.submit_action_once(*actions.confirmation(election))
-    uncounted = uncounted_votes(client, found)
-    if found.state is MeetingState.ENDED and not uncounted:
-        retire(client, folder, meeting, found.terms)
+    uncounted = uncounted_votes(client, current)
+    if current.state is MeetingState.ENDED and not uncounted:
+        retire(client, folder, meeting, current.terms)
     return uncounted
 
 
 def uncounted_votes(client: Client, meeting: Meeting) -> list[str]:
     """Return the names of the secret votes that were opened, and may still need the key."""
-    return [name for name, it in _elections(client, meeting) if it.stage not in _OVER]
+    return [name for name, election in _elections(client, meeting) if election.stage not in _OVER]
 
 
 def is_finished(client: Client, meeting: Meeting) -> bool:
     """Return whether every secret vote that was opened is final or annulled."""
     final = _OVER - {SealedStage.PROVISIONAL}
-    return all(it.stage in final for _, it in _elections(client, meeting))
+    return all(election.stage in final for _, election in _elections(client, meeting))
 
 
 def _elections(client: Client, meeting: Meeting) -> Iterator[tuple[str, SealedElection]]:

@@ -1,7 +1,7 @@
 """A meeting's votes: drafting, opening and closing one, and its run-off or repeat.
 
 Each step first looks at what is done. So it can be repeated after an interruption, or by a second
-officer at the same time.
+officer at the same time. A parameter `which` names a vote as the officer typed it; see `find_item`.
 """
 
 from collections.abc import Callable, Iterable, Sequence
@@ -49,7 +49,7 @@ from quorate_office.sealed import actions
 from quorate_record.meetings import VoteDraft
 
 MAX_TITLE_CHARS = 120
-"""For a title that is taken from the question."""
+"""The limit for a title that is taken from the question."""
 
 
 class Opening(NamedTuple):
@@ -110,11 +110,12 @@ def is_unopened(vote: MeetingVote) -> bool:
 
 def find_vote(meeting: Meeting, which: str) -> MeetingVote:
     """Like `find_item`, but raise LocalError for an item without a vote too."""
-    if not (found := find_item(meeting, which)).draft.questions:
+    item = find_item(meeting, which)
+    if not item.draft.questions:
         raise LocalError(
-            f"{quoted(found.draft.title)} is an item without a vote; add a motion to vote on it"
+            f"{quoted(item.draft.title)} is an item without a vote; add a motion to vote on it"
         )
-    return found
+    return item
 
 
 def find_item(meeting: Meeting, which: str) -> MeetingVote:
@@ -122,23 +123,27 @@ def find_item(meeting: Meeting, which: str) -> MeetingVote:
     by_place = {str(place): vote for place, vote in enumerate(meeting.agenda, 1)}
     by_name = {vote.name: vote for vote in meeting.agenda}
     by_number = {number: by_name[name] for name, number in vote_numbers(meeting).items()}
-    if found := (by_number | by_place | by_name).get(which):
-        return found
+    if item := (by_number | by_place | by_name).get(which):
+        return item
     raise local_error(f"the meeting has no vote {quoted(which)}", code="vote-unknown")
 
 
 def current_vote(meeting: Meeting) -> MeetingVote | None:
-    """Return the vote that was opened last. One whose opening was interrupted is not."""
-    announced = (each for each in meeting.votes if each.state == VoteState.OPENING and each.sealed)
+    """Return the vote that was opened or announced last, unless its opening was interrupted."""
+    announced = (vote for vote in meeting.votes if vote.state == VoteState.OPENING and vote.sealed)
     current = next(announced, meeting.current)
     return None if current is None or is_unopened(current) else current
 
 
 def upcoming_vote(meeting: Meeting) -> MeetingVote | None:
     """Return the vote in debate, or one whose opening was interrupted, or the first prepared."""
-    unopened = filter(is_unopened, meeting.votes)
-    first = min(unopened, key=lambda each: each.state != VoteState.OPENING, default=None)
-    return meeting.shown or first
+    if meeting.shown:
+        return meeting.shown
+    unopened = [vote for vote in meeting.votes if is_unopened(vote)]
+    for vote in unopened:
+        if vote.state == VoteState.OPENING:
+            return vote
+    return unopened[0] if unopened else None
 
 
 def opened_vote(meeting: Meeting, which: str = "") -> MeetingVote:
@@ -160,9 +165,11 @@ def _still_opening(vote: MeetingVote) -> MeetingRefused:
 
 def _due_vote(meeting: Meeting) -> MeetingVote:
     """Return the vote that is open or opening, or else the upcoming one."""
-    running = (it for it in meeting.votes if it.state in {VoteState.OPEN, VoteState.OPENING})
-    if vote := next(running, upcoming_vote(meeting)):
-        return vote
+    for vote in meeting.votes:
+        if vote.state in {VoteState.OPEN, VoteState.OPENING}:
+            return vote
+    if upcoming := upcoming_vote(meeting):
+        return upcoming
     because = "no vote is left to open; add one with `quorate meeting add`"
     raise MeetingRefused(ActionOutcome.DRAFT_NOT_FOUND, because)
 
@@ -174,28 +181,31 @@ def open_vote(  # noqa: PLR0913 - a vote, what the chair saw, and the officer's 
     which: str = "",
     seen: str | None = None,
     *,
-    letters: CodeList | None = None,
+    codes: CodeList | None = None,
     review: exclusions.Review | None = None,
 ) -> Opening:
     """Open a vote, by default the next, unless it is open. Raises MeetingRefused and LocalError.
 
     `seen` is the hexadecimal digest of the draft as the chair saw it. `folder` has the key of
-    secret votes. If the meeting has none yet, one is made there. Without `letters`, new members
+    secret votes. If the meeting has none yet, one is made there. Without `codes`, new members
     cannot be added to the meeting's electorate.
     """
-    found = client.get_meeting(meeting)
-    require_papers_finished(found)
-    vote = find_vote(found, which) if which else _due_vote(found)
+    current = client.get_meeting(meeting)
+    require_papers_finished(current)
+    vote = find_vote(current, which) if which else _due_vote(current)
     if seen not in {None, vote.draft.digest.hex()}:
         raise MeetingRefused(ActionOutcome.DRAFT_CHANGED)
-    if is_new := is_unopened(vote):
+    is_new = is_unopened(vote)
+    if is_new:
         if vote.draft.secret:
-            require_https(folder, found.terms.groups)
-        follow_members(client, letters, found)
+            require_https(folder, current.terms.groups)
+        follow_members(client, codes, current)
         follow_meeting(client, folder, meeting)
-        if review and (lost := exclusions.warnings(client, letters, found, vote.draft.excluded)):
-            review(lost)
-        _open(client, folder, found, vote)
+        if review is not None:
+            lost_proxies = exclusions.warnings(client, codes, current, vote.draft.excluded)
+            if lost_proxies:
+                review(lost_proxies)
+        _open(client, folder, current, vote)
     elif vote.state == VoteState.OPENING:
         definition = client.get_sealed_election(vote.name, e=vote.sealed).definition
         if actions.await_signatures(client, definition) is SealedStage.ANNOUNCED:
@@ -203,21 +213,21 @@ def open_vote(  # noqa: PLR0913 - a vote, what the chair saw, and the officer's 
     elif vote.state != VoteState.OPEN:
         text = f"{vote.name}: this vote is over; you can repeat it; see `quorate meeting repeat`"
         raise MeetingRefused(ActionOutcome.VOTE_OPENED, Message(text, code="vote-over"))
-    found = client.get_meeting(meeting)
-    vote = find_vote(found, vote.name)
-    return Opening(found, vote, is_new, lacks_quorum(found, vote))
+    current = client.get_meeting(meeting)
+    vote = find_vote(current, vote.name)
+    return Opening(current, vote, is_new, lacks_quorum(current, vote))
 
 
 def _open(client: Client, folder: Path, meeting: Meeting, vote: MeetingVote) -> None:
-    act: ActionResult
+    result: ActionResult
     if vote.draft.secret and meeting.state == MeetingState.OPEN:
         if not meeting.terms.charter:
             prepare(client, folder, meeting.name)
-        act = open_secret_vote(client, folder, meeting.name, vote.name, vote.draft.digest)
+        result = open_secret_vote(client, folder, meeting.name, vote.name, vote.draft.digest)
     else:
-        act = client.open_vote(meeting.name, vote.name, draft=vote.draft.digest)
-    if act.outcome != ActionOutcome.VOTE_OPENED:
-        require(act)
+        result = client.open_vote(meeting.name, vote.name, draft=vote.draft.digest)
+    if result.outcome != ActionOutcome.VOTE_OPENED:  # or another officer was faster
+        require(result)
 
 
 def close_vote(
@@ -229,18 +239,20 @@ def close_vote(
     """Close an `opened_vote`, unless it is over. Raises MeetingRefused.
 
     If there is a doubt that the officer does not accept, return that instead. Without `accepts`,
-    there is no check. A vote with marks then `awaits_paper`. After that, a secret one needs
-    `secret.count_vote`. `folder` loses the vote's instructions at once.
+    there is no check. If papers were handed out, the vote then `awaits_paper`. After that, a secret
+    one needs `secret.count_vote`. With a `folder`, its proxy instructions are deleted at once.
     """
     if vote.state == VoteState.OPENING:
         raise _still_opening(vote)
     if vote.state != VoteState.OPEN:
         return None
-    if accepts and (doubt := doubt_about_closing(client, vote.name)) and not accepts(doubt):
-        return doubt
-    act = manage.close(client, vote.name, despite_objection=True)
-    if act.outcome != ActionOutcome.ELECTION_CLOSED:
-        require(act)
+    if accepts is not None:
+        doubt = doubt_about_closing(client, vote.name)
+        if doubt and not accepts(doubt):
+            return doubt
+    result = manage.close(client, vote.name, despite_objection=True)
+    if result.outcome != ActionOutcome.ELECTION_CLOSED:
+        require(result)
     if folder is not None:
         follow_meeting(client, folder)
     return None
@@ -250,9 +262,9 @@ def annul_vote(
     client: Client, folder: Path, name: str, reason: str, *, is_replaced: bool = False
 ) -> None:
     """Annul a vote. A plain one without ballots is prepared again. Raises MeetingRefused."""
-    act = manage.annul(client, folder, name, reason.strip()).act
-    if act.outcome != ActionOutcome.ELECTION_ANNULLED:
-        require(act)
+    result = manage.annul(client, folder, name, reason.strip()).act
+    if result.outcome != ActionOutcome.ELECTION_ANNULLED:
+        require(result)
     if not is_replaced:  # or its instructions count for the show of hands
         follow_meeting(client, folder)
 
@@ -274,27 +286,27 @@ def open_runoff(  # noqa: PLR0913 - as `open_vote`
     which: str,
     gettext: Translate = untranslated,
     *,
-    letters: CodeList | None = None,
+    codes: CodeList | None = None,
     review: exclusions.Review | None = None,
 ) -> Opening:
     """Put a vote's run-off after it, and open that. Raises LocalError and MeetingRefused."""
-    found = client.get_meeting(meeting)
-    first = _closed_vote(found, which)
-    publication = (
-        find_publication(client, first.name) if first.state == VoteState.PUBLISHED else None
-    )
+    current = client.get_meeting(meeting)
+    original = _closed_vote(current, which)
+    publication = None
+    if original.state == VoteState.PUBLISHED:
+        publication = find_publication(client, original.name)
     if publication is None:
-        raise local_error(f"{first.name}: nothing is counted yet", code="vote-uncounted")
+        raise local_error(f"{original.name}: nothing is counted yet", code="vote-uncounted")
     require_runoff(publication)
     questions = tuple(
         runoff_question(question, result)
-        for question, result in zip(first.draft.questions, publication.results, strict=True)
+        for question, result in zip(original.draft.questions, publication.results, strict=True)
         if runoff_candidates(question, result)
     )
-    title = gettext("Run-off: %(title)s") % {"title": title_for(first.draft.title)}
-    draft = replace(first.draft, title=title, questions=questions)
-    name = add_after(client, found, first, runoff_name(first.name), draft)
-    return open_vote(client, folder, meeting, name, letters=letters, review=review)
+    title = gettext("Run-off: %(title)s") % {"title": title_for(original.draft.title)}
+    draft = replace(original.draft, title=title, questions=questions)
+    name = add_after(client, current, original, runoff_name(original.name), draft)
+    return open_vote(client, folder, meeting, name, codes=codes, review=review)
 
 
 def open_repeat(  # noqa: PLR0913 - those of a run-off, and one choice
@@ -305,21 +317,21 @@ def open_repeat(  # noqa: PLR0913 - those of a run-off, and one choice
     gettext: Translate = untranslated,
     *,
     count_every_ballot: bool = False,
-    letters: CodeList | None = None,
+    codes: CodeList | None = None,
     review: exclusions.Review | None = None,
 ) -> Opening:
     """Put a copy of a vote after it, and open that. The first vote keeps its result.
 
     With `count_every_ballot`, the copy of a weighted secret vote withholds no rare weights.
     """
-    found = client.get_meeting(meeting)
-    first = _closed_vote(found, which)
-    title = gettext("Repeat: %(title)s") % {"title": title_for(first.draft.title)}
-    draft = replace(first.draft, title=title)
+    current = client.get_meeting(meeting)
+    original = _closed_vote(current, which)
+    title = gettext("Repeat: %(title)s") % {"title": title_for(original.draft.title)}
+    draft = replace(original.draft, title=title)
     if count_every_ballot:
         draft = replace(draft, count_every_ballot=True)
-    name = add_after(client, found, first, repeat_name(first.name), draft)
-    return open_vote(client, folder, meeting, name, letters=letters, review=review)
+    name = add_after(client, current, original, repeat_name(original.name), draft)
+    return open_vote(client, folder, meeting, name, codes=codes, review=review)
 
 
 def _closed_vote(meeting: Meeting, which: str) -> MeetingVote:
@@ -331,13 +343,14 @@ def _closed_vote(meeting: Meeting, which: str) -> MeetingVote:
 
 
 def add_after(
-    client: Client, meeting: Meeting, first: MeetingVote, name: str, draft: VoteDraft
+    client: Client, meeting: Meeting, original: MeetingVote, name: str, draft: VoteDraft
 ) -> str:
     """Prepare a vote behind another, unless it is there. Return its name. Raises MeetingRefused."""
     names = [vote.name for vote in meeting.agenda]
     if name not in names:
         require_no_other_vote(meeting, name)
-        put = client.put_vote(meeting.name, draft, name=name, position=names.index(first.name) + 2)
-        if not put and client.get_meeting(meeting.name).vote(name) is None:
-            require(put)  # otherwise another officer was faster
+        position = names.index(original.name) + 2  # positions count from 1
+        result = client.put_vote(meeting.name, draft, name=name, position=position)
+        if not result and client.get_meeting(meeting.name).vote(name) is None:
+            require(result)  # otherwise another officer was faster
     return name

@@ -1,4 +1,8 @@
-"""Members who are at the door, and missing from the member list."""
+"""Walk-ins: members who come to the door, and are missing from the member list.
+
+A person who is listed under another spelling must not get a second vote. So the officer first has
+to rule out the *look-alikes*: members, also removed ones, with a similar name or the same number.
+"""
 
 from collections.abc import Collection
 from typing import NamedTuple
@@ -19,7 +23,7 @@ MAX_LOOK_ALIKES = 10
 
 
 class WalkIn(NamedTuple):
-    """What the door knows of a missing member."""
+    """The details that the door enters for a missing member."""
 
     name: str
     group: str
@@ -29,29 +33,33 @@ class WalkIn(NamedTuple):
 
 def look_alikes(directory: Directory, name: str, member_number: str = "") -> list[Member]:
     """Return the members of any group who have a similar name, or this member number."""
-    same = directory.similar(name, "", member_number)
-    near = list(filter(None, (directory.get(each.login_id) for each in same)))
-    near += directory.near(name)[0]
-    alike = (each for each in dict.fromkeys(near) if _is_alike(name, member_number, each))
-    return list(alike)[:MAX_LOOK_ALIKES]
+    exact = [
+        directory.get(person.login_id) for person in directory.similar(name, "", member_number)
+    ]
+    near, _ = directory.near(name)
+    candidates = dict.fromkeys(member for member in (*exact, *near) if member)
+    alike = [member for member in candidates if _is_alike(name, member_number, member)]
+    return alike[:MAX_LOOK_ALIKES]
 
 
 def _removed_look_alikes(directory: Directory, new: WalkIn) -> list[Member]:
-    """Like `look_alikes`, for removed members. None if the walk-in is known to be one of them."""
-    same = directory.similar(new.name, "", new.member_number)
-    removed = [directory.codes[each.login_id] for each in same if not each.voter]
+    """Like `look_alikes`, for removed members. Empty if the walk-in is clearly one of them."""
+    exact = directory.similar(new.name, "", new.member_number)
+    removed = [directory.codes[person.login_id] for person in exact if not person.voter]
     entry = Entry(0, tidy(new.name), new.group, new.weight, member_number=tidy(new.member_number))
     if Matcher([entry], known_people((), removed)).found:
         return []
-    removed += directory.near(new.name)[1]
-    near = (
-        unnamed_member(it.number)._replace(
-            display_name=it.display_name, member_number=it.member_number, group=""
+    _, near = directory.near(new.name)
+    alike = list[Member]()
+    for letter in dict.fromkeys([*removed, *near]):
+        if letter.group == sample_members.GROUP:
+            continue
+        member = unnamed_member(letter.number)._replace(
+            display_name=letter.display_name, member_number=letter.member_number
         )
-        for it in dict.fromkeys(removed)
-        if it.group != sample_members.GROUP
-    )
-    return [it for it in near if _is_alike(new.name, new.member_number, it)][:MAX_LOOK_ALIKES]
+        if _is_alike(new.name, new.member_number, member):
+            alike.append(member)
+    return alike[:MAX_LOOK_ALIKES]
 
 
 def _is_alike(name: str, member_number: str, member: Member) -> bool:
@@ -65,9 +73,9 @@ def add_walk_in(
 ) -> Member | list[Member]:
     """Put a member on the list, or return the `look_alikes` if they may be on it.
 
-    Those without a group were removed, and may have voted before that.
+    Look-alikes without a group were removed, and may have voted before that.
     `is_none_of` has the numbers of those whom the officer has ruled out. So a repeat adds nobody:
-    it returns the member whom it has added among them. Raises LocalError and RollRefused.
+    the member whom it has added is a new look-alike. Raises LocalError and RollRefused.
     """
     if meeting.state != MeetingState.OPEN:
         text = "the meeting is not in progress, so nobody can check in"
@@ -76,15 +84,17 @@ def add_walk_in(
         text = "choose one of the meeting's groups"
         raise MemberError(Message(text, code="door-group"), "group")
     client = directory.client
-    letters = directory.codes
-    with letters.locked():
-        now = Directory(client, letters, shows_addresses=directory.shows_addresses)
-        alike = look_alikes(now, new.name, new.member_number) + _removed_look_alikes(now, new)
-        if any(each.number not in is_none_of for each in alike):
+    codes = directory.codes
+    with codes.locked():
+        current = Directory(client, codes, shows_addresses=directory.shows_addresses)
+        alike = look_alikes(current, new.name, new.member_number) + _removed_look_alikes(
+            current, new
+        )
+        if any(member.number not in is_none_of for member in alike):
             return alike
         return add_member(
             client,
-            letters,
+            codes,
             new.name,
             group=new.group,
             weight=new.weight,

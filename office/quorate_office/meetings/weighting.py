@@ -36,30 +36,32 @@ WITHHOLDS = (
 
 def secrecy_risk(warnings: Iterable[str]) -> str:
     """Return the code of the nodes' warning that a vote by heads would cure, or ""."""
-    codes = (each.code for each in warnings if isinstance(each, Message))
+    codes = (warning.code for warning in warnings if isinstance(warning, Message))
     return next((code for code in codes if code.startswith("secrecy-")), "")
 
 
 def totals_warning(directory: Directory, meeting: Meeting, *saved: str) -> Message | None:
-    """Return a warning that an ordinary vote by weight would reveal the votes of a rare weight.
+    """Return a warning if the totals of a vote by weight would reveal how a rare weight voted.
 
-    Before the meeting, only its first such votes get it: `saved` names those in question. During
-    the meeting, it stands until one has opened.
+    It is about votes that are neither secret nor a roll call, and is given only once. Before the
+    meeting, the first such votes get it: `saved` names those that were just saved. During the
+    meeting, it stands until one has opened.
     """
-    held = (
-        it for it in meeting.votes if not meeting.began_us or (it.opened_us and not it.hands_us)
-    )
-    others = (it.draft for it in held if it.name not in saved)
-    if not has_weights(meeting) or any(publishes_weights(meeting, each) for each in others):
+    if not has_weights(meeting):
         return None
-    people = Counter[int]()
+    for vote in meeting.votes:
+        was_warned_of = not meeting.began_us or (vote.opened_us and not vote.hands_us)
+        if was_warned_of and vote.name not in saved and publishes_weights(meeting, vote.draft):
+            return None
+    members_by_weight = Counter[int]()
     for (group, weight), members in directory.count_signed().items():
-        people[weight] += members * (group in meeting.terms.groups)
-    return ordinary_weights_warning(+people, meeting.terms.weight_unit, MIN_BALLOTS)
+        if members and group in meeting.terms.groups:
+            members_by_weight[weight] += members
+    return ordinary_weights_warning(members_by_weight, meeting.terms.weight_unit, MIN_BALLOTS)
 
 
 def publishes_weights(meeting: Meeting, draft: VoteDraft) -> bool:
-    """Return whether a vote is ordinary, and its totals are sums of weights."""
+    """Return whether a vote is neither secret nor a roll call, and its totals add up weights."""
     return not (draft.secret or draft.roll_call) and draft.definition(meeting.terms, 0).uses_weights
 
 
@@ -70,7 +72,8 @@ def can_store_rule(client: Client) -> bool:
 
 def has_weights(meeting: Meeting, vote: MeetingVote | None = None) -> bool:
     """Return whether a member has a weight above 1: now, or when the vote opened."""
-    members = ((vote and vote.presence) or meeting.presence).members
+    presence = vote.presence if vote and vote.presence else meeting.presence
+    members = presence.members
     return members.weight != members.voters
 
 
@@ -95,32 +98,41 @@ def is_mixed(meeting: Meeting) -> bool:
 def keep_rule(client: Client, before: Meeting) -> None:
     """Store the rule if a change took the last draft that showed it. Raises MeetingRefused."""
     if before.terms.weighted is None and rule_of(before):
-        now = client.get_meeting(before.name)
-        if rule_of(now) is None and can_store_rule(client):
-            terms = replace(now.terms, weighted=True)
-            require(client.put_meeting(now.name, terms, replaces=now.terms.digest))
+        after = client.get_meeting(before.name)
+        if rule_of(after) is None and can_store_rule(client):
+            terms = replace(after.terms, weighted=True)
+            require(client.put_meeting(after.name, terms, replaces=after.terms.digest))
 
 
 def _copies_of_rule(drafts: Iterable[VoteDraft]) -> set[bool]:
-    return {it.weighted for it in drafts if any(q.weighted != it.weighted for q in it.questions)}
+    """Return the values of `weighted` that drafts have from the rule, and not from an override."""
+    copies = set[bool]()
+    for draft in drafts:
+        # An override repeats the draft's value in all of its questions (rule 3).
+        if any(question.weighted != draft.weighted for question in draft.questions):
+            copies.add(draft.weighted)
+    return copies
 
 
 def weighting_of(draft: VoteDraft) -> bool | None:
     """Return whether a vote counts by weight; None if it does not say, or its questions differ."""
     usual = draft.weighted or None
-    stated = {usual if each.weighted is None else each.weighted for each in draft.questions}
+    stated = {
+        usual if question.weighted is None else question.weighted for question in draft.questions
+    }
     return stated.pop() if len(stated) == 1 else None
 
 
 def weigh(meeting: Meeting, draft: VoteDraft, *, weighted: bool | None = None) -> VoteDraft:
     """Return the draft as `weighted` says, or else by the meeting's rule. Raises LocalError."""
     rule = rule_of(meeting)
-    if (chosen := rule if weighted is None else weighted) is not None:
+    chosen = rule if weighted is None else weighted
+    if chosen is not None:
         draft = with_weighting(draft, weighted=chosen, overrides=chosen != rule)
-    asked = draft.definition(meeting.terms, 0)
+    definition = draft.definition(meeting.terms, 0)
     try:
-        for each in asked.questions:
-            check_weighting(each, weighted=asked.is_weighted(each))
+        for question in definition.questions:
+            check_weighting(question, weighted=definition.is_weighted(question))
     except QuestionError as error:
         raise local_error(str(error), code=error.code) from None
     check_rules(meeting.terms, [draft])
@@ -132,26 +144,32 @@ def with_weighting(draft: VoteDraft, *, weighted: bool, overrides: bool = False)
     if weighting_of(draft) == weighted:
         return draft
     stated = None if weighted and not overrides else weighted
-    questions = tuple(replace(each, weighted=stated) for each in draft.questions)
+    questions = tuple(replace(question, weighted=stated) for question in draft.questions)
     return replace(draft, questions=questions, weighted=weighted)
 
 
 def follow_rule(meeting: Meeting, *, weighted: bool | None) -> dict[str, VoteDraft]:
     """Return, by name, the drafts of the unopened votes that follow a new rule."""
-    before = rule_of(meeting)
-    return {
-        vote.name: with_weighting(vote.draft, weighted=bool(weighted))
-        for vote in meeting.votes
-        if weighted != before and is_unopened(vote)
-        if all(each.weighted in {None, before} for each in vote.draft.questions)
-        if not any(each.heads_majority for each in vote.draft.questions)  # it needs the weights
-    }
+    previous = rule_of(meeting)
+    if weighted == previous:
+        return {}
+    drafts = dict[str, VoteDraft]()
+    for vote in meeting.votes:
+        questions = vote.draft.questions
+        is_overridden = any(question.weighted not in {None, previous} for question in questions)
+        needs_both_counts = any(question.heads_majority for question in questions)
+        if is_unopened(vote) and not is_overridden and not needs_both_counts:
+            drafts[vote.name] = with_weighting(vote.draft, weighted=bool(weighted))
+    return drafts
 
 
 def sorts_by_weight(meeting: Meeting, draft: VoteDraft) -> bool:
     """Return whether a vote is secret and uses weights, so that `count_every_ballot` matters."""
-    asked = draft.definition(meeting.terms, 0)
-    questions = [replace(each, weighted=asked.is_weighted(each)) for each in asked.questions]
+    definition = draft.definition(meeting.terms, 0)
+    questions = [
+        replace(question, weighted=definition.is_weighted(question))
+        for question in definition.questions
+    ]
     return draft.secret and has_weights(meeting) and needs_weights(questions)
 
 
@@ -161,8 +179,8 @@ def describe_weighting(
     """Return a label for how a vote counts. It is empty if no member has a weight."""
     if not (has_weights(meeting, vote) and vote.draft.questions):
         return ""
-    asked = vote.draft.definition(meeting.terms, 0)
-    weighted = set(map(asked.is_weighted, asked.questions))
+    definition = vote.draft.definition(meeting.terms, 0)
+    weighted = set(map(definition.is_weighted, definition.questions))
     if len(weighted) > 1:
         return gettext("Partly by weight")
     return gettext("By weight") if True in weighted else gettext("One vote each")

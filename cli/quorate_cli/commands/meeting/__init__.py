@@ -17,16 +17,36 @@ from quorate_cli.commands.meeting import (
 
 _PANELS: Mapping[str, Sequence[Callable[..., None]]] = {
     "Before the meeting": (
-        *(setup.example, setup.create, setup.list_, setup.show, setup.delete),
-        *(agenda.add, agenda.reword, agenda.remove, key.key),
+        setup.example,
+        setup.create,
+        setup.list_,
+        setup.show,
+        setup.delete,
+        agenda.add,
+        agenda.reword,
+        agenda.remove,
+        key.key,
     ),
     "At the door": (
-        *(door.check_in, door.check_out, door.proxy, door.revoke_proxy),
-        *(door.attendance, door.link, corrections.replace_code, corrections.dispute),
+        door.check_in,
+        door.check_out,
+        door.proxy,
+        door.revoke_proxy,
+        door.attendance,
+        door.link,
+        corrections.replace_code,
+        corrections.dispute,
     ),
     "For the chair": (
-        *(chair.begin, chair.open_, chair.close, hands.hands, chair.result),
-        *(chair.runoff, chair.repeat, chair.annul, chair.end),
+        chair.begin,
+        chair.open_,
+        chair.close,
+        hands.hands,
+        chair.result,
+        chair.runoff,
+        chair.repeat,
+        chair.annul,
+        chair.end,
     ),
     "Afterwards": (records.minutes, records.audit, corrections.disclose),
 }
@@ -34,4 +54,6 @@ _PANELS: Mapping[str, Sequence[Callable[..., None]]] = {
 app = typer.Typer(help="Hold a general meeting, with votes by phone.")
 for panel, commands in _PANELS.items():
     for command in commands:
-        app.command(command.__name__.strip("_").replace("_", "-"), rich_help_panel=panel)(command)
+        # `list_` becomes "list", and `check_in` becomes "check-in".
+        name = command.__name__.strip("_").replace("_", "-")
+        app.command(name, rich_help_panel=panel)(command)

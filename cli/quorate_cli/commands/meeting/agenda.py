@@ -1,4 +1,4 @@
-"""A meeting's votes before they open: `add`, `reword` and `remove`."""
+"""The commands that change a meeting's agenda: `add`, `reword` and `remove`."""
 
 from dataclasses import replace
 from pathlib import Path
@@ -6,7 +6,6 @@ from typing import Annotated
 
 import typer
 
-from quorate_cli.commands.meeting.chair import readable_codes
 from quorate_cli.options import prompts
 from quorate_cli.options.actions import action_id, interrupt_hint
 from quorate_cli.options.common import RequestIdOption, Settings, check_names, with_settings
@@ -18,11 +17,12 @@ from quorate_cli.options.meeting import (
     find_members,
     officer_folder,
     print_vote_warnings,
+    readable_codes,
     vote_name,
 )
 from quorate_cli.output import console
 from quorate_cli.output.meetings import vote_json, vote_traits
-from quorate_client import Client, LocalError, Meeting, VoteResult
+from quorate_client import Client, LocalError, Meeting, MeetingVote, VoteResult
 from quorate_counting import Question, QuestionError
 from quorate_counting.publishing.rule_wording import (
     describe_reading,
@@ -114,15 +114,18 @@ def add(  # noqa: PLR0913 - a vote has that many properties
 
     Example: quorate meeting add agm "Who shall chair?" --candidate Ann --candidate Ben --secret
     """
-    rules = candidates, seats, majority, casting_vote, secret, roll_call, exclude
-    if no_vote and (any(rules) or {weighted, count_every_ballot} != {None}):
+    has_rules = any([candidates, seats, majority, casting_vote, secret, roll_call, exclude])
+    has_weighting = weighted is not None or count_every_ballot is not None
+    if no_vote and (has_rules or has_weighting):
         raise typer.BadParameter("--no-vote takes no rules for a vote; leave them out")
     fields: dict[str, object] = {"id": "q1", "method": "plurality" if candidates else "motion"}
-    fields |= {"casting_vote": True} if casting_vote else {}
-    question = _question(fields | _changes(text, candidates, seats, majority, base))
+    if casting_vote:
+        fields["casting_vote"] = True
+    question = _parse_question(fields | _question_fields(text, candidates, seats, majority, base))
+
     with settings.client() as client:
         meeting = client.get_meeting(name)
-        excluded = _numbers(client, codes, name, exclude)
+        excluded = _member_numbers(client, codes, name, exclude)
         draft = draft_of(question, secret=secret, excluded=excluded)
         draft = _with_roll_call(draft, roll_call=roll_call)
         draft = weighting.weigh(meeting, draft, weighted=weighted)
@@ -135,12 +138,13 @@ def add(  # noqa: PLR0913 - a vote has that many properties
             )
         draft = _with_rare_weights(meeting, draft, count_every_ballot=count_every_ballot)
         with interrupt_hint(["meeting", "show", name, *settings.flags()]):
-            act_id = action_id(request_id_hex)
-            put = agenda.add_vote(client, meeting, draft, position=position or 0, act_id=act_id)
-        _report(settings, client, name, put, "added")
+            result = agenda.add_vote(
+                client, meeting, draft, position=position or 0, action_id=action_id(request_id_hex)
+            )
+        _report(settings, client, name, result, "added")
         _warn_of_new_numbers(client, meeting)
-        _name_lost_proxies(client, codes, meeting, draft)
-        _advise(settings, meeting, draft, put, is_default=count_every_ballot is None)
+        _warn_of_lost_proxies(client, codes, meeting, draft)
+        _advise_on_weights(settings, meeting, draft, result, is_default=count_every_ballot is None)
 
 
 @with_settings
@@ -175,41 +179,51 @@ def reword(  # noqa: PLR0913 - a vote has that many properties
 
     Example: quorate meeting reword agm 2 "Buy the field for at most 90,000 euros?"
     """
-    changes = _changes(text, candidates, seats, majority, base)
+    changes = _question_fields(text, candidates, seats, majority, base)
+    has_rules = any([candidates, seats, majority, secret, roll_call, weighted, exclude])
+    find = find_vote if has_rules else find_item
     with settings.client() as client:
         meeting = client.get_meeting(name)
-        rules = candidates, seats, majority, secret, roll_call, weighted, exclude
-        vote = (find_vote if any(rules) else find_item)(meeting, vote_name(client, name, which))
+        vote = find(meeting, vote_name(client, name, which))
         draft = vote.draft
         if not draft.questions:
             draft = replace(draft, title=" ".join((text or draft.title).split()))
         elif changes:
-            if len(draft.questions) > 1:
-                raise LocalError(f"{vote.name} has several questions; remove it, and add it again")
-            [old] = draft.questions
-            kept = old.as_json()
-            if candidates or seats:
-                kept.pop("max", None)  # it follows from both
-            new = _question(kept | changes)
-            title = title_for(new.text) if draft.title == title_for(old.text) else draft.title
-            draft = replace(draft, title=title, questions=(new,))
+            draft = _with_changed_question(vote, changes)
         if exclude or exclude_nobody:
-            draft = replace(draft, excluded=_numbers(client, codes, name, exclude))
-        draft = replace(draft, secret=draft.secret if secret is None else secret)
+            draft = replace(draft, excluded=_member_numbers(client, codes, name, exclude))
+        if secret is not None:
+            draft = replace(draft, secret=secret)
         draft = _with_roll_call(draft, roll_call=roll_call)
         if weighted is not None:
             draft = weighting.weigh(meeting, draft, weighted=weighted)
-        if count_every_ballot is not None or not weighting.sorts_by_weight(meeting, vote.draft):
+        # A vote that was secret and weighted before keeps its choice about rare weights.
+        had_choice = weighting.sorts_by_weight(meeting, vote.draft)
+        if count_every_ballot is not None or not had_choice:
             draft = _with_rare_weights(meeting, draft, count_every_ballot=count_every_ballot)
+
         folder = officer_folder(codes)
-        put = agenda.reword_vote(client, folder, meeting, vote, draft, position=position or 0)
-        _report(settings, client, name, put, "changed")
+        result = agenda.reword_vote(client, folder, meeting, vote, draft, position=position or 0)
+        _report(settings, client, name, result, "changed")
         _warn_of_new_numbers(client, meeting)
-        _name_lost_proxies(client, codes, meeting, draft)
-        is_default = count_every_ballot is None and not weighting.sorts_by_weight(
-            meeting, vote.draft
-        )
-        _advise(settings, meeting, draft, put, is_default=is_default)
+        _warn_of_lost_proxies(client, codes, meeting, draft)
+        is_default = count_every_ballot is None and not had_choice
+        _advise_on_weights(settings, meeting, draft, result, is_default=is_default)
+
+
+def _with_changed_question(vote: MeetingVote, changes: dict[str, object]) -> VoteDraft:
+    """Return a vote's draft with these fields of its only question replaced."""
+    draft = vote.draft
+    if len(draft.questions) > 1:
+        raise LocalError(f"{vote.name} has several questions; remove it, and add it again")
+    [old] = draft.questions
+    fields = old.as_json()
+    if "choices" in changes or "seats" in changes:
+        fields.pop("max", None)  # it follows from both
+    new = _parse_question(fields | changes)
+    has_own_title = draft.title != title_for(old.text)
+    title = draft.title if has_own_title else title_for(new.text)
+    return replace(draft, title=title, questions=(new,))
 
 
 @with_settings
@@ -236,14 +250,18 @@ def _warn_of_new_numbers(client: Client, before: Meeting) -> None:
         console.warn(warning)
 
 
-def _numbers(
+def _member_numbers(
     client: Client, codes: Path | None, name: str, typed: list[str] | None
 ) -> tuple[int, ...]:
-    return tuple(it.number for it in find_members(client, codes, name, typed)[1]) if typed else ()
+    if not typed:
+        return ()
+    _, members = find_members(client, codes, name, typed)
+    return tuple(member.number for member in members)
 
 
 def _with_roll_call(draft: VoteDraft, *, roll_call: bool | None) -> VoteDraft:
-    draft = draft if roll_call is None else replace(draft, roll_call=roll_call)
+    if roll_call is not None:
+        draft = replace(draft, roll_call=roll_call)
     if draft.secret and draft.roll_call:
         raise typer.BadParameter(
             "a vote cannot be both secret and a roll call; `quorate meeting reword` takes "
@@ -267,33 +285,36 @@ def _with_rare_weights(
         "2  Keep rare weights secret. Their ballots are withheld, and there may be no decision.",
         "3  Vote by heads. Everybody has one vote, so no weight can reveal it.",
     )
-    while (answer := prompts.ask("Choose 1, 2 or 3: ")) not in {"1", "2", "3"}:
-        continue
+    answer = ""
+    while answer not in {"1", "2", "3"}:
+        answer = prompts.ask("Choose 1, 2 or 3: ")
     if answer == "3":
         return weighting.weigh(meeting, draft, weighted=False)
     return replace(draft, count_every_ballot=answer == "1")
 
 
-def _name_lost_proxies(
+def _warn_of_lost_proxies(
     client: Client, codes: Path | None, meeting: Meeting, draft: VoteDraft
 ) -> None:
-    letters = readable_codes(codes) if draft.excluded else None
-    console.warn(*exclusions.warnings(client, letters, meeting, draft.excluded).values())
+    if draft.excluded:
+        warnings = exclusions.warnings(client, readable_codes(codes), meeting, draft.excluded)
+        console.warn(*warnings.values())
 
 
-def _advise(
-    settings: Settings, meeting: Meeting, draft: VoteDraft, put: VoteResult, *, is_default: bool
+def _advise_on_weights(
+    settings: Settings, meeting: Meeting, draft: VoteDraft, result: VoteResult, *, is_default: bool
 ) -> None:
     """Offer a vote by heads where weights would reveal votes, or else explain the default."""
     withholds = weighting.sorts_by_weight(meeting, draft) and not draft.count_every_ballot
-    if weighting.secrecy_risk(put.warnings):
-        words = "meeting", "reword", meeting.name, put.name, "--one-vote-each", *settings.flags()
-        console.print_note(f"To vote by heads: {console.command_line('quorate', *words)}")
+    if weighting.secrecy_risk(result.warnings):
+        words = ["reword", meeting.name, result.name, "--one-vote-each", *settings.flags()]
+        command = console.command_line("quorate", "meeting", *words)
+        console.print_note(f"To vote by heads: {command}")
     elif withholds and is_default and not prompts.in_terminal():
         console.warn(f"{weighting.WITHHOLDS}; --count-every-ballot counts them")
 
 
-def _changes(
+def _question_fields(
     text: str | None,
     candidates: list[str] | None,
     seats: int | None,
@@ -305,37 +326,41 @@ def _changes(
         raise typer.BadParameter('--majority-of needs --majority, such as "more than 1/2"')
     if text is not None and not text.strip():
         raise typer.BadParameter("must not be empty", param_hint="TEXT")
-    rule = parse_share(majority, "--majority") | ({"of": base} if base else {})
+    rule = parse_share(majority, "--majority")
+    if base:
+        rule |= {"of": base}
     fields = {"text": text, "choices": check_names(candidates), "seats": seats, "majority": rule}
     return {key: value for key, value in fields.items() if value}
 
 
-def _question(fields: dict[str, object]) -> Question:
+def _parse_question(fields: dict[str, object]) -> Question:
+    """Return a question. An error names the argument or option that is at fault."""
     try:
         return Question.from_json(fields)
     except QuestionError as error:
-        field, _, reason = str(error).partition(": ")
-        if hint := {"text": "TEXT", "choices": "--candidate"}.get(field.partition("[")[0]):
+        path, _, reason = str(error).partition(": ")
+        field, _, _ = path.partition("[")  # such as "choices[2]"
+        if hint := {"text": "TEXT", "choices": "--candidate"}.get(field):
             raise typer.BadParameter(reason, param_hint=hint) from None
         raise usage_error(error) from None
 
 
-def _report(settings: Settings, client: Client, name: str, put: VoteResult, verb: str) -> None:
+def _report(settings: Settings, client: Client, name: str, result: VoteResult, verb: str) -> None:
+    """Print the vote as the cluster has stored it, with its rules."""
     meeting = client.get_meeting(name)
-    print_vote_warnings(client, meeting, put.warnings, put.name)
-    vote = find_item(meeting, put.name)
+    print_vote_warnings(client, meeting, result.warnings, result.name)
+    vote = find_item(meeting, result.name)
     place = meeting.agenda.index(vote) + 1
     number = vote_numbers(meeting)[vote.name]
     noun = "vote" if vote.draft.questions else "item"
+    rules = list[str]()
+    for question in vote.draft.questions:
+        rules += describe_reading(question)
+        rules += describe_rules(question, weight_unit=meeting.terms.weight_unit)
+        rules += describe_tie_rule(question)
     console.print_result(
         {"meeting": name, "outcome": "DONE", "number": place, **vote_json(vote)},
         f"{verb}: {noun} {number} ({vote.name}{vote_traits(meeting, vote)}), {vote.draft.title}",
-        *(
-            f"  {rule}"
-            for question in vote.draft.questions
-            for rule in describe_reading(question)
-            + describe_rules(question, weight_unit=meeting.terms.weight_unit)
-            + describe_tie_rule(question)
-        ),
+        *(f"  {rule}" for rule in rules),
         as_json=settings.json,
     )

@@ -3,7 +3,7 @@
 import json
 import time
 from collections.abc import Mapping, Sequence
-from contextlib import AbstractContextManager, suppress
+from contextlib import AbstractContextManager
 from functools import partial
 from pathlib import Path
 from typing import Annotated
@@ -18,7 +18,9 @@ from quorate_cli.options.meeting import (
     MeetingArgument,
     VoteArgument,
     code_list,
+    flags_with_codes,
     officer_folder,
+    readable_codes,
     vote_name,
 )
 from quorate_cli.options.prompts import YesOption, confirm, in_terminal
@@ -33,7 +35,7 @@ from quorate_cli.output.meetings import (
 from quorate_cli.output.outcomes import Rejected
 from quorate_cli.output.results import require_available, result_lines
 from quorate_cli.output.times import format_time
-from quorate_client import Client, LocalError, MeetingState, MeetingVote, VoteState
+from quorate_client import Client, MeetingState, MeetingVote, VoteState
 from quorate_client.validation import from_microseconds
 from quorate_counting.publishing.export import write_json
 from quorate_counting.publishing.sentences import Translate
@@ -41,13 +43,14 @@ from quorate_office.elections.closing import Doubt
 from quorate_office.i18n import translations
 from quorate_office.meetings import chairing, guards, proxy_requests, secret, votes
 from quorate_office.publishing import fetch_publication
-from quorate_office.roll.credentials import CodeList, open_codes
+from quorate_office.roll.credentials import open_codes
 
 _POLL_S = 0.2
 _WAITS = {
     "missing-node": "waiting for {}: a node that is down may have signed for ballots",
     "teller": "waiting for the teller {} to open the ballots",
 }
+"""Notes on what the count of a secret vote waits for, by `Progress.waits_for`."""
 
 OptionalVote = Annotated[
     str | None, name_argument("[VOTE]", "The vote's number or name. Default: the latest.")
@@ -90,12 +93,15 @@ def open_(
     Example: quorate meeting open agm
     """
     with settings.client() as client, repeat_hint(settings, name):
-        folder = officer_folder(codes)
-        letters = readable_codes(codes)
         opening = votes.open_vote(
-            client, folder, name, vote_name(client, name, which), letters=letters, review=_review
+            client,
+            officer_folder(codes),
+            name,
+            vote_name(client, name, which),
+            codes=readable_codes(codes),
+            review=_confirm_lost_proxies,
         )
-        _report(settings, opening)
+        _report_opening(settings, opening)
 
 
 def for_members(codes: Path | None) -> Translate:
@@ -103,16 +109,15 @@ def for_members(codes: Path | None) -> Translate:
     return translations(document_language(officer_folder(codes))).gettext
 
 
-def _review(lost: Mapping[int, str]) -> None:
+def _confirm_lost_proxies(lost: Mapping[int, str]) -> None:
     console.warn(*lost.values())
     confirm("Open the vote without them?", yes=not in_terminal())
 
 
-def readable_codes(codes: Path | None) -> CodeList | None:
-    """Return the code list if it can be read. The chair can do without it."""
-    with suppress(LocalError):
-        return code_list(codes)
-    return None
+def _opened_vote(client: Client, name: str, which: str | None) -> MeetingVote:
+    """Return the opened vote that was typed, by default the latest."""
+    meeting = client.get_meeting(name)
+    return votes.opened_vote(meeting, vote_name(client, name, which, asks=False))
 
 
 def repeat_hint(settings: Settings, name: str) -> AbstractContextManager[object]:
@@ -120,7 +125,7 @@ def repeat_hint(settings: Settings, name: str) -> AbstractContextManager[object]
     return interrupt_hint(["meeting", "show", name, *settings.flags()])
 
 
-def _report(settings: Settings, opening: votes.Opening) -> None:
+def _report_opening(settings: Settings, opening: votes.Opening) -> None:
     meeting, vote, is_new, lacks_quorum = opening
     if lacks_quorum:
         console.warn("this vote opened without a quorum, so it decides nothing")
@@ -157,10 +162,9 @@ def close(
     Example: quorate meeting close agm
     """
     with settings.client() as client, repeat_hint(settings, name):
-        vote = votes.opened_vote(
-            client.get_meeting(name), vote_name(client, name, which, asks=False)
-        )
-        votes.close_vote(client, vote, partial(_accept, vote.name, yes=yes), officer_folder(codes))
+        vote = _opened_vote(client, name, which)
+        accepts = partial(_confirm_closing, vote.name, yes=yes)
+        votes.close_vote(client, vote, accepts, officer_folder(codes))
         vote = votes.find_vote(client.get_meeting(name), vote.name)
         if vote.awaits_paper:
             document = {"meeting": name, "outcome": "AWAITS_PAPER", **vote_json(vote)}
@@ -184,7 +188,7 @@ def _paper_steps(settings: Settings, name: str, vote: MeetingVote) -> list[str]:
     ]
 
 
-def _accept(vote: str, doubt: Doubt, *, yes: bool) -> bool:
+def _confirm_closing(vote: str, doubt: Doubt, *, yes: bool) -> bool:
     console.warn(*doubt.messages)
     confirm(f"Close {vote} anyway?", yes=yes or not in_terminal())
     return True
@@ -192,10 +196,11 @@ def _accept(vote: str, doubt: Doubt, *, yes: bool) -> bool:
 
 def _open_ballots(client: Client, folder: Path, name: str, vote: str) -> None:
     """Count a closed secret vote, and explain each long wait once."""
-    explained = {""}
+    explained = set[str]()
 
     def wait(progress: secret.Progress) -> bool:
-        if (note := _WAITS.get(progress.waits_for, "").format(progress.name)) not in explained:
+        note = _WAITS.get(progress.waits_for, "").format(progress.name)
+        if note and note not in explained:
             explained.add(note)
             console.print_note(note)
         time.sleep(_POLL_S)
@@ -216,9 +221,7 @@ def result(settings: Settings, name: MeetingArgument, which: OptionalVote = None
     Example: quorate meeting result agm 2
     """
     with settings.client() as client:
-        vote = votes.opened_vote(
-            client.get_meeting(name), vote_name(client, name, which, asks=False)
-        )
+        vote = _opened_vote(client, name, which)
         if vote.state == VoteState.OPEN:
             raise Rejected("ELECTION_OPEN", f"{vote.name} is open, with {ballots_of(vote)} ballots")
         show_result(settings, client, vote, wait=False)
@@ -252,18 +255,16 @@ def runoff(
     Example: quorate meeting runoff agm 3
     """
     with settings.client() as client, repeat_hint(settings, name):
-        _report(
-            settings,
-            votes.open_runoff(
-                client,
-                officer_folder(codes),
-                name,
-                vote_name(client, name, which),
-                gettext=for_members(codes),
-                letters=readable_codes(codes),
-                review=_review,
-            ),
+        opening = votes.open_runoff(
+            client,
+            officer_folder(codes),
+            name,
+            vote_name(client, name, which),
+            gettext=for_members(codes),
+            codes=readable_codes(codes),
+            review=_confirm_lost_proxies,
         )
+        _report_opening(settings, opening)
 
 
 @with_settings
@@ -287,21 +288,19 @@ def repeat(
 
     Example: quorate meeting repeat agm 3
     """
-    repeat_vote = partial(
-        votes.open_repeat, gettext=for_members(codes), count_every_ballot=count_every_ballot
-    )
+    gettext = for_members(codes)
     with settings.client() as client, repeat_hint(settings, name):
-        _report(
-            settings,
-            repeat_vote(
-                client,
-                officer_folder(codes),
-                name,
-                vote_name(client, name, which),
-                letters=readable_codes(codes),
-                review=_review,
-            ),
+        opening = votes.open_repeat(
+            client,
+            officer_folder(codes),
+            name,
+            vote_name(client, name, which),
+            gettext=gettext,
+            count_every_ballot=count_every_ballot,
+            codes=readable_codes(codes),
+            review=_confirm_lost_proxies,
         )
+        _report_opening(settings, opening)
 
 
 @with_settings
@@ -323,9 +322,7 @@ def annul(
     Example: quorate meeting annul agm 2 --reason "The wrong text was shown"
     """
     with settings.client() as client:
-        vote = votes.opened_vote(
-            client.get_meeting(name), vote_name(client, name, which, asks=False)
-        )
+        vote = _opened_vote(client, name, which)
         confirm(f"Annul {vote.name}, {vote.draft.title}? This cannot be undone.", yes=yes)
         votes.annul_vote(client, Path(), vote.name, reason)
     document = {"meeting": name, "vote": vote.name, "outcome": "DONE"}
@@ -350,15 +347,16 @@ def end(
             if objection := guards.objection_to_ending(meeting):
                 console.warn(objection)
             confirm(f"End {name}? Nobody can check in or vote afterwards.", yes=yes)
-        folder = officer_folder(codes)  # `codes` may only name the folder
-        letters = open_codes(codes) if codes else code_list(None)
-        is_new, uncounted = chairing.end_meeting(client, folder, letters, name, force=True)
+        folder = officer_folder(codes)
+        # `--codes` may name a file that does not exist, only to choose the folder.
+        member_list = open_codes(codes) if codes else code_list(None)
+        is_new, uncounted = chairing.end_meeting(client, folder, member_list, name, force=True)
     if uncounted:
         console.warn(
             f"not counted yet: {', '.join(uncounted)}; the key stays until `quorate meeting close` "
             "has counted them, and you have run this again"
         )
-    flags = [*settings.flags(), *(["--codes", str(codes)] if codes else [])]
+    flags = flags_with_codes(settings, codes)
     minutes = ("quorate", "meeting", "minutes", name, *flags, "--output", "minutes.html")
     console.print_result(
         {"meeting": name, "outcome": "DONE" if is_new else "UNCHANGED"},

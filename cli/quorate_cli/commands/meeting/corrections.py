@@ -1,4 +1,4 @@
-"""Cures for mistakes in a meeting that has its own codes, and making one public."""
+"""The commands `replace-code`, `dispute` and `disclose` of a meeting."""
 
 from typing import Annotated
 
@@ -11,13 +11,14 @@ from quorate_cli.options.meeting import (
     MemberArgument,
     VoteArgument,
     find_members,
+    flags_with_codes,
     vote_name,
 )
 from quorate_cli.options.prompts import YesOption, confirm
 from quorate_cli.output import console
 from quorate_cli.output.codes import print_other_codes
 from quorate_cli.output.meetings import member_json
-from quorate_office.meetings import codes as steps
+from quorate_office.meetings import codes as meeting_codes
 from quorate_office.meetings.members import is_guest
 from quorate_office.meetings.refusals import require
 from quorate_office.meetings.votes import opened_vote
@@ -46,14 +47,16 @@ def replace_code(  # noqa: PLR0913 - one argument per option
         if email and is_guest(member):
             raise typer.BadParameter("a guest has no e-mail address here; leave out --email")
         confirm(f"Replace the code of {member.display_name}?", yes=yes)
-        done = steps.replace_code(directory, client.get_meeting(name), member, email=email or "")
-    print_other_codes(done)
-    if done.here.outcome is None:
-        raise done.failure
-    flags = [*settings.flags(), *(["--codes", str(codes)] if codes else [])]
-    words = ["mail", "invite", *console.with_names(flags, name)]
+        meeting = client.get_meeting(name)
+        new_code = meeting_codes.replace_code(directory, meeting, member, email=email or "")
+    print_other_codes(new_code)
+    if new_code.here.outcome is None:
+        raise new_code.failure
+    flags = flags_with_codes(settings, codes)
     if is_guest(member):
         words = ["meeting", "link", *console.with_names(flags, name, member.display_name)]
+    else:
+        words = ["mail", "invite", *console.with_names(flags, name)]
     invite = console.command_line("quorate", *words)
     console.print_result(
         {"meeting": name, "outcome": "DONE", "member": member_json(member)},
@@ -85,7 +88,7 @@ def dispute(  # noqa: PLR0913 - one argument per option
         meeting = client.get_meeting(name)
         vote = opened_vote(meeting, vote_name(client, name, which, asks=False))
         confirm(f"Record the dispute of {member.display_name}? This cannot be undone.", yes=yes)
-        ballots = steps.dispute(client, meeting, vote, member)
+        ballots = meeting_codes.dispute(client, meeting, vote, member)
     document = {"meeting": name, "vote": vote.name, "outcome": "DONE", "disputed": ballots}
     console.print_result(
         document | {"member": member_json(member)},
@@ -103,7 +106,8 @@ def disclose(settings: Settings, name: MeetingArgument, *, yes: YesOption = Fals
     Example: quorate meeting disclose agm
     """
     with settings.client() as client:
-        if is_new := client.get_meeting(name).members_only:
+        is_new = client.get_meeting(name).members_only
+        if is_new:
             confirm(f"Let everybody read {name} and its results? This cannot be undone.", yes=yes)
             require(client.disclose(name))
     document = {"meeting": name, "outcome": "DONE" if is_new else "UNCHANGED"}

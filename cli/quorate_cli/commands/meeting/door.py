@@ -1,4 +1,4 @@
-"""A meeting's attendance: checking in and out, proxies, and a member's link."""
+"""The commands for a meeting's door: checking in and out, proxies, and a member's link."""
 
 from pathlib import Path
 from typing import Annotated
@@ -67,11 +67,13 @@ def _set_attendance(
     with settings.client() as client:
         directory, members = find_members(client, codes, name, typed, guests=True)
         for member in members:
-            moved = door.set_attendance(directory, name, member.number, present=present)
-            for note in moved.notes:
-                console.print_note(f"{moved.name}: {note}")
-        lines = [f"checked {'in' if present else 'out'}: {each.display_name}" for each in members]
-        _report(settings, client, name, {"members": list(map(member_json, members))}, *lines)
+            movement = door.set_attendance(directory, name, member.number, present=present)
+            for note in movement.notes:
+                console.print_note(f"{movement.name}: {note}")
+        verb = "checked in" if present else "checked out"
+        lines = [f"{verb}: {member.display_name}" for member in members]
+        fields: dict[str, object] = {"members": [member_json(member) for member in members]}
+        _report(settings, client, name, fields, *lines)
 
 
 @with_settings
@@ -96,23 +98,28 @@ def proxy(  # noqa: PLR0913 - one argument per option
     Example: quorate meeting proxy agm "Ada Lovelace" --to "Ben Okri"
     """
     with settings.client() as client:
-        wanted = [typed] if guest else [typed, to]
-        directory, (member, *found) = find_members(client, codes, name, wanted, guests=True)
         if guest:
+            directory, [member] = find_members(client, codes, name, [typed], guests=True)
             holder, given = door.give_proxy_to_guest(directory, name, member, to)
-            for each in look_alikes(directory, holder.display_name):
+            for similar in look_alikes(directory, holder.display_name):
                 console.warn(
-                    f"{each.display_name} is on the member list; if you meant them, revoke this "
+                    f"{similar.display_name} is on the member list; if you meant them, revoke this "
                     "proxy and record it without --guest"
                 )
         else:
-            [holder] = found
+            directory, [member, holder] = find_members(
+                client, codes, name, [typed, to], guests=True
+            )
             given = door.give_proxy(directory, name, member, holder)
         if given.warning:
             console.warn(given.warning)
-        document = {"member": member_json(member), "holder": member_json(holder)}
+        fields = {
+            "member": member_json(member),
+            "holder": member_json(holder),
+            "card": given.card,
+            "guest": is_guest(holder),
+        }
         who = f"the guest {holder.display_name}" if is_guest(holder) else holder.display_name
-        fields = {**document, "card": given.card, "guest": is_guest(holder)}
         _report(settings, client, name, fields, f"recorded: {who} represents {member.display_name}")
 
 
@@ -159,25 +166,22 @@ def attendance(
     Example: quorate meeting attendance agm
     """
     folder = officer_folder(codes)
-    letters = code_list(codes)
+    member_list = code_list(codes)
     with settings.client() as client:
-        meeting, members = read_attendance(client, folder, letters, name, everybody=everybody)
-    listed = [each for each in members if everybody or each.stays or each.proxies]
+        meeting, attendees = read_attendance(client, folder, member_list, name, everybody=everybody)
     if meeting.is_attendance_deleted:  # or everybody would seem to have stayed away
-        listed = []
+        attendees = []
+    elif not everybody:
+        attendees = [attendee for attendee in attendees if attendee.took_part]
     if settings.json:
-        entries = attendees_json(listed)
+        entries = attendees_json(attendees)
         console.print_json({"meeting": name, **attendance_json(meeting), "members": entries})
         return
-    rows = [
-        (
-            each.member.display_name,
-            each.member.member_number,
-            state,
-            each.holder.display_name if each.holder else "",
-        )
-        for each, state in zip(listed, states_of(listed), strict=True)
-    ]
+
+    rows = list[tuple[str, ...]]()
+    for attendee, state in zip(attendees, states_of(attendees), strict=True):
+        holder = attendee.holder.display_name if attendee.holder else ""
+        rows.append((attendee.member.display_name, attendee.member.member_number, state, holder))
     if rows:
         console.print_table(("member", "number", "state", "proxy held by"), rows)
     console.print_line(attendance_line(meeting))
@@ -201,7 +205,8 @@ def link(
     """
     with settings.client() as client:
         directory, [member] = find_members(client, codes, name, [typed], guests=True)
-        letter = door.valid_letter(directory, meeting := client.get_meeting(name), member)
+        meeting = client.get_meeting(name)
+        letter = door.valid_letter(directory, meeting, member)
         invitation = LetterElection.of_meeting(name, meeting.terms)
     address = organisation_of(codes, url).mailing(invitation).link(letter)
     if settings.json:

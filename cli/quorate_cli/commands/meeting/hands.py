@@ -1,4 +1,8 @@
-"""`quorate meeting hands`: entering a show of hands."""
+"""`quorate meeting hands`: entering a show of hands.
+
+The totals are a tuple with one entry for each choice, and a last one for blank votes. A vote may
+need them in two *measures*: by heads, and by weights.
+"""
 
 from collections.abc import Iterable, Iterator, Sequence
 from pathlib import Path
@@ -6,7 +10,7 @@ from typing import Annotated
 
 import typer
 
-from quorate_cli.commands.meeting.chair import for_members, readable_codes, repeat_hint, show_result
+from quorate_cli.commands.meeting.chair import for_members, repeat_hint, show_result
 from quorate_cli.options.common import Settings, with_settings
 from quorate_cli.options.meeting import (
     CodesOption,
@@ -14,6 +18,7 @@ from quorate_cli.options.meeting import (
     VoteArgument,
     find_members,
     officer_folder,
+    readable_codes,
     vote_name,
 )
 from quorate_cli.options.prompts import YesOption, confirm
@@ -27,6 +32,7 @@ from quorate_counting.naming import find_choice
 from quorate_counting.publishing.percentages import percentage
 from quorate_counting.shares import WeightUnit
 from quorate_office.meetings.hands import (
+    Entered,
     HandsPlan,
     add_up,
     cautions,
@@ -41,7 +47,8 @@ from quorate_proto.signing.confusables import name_key
 from quorate_record.offline_votes import Hands
 
 _NO_VOTE = "none"
-_SECOND = {"heads": "--heads", "weights": "--weight"}
+_MEASURE_FLAGS = {"heads": "--heads", "weights": "--weight"}
+"""The options for the totals in a vote's second measure."""
 
 
 def _total(flag: str, description: str) -> object:
@@ -109,18 +116,21 @@ def hands(  # noqa: PLR0913 - one option for each kind of total
     Example: quorate meeting hands agm 3 --total Ann=9 --total Ben=7 --held 2030-03-14T19:40+01:00
     """
     held_us = _read_time(held)
+    motion_totals = {"for": in_favour, "against": against, "abstain": abstain}
+    main_totals = [f"{word}={text}" for word, text in motion_totals.items() if text is not None]
+    main_totals += total or ()
     with settings.client() as client, repeat_hint(settings, name):
         which = vote_name(client, name, which, asks=False)
         plan = plan_hands(client, name, which, held_us=held_us)
-        given = zip(("for", "against", "abstain"), (in_favour, against, abstain), strict=True)
-        first = [*(f"{word}={text}" for word, text in given if text is not None), *(total or ())]
         if not member and others is None:
-            seconds = {"heads": heads or [], "weights": weight or []}
-            totals = _read_hands(plan, scale_of(plan, readable_codes(codes)), first, seconds)
-        elif first or heads or weight:
+            scale = scale_of(plan, readable_codes(codes))
+            second_totals = {"heads": heads or [], "weights": weight or []}
+            totals = _read_hands(plan, scale, main_totals, second_totals)
+        elif main_totals or heads or weight:
             raise typer.BadParameter("give totals, or --member and --others, and not both")
         else:
             totals = _add_up(client, codes, plan, member or (), others)
+
         preview = preview_hands(plan, totals)
         if not plan.is_entered:
             if totals.weights:
@@ -130,6 +140,7 @@ def hands(  # noqa: PLR0913 - one option for each kind of total
             console.warn(*cautions(client, readable_codes(codes), plan))
             console.warn(*_warnings(plan, is_tied=bool(preview.results[0].ties) and not yes))
             confirm("Enter this result?", yes=yes)
+
         entered = enter_hands(
             client,
             officer_folder(codes),
@@ -140,25 +151,27 @@ def hands(  # noqa: PLR0913 - one option for each kind of total
             seen=plan.vote.draft.digest.hex(),
             shown=preview,
             gettext=for_members(codes),
-            letters=readable_codes(codes),
+            codes=readable_codes(codes),
         )
-        vote = entered.vote
-        outcome = "DONE" if entered.is_new else "UNCHANGED"
-        line = f"{'entered' if entered.is_new else 'already entered'}: {vote.name}"
-        line += f", in place of the annulled {entered.annulled}" * bool(entered.annulled)
-        facts = {"meeting": name, "outcome": outcome, "annulled": entered.annulled or None}
-        if vote.draft.publish_by_hand:
-            line += f"; `quorate election publish {vote.name}` shows its result"
-            console.print_result(facts | vote_json(vote), line, as_json=settings.json)
-        else:
-            show_result(
-                settings,
-                client,
-                vote,
-                wait=True,
-                facts=facts | {"vote": vote.name},
-                first=[line, ""],
-            )
+        _report(settings, client, name, entered)
+
+
+def _report(settings: Settings, client: Client, name: str, entered: Entered) -> None:
+    vote = entered.vote
+    line = f"{'entered' if entered.is_new else 'already entered'}: {vote.name}"
+    if entered.annulled:
+        line += f", in place of the annulled {entered.annulled}"
+    facts = {
+        "meeting": name,
+        "outcome": "DONE" if entered.is_new else "UNCHANGED",
+        "annulled": entered.annulled or None,
+    }
+    if vote.draft.publish_by_hand:
+        line += f"; `quorate election publish {vote.name}` shows its result"
+        console.print_result(facts | vote_json(vote), line, as_json=settings.json)
+    else:
+        facts["vote"] = vote.name
+        show_result(settings, client, vote, wait=True, facts=facts, first=[line, ""])
 
 
 def _describe_weights(plan: HandsPlan, totals: Hands) -> str:
@@ -173,82 +186,104 @@ def _describe_weights(plan: HandsPlan, totals: Hands) -> str:
 
 
 def _warnings(plan: HandsPlan, *, is_tied: bool) -> Iterator[str]:
-    if plan.annuls and (ballots := plan.vote.ballots + plan.vote.paper_marks):
+    ballots = plan.vote.ballots + plan.vote.paper_marks
+    if plan.annuls and ballots:
         yield f"this annuls the open vote and its ballots ({ballots}); the minutes show both votes"
     if is_tied and plan.question.ties == "lot":
         yield "the computer will draw lots to break the tie"
 
 
 def _read_time(text: str | None) -> int:
+    """Return the time of `--held` in microseconds, or 0 without it."""
+    if text is None:
+        return 0
     try:
-        moment = None if text is None else validation.parse_time(text)
+        moment = validation.parse_time(text)
     except ValueError as problem:
         raise typer.BadParameter(f"{text!r} {problem}", param_hint="--held") from None
-    return max(1, validation.timestamp(moment, "--held").ToMicroseconds()) if moment else 0
+    return max(1, validation.timestamp(moment, "--held").ToMicroseconds())  # 0 would mean now
 
 
 def _read_hands(
-    plan: HandsPlan, scale: Scale, first: Sequence[str], seconds: dict[str, list[str]]
+    plan: HandsPlan, scale: Scale, main: Sequence[str], second: dict[str, list[str]]
 ) -> Hands:
-    """Return the totals. `first` are those in the measure that the vote is counted in."""
-    counted_in, *others = plan.measures
-    if not first:
+    """Return the totals from texts of the form CHOICE=N.
+
+    `main` are those in the measure that the vote is counted in. `second` has the others by measure.
+    """
+    counted_in, *also_needed = plan.measures
+    if not main:
         is_motion = plan.question.counting_method.is_motion
         flags = "--for, --against and --abstain" if is_motion else "--total CHOICE=N"
         raise typer.BadParameter(f"give the totals with {flags}")
-    for measure, flag in _SECOND.items():
-        if measure in others and not seconds[measure]:
+    for measure, flag in _MEASURE_FLAGS.items():
+        if measure in also_needed and not second[measure]:
             example = quoted(f"{plan.question.choices[0]}=5")
             raise typer.BadParameter(f"its rules need the {measure} too, such as {flag} {example}")
-        if seconds[measure] and measure not in others:
+        if second[measure] and measure not in also_needed:
             raise typer.BadParameter(
                 f"this vote needs only one kind of total: its {counted_in}", param_hint=flag
             )
-    typed = seconds | {counted_in: first}
-    return Hands(*(_read_totals(plan, scale, each, typed[each]) for each in Hands._fields))
+    typed = second | {counted_in: main}
+    return Hands(
+        heads=_read_totals(plan, scale, "heads", typed["heads"]),
+        weights=_read_totals(plan, scale, "weights", typed["weights"]),
+    )
 
 
 def _add_up(
     client: Client, codes: Path | None, plan: HandsPlan, pairs: Sequence[str], others: str | None
 ) -> Hands:
-    def place_of(choice: str, form: str) -> int:
-        return _place(plan, choice, form, {_NO_VOTE: len(plan.question.choices) + 1})
-
-    given = [pair.rpartition("=") for pair in pairs]
-    places = [place_of(it[0], f"{quoted(''.join(it))} is not CHOICE=NAME") for it in given]
-    _, members = find_members(client, codes, plan.meeting.name, [it[2] for it in given])
-    named = [(at, it.number, it.display_name) for at, it in zip(places, members, strict=True)]
+    """Return the totals from texts of the form CHOICE=NAME, and the choice of everybody else."""
+    not_voting = {_NO_VOTE: len(plan.question.choices) + 1}
+    indexes = list[int]()
+    names = list[str]()
+    for pair in pairs:
+        choice, _, name = pair.rpartition("=")
+        indexes.append(
+            _choice_index(plan, choice, f"{quoted(pair)} is not CHOICE=NAME", not_voting)
+        )
+        names.append(name)
+    _, members = find_members(client, codes, plan.meeting.name, names)
+    named = [
+        (index, member.number, member.display_name)
+        for index, member in zip(indexes, members, strict=True)
+    ]
     if others is None:
-        return add_up(plan, named, 0 if plan.question.counting_method.is_motion else None)
-    return add_up(plan, named, place_of(others, f"{quoted(others)} is no choice"))
+        return add_up(plan, named, plan.choice_of_others)
+    others_index = _choice_index(plan, others, f"{quoted(others)} is no choice", not_voting)
+    return add_up(plan, named, others_index)
 
 
-def _place(plan: HandsPlan, choice: str, problem: str, more: dict[str, int]) -> int:
-    """Return a choice's place in the totals. `more` has further words."""
+def _choice_index(plan: HandsPlan, choice: str, problem: str, further: dict[str, int]) -> int:
+    """Return a typed choice's index in the totals. `further` has more words with their indexes."""
     choices = plan.question.choices
-    places = more | {name_key(name): at for at, name in enumerate(choices)}
-    at = choices.index(choice) if choice in choices else places.get(name_key(choice))
-    if at is None:
-        at = find_choice(plan.question, choice)
-    if at is None and meaning_of(choice) == "Abstain":
-        at = len(choices)
-    if at is None:
-        raise typer.BadParameter(f"{problem}; the choices are {', '.join(map(quoted, choices))}")
-    return at
+    if choice in choices:
+        return choices.index(choice)
+    indexes = further | {name_key(name): index for index, name in enumerate(choices)}
+    if name_key(choice) in indexes:
+        return indexes[name_key(choice)]
+    index = find_choice(plan.question, choice)
+    if index is not None:
+        return index
+    if meaning_of(choice) == "Abstain":
+        return len(choices)  # a blank vote
+    raise typer.BadParameter(f"{problem}; the choices are {', '.join(map(quoted, choices))}")
 
 
 def _read_totals(
     plan: HandsPlan, scale: Scale, measure: str, pairs: Iterable[str]
 ) -> tuple[int, ...]:
-    choices = plan.question.choices
     totals = dict[int, int]()
     for pair in pairs:
         choice, _, text = pair.rpartition("=")
-        at = _place(plan, choice, f"{quoted(pair)} is not CHOICE=N", {})
-        if at in totals:
+        index = _choice_index(plan, choice, f"{quoted(pair)} is not CHOICE=N", {})
+        if index in totals:
             raise typer.BadParameter(f"{quoted(choice)} has two totals")
         try:
-            totals[at] = read_total(text, measure, scale)
+            totals[index] = read_total(text, measure, scale)
         except LocalError as error:
             raise typer.BadParameter(f"{quoted(choice)}: {error}") from None
-    return tuple(totals.get(at, 0) for at in range(len(choices) + 1)) if totals else ()
+    if not totals:
+        return ()
+    return tuple(totals.get(index, 0) for index in range(len(plan.question.choices) + 1))

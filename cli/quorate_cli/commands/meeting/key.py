@@ -22,6 +22,7 @@ from quorate_office.meetings.meeting_key import Teller
 from quorate_office.organisation.settings import Organisation
 from quorate_office.sealed.election_key import parse_backup, read_backup
 from quorate_office.sealed.key_sheet import write_sheet
+from quorate_record.meetings import MeetingTerms
 
 
 @with_settings
@@ -68,7 +69,8 @@ def key(  # noqa: PLR0913 - one argument per option
 
     Example: quorate meeting key agm --restore /media/stick/agm.key
     """
-    if sum(map(bool, (tellers, backup or sheet, restore))) > 1:
+    tasks = [task for task in (tellers, backup or sheet, restore) if task]
+    if len(tasks) > 1:
         raise typer.BadParameter(
             "give only one of --teller, --backup and --restore; --sheet counts as --backup"
         )
@@ -89,7 +91,8 @@ def key(  # noqa: PLR0913 - one argument per option
         charter = secret.prepare(client, folder, name)
         terms = client.get_meeting(name).terms
         has_tellers = bool(secret.list_tellers(client, folder, terms))
-    trustees = [each.name for each in charter.trustees]
+
+    trustees = [trustee.name for trustee in charter.trustees]
     is_here = not secret.needs_key(folder, terms)
     document: dict[str, object] = {
         "meeting": name,
@@ -107,12 +110,8 @@ def key(  # noqa: PLR0913 - one argument per option
     if has_tellers:
         lines.append("Each teller must follow their link once more, and accept the meeting.")
     if copies:
-        content, passphrase = secret.key_backup(folder, terms, words)
-        file = read_backup(content)
-        language = Organisation.load(folder).for_officers.language
-        page = write_sheet(file, terms.title, is_meeting=True, language=language)
+        passphrase = _write_copies(folder, terms, words, copies)
         for kind, path in copies.items():
-            write_file(path, page if kind == "sheet" else content)
             document[kind] = str(path)
             lines.append(f"  {kind:13}{path}")
         document["passphrase"] = None if words else passphrase
@@ -123,24 +122,36 @@ def key(  # noqa: PLR0913 - one argument per option
     console.print_result(document, *lines, as_json=settings.json)
 
 
+def _write_copies(folder: Path, terms: MeetingTerms, words: str, copies: dict[str, Path]) -> str:
+    """Write the "backup" and the "sheet" that `copies` names. Return their passphrase."""
+    content, passphrase = secret.key_backup(folder, terms, words)
+    language = Organisation.load(folder).for_officers.language
+    page = write_sheet(read_backup(content), terms.title, is_meeting=True, language=language)
+    for kind, path in copies.items():
+        write_file(path, page if kind == "sheet" else content)
+    return passphrase
+
+
 def _require_new(files: list[Path]) -> None:
-    if len({each.resolve() for each in files}) < len(files):
+    if len({file.resolve() for file in files}) < len(files):
         raise typer.BadParameter("--backup and --sheet need different files")
-    for each in files:
-        if each.exists():
-            raise LocalError(f"{each}: already exists; choose another name")
+    for file in files:
+        if file.exists():
+            raise LocalError(f"{file}: already exists; choose another name")
 
 
 def _print_links(settings: Settings, name: str, tellers: list[Teller]) -> None:
-    listed = [{"name": t.name, "link": t.link, "has_key": t.keys is not None} for t in tellers]
-    again = console.command_line("quorate", "meeting", "key", name, *settings.flags())
-    console.print_result(
-        {"meeting": name, "outcome": "DONE", "tellers": listed},
-        "Give each teller their own link, and nobody else:",
-        *(f"  {each.name}{' (has a key)' * bool(each.keys)}: {each.link}" for each in tellers),
-        f"When all have made their keys: {again}",
-        as_json=settings.json,
-    )
+    entries = list[dict[str, object]]()
+    lines = ["Give each teller their own link, and nobody else:"]
+    for teller in tellers:
+        has_key = teller.keys is not None
+        entries.append({"name": teller.name, "link": teller.link, "has_key": has_key})
+        remark = " (has a key)" if has_key else ""
+        lines.append(f"  {teller.name}{remark}: {teller.link}")
+    command = console.command_line("quorate", "meeting", "key", name, *settings.flags())
+    lines.append(f"When all have made their keys: {command}")
+    document = {"meeting": name, "outcome": "DONE", "tellers": entries}
+    console.print_result(document, *lines, as_json=settings.json)
 
 
 def _ask_passphrase() -> str:

@@ -1,4 +1,4 @@
-"""A meeting's minutes and its audit."""
+"""The commands for after a meeting: `minutes` and `audit`."""
 
 import json
 from collections.abc import Sequence
@@ -23,9 +23,10 @@ from quorate_client import Client, QuorateError
 from quorate_client.files.io import write_file
 from quorate_counting.publishing.export import write_json
 from quorate_office.meetings import minutes_notes as notes
+from quorate_office.meetings.attendance import Attendee
 from quorate_office.meetings.audit import audit_meeting
 from quorate_office.meetings.members import is_guest
-from quorate_office.meetings.minutes import Minutes, NamedBallot, read_minutes
+from quorate_office.meetings.minutes import Minutes, NamedBallot, VoteRecord, read_minutes
 from quorate_office.meetings.minutes_page import write_minutes
 from quorate_office.meetings.votes import is_unopened
 from quorate_office.organisation.settings import Organisation
@@ -77,86 +78,95 @@ def minutes(  # noqa: PLR0913 - one argument per option
 
     Example: quorate meeting minutes agm --chair "Ada Abel" --output minutes.html
     """
-    organisation = Organisation.load(officer_folder(codes))
+    folder = officer_folder(codes)
+    organisation = Organisation.load(folder)
     tag = language.value if language else organisation.language
     texts = {
         notes.CHAIR: chair,
         notes.SECRETARY: secretary,
-        notes.TELLERS: ", ".join(filter(None, tellers)) if tellers else None,
+        notes.TELLERS: ", ".join(teller for teller in tellers if teller) if tellers else None,
         notes.GENERAL: note,
     }
     changed = {field: text for field, text in texts.items() if text is not None}
     with settings.client() as client:
         if changed or vote_notes:
             meeting = client.get_meeting(name)
-            changed |= _vote_notes(client, name, vote_notes or ())
-            notes.save_notes(client, officer_folder(codes), meeting, changed)
-        found = read_minutes(client, officer_folder(codes), code_list(codes), name, language=tag)
+            changed |= _parse_vote_notes(client, name, vote_notes or ())
+            notes.save_notes(client, folder, meeting, changed)
+        content = read_minutes(client, folder, code_list(codes), name, language=tag)
+
     if settings.json:
-        page = f"{json.dumps(_minutes_json(found), indent=2)}\n".encode()
+        page = f"{json.dumps(_minutes_json(content), indent=2)}\n".encode()
     else:
-        local = ZoneInfo(zone) if zone else organisation.zone
-        page = write_minutes(found, organisation=organisation.name, language=tag, zone=local)
+        time_zone = ZoneInfo(zone) if zone else organisation.zone
+        page = write_minutes(content, organisation=organisation.name, language=tag, zone=time_zone)
     if to is None:
         console.print_bytes(page)
-    else:
-        write_file(to, page, mode=None)
-        console.print_note(f"written: {to}")
-        if not settings.json and notes.CHAIR not in found.notes:
-            console.print_note(_names_hint(found))
+        return
+    write_file(to, page, mode=None)
+    console.print_note(f"written: {to}")
+    if not settings.json and notes.CHAIR not in content.notes:
+        console.print_note(_names_hint(content))
 
 
-def _names_hint(found: Minutes) -> str:
+def _names_hint(content: Minutes) -> str:
     hint = "They name no chair: add --chair, --secretary and --teller, or write them by hand."
-    logged = ", ".join(dict.fromkeys(each.officer for each in found.officers))
+    logged = ", ".join(dict.fromkeys(row.officer for row in content.officers))
     return f"{hint} The audit log names {logged}." if logged else hint
 
 
-def _vote_notes(client: Client, name: str, given: Sequence[str]) -> dict[str, str]:
-    parts = [each.partition("=") for each in given]
-    if not all(vote.strip() and sign for vote, sign, _ in parts):
+def _parse_vote_notes(client: Client, name: str, typed: Sequence[str]) -> dict[str, str]:
+    """Return the texts of `--vote-note` by their field in the notes."""
+    parts = [option.partition("=") for option in typed]
+    if not all(vote.strip() and equals_sign for vote, equals_sign, _ in parts):
         raise typer.BadParameter('write the vote and its note, such as --vote-note "2=Amended."')
     return {
         notes.vote_field(vote_name(client, name, vote.strip())): text for vote, _, text in parts
     }
 
 
-def _roll_call_json(ballot: NamedBallot) -> dict[str, object]:
-    return ballot._asdict() | {"holder": ballot.holder or None}
+def _minutes_json(content: Minutes) -> dict[str, object]:
+    members = list[Attendee]()
+    guests = list[Attendee]()
+    for attendee in content.attendance:
+        if attendee.took_part:
+            group = guests if is_guest(attendee.member) else members
+            group.append(attendee)
 
-
-def _minutes_json(found: Minutes) -> dict[str, object]:
-    votes = [
-        {
-            **vote_json(each.vote),
-            "excluded_names": list(each.excluded),
-            "instructed": each.instructed or 0,
-            "lost_proxies": [{"member": one, "holder": by} for one, by in each.lost_proxies],
-            "earlier_wordings": list(each.earlier),
-            "annulled_hands": each.annulled_hands.as_json() if each.annulled_hands else None,
-            "annulled_because": each.annulled_because or None,
-            "result": json.loads(write_json(each.publication)) if each.publication else None,
-            "note": found.notes.get(notes.vote_field(each.vote.name)),
-            "tellers": list(each.tellers),
-            "roll_call_votes": list(map(_roll_call_json, each.roll_call)),
-        }
-        for each in found.votes
+    document = meeting_json(content.meeting)
+    document["votes"] = [_record_json(content, record) for record in content.votes]
+    document["agenda"] = [
+        item | {"note": content.notes.get(notes.vote_field(name))}
+        for name, item in agenda_json(content.meeting).items()
     ]
-    listed = [each for each in found.attendance if each.stays or each.proxies]
-    officers = [{"officer": each.officer, "by": each.by} for each in found.officers]
-    more: dict[str, object] = {
-        "votes": votes,
-        "agenda": [
-            item | {"note": found.notes.get(notes.vote_field(name))}
-            for name, item in agenda_json(found.meeting).items()
-        ],
-        "members": attendees_json([each for each in listed if not is_guest(each.member)]),
-        "guests": attendees_json([each for each in listed if is_guest(each.member)]),
-        "officers": officers,
-    }
+    document["members"] = attendees_json(members)
+    document["guests"] = attendees_json(guests)
+    document["officers"] = [{"officer": row.officer, "by": row.by} for row in content.officers]
     for field in (notes.CHAIR, notes.SECRETARY, notes.TELLERS, notes.GENERAL):
-        more[field] = found.notes.get(field)
-    return meeting_json(found.meeting) | more | {"corrections": found.corrections._asdict()}
+        document[field] = content.notes.get(field)
+    document["corrections"] = content.corrections._asdict()
+    return document
+
+
+def _record_json(content: Minutes, record: VoteRecord) -> dict[str, object]:
+    lost_proxies = [{"member": member, "holder": holder} for member, holder in record.lost_proxies]
+    return {
+        **vote_json(record.vote),
+        "excluded_names": list(record.excluded),
+        "instructed": record.instructed or 0,
+        "lost_proxies": lost_proxies,
+        "earlier_wordings": list(record.earlier),
+        "annulled_hands": record.annulled_hands.as_json() if record.annulled_hands else None,
+        "annulled_because": record.annulled_because or None,
+        "result": json.loads(write_json(record.publication)) if record.publication else None,
+        "note": content.notes.get(notes.vote_field(record.vote.name)),
+        "tellers": list(record.tellers),
+        "roll_call_votes": [_named_ballot_json(ballot) for ballot in record.roll_call],
+    }
+
+
+def _named_ballot_json(ballot: NamedBallot) -> dict[str, object]:
+    return ballot._asdict() | {"holder": ballot.holder or None}
 
 
 @with_settings
@@ -173,14 +183,13 @@ def audit(settings: Settings, name: MeetingArgument) -> None:
         opened = [vote for vote in client.get_meeting(name).votes if not is_unopened(vote)]
         findings = audit_meeting(client, name)
     deleted = [vote.name for vote in opened if vote.deleted]
-    opened = [vote for vote in opened if not vote.deleted]
+    checked = len(opened) - len(deleted)
     if settings.json:
-        document = {"meeting": name, "passed": not findings, "votes": len(opened)}
+        document = {"meeting": name, "passed": not findings, "votes": checked}
         console.print_json({**document, "findings": findings, "deleted": deleted})
     else:
-        verdict = "FAIL" if findings else f"PASS: votes checked in {name}: {len(opened)}"
-        console.print_line(
-            *(f"{vote}: deleted, so not checked" for vote in deleted), *findings, verdict
-        )
+        skipped = [f"{vote}: deleted, so not checked" for vote in deleted]
+        verdict = "FAIL" if findings else f"PASS: votes checked in {name}: {checked}"
+        console.print_line(*skipped, *findings, verdict)
     if findings:
         raise typer.Exit(QuorateError.exit_code)

@@ -1,6 +1,6 @@
-"""Creating, showing and deleting a meeting."""
+"""The commands that create, list, show and delete meetings."""
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Annotated
 
@@ -28,7 +28,8 @@ from quorate_client import Meeting, MeetingVote
 from quorate_counting.publishing.rule_wording import describe_reading
 from quorate_office.agenda_numbers import vote_numbers
 from quorate_office.meetings.chairing import delete_meeting
-from quorate_office.meetings.meeting_toml import EXAMPLE, read_meeting_file, save_meeting
+from quorate_office.meetings.file_import import save_meeting
+from quorate_office.meetings.meeting_toml import EXAMPLE, read_meeting_file
 from quorate_office.meetings.votes import is_unopened
 from quorate_office.meetings.weighting import describe_weighting
 
@@ -65,10 +66,6 @@ def create(
         is_changed, warnings = save_meeting(client, code_list(codes), written, replaces=replace)
         meeting = client.get_meeting(written.name)
         print_vote_warnings(client, meeting, warnings, *(vote.name for vote in meeting.votes))
-    steps = [("Invite the members", "mail", "invite")]
-    if any(vote.draft.secret for vote in meeting.votes) and not meeting.terms.charter:
-        steps.insert(0, ("Before you invite, make the key for secret votes", "meeting", "key"))
-    named = console.with_names(settings.flags(), meeting.name)
     console.print_result(
         {
             "outcome": "DONE" if is_changed else "UNCHANGED",
@@ -79,9 +76,18 @@ def create(
         "",
         *_overview(meeting),
         "",
-        *(f"{text}: {command_line('quorate', *words, *named)}" for text, *words in steps),
+        *_next_steps(settings, meeting),
         as_json=settings.json,
     )
+
+
+def _next_steps(settings: Settings, meeting: Meeting) -> Iterator[str]:
+    arguments = console.with_names(settings.flags(), meeting.name)
+    if any(vote.draft.secret for vote in meeting.votes) and not meeting.terms.charter:
+        make_key = command_line("quorate", "meeting", "key", *arguments)
+        yield f"Before you invite, make the key for secret votes: {make_key}"
+    invite = command_line("quorate", "mail", "invite", *arguments)
+    yield f"Invite the members: {invite}"
 
 
 @with_settings
@@ -92,14 +98,23 @@ def list_(settings: Settings) -> None:
     """
     with settings.client() as client:
         meetings = client.list_meetings()
-    columns = ("meeting", "state", "starts", "title")
-    rows = [
-        (each.name, each.state.name, time_json(each.starts_us), each.title) for each in meetings
-    ]
     if settings.json:
-        console.print_json({"meetings": [dict(zip(columns, row, strict=True)) for row in rows]})
-    elif rows:
-        console.print_table(columns, [(n, s.lower(), at or "", title) for n, s, at, title in rows])
+        entries = [
+            {
+                "meeting": meeting.name,
+                "state": meeting.state.name,
+                "starts": time_json(meeting.starts_us),
+                "title": meeting.title,
+            }
+            for meeting in meetings
+        ]
+        console.print_json({"meetings": entries})
+    elif meetings:
+        rows = list[tuple[str, ...]]()
+        for meeting in meetings:
+            starts = time_json(meeting.starts_us) or ""
+            rows.append((meeting.name, meeting.state.name.lower(), starts, meeting.title))
+        console.print_table(("meeting", "state", "starts", "title"), rows)
     else:
         console.print_line("there are no meetings")
 
@@ -125,6 +140,14 @@ def _title(meeting: Meeting, vote: MeetingVote) -> str:
 
 
 def _overview(meeting: Meeting) -> list[str]:
+    lines = list(meeting_lines(meeting))
+    if meeting.agenda:
+        lines += ["", *_agenda_table(meeting)]
+    lines += _readings(meeting)
+    return lines
+
+
+def _agenda_table(meeting: Meeting) -> Sequence[str]:
     numbers = vote_numbers(meeting)
     rows = [
         (
@@ -137,15 +160,14 @@ def _overview(meeting: Meeting) -> list[str]:
         )
         for place, vote in enumerate(meeting.agenda, 1)
     ]
-    columns = "place", "no", "vote", "state", "ballots", "title"
-    first = int(all(place == number for place, number, *_ in rows))  # one column does for both
-    shown = [row[first:] for row in rows]
-    table = console.format_table(columns[first:], shown, numbers=columns[first:2])
-    return [*meeting_lines(meeting), *(["", *table] if rows else []), *_readings(meeting)]
+    columns = ("place", "no", "vote", "state", "ballots", "title")
+    if all(place == number for place, number, *_ in rows):  # one column does for both
+        return console.format_table(columns[1:], [row[1:] for row in rows], numbers=("no",))
+    return console.format_table(columns, rows, numbers=("place", "no"))
 
 
 def _readings(meeting: Meeting) -> Iterator[str]:
-    """Yield what the words of each unopened vote count as, where their position decides."""
+    """Yield which answers count as yes and no, for unopened votes where their order decides."""
     for vote in filter(is_unopened, meeting.votes):
         for question in vote.draft.questions:
             if sentences := describe_reading(question):

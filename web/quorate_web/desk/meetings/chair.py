@@ -342,4 +342,4 @@ async def _on_vote(ctx: DeskContext, step: Callable[..., object]) -> None:
     name = meeting_name(ctx)
     vote = _vote_name(ctx)
     step = partial(step, review=review_of(ctx))
-    await ctx.desk.run(lambda client: step(client, folder, name, vote, letters=letters_of(ctx)))
+    await ctx.desk.run(lambda client: step(client, folder, name, vote, codes=letters_of(ctx)))

@@ -81,7 +81,7 @@ async def enter(ctx: DeskContext) -> Response | None:
                 held_us=held_us,
                 seen=plan.vote.draft.digest.hex(),
                 gettext=ctx.for_members,
-                letters=letters_of(ctx),
+                codes=letters_of(ctx),
             )
         )
     except FormError as invalid:

@@ -176,7 +176,7 @@ async def save(ctx: DeskContext) -> Response:
                     ctx.desk.folder,
                     meeting.name,
                     put.name,
-                    letters=letters_of(ctx),
+                    codes=letters_of(ctx),
                     review=review_of(ctx),
                 )
             )
@@ -195,7 +195,7 @@ async def _put(
         mail = None if meeting.began_us else await meeting_mail(ctx, meeting.name)
         is_announced = mail is None or mail.invited or mail.letters_printed
         name = new_vote_name(meeting, act := ctx.action_id, position if is_announced else 0)
-        add = partial(agenda.add_vote, name=name, position=position, act_id=act)
+        add = partial(agenda.add_vote, name=name, position=position, action_id=act)
         return await ctx.desk.run(lambda client: add(client, meeting, draft))
     reword = partial(agenda.reword_vote, position=position, seen=ctx.form.value("replaces"))
     return await ctx.desk.run(lambda client: reword(client, ctx.desk.folder, meeting, old, draft))

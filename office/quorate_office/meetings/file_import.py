@@ -1,0 +1,224 @@
+"""Creates or updates a meeting from its TOML file, which `meeting_toml` has read.
+
+The file's first question is the vote NAME-1, and so on. So a question that moves in the file gets
+another vote's name, and all that is stored under that name would go to the wrong question.
+"""
+
+from collections.abc import Callable, Mapping, Sequence
+from contextlib import nullcontext
+from dataclasses import replace
+from pathlib import Path
+from typing import NamedTuple
+
+from quorate_client import Client, LocalError, Meeting, MeetingState, NotFound
+from quorate_counting.definition import LASTING_CODES
+from quorate_office.agenda_numbers import renumbering_warning
+from quorate_office.letters.proxy_form import wording_digest
+from quorate_office.meetings import weighting
+from quorate_office.meetings.changes import change_meeting, with_access_of
+from quorate_office.meetings.codes import creating, follow_members
+from quorate_office.meetings.meeting_toml import WrittenMeeting
+from quorate_office.meetings.members import MeetingMembers
+from quorate_office.meetings.minutes_notes import keep_wording, wording_of
+from quorate_office.meetings.proxy_requests import follow_meeting, standing_requests
+from quorate_office.roll.credentials import CodeList
+from quorate_office.roll.directory import Directory
+from quorate_office.roll.shares.units import with_unit_of
+from quorate_record.meetings import MeetingTerms, VoteDraft
+
+_Drafts = Mapping[str, VoteDraft]
+"""Drafts by the name of their vote."""
+
+
+class Saved(NamedTuple):
+    """Whether saving a file changed anything, and warnings of likely mistakes."""
+
+    is_changed: bool
+    warnings: Sequence[str]
+
+
+def save_meeting(
+    client: Client, codes: CodeList | None, written: WrittenMeeting, *, replaces: bool = False
+) -> Saved:
+    """Create the meeting and the votes that the cluster lacks.
+
+    Votes that are not in the file stay, and follow a new rule of weighting. A difference between
+    the cluster and the file is an error unless `replaces` is set. Raises LocalError and
+    MeetingRefused, after which nothing has changed.
+    """
+    name = written.name
+    folder = Path() if codes is None else codes.path.parent
+    drafts = _drafts_with_exclusions(client, codes, written)
+    known = _find_meeting(client, name)
+    terms = replace(written.terms, weighted=_rule_to_store(client, known, written))
+    terms = with_unit_of(codes, terms) if known is None else _as_change_of(known, terms)
+    if written.terms.weighted is False:
+        drafts = _stating_one_vote_each(known, drafts)
+    if known is not None:
+        if not replaces:
+            _refuse_differences(known, terms, drafts)
+        elif terms.weighted != known.terms.weighted:
+            drafts = weighting.follow_rule(known, weighted=terms.weighted) | drafts
+        _refuse_shifts(folder, known, drafts)
+        _keep_wordings(client, folder, known, drafts)
+
+    with creating(codes, terms) if known is None else nullcontext():
+        changed = change_meeting(client, name, known, terms, drafts)
+    if known is not None and written.terms.weighted:
+        weighting.keep_rule(client, known)
+
+    saved = client.get_meeting(name)
+    warnings = list[str]()
+    for changed_name, nodes_warnings in changed.items():
+        warnings += [f"{changed_name}: {warning}" for warning in nodes_warnings]
+    if changed:
+        warnings += written.warnings
+    if known is not None and (renumbered := renumbering_warning(known, saved)):
+        warnings.append(f"{name}: {renumbered}")
+    if problem := follow_members(client, codes, saved):
+        warnings.append(f"{name}: not all members are in it yet: {problem}")
+    follow_meeting(client, folder, name)
+    warnings += _weighting_warnings(written, saved, drafts, changed)
+    return Saved(bool(changed), warnings)
+
+
+def _find_meeting(client: Client, name: str) -> Meeting | None:
+    try:
+        return client.get_meeting(name)
+    except NotFound:
+        return None
+
+
+def _drafts_with_exclusions(
+    client: Client, codes: CodeList | None, written: WrittenMeeting
+) -> dict[str, VoteDraft]:
+    """Return the file's drafts by name, with the numbers of their excluded members."""
+    if not any(vote.excluded for vote in written.votes):
+        return {name: vote.draft for name, vote in written.votes_by_name.items()}
+    members = MeetingMembers(Directory(client, codes), written.terms)
+    drafts = dict[str, VoteDraft]()
+    for name, vote in written.votes_by_name.items():
+        numbers = tuple(members.find(member).number for member in vote.excluded)
+        drafts[name] = replace(vote.draft, excluded=numbers)
+    return drafts
+
+
+def _rule_to_store(client: Client, known: Meeting | None, written: WrittenMeeting) -> bool | None:
+    """Return the value of `weighted` for the terms.
+
+    It is None where the drafts say as much, or the cluster cannot store it: `weighting`, rule 4.
+    """
+    rule = written.terms.weighted
+    if rule is None or (known is not None and known.terms.weighted is not None):
+        return rule
+    if known is None:
+        is_needed = rule != weighting.implied_rule(vote.draft for vote in written.votes)
+    else:
+        is_needed = known.state != MeetingState.ENDED and rule != weighting.rule_of(known)
+    return rule if is_needed and weighting.can_store_rule(client) else None
+
+
+def _as_change_of(known: Meeting, terms: MeetingTerms) -> MeetingTerms:
+    """Return a file's terms with the meeting's fixed fields. Raises LocalError if those differ."""
+    old = known.terms
+    if (terms.paper or old.paper) and {terms.codes, old.codes} == {"", LASTING_CODES}:
+        terms = replace(terms, codes=old.codes)  # `paper` has implied them
+    if terms != with_access_of(old, terms):
+        raise LocalError(
+            f"{known.name}: codes, audience and officers_see_voters cannot change; nothing was "
+            "changed. Delete the meeting and create it again, or make it public with "
+            "`quorate meeting disclose`"
+        )
+    return replace(
+        terms, meeting_id=old.meeting_id, charter=old.charter, weight_unit=old.weight_unit
+    )
+
+
+def _stating_one_vote_each(known: Meeting | None, drafts: _Drafts) -> dict[str, VoteDraft]:
+    """Let the drafts say that they count by heads. One that is stored as it is stays unchanged."""
+    stored_digests = {vote.name: vote.draft.digest for vote in known.votes} if known else {}
+    stated = dict(drafts)
+    for name, draft in drafts.items():
+        if weighting.weighting_of(draft) is None and draft.digest != stored_digests.get(name):
+            stated[name] = weighting.with_weighting(draft, weighted=False)
+    return stated
+
+
+def _refuse_differences(known: Meeting, terms: MeetingTerms, drafts: _Drafts) -> None:
+    """Raise LocalError if saving would overwrite something. A first rule of weighting does not."""
+    differing = list[str]()
+    if known.terms.digest not in {terms.digest, replace(terms, weighted=None).digest}:
+        differing.append(known.name)
+    for name, draft in drafts.items():
+        stored = known.item(name)
+        if stored and stored.draft.digest != draft.digest:
+            differing.append(name)
+    if differing:
+        raise LocalError(
+            f"the cluster has another version of {', '.join(differing)}; nothing was changed. "
+            "Add --replace to overwrite it with the file's"
+        )
+
+
+def _refuse_shifts(folder: Path, known: Meeting, drafts: _Drafts) -> None:
+    """Raise LocalError if a vote would part from its instructions, which stay with its name."""
+    old_drafts = {item.name: item.draft for item in known.agenda}
+    shifted = {name for name, draft in drafts.items() if not draft.questions}
+    shifted |= _shifted_names(old_drafts, drafts, wording_digest)
+    shifted |= _shifted_names(old_drafts, drafts, lambda draft: draft.title)
+
+    instructed = set[str]()
+    for request in standing_requests(folder, known):
+        instructed.update(request.instructions)
+    if affected := sorted(shifted & instructed):
+        raise LocalError(
+            f"the file moves or replaces {', '.join(affected)}, for which absent members "
+            "have given instructions; nothing was changed. Add, move or remove items at the desk"
+        )
+
+
+def _shifted_names(old: _Drafts, new: _Drafts, identify: Callable[[VoteDraft], str]) -> set[str]:
+    """Return the names whose content has moved to another name, and then all that change.
+
+    Once any item moves, a new wording cannot be told from another motion.
+    """
+    before = {name: identify(draft) for name, draft in old.items()}
+    after = {name: identify(draft) for name, draft in new.items()}
+    changed = {name for name, content in after.items() if content != before.get(name)}
+    new_contents = {after[name] for name in changed}
+    moved = {
+        name
+        for name, content in before.items()
+        if content != after.get(name) and content in new_contents
+    }
+    return moved | changed if moved else set()
+
+
+def _keep_wordings(client: Client, folder: Path, known: Meeting, drafts: _Drafts) -> None:
+    """Store the wordings that the file replaces. A question that only moves is not reworded."""
+    old_wordings = {wording_of(vote.draft) for vote in known.votes}
+    new_wordings = {wording_of(draft) for draft in drafts.values()}
+    staying = old_wordings & new_wordings
+    for vote in known.votes:
+        new = drafts.get(vote.name, vote.draft)
+        if wording_of(vote.draft) not in staying and wording_of(new) not in staying:
+            keep_wording(client, folder, known, vote, new)
+
+
+def _weighting_warnings(
+    written: WrittenMeeting, saved: Meeting, drafts: _Drafts, changed: Mapping[str, Sequence[str]]
+) -> list[str]:
+    """Return warnings about weights. `changed` has the nodes' warnings, by each changed name."""
+    warnings = list[str]()
+    without_choice = {name for name, vote in written.votes_by_name.items() if not vote.small}
+    for name, draft in drafts.items():
+        if name not in changed or name not in without_choice:
+            continue
+        if weighting.sorts_by_weight(saved, draft) and not weighting.secrecy_risk(changed[name]):
+            warnings.append(f'{name}: {weighting.WITHHOLDS}; small = "accept" counts every ballot')
+    if changed and written.terms.weighted and not weighting.rule_of(saved):
+        warnings.append(
+            f"{written.name}: weighted = true is not stored until all nodes are upgraded; repeat "
+            "this command then, or add each vote with --weighted"
+        )
+    return warnings
