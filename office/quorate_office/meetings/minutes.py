@@ -3,8 +3,7 @@
 import json
 from collections import Counter
 from collections.abc import Collection, Mapping, Sequence
-from dataclasses import replace
-from itertools import takewhile
+from dataclasses import dataclass, replace
 from pathlib import Path
 from types import MappingProxyType
 from typing import NamedTuple, cast
@@ -60,13 +59,18 @@ class NamedBallot(NamedTuple):
 
 
 class VoteRecord(NamedTuple):
-    """One vote. `number` is its place from 1, and `excluded` has the members' names.
+    """One vote, as the minutes state it.
 
-    `roll_call` has everybody who was entitled, by name. `tellers` counted its paper ballots.
-    `lost_proxies` pairs each member who had no vote with the excluded holder of their proxy.
-    `earlier` has its former wordings, and `annulled_hands` the totals that were annulled.
-    `label` is its number on the agenda, such as "2a". `instructed` counts the ballots that had an
-    instruction; it is None if no member gave one.
+    Attributes:
+        number: its place among the votes, from 1.
+        excluded: the names of the excluded members.
+        roll_call: everybody who was entitled, sorted by name.
+        tellers: the people who counted its paper ballots.
+        lost_proxies: each member who had no vote, with the excluded holder of their proxy.
+        earlier: its former wordings.
+        annulled_hands: the totals of a show of hands that was annulled.
+        label: its number on the agenda, such as "2a".
+        instructed: how many ballots had an instruction. None if no member gave one.
     """
 
     number: int
@@ -108,7 +112,7 @@ class Minutes(NamedTuple):
 
 
 def read_attendance(
-    client: Client, folder: Path, letters: CodeList | None, name: str, *, everybody: bool = False
+    client: Client, folder: Path, codes: CodeList | None, name: str, *, everybody: bool = False
 ) -> tuple[Meeting, list[Attendee]]:
     """Return a meeting, and those who took part or else `everybody`, by name. Raises NotFound.
 
@@ -116,29 +120,32 @@ def read_attendance(
     """
     meeting = client.get_meeting(name)
     events = client.list_attendance(name)
-    directory = Directory(client, letters)
+    directory = Directory(client, codes)
+    participants = numbers_in(meeting, events)
     if everybody:
         roll = directory.search().members
     else:
-        roll = by_name(directory.by_numbers(numbers_in(meeting, events)).values())
+        roll = by_name(directory.by_numbers(participants).values())
+
     if meeting.is_attendance_deleted:
         forget_deleted(client, folder)
     elif meeting.state == MeetingState.ENDED:
-        fixed = fixed_participants(client, folder, letters, meeting, events)
+        fixed = fixed_participants(client, folder, codes, meeting, events)
         meeting = replace(meeting, presence=fixed.presence)
-        numbers = {each.number for each in fixed.members}
+        numbers = {member.number for member in fixed.members}
+        # Their groups are not stored. `attendees` needs one of the meeting's, and any will do.
         group = meeting.terms.groups[0]
-        roll = [
-            *(each._replace(group=group) for each in fixed.members),
-            *(each for each in roll if each.number not in numbers),
-        ]
+        as_they_were = [member._replace(group=group) for member in fixed.members]
+        roll = as_they_were + [member for member in roll if member.number not in numbers]
     else:
-        removed = numbers_in(meeting, events) - {member.number for member in roll}
+        removed = participants - {member.number for member in roll}
         roll = [*roll, *_removed_members(directory, removed)]
-    named = {each.number for each in roll if each.login_id != str(each.number)}
-    guests = _guests(directory, meeting, numbers_in(meeting, events) - named)
-    roll = [*(each for each in roll if each.number not in guests), *guests.values()]
-    return meeting, attendees(roll, meeting.terms, events)
+
+    # An `unnamed_member` has its number as its login id, and may be a guest.
+    named = {member.number for member in roll if member.login_id != str(member.number)}
+    guests = _guests(directory, meeting, participants - named)
+    members = [member for member in roll if member.number not in guests]
+    return meeting, attendees([*members, *guests.values()], meeting.terms, events)
 
 
 def _removed_members(directory: Directory, numbers: Collection[int]) -> list[Member]:
@@ -156,81 +163,177 @@ def _guests(directory: Directory, meeting: Meeting, numbers: Collection[int]) ->
     """Return those of these numbers who are guests. Only the electorate has their names."""
     if not numbers or not meeting.terms.has_electorate:
         return {}
-    known = MeetingMembers(directory, meeting.terms).guests
-    guests = {number: each for number, each in known.items() if number in numbers}
-    if others := sorted(set(numbers) - guests.keys()):
+    current = MeetingMembers(directory, meeting.terms).guests
+    guests = {number: guest for number, guest in current.items() if number in numbers}
+    others = sorted(set(numbers) - guests.keys())
+    if others:  # a guest who has left the electorate is still in its log, without a name
         added = added_voters(directory.client.get_roll_log(electorate=meeting.terms.meeting_id))
-        for number in (each for each in others if each in added and added[each][0] == GUEST):
-            guests[number] = unnamed_member(number)._replace(login_id=guest_name(number))
+        former_guests = {number for number, (group, _) in added.items() if group == GUEST}
+        for number in others:
+            if number in former_guests:
+                guests[number] = unnamed_member(number)._replace(login_id=guest_name(number))
     return guests
 
 
 def read_minutes(
     client: Client,
     folder: Path,
-    letters: CodeList | None,
+    codes: CodeList | None,
     name: str,
     *,
     language: str = SOURCE_LANGUAGE,
 ) -> Minutes:
-    """Return a meeting's minutes. `letters` adds the members' own numbers. Raises NotFound."""
-    meeting, attendance = read_attendance(client, folder, letters, name)
-    names = distinct_names(attendance)
-    votes = [
-        _with_names(client, folder, meeting, _record(client, number, vote, names, language), names)
-        for number, vote in enumerate(meeting.votes, 1)
-    ]
+    """Return a meeting's minutes. `codes` adds the members' own numbers. Raises NotFound."""
+    meeting, attendance = read_attendance(client, folder, codes, name)
+    reader = _VoteReader(client, folder, meeting, distinct_names(attendance), language)
+    records = [reader.read(number, vote) for number, vote in enumerate(meeting.votes, 1)]
     labels = vote_numbers(meeting)
-    votes = [each._replace(label=labels[each.vote.name]) for each in votes]
     instructed = instructed_ballots(client, folder, meeting)
-    votes = [each._replace(instructed=instructed.get(each.vote.name)) for each in votes]
     log = client.read_audit_log()
     officers = named_officers(client, meeting, log)
-    corrections = _corrections(client, meeting, log)
+    corrections = _count_corrections(client, meeting, log)
     notes = read_notes(client, folder, meeting)
-    votes = [_with_history(client, meeting, each, names, notes, log) for each in votes]
+    votes = [
+        record._replace(
+            label=labels[record.vote.name],
+            instructed=instructed.get(record.vote.name),
+            earlier=_earlier_wordings(record.vote, notes),
+            lost_proxies=reader.read_lost_proxies(record.vote, log),
+            annulled_hands=_annulled_hands(meeting, record.vote, log),
+        )
+        for record in records
+    ]
     return Minutes(meeting, attendance, votes, officers, corrections, notes)
 
 
-def _corrections(client: Client, meeting: Meeting, log: AuditLog) -> Corrections:
-    """Count the changes of a meeting's electorate."""
+@dataclass(frozen=True)
+class _VoteReader:
+    """Reads a meeting's votes from the cluster. `names` has the attendees' names, by number."""
+
+    client: Client
+    folder: Path
+    meeting: Meeting
+    names: Mapping[int, str]
+    language: str
+
+    def read(self, number: int, vote: MeetingVote) -> VoteRecord:
+        """Return a vote with its result, tellers and roll call, or with why it was annulled."""
+        excluded = sorted(self._name(member) for member in vote.draft.excluded)
+        record = VoteRecord(number, vote, tuple(excluded))
+        if vote.state == VoteState.ANNULLED:
+            election = self.client.get_election(vote.name)
+            return record._replace(annulled_because=election.annulled_because)
+        if vote.state != VoteState.PUBLISHED:
+            return record
+        publication = find_publication(self.client, vote.name, language=self.language)
+        if publication is None:
+            return record
+        record = record._replace(publication=publication)
+        if vote.paper_ballots:
+            election = self.client.get_election(vote.name)
+            record = record._replace(tellers=tellers_of(self.folder, election))
+        if vote.draft.roll_call and not vote.deleted:
+            record = record._replace(roll_call=self._read_roll_call(vote))
+        return record
+
+    def read_lost_proxies(self, vote: MeetingVote, log: AuditLog) -> list[tuple[str, str]]:
+        """Return the names of each member who lost their vote, and of their excluded holder."""
+        if not (vote.presence and vote.opened_us):
+            return []
+        lost = lost_in_vote(self.client, self.meeting, vote, log)
+        return sorted((self._name(member), self._name(holder)) for member, holder in lost)
+
+    def _read_roll_call(self, vote: MeetingVote) -> list[NamedBallot]:
+        entitled = self.client.get_entitled(self.meeting.name, vote.name)
+        holders = {proxy.member: self._name(proxy.holder) for proxy in entitled.proxies}
+        rows = {row.member: row for row in self.client.list_roll_call(vote.name)}
+        ballots = list[NamedBallot]()
+        for number in entitled.voters.values():
+            ballot = NamedBallot(number, self._name(number), None, holders.get(number, ""))
+            if number in rows:
+                answers = cast("Sequence[Answer | int]", from_json(rows[number].vote))
+                ballot = ballot._replace(answers=answers, on_paper=rows[number].on_paper)
+            ballots.append(ballot)
+        return sorted(ballots, key=lambda ballot: (name_key(ballot.name), ballot.number))
+
+    def _name(self, number: int) -> str:
+        return self.names.get(number, str(number))
+
+
+def _earlier_wordings(vote: MeetingVote, notes: Mapping[str, str]) -> list[str]:
+    lines = notes.get(earlier_field(vote.name), "").splitlines()
+    wordings = [line for line in lines if line]
+    # A wording is stored before it is replaced. If that was refused, it is still the current one.
+    if wordings and wordings[-1] == wording_of(vote.draft):
+        wordings.pop()
+    return wordings
+
+
+def _annulled_hands(meeting: Meeting, vote: MeetingVote, log: AuditLog) -> Hands | None:
+    """Return the totals of an annulled show of hands, as the officer signed them."""
+    was_held = vote.presence and vote.opened_us and vote.hands_us
+    if not was_held or vote.state != VoteState.ANNULLED:
+        return None
+    meeting_id = to_base64(meeting.terms.meeting_id)
+    for row in reversed(log.actions):
+        if row.what != "meeting-hands":
+            continue
+        if row.object["meeting"] == meeting_id and row.object["vote"] == vote.name:
+            return FieldReader(dict(row.object)).inner("hands", Hands.read)
+    return None
+
+
+def _count_corrections(client: Client, meeting: Meeting, log: AuditLog) -> Corrections:
+    """Count new codes, and changes of members after the meeting began. Not cards or guests."""
     if not meeting.terms.has_electorate:
         return Corrections()
-    own = to_base64(meeting.terms.meeting_id)
-    begin = "meeting-begin", own
-    before = takewhile(lambda row: (row.what, row.object.get("meeting")) != begin, log.actions)
-    early = {it.object.get("seq") for it in before if it.object.get("electorate") == own}
-    return _count_changes(client, meeting.terms.meeting_id, early)
-
-
-def _count_changes(client: Client, electorate: bytes, early: Collection[object]) -> Corrections:
-    """Count new codes, and other changes outside the batches `early`, but no cards or guests."""
+    before_begin = _batches_before_begin(meeting, log)
     counts = Counter[type]()
-    struck = set[int]()
+    removed = set[int]()
     guests = set[int]()
-    for batch in map(json.loads, client.get_roll_log(electorate=electorate)):
-        for act in (parse_change(to_json(each)) for each in batch["acts"]):
-            if isinstance(act, Add) and act.group == GUEST:
-                guests.add(act.number)
-            is_member = act.number < FIRST_CARD and act.number not in guests
-            is_correction = isinstance(act, Reissue) or batch["seq"] not in early
-            kind = Add if act.number in struck else type(act)  # a change brings them back
-            counts[kind] += is_correction and is_member
-            (struck.add if kind is Remove else struck.discard)(act.number)
+    for batch in map(json.loads, client.get_roll_log(electorate=meeting.terms.meeting_id)):
+        for written in batch["acts"]:
+            change = parse_change(to_json(written))
+            if isinstance(change, Add) and change.group == GUEST:
+                guests.add(change.number)
+            # Any change of a removed member brings them back.
+            kind = Add if change.number in removed else type(change)
+            is_member = change.number < FIRST_CARD and change.number not in guests
+            if is_member and (isinstance(change, Reissue) or batch["seq"] not in before_begin):
+                counts[kind] += 1
+            if kind is Remove:
+                removed.add(change.number)
+            else:
+                removed.discard(change.number)
     return Corrections(counts[Reissue], counts[Add], counts[Remove], counts[Change])
+
+
+def _batches_before_begin(meeting: Meeting, log: AuditLog) -> set[object]:
+    """Return the sequence numbers of the electorate's batches from before the meeting began."""
+    meeting_id = to_base64(meeting.terms.meeting_id)
+    sequence_numbers = set[object]()
+    for row in log.actions:
+        if row.what == "meeting-begin" and row.object.get("meeting") == meeting_id:
+            break
+        if row.object.get("electorate") == meeting_id:
+            sequence_numbers.add(row.object.get("seq"))
+    return sequence_numbers
 
 
 def distinct_names(attendance: Sequence[Attendee]) -> dict[int, str]:
     """Return each attendee's and holder's name, by number. Namesakes get their member number."""
-    members = {each.member for each in attendance}
-    members |= {proxy.holder for each in attendance for proxy in each.proxies}
-    sharing = Counter(name_key(each.display_name) for each in members)
-    return {
-        each.number: f"{each.display_name} ({each.member_number})"
-        if each.member_number and sharing[name_key(each.display_name)] > 1
-        else each.display_name
-        for each in members
-    }
+    members = set[Member]()
+    for attendee in attendance:
+        members.add(attendee.member)
+        members.update(proxy.holder for proxy in attendee.proxies)
+    uses = Counter(name_key(member.display_name) for member in members)
+    names = dict[int, str]()
+    for member in members:
+        name = member.display_name
+        if member.member_number and uses[name_key(name)] > 1:
+            name += f" ({member.member_number})"
+        names[member.number] = name
+    return names
 
 
 def named_officers(client: Client, meeting: Meeting, log: AuditLog) -> list[AuditLogEntry]:
@@ -238,74 +341,8 @@ def named_officers(client: Client, meeting: Meeting, log: AuditLog) -> list[Audi
     names = {meeting.name, *(vote.name for vote in meeting.votes)}
     if any(vote.draft.secret for vote in meeting.votes):
         log = with_election_names(log, sealed_names(client.list_elections()))
-    rows = (each for each in log.actions if each.officer and not each.error)
-    return list({each.who: each for each in rows if each.object.get("name") in names}.values())
-
-
-def _record(
-    client: Client, number: int, vote: MeetingVote, names: Mapping[int, str], language: str
-) -> VoteRecord:
-    excluded = tuple(sorted(names.get(each, str(each)) for each in vote.draft.excluded))
-    record = VoteRecord(number, vote, excluded)
-    if vote.state == VoteState.PUBLISHED:
-        return record._replace(publication=find_publication(client, vote.name, language=language))
-    if vote.state == VoteState.ANNULLED:
-        return record._replace(annulled_because=client.get_election(vote.name).annulled_because)
-    return record
-
-
-def _with_history(  # noqa: PLR0913, PLR0917 - a vote, and the minutes' sources
-    client: Client,
-    meeting: Meeting,
-    record: VoteRecord,
-    names: Mapping[int, str],
-    notes: Mapping[str, str],
-    log: AuditLog,
-) -> VoteRecord:
-    """Add a vote's earlier wordings, its lost proxies, and the totals of annulled hands."""
-    vote = record.vote
-    own = (to_base64(meeting.terms.meeting_id), record.vote.name)
-    lines = [it for it in notes.get(earlier_field(vote.name), "").splitlines() if it]
-    is_unchanged = lines[-1:] == [wording_of(vote.draft)]  # the last rewording was refused
-    record = record._replace(earlier=lines[:-1] if is_unchanged else lines)
-    if not (vote.presence and vote.opened_us):
-        return record
-    lost = [
-        (names.get(member, str(member)), names.get(holder, str(holder)))
-        for member, holder in lost_in_vote(client, meeting, vote, log)
-    ]
-    record = record._replace(lost_proxies=sorted(lost))
-    for row in log.actions if vote.hands_us and vote.state == VoteState.ANNULLED else ():
-        if row.what == "meeting-hands" and (row.object["meeting"], row.object["vote"]) == own:
-            hands = FieldReader(dict(row.object)).inner("hands", Hands.read)
-            record = record._replace(annulled_hands=hands)
-    return record
-
-
-def _with_names(
-    client: Client, folder: Path, meeting: Meeting, record: VoteRecord, names: Mapping[int, str]
-) -> VoteRecord:
-    """Add the tellers and the roll call of a published vote."""
-    vote = record.vote
-    if record.publication is None:
-        return record
-    if vote.paper_ballots:
-        record = record._replace(tellers=tellers_of(folder, client.get_election(vote.name)))
-    if not vote.draft.roll_call or vote.deleted:
-        return record
-    entitled = client.get_entitled(meeting.name, vote.name)
-    holders = {each.member: names.get(each.holder, str(each.holder)) for each in entitled.proxies}
-    given = {each.member: each for each in client.list_roll_call(vote.name)}
-    ballots = (
-        NamedBallot(
-            number,
-            names.get(number, str(number)),
-            cast("Sequence[Answer | int]", from_json(given[number].vote))
-            if number in given
-            else None,
-            holders.get(number, ""),
-            number in given and given[number].on_paper,
-        )
-        for number in entitled.voters.values()
-    )
-    return record._replace(roll_call=sorted(ballots, key=lambda it: (name_key(it.name), it.number)))
+    rows = dict[str, AuditLogEntry]()
+    for row in log.actions:
+        if row.officer and not row.error and row.object.get("name") in names:
+            rows[row.who] = row
+    return list(rows.values())

@@ -7,14 +7,15 @@ from collections.abc import Sequence
 from dataclasses import replace
 from datetime import tzinfo
 from importlib import resources
+from typing import NamedTuple
 
-from quorate_client import MeetingState, VoteState
 from quorate_client.validation import from_microseconds
 from quorate_counting.publishing.corrections import describe_corrections
 from quorate_counting.publishing.export import page_environment
+from quorate_counting.publishing.publication import Publication
 from quorate_counting.publishing.rule_wording import describe_quorum
 from quorate_counting.publishing.sections import Section, sections
-from quorate_counting.publishing.sentences import format_weight
+from quorate_counting.publishing.sentences import Translate, format_weight
 from quorate_counting.result import Result
 from quorate_office.agenda_numbers import vote_numbers
 from quorate_office.i18n import SOURCE_LANGUAGE, format_time, translations
@@ -31,6 +32,76 @@ from quorate_office.meetings.minutes_votes import (
 )
 from quorate_office.meetings.weighting import describe_weighting
 from quorate_office.sealed.restored import REASON
+
+
+class _AgendaItem(NamedTuple):
+    """An item of the agenda. `results` has a section for each question of a counted vote."""
+
+    record: VoteRecord
+    results: Sequence[Section]
+
+
+class _Words:
+    """Puts the minutes' times, numbers and votes into words. The template calls these methods."""
+
+    def __init__(self, minutes: Minutes, language: str, zone: tzinfo | None) -> None:
+        self._minutes = minutes
+        self._language = language
+        self._zone = zone
+        self._first_day = from_microseconds(minutes.meeting.began_us).astimezone(zone).date()
+        self.gettext = translations(language).gettext
+        self.number = Wording(language).number
+
+    def moment(self, microseconds: int) -> str:
+        """Format a date and time."""
+        return format_time(from_microseconds(microseconds).astimezone(self._zone), self._language)
+
+    def clock(self, microseconds: int) -> str:
+        """Format a time of day, with its date unless that is the meeting's first."""
+        time = from_microseconds(microseconds).astimezone(self._zone)
+        if time.date() == self._first_day:
+            return f"{time:%H:%M}"
+        return format_time(time, self._language, brief=True)
+
+    def weight(self, amount: int) -> str:
+        """Format a weight in the meeting's unit."""
+        unit = self._minutes.meeting.terms.weight_unit
+        return format_weight(amount, unit, self.gettext) if unit else self.number(amount)
+
+    def shorten(self, section: Section, result: Result) -> Section:
+        """Return a result without the figures of a quorum that was met. The annex has those."""
+        if not result.quorum or not result.quorum.met:
+            return section
+        others = [reason for reason in section.verdict.reasons if reason not in section.quorum]
+        reasons = (*others, self.gettext("The quorum was met."))
+        return replace(section, verdict=replace(section.verdict, reasons=reasons))
+
+    def taking(self, record: VoteRecord) -> list[str]:
+        """Return sentences on how and when a vote was taken."""
+        previous = self._minutes.votes[record.number - 2] if record.number > 1 else None
+        return [
+            *describe_taking(record, previous, self.clock, self.gettext),
+            *describe_annulled_hands(record, self.weight, self.gettext),
+        ]
+
+    def roll_call(self, record: VoteRecord, index: int) -> list[tuple[str, list[str]]]:
+        """Return each answer to a question of a roll call, with the names of those who gave it."""
+        return roll_call_lines(record, index, self.gettext)
+
+    def corrections(self, publication: Publication) -> Sequence[str]:
+        """Return sentences on the corrections of one vote."""
+        return describe_corrections(publication, self.gettext, self.moment)
+
+    def changes_of_members(self) -> list[str]:
+        """Return sentences on the replaced codes, and on late changes of the members."""
+        counts = self._minutes.corrections
+        sentences = (
+            (self.gettext("Codes replaced: {}."), counts.replaced),
+            (self.gettext("Members added after the meeting began: {}."), counts.added),
+            (self.gettext("Members removed after the meeting began: {}."), counts.removed),
+            (self.gettext("Weights changed after the meeting began: {}."), counts.reweighted),
+        )
+        return [sentence.format(self.number(count)) for sentence, count in sentences if count]
 
 
 def write_minutes(
@@ -51,90 +122,64 @@ def write_minutes(
         links: texts with their addresses, for a bar that is not printed.
     """
     meeting = minutes.meeting
-    wording = Wording(language)
-    gettext = translations(language).gettext
-    unit = meeting.terms.weight_unit
-    first_day = from_microseconds(meeting.began_us).astimezone(zone).date()
-
-    def moment(microseconds: int) -> str:
-        return format_time(from_microseconds(microseconds).astimezone(zone), language)
-
-    def clock(microseconds: int) -> str:
-        """Format a time of day, with its date unless that is the meeting's first."""
-        at = from_microseconds(microseconds).astimezone(zone)
-        return f"{at:%H:%M}" if at.date() == first_day else format_time(at, language, brief=True)
-
-    def weight(amount: int) -> str:
-        return format_weight(amount, unit, gettext) if unit else wording.number(amount)
-
-    def briefly(section: Section, result: Result) -> Section:
-        """Leave the figures of a quorum that was met to the annex."""
-        if not result.quorum or not result.quorum.met:
-            return section
-        others = (each for each in section.verdict.reasons if each not in section.quorum)
-        reasons = (*others, gettext("The quorum was met."))
-        return replace(section, verdict=replace(section.verdict, reasons=reasons))
-
-    def taking(record: VoteRecord) -> list[str]:
-        before = minutes.votes[record.number - 2] if record.number > 1 else None
-        totals = describe_annulled_hands(record, weight, gettext)
-        return [*describe_taking(record, before, clock, gettext), *totals]
-
-    labels = (
-        gettext("Codes replaced: {}."),
-        gettext("Members added after the meeting began: {}."),
-        gettext("Members removed after the meeting began: {}."),
-        gettext("Weights changed after the meeting began: {}."),
-    )
-    counted = zip(labels, minutes.corrections, strict=True)
-    quorum = meeting.terms.quorum
+    terms = meeting.terms
+    words = _Words(minutes, language, zone)
+    gettext = words.gettext
     # The last vote's quorum was a share of these members.
-    presence = (meeting.current and meeting.current.presence) or meeting.presence
-    listed = [each for each in minutes.attendance if each.stays or each.proxies]
-    records = list(minutes.votes)
-    numbers = vote_numbers(meeting)
-    for place, item in meeting.without_vote:
-        records.insert(place - 1, VoteRecord(0, item, label=numbers[item.name]))
+    last_presence = meeting.current.presence if meeting.current else None
+    members = (last_presence or meeting.presence).members
+    listed = [attendee for attendee in minutes.attendance if attendee.took_part]
+    came = [attendee for attendee in listed if attendee.stays]
+    has_weights = (
+        bool(terms.weight_unit)
+        or members.weight != members.voters
+        or any(attendee.member.weight != 1 for attendee in listed)
+    )
+    quorum: Sequence[str] = ()
+    if terms.quorum:
+        quorum = describe_quorum(terms.quorum, gettext=gettext, weight_unit=terms.weight_unit)
+
     source = resources.files(__package__ or "").joinpath("minutes.html").read_text("utf-8")
     template = page_environment().from_string(source)
-    return template.render(
+    page = template.render(
         _=gettext,
-        attended=[each for each in listed if each.stays and not is_guest(each.member)],
-        briefly=briefly,
-        clock=clock,
-        corrections=[label.format(wording.number(count)) for label, count in counted if count],
-        corrections_of=lambda publication: describe_corrections(publication, gettext, moment),
-        counted_by={it.name: describe_weighting(meeting, it, gettext) for it in meeting.votes},
-        fingerprint=LetterElection.of_meeting(meeting.name, meeting.terms).e,
-        guests=[each for each in listed if each.stays and is_guest(each.member)],
-        has_ended=meeting.state == MeetingState.ENDED,
-        has_numbers=any(each.member.member_number for each in listed),
-        has_weights=bool(unit)
-        or presence.members.weight != presence.members.voters
-        or any(each.member.weight != 1 for each in listed),
+        agenda=_agenda(minutes, gettext),
+        attended=[attendee for attendee in came if not is_guest(attendee.member)],
+        corrections=words.changes_of_members(),
+        counted_by={
+            vote.name: describe_weighting(meeting, vote, gettext) for vote in meeting.votes
+        },
+        fingerprint=LetterElection.of_meeting(meeting.name, terms).e,
+        guests=[attendee for attendee in came if is_guest(attendee.member)],
+        has_numbers=any(attendee.member.member_number for attendee in listed),
+        has_weights=has_weights,
         is_guest=is_guest,
         language=language,
         links=links,
         meeting=meeting,
-        restore_reason=REASON,
-        members=presence.members,
-        moment=moment,
+        members=members,
         names=distinct_names(minutes.attendance),
         notes=minutes.notes,
-        number=wording.number,
         officers=minutes.officers,
         only_represented=only_represented(minutes.attendance),
         organisation=organisation.strip(),
-        quorum=describe_quorum(quorum, gettext=gettext, weight_unit=unit) if quorum else (),
-        represented=[each for each in listed if each.proxies],
-        roll_call_lines=lambda record, at: roll_call_lines(record, at, gettext),
-        states=VoteState,
-        taking=taking,
-        unit=unit,
+        quorum=quorum,
+        represented=[attendee for attendee in listed if attendee.proxies],
+        restore_reason=REASON,
         vote_field=vote_field,
-        votes=[
-            (each, sections(each.publication, gettext) if each.publication else ())
-            for each in records
-        ],
-        weight=weight,
-    ).encode()
+        words=words,
+    )
+    return page.encode()
+
+
+def _agenda(minutes: Minutes, gettext: Translate) -> list[_AgendaItem]:
+    """Return the votes with their results, and the items without a vote in their places."""
+    items = list[_AgendaItem]()
+    for record in minutes.votes:
+        results = sections(record.publication, gettext) if record.publication else ()
+        items.append(_AgendaItem(record, results))
+    numbers = vote_numbers(minutes.meeting)
+    for place, item in minutes.meeting.without_vote:
+        record = VoteRecord(0, item, label=numbers[item.name])
+        items.insert(place - 1, _AgendaItem(record, results=()))
+    return items

@@ -1,5 +1,7 @@
 """The names and weights of those who took part in a meeting, as they were when it ended.
 
+The minutes must not change when the member list does later. So the officers' store keeps them.
+
 Rule 1. Names are stored before the cluster is asked to end the meeting. The rest is fixed after
         that, or at the first reading if the meeting ended elsewhere.
 Rule 2. Weights and totals come from the roll's log, up to the meeting's end in the audit log, or
@@ -13,7 +15,6 @@ import math
 import os
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from contextlib import suppress
-from itertools import dropwhile
 from pathlib import Path
 from typing import Any, NamedTuple
 
@@ -32,74 +33,112 @@ from quorate_record.meetings import MeetingTerms
 
 
 class Participants(NamedTuple):
-    """Those who attended, had a part in a proxy or were excluded, by name; and the totals."""
+    """Those who attended, had a part in a proxy or were excluded, and the totals at the end."""
 
     members: Sequence[Member]
+    """Sorted by name. Those whose name is unknown or erased come last."""
     presence: Presence
+
+
+class _StoredMeeting(NamedTuple):
+    """An ended meeting's row in the store. `presence` and `weights` are JSON."""
+
+    key: int
+    presence: bytes
+    weights: str
 
 
 def numbers_in(meeting: Meeting, events: Iterable[AttendanceEvent]) -> set[int]:
     """Return the numbers of everybody whom the minutes name."""
-    excluded = {number for vote in meeting.votes for number in vote.draft.excluded}
-    return excluded | {number for each in events for number in (each.member, each.holder) if number}
+    numbers = set[int]()
+    for vote in meeting.votes:
+        numbers.update(vote.draft.excluded)
+    for event in events:
+        numbers.update(number for number in (event.member, event.holder) if number)
+    return numbers
 
 
-def keep_names(client: Client, folder: Path, letters: CodeList | None, meeting: Meeting) -> None:
+def keep_names(client: Client, folder: Path, codes: CodeList | None, meeting: Meeting) -> None:
     """Store the names of a meeting that is about to end. Raises LocalError."""
-    names = names_of(client, letters, numbers_in(meeting, client.list_attendance(meeting.name)))
+    names = names_of(client, codes, numbers_in(meeting, client.list_attendance(meeting.name)))
     cluster = client.get_roll_head().cluster
     with _open(folder) as store, store.transaction() as database:
         key = meeting_row(store, cluster, meeting)
         database.executemany(
-            "REPLACE INTO meeting_names VALUES (?, ?, ?, ?, ?)", [(key, *each) for each in names]
+            "REPLACE INTO meeting_names VALUES (?, ?, ?, ?, ?)", [(key, *name) for name in names]
         )
 
 
 def fixed_participants(
     client: Client,
     folder: Path,
-    letters: CodeList | None,
+    codes: CodeList | None,
     meeting: Meeting,
     events: Sequence[AttendanceEvent],
 ) -> Participants:
     """Return the participants of a meeting that has ended. The first call fixes them."""
     cluster = client.get_roll_head().cluster
     with _open(folder) as store:
-        select = "SELECT id, presence, weights FROM meetings WHERE cluster = ? AND meeting_id = ?"
-        select += " AND ended_us = ?"  # a restored meeting may end a second time
-        which = cluster, meeting.terms.meeting_id, meeting.ended_us
-        if not store.query(select, which):
-            names = names_of(client, letters, numbers_in(meeting, events))
-            totals, weights = _weigh(client, meeting, events)
-            with store.transaction() as database:
-                if not store.query(select, which):  # or another officer was faster
-                    key = meeting_row(store, cluster, meeting)
-                    database.executemany(
-                        "INSERT OR IGNORE INTO meeting_names VALUES (?, ?, ?, ?, ?)",
-                        [(key, *each) for each in names],
-                    )
-                    database.execute(
-                        "UPDATE meetings SET ended_us = ?, presence = ?, weights = ?, erasures = 0 "
-                        "WHERE id = ?",
-                        (meeting.ended_us, to_json(totals.as_json()), json.dumps(weights), key),
-                    )
-        [(key, presence, written)] = store.query(select, which)
-        _follow_erasures(client, store, key)
+        stored = _find_ended(store, cluster, meeting)
+        if stored is None:
+            names = names_of(client, codes, numbers_in(meeting, events))
+            presence, weights = _totals_at_end(client, meeting, events)
+            stored = _store_ended(store, cluster, meeting, names, presence, weights)
+        _follow_erasures(client, store, stored.key)
         rows = store.query(
             "SELECT number, login, display_name, member_number FROM meeting_names "
             "WHERE meeting = ?",
-            (key,),
+            (stored.key,),
         )
-    members = {n: unnamed_member(n)._replace(weight=weight) for n, weight in json.loads(written)}
-    unnamed = dict(members)
-    named = [
-        unnamed.pop(number)._replace(login_id=login, display_name=name, member_number=own)
-        for number, login, name, own in rows
-        if number in members
-    ]
-    return Participants(
-        [*by_name(named), *unnamed.values()], Presence.from_json(from_json(presence))
+
+    unnamed = {
+        number: unnamed_member(number)._replace(weight=weight)
+        for number, weight in json.loads(stored.weights)
+    }
+    named = list[Member]()
+    for number, login, name, member_number in rows:
+        if member := unnamed.pop(number, None):
+            named.append(
+                member._replace(login_id=login, display_name=name, member_number=member_number)
+            )
+    members = [*by_name(named), *unnamed.values()]
+    return Participants(members, Presence.from_json(from_json(stored.presence)))
+
+
+def _find_ended(store: Store, cluster: bytes, meeting: Meeting) -> _StoredMeeting | None:
+    # A restored meeting may end a second time, so the time of the end must match too.
+    rows = store.query(
+        "SELECT id, presence, weights FROM meetings "
+        "WHERE cluster = ? AND meeting_id = ? AND ended_us = ?",
+        (cluster, meeting.terms.meeting_id, meeting.ended_us),
     )
+    return _StoredMeeting(*rows[0]) if rows else None
+
+
+def _store_ended(  # noqa: PLR0913, PLR0917 - all of one transaction
+    store: Store,
+    cluster: bytes,
+    meeting: Meeting,
+    names: Sequence[NamedNumber],
+    presence: Presence,
+    weights: Sequence[tuple[int, int]],
+) -> _StoredMeeting:
+    """Fix the participants. Names that `keep_names` has stored stay as they are."""
+    with store.transaction() as database:
+        if stored := _find_ended(store, cluster, meeting):  # another officer was faster
+            return stored
+        key = meeting_row(store, cluster, meeting)
+        stored = _StoredMeeting(key, to_json(presence.as_json()), json.dumps(weights))
+        database.executemany(
+            "INSERT OR IGNORE INTO meeting_names VALUES (?, ?, ?, ?, ?)",
+            [(key, *name) for name in names],
+        )
+        database.execute(
+            "UPDATE meetings SET ended_us = ?, presence = ?, weights = ?, erasures = 0 "
+            "WHERE id = ?",
+            (meeting.ended_us, stored.presence, stored.weights, key),
+        )
+    return stored
 
 
 def forget_deleted(client: Client, folder: Path) -> None:
@@ -108,11 +147,17 @@ def forget_deleted(client: Client, folder: Path) -> None:
         return
     with Store(folder, create=False) as store:
         rows = store.query("SELECT id, cluster, meeting_id, name FROM meetings")
-        own = client.get_roll_head().cluster if rows else b""
-        gone = [key for key, cluster, *it in rows if cluster == own and _is_deleted(client, *it)]
-        for key in gone:
+        if not rows:
+            return
+        this_cluster = client.get_roll_head().cluster
+        deleted_keys = [
+            key
+            for key, cluster, meeting_id, name in rows
+            if cluster == this_cluster and _is_deleted(client, meeting_id, name)
+        ]
+        for key in deleted_keys:
             store.query("DELETE FROM meetings WHERE id = ?", (key,))
-        if gone:
+        if deleted_keys:
             store.scrub()
 
 
@@ -128,11 +173,9 @@ def _open(folder: Path) -> Store:
     return Store(folder, create=os.access(folder, os.W_OK))
 
 
-def names_of(
-    client: Client, letters: CodeList | None, numbers: Collection[int]
-) -> list[NamedNumber]:
+def names_of(client: Client, codes: CodeList | None, numbers: Collection[int]) -> list[NamedNumber]:
     """Return the names of these numbers. Those of former members come from the officers' store."""
-    directory = Directory(client, letters)
+    directory = Directory(client, codes)
     names = stored_names(directory.codes, directory.head.cluster, numbers)
     for number, member in directory.by_numbers(numbers).items():
         names[number] = NamedNumber(
@@ -144,68 +187,86 @@ def names_of(
 def replay_weights(
     terms: MeetingTerms, batches: Iterable[Mapping[str, Any]]
 ) -> tuple[dict[int, int], dict[int, int]]:
-    """Return the weights of a meeting's members after these batches, and everybody's last one."""
+    """Replay batches of the roll's log, and return two maps from numbers to weights.
+
+    The first has the meeting's members after the batches. The second has the last weight of
+    everybody who was ever on the roll.
+    """
     groups = (MEMBER, OWN_KEYS) if terms.has_electorate else terms.groups
-    roll = dict[int, int]()
-    last = dict[int, int]()
-    for act in (parse_change(to_json(act)) for batch in batches for act in batch["acts"]):
-        if isinstance(act, Add | Change | Remove):
-            roll.pop(act.number, None)
-        if isinstance(act, Add | Change):
-            last[act.number] = act.weight
-            if act.group in groups:
-                roll[act.number] = act.weight
-    return roll, last
+    members = dict[int, int]()
+    last_weights = dict[int, int]()
+    for batch in batches:
+        for written in batch["acts"]:
+            change = parse_change(to_json(written))
+            if isinstance(change, Add | Change | Remove):
+                members.pop(change.number, None)
+            if isinstance(change, Add | Change):
+                last_weights[change.number] = change.weight
+                if change.group in groups:
+                    members[change.number] = change.weight
+    return members, last_weights
 
 
-def _weigh(
+def _totals_at_end(
     client: Client, meeting: Meeting, events: Sequence[AttendanceEvent]
 ) -> tuple[Presence, list[tuple[int, int]]]:
     """Return the totals at the meeting's end, and each participant's last weight until then."""
     terms = meeting.terms
     if terms.has_electorate:  # which ends with the meeting
         rows = client.get_roll_log(electorate=terms.meeting_id)
-        later: object = math.inf
+        first_later: object = math.inf
     else:
         rows = client.get_roll_log()  # before the audit log, which then has all of its batches
-        later = _first_batch_after(client.read_audit_log(), meeting)
-    batches = (each for each in map(json.loads, rows) if "acts" in each and each["seq"] < later)
-    roll, last = replay_weights(terms, batches)
+        first_later = _first_batch_after(client.read_audit_log(), meeting)
+    batches = (row for row in map(json.loads, rows) if "acts" in row and row["seq"] < first_later)
+    members, last_weights = replay_weights(terms, batches)
 
-    def total(numbers: Collection[int]) -> Headcount:
-        return Headcount(len(numbers), sum(roll[each] for each in numbers))
+    def headcount(numbers: Collection[int]) -> Headcount:
+        return Headcount(len(numbers), sum(members[number] for number in numbers))
 
-    listed = [each for each in attendees((), meeting.terms, events) if each.member.number in roll]
-    present = {each.member.number for each in listed if each.present}
-    represented = {it.member.number for it in listed if it.holder and it.holder.number in present}
-    totals = Presence(
-        total(roll),
-        total(present),
-        total(represented - present),
-        voting=total(present | represented),
+    attendance = [
+        attendee for attendee in attendees((), terms, events) if attendee.member.number in members
+    ]
+    present = {attendee.member.number for attendee in attendance if attendee.present}
+    represented = {
+        attendee.member.number
+        for attendee in attendance
+        if attendee.holder and attendee.holder.number in present
+    }
+    presence = Presence(
+        members=headcount(members),
+        present=headcount(present),
+        represented=headcount(represented - present),
+        voting=headcount(present | represented),
     )
-    return totals, [(each, last.get(each, 1)) for each in sorted(numbers_in(meeting, events))]
+    participants = sorted(numbers_in(meeting, events))
+    return presence, [(number, last_weights.get(number, 1)) for number in participants]
 
 
 def _first_batch_after(log: AuditLog, meeting: Meeting) -> object:
     """Return the sequence number of the first change of the roll after the meeting's end."""
-    end = "meeting-end", to_base64(meeting.terms.meeting_id)
-    later = dropwhile(lambda row: (row.what, row.object.get("meeting")) != end, log.actions)
-    batches = (row.object for row in later if row.what == "roll")
-    return next((each["seq"] for each in batches if "electorate" not in each), math.inf)
+    meeting_id = to_base64(meeting.terms.meeting_id)
+    has_ended = False
+    for row in log.actions:
+        if row.what == "meeting-end" and row.object.get("meeting") == meeting_id:
+            has_ended = True
+        elif has_ended and row.what == "roll" and "electorate" not in row.object:
+            return row.object["seq"]
+    return math.inf
 
 
 def _follow_erasures(client: Client, store: Store, key: int) -> None:
-    """After an erasure, ask the nodes about each participant who has left the roll."""
-    erasures = sum(row.what == "erase" for row in client.read_audit_log().actions)
+    """Delete the names of participants who were erased since the last call (rule 3)."""
+    erasures = sum(1 for row in client.read_audit_log().actions if row.what == "erase")
     if store.query("SELECT 1 FROM meetings WHERE id = ? AND erasures = ?", (key, erasures)):
         return
-    named = dict(store.query("SELECT number, login FROM meeting_names WHERE meeting = ?", (key,)))
-    former = named.keys() - {each.number for each in voters_by_number(client, named)}
+    logins = dict(store.query("SELECT number, login FROM meeting_names WHERE meeting = ?", (key,)))
+    on_roll = {voter.number for voter in voters_by_number(client, logins)}
+    former = [login for number, login in logins.items() if number not in on_roll]
     with suppress(PermissionDenied):  # only a registrar may ask
-        erased = [named[each] for each in former if not client.plan_erasure(named[each]).known]
+        erased = [(login,) for login in former if not client.plan_erasure(login).known]
         with store.transaction() as database:
-            database.executemany("DELETE FROM meeting_names WHERE login = ?", zip(erased))
+            database.executemany("DELETE FROM meeting_names WHERE login = ?", erased)
             database.execute("UPDATE meetings SET erasures = ? WHERE id = ?", (erasures, key))
         if erased:
             store.scrub()

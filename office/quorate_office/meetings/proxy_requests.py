@@ -36,8 +36,8 @@ from quorate_client import (
 )
 from quorate_counting.answers import Answer
 from quorate_office.letters.proxy_form import wording_digest
-from quorate_office.roll.former_names import meeting_row
 from quorate_office.meetings.members import electorate_id
+from quorate_office.roll.former_names import meeting_row
 from quorate_office.roll.roll_copy import in_pages
 from quorate_office.store.database import STORE_FILE, Store
 from quorate_office.store.locks import retrying
