@@ -10,8 +10,8 @@ only by their numbers.
 |---|---|
 | Preparing | `changes`, `meeting_toml`, `file_import`, `agenda`, `weighting` |
 | Keys and codes | `meeting_key`, `codes` |
-| Absent members | `absence`, `proxy_requests` |
-| The door | `members`, `door`, `guests`, `walk_ins` |
+| Absent members | `absence`, `proxy_requests`, `request_overview` |
+| The door | `members`, `door`, `door_lists`, `guests`, `walk_ins` |
 | Chairing | `chairing`, `votes`, `secret`, `hands`, `guards`, `overview` |
 | Afterwards | `minutes`, `attendance`, `participants`, `audit` |
 

@@ -10,21 +10,16 @@ LocalError or MeetingRefused.
 
 import json
 import time
-from collections import Counter
-from collections.abc import Iterable, Mapping, Sequence
-from contextlib import suppress
+from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import NamedTuple
 
 from quorate_client import ActionOutcome, Client, LocalError, Meeting, MeetingState, MeetingVote
 from quorate_client.errors import local_error
 from quorate_counting.answers import Answer
-from quorate_counting.decision import check_quorum
 from quorate_counting.display import visible
 from quorate_counting.publishing.sentences import Translate, untranslated
 from quorate_counting.questions import YES_NO_GRADES
-from quorate_counting.result import QuorumCheck
-from quorate_counting.rules import Headcount, Presence
 from quorate_office.letters.proxy_form import wording_digest
 from quorate_office.meetings import door
 from quorate_office.meetings.members import MeetingMembers
@@ -39,8 +34,7 @@ from quorate_office.meetings.proxy_requests import (
 )
 from quorate_office.meetings.refusals import MeetingRefused
 from quorate_office.meetings.votes import is_unopened
-from quorate_office.meetings.walk_ins import look_alikes
-from quorate_office.roll.directory import Directory, Member
+from quorate_office.roll.directory import Directory
 
 MAX_TEXT_CHARS = 200
 """The limit for a holder's name, and for the reason of a refusal."""
@@ -48,8 +42,6 @@ PROMPT_MAILS = 6
 """A member gets this many mails without delay."""
 MAIL_GAP_S = 3600
 """After those, the confirmation of a change waits this long."""
-_MAX_NAME_WORDS = 8
-"""How many words of a holder's name are looked up one by one."""
 
 
 class StaleFormError(Exception):
@@ -270,61 +262,6 @@ def refuse(directory: Directory, meeting: Meeting, number: int, seen: str, reaso
 
     change_requests(directory.client, directory.store.folder, meeting, {number: change})
     follow_meeting(directory.client, directory.store.folder, meeting.name)
-
-
-def suggest_holder(directory: Directory, members: MeetingMembers, request: Request) -> int:
-    """Return the number of the one person whom a request seems to name, or 0."""
-    with suppress(LocalError):
-        return members.find(request.holder).number
-    candidates = {member.number for member in look_alikes(directory, request.holder)}
-    if not candidates:
-        # The name may be part of a phrase, such as "my neighbour Archer".
-        for word in request.holder.split()[:_MAX_NAME_WORDS]:
-            if word.istitle():
-                with suppress(LocalError):
-                    candidates.add(members.find(word.strip(",.()")).number)
-    candidates.discard(request.member)
-    return candidates.pop() if len(candidates) == 1 else 0
-
-
-def expected(
-    directory: Directory, meeting: Meeting, wanted: Mapping[int, int | str]
-) -> tuple[Headcount, QuorumCheck | None]:
-    """Forecast the attendance and the quorum, if only the holders of proxies come.
-
-    `wanted` has the requested holder of further members: a number, or the name of a stranger.
-    """
-    holders = _holders_after_requests(meeting, wanted)
-    coming = set(holders.values()) - holders.keys()
-    numbers = {person for person in (*holders, *coming) if isinstance(person, int)}
-    members = directory.by_numbers(numbers)
-    present = [member for number, member in members.items() if number in coming]
-    represented = [member for number, member in members.items() if holders.get(number) in coming]
-    presence = Presence(meeting.presence.members, _headcount(present), _headcount(represented))
-    quorum = meeting.terms.quorum
-    if not quorum:
-        return presence.attending, None
-    return presence.attending, check_quorum(quorum, presence.attending, presence.members, presence)
-
-
-def _holders_after_requests(
-    meeting: Meeting, wanted: Mapping[int, int | str]
-) -> dict[int, int | str]:
-    """Return each member's holder, if all requests within the limit of proxies were accepted."""
-    holders: dict[int, int | str] = {proxy.member: proxy.holder for proxy in meeting.proxies}
-    proxies_held = Counter(holders.values())
-    for member, holder in wanted.items():
-        if proxies_held[holder] < meeting.terms.max_proxies:
-            former_holder = holders.get(member, "")
-            proxies_held[former_holder] -= 1
-            proxies_held[holder] += 1
-            holders[member] = holder
-    return holders
-
-
-def _headcount(members: Iterable[Member]) -> Headcount:
-    weights = [member.weight for member in members]
-    return Headcount(len(weights), sum(weights))
 
 
 def describe_request(request: Request, holder: str, gettext: Translate) -> list[str]:

@@ -13,7 +13,8 @@ from quorate_office.letters.proxy_form import proxy_form, wording_digest
 from quorate_office.meetings.proxy_requests import Request
 from quorate_record.meetings import MeetingTerms, VoteDraft
 from quorate_web.desk.fields import FormError
-from quorate_web.desk.portal.proxy_form import ballot_fields, form_items, read_request
+from quorate_web.desk.portal.proxy_form import ballot_fields, form_items, parse_request
+from quorate_web.server.form import Form
 
 METHODS = "plurality", "approval", "irv", "score"
 QUESTIONS = ({"id": it, "text": it, "method": it, "choices": ["A", "B", "<C>"]} for it in METHODS)
@@ -26,7 +27,8 @@ MEETING = Meeting("agm", TERMS, MeetingState.PLANNED, 0, Presence(), (VOTE,))
 def read(fields):
     [item] = form_items(MEETING, Request(1, "ada"), str)
     filled = {item.prefix + name: values for name, values in fields.items()}
-    return read_request(MEETING, filled | {"chair": ["yes"], "item": [item.prefix]})[1]
+    form = Form(filled | {"chair": ["yes"], "item": [item.prefix]})
+    return parse_request(MEETING, form).instructions
 
 
 @pytest.mark.parametrize(

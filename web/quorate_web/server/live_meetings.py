@@ -1,5 +1,8 @@
 """The meetings that phones follow through this process, read once for all of them.
 
+Each phone has an event stream, which sleeps until this module wakes it. A `Snapshot` is a meeting
+at one moment. Its `Scene` is the part that does not depend on attendance, and can outlive it.
+
 Rule 1. A meeting is read again only when the nodes' feed reports a change. So the cost to the nodes
         does not depend on the number of phones. Without a feed it is read every POLL_S.
 Rule 2. A change of attendance wakes only the phones of the members that it concerns.
@@ -16,6 +19,7 @@ from collections import defaultdict
 from collections.abc import Generator, Hashable, Iterable, Mapping
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass, field, replace
+from typing import NamedTuple
 
 from quorate_client import (
     ElectionDetails,
@@ -58,10 +62,11 @@ class Agenda:
 
 @dataclass(frozen=True, slots=True)
 class Scene:
-    """What a meeting shows regardless of attendance. `rendered` keeps its pages, by viewer."""
+    """The current vote and the results: all that a meeting shows regardless of attendance."""
 
     election: ElectionDetails | None = None
     statements: Mapping[str, str] = field(default_factory=dict)
+    """The candidates' long statements."""
     publication: Publication | None = None
     sealed: SealedElection | None = None
     """Set with the publication of a secret vote."""
@@ -70,8 +75,16 @@ class Scene:
     outcomes: Mapping[str, Publication] = field(default_factory=dict)
     """The results of the agenda's votes, by name."""
     rendered: dict[Hashable, bytes] = field(default_factory=dict, compare=False)
+    """A cache of rendered events, by language and standing."""
     agenda: dict[str, Agenda] = field(default_factory=dict, compare=False)
-    """By language."""
+    """A cache of the rendered agenda, by language."""
+
+
+class _Versions(NamedTuple):
+    """The counters of the nodes' feed. `feed` is None while there is no feed."""
+
+    feed: int | None
+    attendance: int
 
 
 class Snapshot:
@@ -80,22 +93,33 @@ class Snapshot:
     def __init__(self, meeting: Meeting, scene: Scene) -> None:
         self.meeting = meeting
         self.scene = scene
+        entitled = meeting.entitled
         self.holders = {proxy.member: proxy.holder for proxy in meeting.proxies}
+        """The holder of each member's proxy."""
         self.holds = _by_holder(meeting.proxies)
-        self.weight_of = meeting.entitled.weight_of if meeting.entitled else lambda _: 1
-        self.voters = meeting.entitled.voters if meeting.entitled else {}
+        """The proxies that each holder has now."""
+        self.voters = entitled.voters if entitled else {}
         """For each number that may cast in the current vote, the member that it stands for."""
         self.counted = frozenset(self.voters.values())
-        fixed = meeting.entitled.proxies if meeting.entitled else ()
-        self.cards = _by_holder(proxy for proxy in fixed if proxy.card in self.voters)
+        """The members who have a ballot in the current vote, in person or by proxy."""
+        at_opening = entitled.proxies if entitled else ()
+        self.cards = _by_holder(proxy for proxy in at_opening if proxy.card in self.voters)
+        """The proxies with which each holder may cast in the current vote."""
         self.rendered: dict[Hashable, bytes] = {}
+        """A cache of the rendered attendance, by language."""
+
+    def weight_of(self, number: int) -> int:
+        """Return the weight of a member's or a card's ballot in the current vote."""
+        entitled = self.meeting.entitled
+        return entitled.weight_of(number) if entitled else 1
 
     @property
     def vote(self) -> MeetingVote | None:
         """The vote that was opened last, once members can see it."""
         current = self.meeting.current
-        is_hidden = current is None or current.state in {VoteState.PREPARED, VoteState.OPENING}
-        return None if is_hidden else current
+        if current is None or current.state in {VoteState.PREPARED, VoteState.OPENING}:
+            return None
+        return current
 
 
 def _by_holder(proxies: Iterable[Proxy]) -> Mapping[int, list[Proxy]]:
@@ -134,8 +158,9 @@ class LiveMeeting:
         self._phones: dict[int, list[Phone]] = {}
         self._tasks: list[asyncio.Task[None]] = []
         self._reading: asyncio.Task[None] | None = None
-        self._versions: tuple[int | None, int] = (None, 0)
-        self._read_at = self._confirmed_at = float("-inf")
+        self._versions = _Versions(feed=None, attendance=0)
+        self._read_at = float("-inf")
+        self._confirmed_at = float("-inf")
         self._has_snapshot = False
         self.phone_count = 0
 
@@ -156,7 +181,7 @@ class LiveMeeting:
         if self._reading is None:
             with reading_with(self._read_token):
                 self._reading = asyncio.create_task(self._refresh())
-            self._reading.add_done_callback(lambda task: task.cancelled() or task.exception())
+            self._reading.add_done_callback(_retrieve_exception)
         await asyncio.shield(self._reading)
         return self.snapshot
 
@@ -164,22 +189,24 @@ class LiveMeeting:
     def subscribe(self, number: int) -> Generator[Phone]:
         """Follow the meeting for the member with this roll number."""
         phone = Phone()
-        own = self._phones.setdefault(number, [])
-        own.append(phone)
-        for oldest in own[:-MAX_PHONES]:
+        phones = self._phones.setdefault(number, [])
+        phones.append(phone)
+        for oldest in phones[:-MAX_PHONES]:
             oldest.end()
         self.phone_count += 1
         if not self._tasks:
-            self._tasks = [asyncio.create_task(each()) for each in (self._follow, self._beat)]
+            self._tasks = [asyncio.create_task(self._follow()), asyncio.create_task(self._beat())]
         try:
             yield phone
         finally:
             self.phone_count -= 1
-            own.remove(phone)
-            if not own:
+            phones.remove(phone)
+            if not phones:
                 del self._phones[number]
-            while self._tasks and not self._phones:
-                self._tasks.pop().cancel()
+            if not self._phones:
+                for task in self._tasks:
+                    task.cancel()
+                self._tasks = []
 
     def end_streams(self) -> None:
         """Make every phone connect again."""
@@ -187,14 +214,17 @@ class LiveMeeting:
             for phone in phones:
                 phone.end()
 
+    def _current_versions(self) -> _Versions:
+        return _Versions(self._client.feed_version, self._client.attendance_version)
+
     def _is_current(self) -> bool:
-        now = self._client.feed_version, self._client.attendance_version
-        if not self._has_snapshot or now != self._versions:
+        versions = self._current_versions()
+        if not self._has_snapshot or versions != self._versions:
             return False
         age_s = time.monotonic() - self._read_at
         if self.snapshot.scene.is_counting:
             return age_s < 2 * TICK_S
-        return now[0] is not None or age_s < POLL_S
+        return versions.feed is not None or age_s < POLL_S
 
     async def _follow(self) -> None:
         while True:
@@ -219,14 +249,15 @@ class LiveMeeting:
                 phone.woken.set()
 
     async def _refresh(self) -> None:
+        """Read a new snapshot, and wake the phones for which something has changed."""
         began = time.monotonic()
-        versions = self._client.feed_version, self._client.attendance_version
+        versions = self._current_versions()
         before = self.snapshot if self._has_snapshot else None
         try:
             meeting = await self._client.get_meeting(self._name, numbers=True)
-            is_same = before is not None and _outline(before.meeting) == _outline(meeting)
-            is_unchanged = versions[0] is not None and versions[0] == self._versions[0]
-            if before and is_same and is_unchanged and not before.scene.is_counting:
+            has_same_outline = before is not None and _outline(before.meeting) == _outline(meeting)
+            is_feed_quiet = versions.feed is not None and versions.feed == self._versions.feed
+            if before and has_same_outline and is_feed_quiet and not before.scene.is_counting:
                 scene = before.scene
             else:
                 scene = await self._read_scene(meeting.current)
@@ -234,14 +265,10 @@ class LiveMeeting:
                 scene = replace(scene, outcomes=await self._read_outcomes(meeting, scene, known))
         finally:
             self._reading = None
-        if before and is_same and _is_alike(scene, before.scene):
-            self.snapshot = Snapshot(meeting, before.scene)
-            self._wake(meeting.present ^ before.meeting.present)
-            for proxy in set(meeting.proxies) ^ set(before.meeting.proxies):
-                self._wake((proxy.member, proxy.holder))
-            if marked := meeting.on_paper ^ before.meeting.on_paper:
-                fixed = meeting.entitled.proxies if meeting.entitled else ()
-                self._wake({*marked, *(each.holder for each in fixed if each.card in marked)})
+
+        if before and has_same_outline and _appearance(scene) == _appearance(before.scene):
+            self.snapshot = Snapshot(meeting, before.scene)  # which keeps its rendered pages
+            self._wake(_members_concerned(before.meeting, meeting))
         else:
             self.snapshot = Snapshot(meeting, scene)
             self._wake(self._phones)
@@ -255,18 +282,20 @@ class LiveMeeting:
     ) -> dict[str, Publication]:
         """Return the results of the votes that are over. `scene` has that of the current one."""
 
-        async def outcome(vote: MeetingVote) -> Publication | None:
+        async def read_outcome(vote: MeetingVote) -> Publication | None:
             if meeting.current and vote.name == meeting.current.name:
                 return scene.publication
-            found = known.get(vote.name)
-            if found is None or any(awaits_casting_vote(*each) for each in found.counted):
+            cached = known.get(vote.name)
+            if cached is None or _awaits_chair(cached):
                 with suppress(QuorateError):  # the agenda must not keep anybody from a ballot
                     return (await self._read_scene(vote)).publication
-            return found
+            return cached
 
-        over = [each for each in meeting.votes if each.state in _OVER]
-        results = zip(over, await asyncio.gather(*map(outcome, over)), strict=True)
-        return {vote.name: found for vote, found in results if found}
+        votes = [vote for vote in meeting.votes if vote.state in _OVER]
+        outcomes = await asyncio.gather(*map(read_outcome, votes))
+        return {
+            vote.name: outcome for vote, outcome in zip(votes, outcomes, strict=True) if outcome
+        }
 
     async def _read_scene(self, vote: MeetingVote | None) -> Scene:
         if vote is None or vote.state not in _WITH_ELECTION:
@@ -275,36 +304,56 @@ class LiveMeeting:
         if vote.state == VoteState.OPEN:
             questions = election.definition.questions
             return Scene(election, await self._attachments.statements(self._client, questions))
+
         results = await self._client.get_results(vote.name)
-        if results.outcome == GetResultsOutcome.AVAILABLE:
-            if election.election.HasField("paper"):  # its deadline may have passed meanwhile
-                election = await self._client.get_election_details(vote.name)
-            e = vote.sealed
-            sealed = await self._client.get_sealed_election(vote.name, e=e) if e else None
-            publication = read_publication(vote.name, results, election, sealed=sealed)
-            return Scene(election, publication=publication, sealed=sealed)
-        due = {GetResultsOutcome.COUNTING, GetResultsOutcome.ELECTION_OPEN}
-        return Scene(election, is_counting=results.outcome in due)
+        if results.outcome != GetResultsOutcome.AVAILABLE:
+            due = {GetResultsOutcome.COUNTING, GetResultsOutcome.ELECTION_OPEN}
+            return Scene(election, is_counting=results.outcome in due)
+        if election.election.HasField("paper"):  # its deadline may have passed meanwhile
+            election = await self._client.get_election_details(vote.name)
+        sealed = None
+        if vote.sealed:
+            sealed = await self._client.get_sealed_election(vote.name, e=vote.sealed)
+        publication = read_publication(vote.name, results, election, sealed=sealed)
+        return Scene(election, publication=publication, sealed=sealed)
+
+
+def _retrieve_exception(task: asyncio.Task[None]) -> None:
+    """Keep asyncio from logging the error of a read whose callers have all gone."""
+    if not task.cancelled():
+        task.exception()
+
+
+def _awaits_chair(publication: Publication) -> bool:
+    return any(awaits_casting_vote(question, result) for question, result in publication.counted)
+
+
+def _members_concerned(before: Meeting, after: Meeting) -> set[int]:
+    """Return the numbers of those whose attendance, proxies or marks for paper have changed."""
+    numbers = set(after.present ^ before.present)
+    for proxy in set(after.proxies) ^ set(before.proxies):
+        numbers |= {proxy.member, proxy.holder}
+    marked = after.on_paper ^ before.on_paper
+    numbers |= marked
+    if marked and after.entitled:
+        numbers |= {proxy.holder for proxy in after.entitled.proxies if proxy.card in marked}
+    return numbers
 
 
 def _outline(meeting: Meeting) -> object:
-    """Return all of a meeting that a page shows, except for attendance."""
-    votes = [(each.name, each.state, each.draft, each.awaits_paper) for each in meeting.agenda]
-    current = meeting.current and (meeting.current.name, meeting.current.opened_us)
-    return meeting.terms, meeting.state, votes, current, meeting.shown and meeting.shown.name
+    """Return all of a meeting that a page shows, except for attendance, for comparing."""
+    agenda = [(item.name, item.state, item.draft, item.awaits_paper) for item in meeting.agenda]
+    current = (meeting.current.name, meeting.current.opened_us) if meeting.current else None
+    in_debate = meeting.shown.name if meeting.shown else None
+    return meeting.terms, meeting.state, agenda, current, in_debate
 
 
-def _is_alike(one: Scene, other: Scene) -> bool:
-    """Return whether two scenes of one outline look the same. The election's turnout may differ."""
-    shown = [
-        (each.election and _amendments(each.election), each.outcomes, each.is_counting)
-        for each in (one, other)
-    ]
-    return shown[0] == shown[1]
-
-
-def _amendments(details: ElectionDetails) -> object:
-    return details.withdrawn, len(details.election.corrections.notices)
+def _appearance(scene: Scene) -> object:
+    """Return all of a scene that a page shows beyond the outline, for comparing."""
+    amendments = None
+    if details := scene.election:
+        amendments = (details.withdrawn, len(details.election.corrections.notices))
+    return amendments, scene.outcomes, scene.is_counting
 
 
 class LiveMeetings:
@@ -317,7 +366,7 @@ class LiveMeetings:
     @property
     def phone_count(self) -> int:
         """The number of open event streams."""
-        return sum(each.phone_count for each in self._meetings.values())
+        return sum(live.phone_count for live in self._meetings.values())
 
     async def get(
         self, client: ClusterClient, attachments: AttachmentCache, name: str, read_token: bytes
@@ -326,7 +375,7 @@ class LiveMeetings:
         if (name, read_token) not in self._meetings:
             if len(self._meetings) >= MAX_MEETINGS:
                 self._meetings = {
-                    key: each for key, each in self._meetings.items() if each.phone_count
+                    key: live for key, live in self._meetings.items() if live.phone_count
                 }
             self._meetings[name, read_token] = LiveMeeting(client, attachments, name, read_token)
         live = self._meetings[name, read_token]
@@ -339,15 +388,18 @@ class LiveMeetings:
             listed = await client.list_meetings(by=token)
         except QuorateError:
             return []
-        own = list[MeetingSummary]()
-        for each in (each for each in listed if each.state != MeetingState.ENDED):
+        meetings = list[MeetingSummary]()
+        for summary in listed:
+            if summary.state == MeetingState.ENDED:
+                continue
             with suppress(NotFound):  # just deleted
-                if (await client.my_meeting(each.name, token)).is_member:
-                    own.append(each)
-        return own
+                mine = await client.my_meeting(summary.name, token)
+                if mine.is_member:
+                    meetings.append(summary)
+        return meetings
 
     def close(self) -> None:
         """End all event streams, because the server stops."""
         self.is_closed = True
-        for each in self._meetings.values():
-            each.end_streams()
+        for live in self._meetings.values():
+            live.end_streams()

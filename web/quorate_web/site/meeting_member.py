@@ -6,7 +6,7 @@ a call, for the names of the two members.
 
 from typing import NamedTuple
 
-from quorate_client import MyMeeting, VoteState
+from quorate_client import MeetingVote, MyMeeting, VoteState
 from quorate_web.server.live_meetings import Snapshot
 
 
@@ -44,22 +44,22 @@ class Standing(NamedTuple):
 
 
 class Member:
-    """What the nodes have said about a member."""
+    """A member as the nodes last described them, in `mine`."""
 
     def __init__(self, mine: MyMeeting) -> None:
         self._names: dict[int, str] = {}
-        self._take(mine)
-        self._asked_for = {(member, mine.number) for member in self._names}
+        self._remember(mine)
+        self._known_proxies = {(member, mine.number) for member in self._names}
 
     def update(self, mine: MyMeeting, snapshot: Snapshot) -> None:
         """Take an answer that is at least as new as the snapshot."""
-        self._take(mine)
-        self._asked_for = self._links(snapshot)
+        self._remember(mine)
+        self._known_proxies = self._proxies_in(snapshot)
 
-    def _take(self, mine: MyMeeting) -> None:
+    def _remember(self, mine: MyMeeting) -> None:
         self.mine = mine
-        self._names |= {each.member: each.display_name for each in mine.holds}
-        self._names |= {each.member: each.display_name for each in mine.ballots}
+        self._names |= {proxy.member: proxy.display_name for proxy in mine.holds}
+        self._names |= {ballot.member: ballot.display_name for ballot in mine.ballots}
 
     @property
     def takes_part(self) -> bool:
@@ -68,65 +68,97 @@ class Member:
 
     def lacks_names(self, snapshot: Snapshot) -> bool:
         """Return whether the snapshot has a proxy of this member that `update` has not seen."""
-        return not self._links(snapshot) <= self._asked_for
+        return not self._proxies_in(snapshot).issubset(self._known_proxies)
 
     def is_ahead_of(self, snapshot: Snapshot) -> bool:
         """Return whether the nodes' answer shows a change that the snapshot lacks."""
         mine = self.mine
+        if mine.present != (mine.number in snapshot.meeting.present):
+            return True
+        cards_in_snapshot = {proxy.card for proxy in snapshot.holds.get(mine.number, ())}
+        if cards_in_snapshot != {proxy.card for proxy in mine.holds}:
+            return True
+        on_paper = {ballot.card or mine.number for ballot in mine.ballots if ballot.on_paper}
+        if not on_paper.issubset(snapshot.meeting.on_paper):
+            return True
         vote = snapshot.vote
-        held = {proxy.card for proxy in snapshot.holds.get(mine.number, ())}
-        return (
-            mine.present != (mine.number in snapshot.meeting.present)
-            or held != {each.card for each in mine.holds}
-            or any(
-                each.on_paper and (each.card or mine.number) not in snapshot.meeting.on_paper
-                for each in mine.ballots
-            )
-            or bool(mine.ballots and (vote is None or vote.name != mine.vote))
-        )
+        return bool(mine.ballots) and (vote is None or vote.name != mine.vote)
 
     def standing(self, snapshot: Snapshot) -> Standing:
-        """Return the member's standing. A vote that is newer than `mine` has no ballot yet."""
+        """Return the member's standing."""
         mine = self.mine
-        vote = snapshot.vote
-        number = self.mine.number
+        number = mine.number
         present = number in snapshot.meeting.present
-        names = (self._names.get(each.member, "") for each in snapshot.holds.get(number, ()))
+        represented = [self._name_of(proxy.member) for proxy in snapshot.holds.get(number, ())]
         standing = Standing(
-            present,
-            mine.represented_by if number in snapshot.holders else "",
-            tuple(sorted(names, key=str.casefold)),
-            0 if present or snapshot.meeting.terms.self_check_in else number,
+            present=present,
+            represented_by=mine.represented_by if number in snapshot.holders else "",
+            holds=tuple(sorted(represented, key=str.casefold)),
+            door_number=0 if present or snapshot.meeting.terms.self_check_in else number,
             is_guest=mine.is_guest,
         )
+        vote = snapshot.vote
         if vote is None or vote.state != VoteState.OPEN:
             return standing
-        voted = {each.card for each in mine.ballots if each.voted and mine.vote == vote.name}
-        weight_of = snapshot.weight_of
-        marked = snapshot.meeting.on_paper
-        own = number in snapshot.voters
-        ballots = [Ballot(0, "", weight_of(number), 0 in voted, number in marked)] if own else []
-        held = [
-            Ballot(
-                card, self._names.get(member, ""), weight_of(card), card in voted, card in marked
-            )
-            for member, _, card in snapshot.cards.get(number, ())
-        ]
-        ballots += sorted(held, key=lambda each: each.name.casefold())
-        barred = ""
-        if number in vote.draft.excluded:
-            barred = "excluded"
-        elif mine.is_guest:
-            barred = "" if ballots else "guest"
-        elif not own:
-            barred = "represented" if number in snapshot.counted else "absent"
+        ballots = self._ballots(snapshot, vote)
         is_shuffled = any(question.shuffle for question in vote.draft.questions)
-        seed = f"{vote.name}\0{mine.name}" if is_shuffled and ballots else ""
-        return standing._replace(ballots=tuple(ballots), barred=barred, seed=seed)
+        return standing._replace(
+            ballots=ballots,
+            barred=self._why_barred(snapshot, vote, ballots),
+            seed=f"{vote.name}\0{mine.name}" if is_shuffled and ballots else "",
+        )
 
-    def _links(self, snapshot: Snapshot) -> set[tuple[int, int]]:
+    def _ballots(self, snapshot: Snapshot, vote: MeetingVote) -> tuple[Ballot, ...]:
+        """Return the member's own ballot in the open vote, and then their proxies' by name."""
+        number = self.mine.number
+        on_paper = snapshot.meeting.on_paper
+        cast_cards = set[int]()
+        if self.mine.vote == vote.name:  # in a vote that is newer than `mine`, none is cast yet
+            cast_cards = {ballot.card for ballot in self.mine.ballots if ballot.voted}
+
+        ballots = [
+            Ballot(
+                card=proxy.card,
+                name=self._name_of(proxy.member),
+                weight=snapshot.weight_of(proxy.card),
+                voted=proxy.card in cast_cards,
+                on_paper=proxy.card in on_paper,
+            )
+            for proxy in snapshot.cards.get(number, ())
+        ]
+        ballots.sort(key=lambda ballot: ballot.name.casefold())
+        if number in snapshot.voters:
+            own_ballot = Ballot(
+                card=0,
+                name="",
+                weight=snapshot.weight_of(number),
+                voted=0 in cast_cards,
+                on_paper=number in on_paper,
+            )
+            ballots.insert(0, own_ballot)
+        return tuple(ballots)
+
+    def _why_barred(
+        self, snapshot: Snapshot, vote: MeetingVote, ballots: tuple[Ballot, ...]
+    ) -> str:
+        """Return the value of `Standing.barred`."""
+        number = self.mine.number
+        if number in vote.draft.excluded:
+            return "excluded"
+        if self.mine.is_guest:
+            return "" if ballots else "guest"
+        if number in snapshot.voters:
+            return ""
+        return "represented" if number in snapshot.counted else "absent"
+
+    def _name_of(self, member: int) -> str:
+        return self._names.get(member, "")
+
+    def _proxies_in(self, snapshot: Snapshot) -> set[tuple[int, int]]:
         """Return each proxy that this member gives or holds, as its member and its holder."""
         number = self.mine.number
-        held = (*snapshot.holds.get(number, ()), *snapshot.cards.get(number, ()))
-        given = [(number, snapshot.holders[number])] if number in snapshot.holders else []
-        return {*given, *((each.member, number) for each in held)}
+        held = [*snapshot.holds.get(number, ()), *snapshot.cards.get(number, ())]
+        proxies = {(proxy.member, number) for proxy in held}
+        if number in snapshot.holders:
+            proxies.add((number, snapshot.holders[number]))
+        return proxies

@@ -2,12 +2,13 @@
 
 import asyncio
 from collections.abc import Sequence
+from dataclasses import dataclass
 
 from starlette.responses import Response
 
-from quorate_client import Client, LocalError, Meeting, MeetingState, VoteState
+from quorate_client import Client, LocalError, Meeting, MeetingState, MeetingVote, VoteState
 from quorate_office.elections.corrections import NewCode
-from quorate_office.meetings import codes as steps
+from quorate_office.meetings import codes as meeting_codes
 from quorate_office.meetings.members import MeetingMembers, is_guest
 from quorate_office.meetings.refusals import MeetingRefused
 from quorate_office.meetings.votes import opened_vote
@@ -25,18 +26,31 @@ from quorate_web.desk.mail.new_codes import (
     used_texts,
 )
 from quorate_web.desk.meetings.meeting_request import (
+    MeetingFormPage,
     Notice,
     read_meeting,
     refusal_text,
-    show,
+    show_form,
     with_notice,
 )
 from quorate_web.desk.refusals import describe_error
 from quorate_web.desk.request import DeskContext, desk_page
+from quorate_web.server.form import Form
 from quorate_web.server.i18n import Text, lazy
 
 PATH = "/meeting/codes"
 _DISPUTABLE = {VoteState.OPEN, VoteState.CLOSED, VoteState.PUBLISHED}
+_GUEST = lazy("A guest gets no invitation. They get their code at the door.")
+
+
+@dataclass(frozen=True, kw_only=True)
+class CodesPage(MeetingFormPage):
+    """The forms for a lost, a misdirected and a misused code."""
+
+    template = "desk/meetings/codes.html"
+
+    disputable: Sequence[MeetingVote]
+    """The votes whose ballots a member can still dispute, the latest first."""
 
 
 @desk_page
@@ -46,90 +60,105 @@ async def codes(ctx: DeskContext) -> Response:
 
 
 def _show(ctx: DeskContext, meeting: Meeting, errors: Sequence[FieldError] = ()) -> Response:
-    is_over = meeting.state == MeetingState.ENDED  # which makes secret votes final
-    opened = [
-        each
-        for each in meeting.votes
-        if each.state in _DISPUTABLE and not each.deleted and not (is_over and each.sealed)
-    ]
-    return show(
-        ctx,
-        "codes.html",
-        meeting,
-        422 if errors else 200,
-        errors=errors,
-        filled=ctx.filled,
-        opened=sorted(opened, key=lambda each: -each.opened_us),
-    )
+    disputable = [vote for vote in meeting.votes if _is_disputable(meeting, vote)]
+    disputable.sort(key=lambda vote: vote.opened_us, reverse=True)
+    page = CodesPage(meeting=meeting, filled=ctx.filled, errors=errors, disputable=disputable)
+    return show_form(ctx, page)
 
 
-def _find(ctx: DeskContext, directory: Directory, meeting: Meeting, field: str) -> Member:
+def _is_disputable(meeting: Meeting, vote: MeetingVote) -> bool:
+    if vote.sealed and meeting.state == MeetingState.ENDED:
+        return False  # the end of a meeting makes its secret votes final
+    return vote.state in _DISPUTABLE and not vote.deleted
+
+
+def _find_person(form: Form, field: str, directory: Directory, meeting: Meeting) -> Member:
+    """Return the member or guest whom a field names. Raises FormError."""
     try:
-        members = MeetingMembers(directory, meeting.terms, guests=True)
-        return members.find(ctx.form.text(field))
+        return MeetingMembers(directory, meeting.terms, guests=True).find(form.text(field))
     except LocalError as error:
         raise FormError(FieldError(field, describe_error(error))) from None
 
 
-async def _send_others(ctx: DeskContext, done: NewCode) -> list[Text]:
-    """Mail the codes that were replaced outside the meeting, and say so."""
-    if done.others.logins:
-        await send_new_codes(ctx, done.others.logins, without=done.here.name, done=done.others)
-    if done.others.names(Replaced.REPLACED):
-        return [lazy("Their codes for other elections and meetings were replaced too.")]
-    return []
-
-
 @desk_page
-async def act(ctx: DeskContext) -> Response:
+async def send_code(ctx: DeskContext) -> Response:
     """Send a member their invitation, with new codes if the officer asks."""
     meeting = await read_meeting(ctx, numbers=True)
     is_replacing = ctx.form.value("do") == "replace"
     field = "misdirected" if is_replacing else "member"
 
-    def replace(client: Client, letters: CodeList) -> NewCode:
+    def find(directory: Directory) -> Member:
+        person = _find_person(ctx.form, field, directory, meeting)
+        meeting_codes.require_entry(directory, meeting, person)
+        return person
+
+    def replace(client: Client, code_list: CodeList) -> NewCode:
         email = "" if is_guest(member) else ctx.form.text("email")
-        directory = Directory(client, letters)
-        return steps.replace_code(directory, meeting, member, email=email, everywhere=True)
+        directory = Directory(client, code_list)
+        return meeting_codes.replace_code(directory, meeting, member, email=email, everywhere=True)
 
     try:
-        member = await ctx.desk.members(lambda it: _find(ctx, it, meeting, field))
-        await ctx.desk.members(lambda it: steps.require_entry(it, meeting, member))
-        done = await once(ctx, replace) if is_replacing else None
+        member = await ctx.desk.members(find)
+        new_code = await once(ctx, replace) if is_replacing else None
     except FormError as invalid:
         return _show(ctx, meeting, invalid.errors)
     except LocalError as error:
-        at = "email" if isinstance(error, MemberError) else field
-        return _show(ctx, meeting, [FieldError(at, describe_error(error))])
-    name = member.display_name
-    texts = list[Text]()
-    warnings = list[Text]()
-    if done:
-        texts = await _send_others(ctx, done)
-        warnings = [*unreplaced_texts(done.others), *used_texts(done.others)]
-        if not done.here.outcome:
-            problems = describe_error(done.failure), *texts, *warnings
-            return _show(ctx, meeting, [FieldError(field, each) for each in problems])
-        texts[:0] = [
-            lazy("%(name)s has a new code", name=name),
-            lazy("The old code no longer works."),
-        ]
+        field_at_fault = "email" if isinstance(error, MemberError) else field
+        return _show(ctx, meeting, [FieldError(field_at_fault, describe_error(error))])
+    if new_code is None:
+        return await _invite_again(ctx, meeting, member)
+    return await _deliver_new_code(ctx, meeting, member, new_code)
+
+
+async def _invite_again(ctx: DeskContext, meeting: Meeting, member: Member) -> Response:
     if is_guest(member):
-        texts.append(lazy("A guest gets no invitation. They get their code at the door."))
-        return with_notice(ctx, PATH, Notice("good" if is_replacing else "warn", texts))
-    if is_replacing:
-        is_sent = await send_new_code(ctx, meeting.name, member.login_id)
-    else:
-        sender = sender_of(ctx.desk)
-        is_sent = await asyncio.to_thread(sender.invite, meeting.name, [member.login_id])
-    if is_sent:
-        texts.append(lazy("The invitation is on its way to %(name)s.", name=name))
-    else:
-        texts.append(lazy("No e-mail was sent. Print a letter for %(name)s.", name=name))
-    if is_replacing and member.number in meeting.present and meeting.state == MeetingState.OPEN:
+        return with_notice(ctx, PATH, Notice("warn", [_GUEST]))
+    sender = sender_of(ctx.desk)
+    is_sent = await asyncio.to_thread(sender.invite, meeting.name, [member.login_id])
+    texts = [_describe_delivery(member, is_sent=bool(is_sent))]
+    tone = "good" if is_sent else "warn"
+    return with_notice(ctx, PATH, Notice(tone, texts, letter_for=member.login_id))
+
+
+async def _deliver_new_code(
+    ctx: DeskContext, meeting: Meeting, member: Member, new_code: NewCode
+) -> Response:
+    """Mail the replaced codes. Those for other elections go out even if this meeting's failed."""
+    about_others = await _send_other_codes(ctx, new_code)
+    warnings = [*unreplaced_texts(new_code.others), *used_texts(new_code.others)]
+    if not new_code.here.outcome:
+        problems = [describe_error(new_code.failure), *about_others, *warnings]
+        return _show(ctx, meeting, [FieldError("misdirected", text) for text in problems])
+
+    texts = [
+        lazy("%(name)s has a new code", name=member.display_name),
+        lazy("The old code no longer works."),
+        *about_others,
+    ]
+    if is_guest(member):
+        return with_notice(ctx, PATH, Notice("good", [*texts, _GUEST]))
+    is_sent = await send_new_code(ctx, meeting.name, member.login_id)
+    texts.append(_describe_delivery(member, is_sent=is_sent))
+    if member.number in meeting.present and meeting.state == MeetingState.OPEN:
         texts.append(lazy("They are checked in. If that was somebody else, check them out."))
-    tone = "good" if (is_sent or is_replacing) and not warnings else "warn"
+    tone = "warn" if warnings else "good"
     return with_notice(ctx, PATH, Notice(tone, [*texts, *warnings], letter_for=member.login_id))
+
+
+async def _send_other_codes(ctx: DeskContext, new_code: NewCode) -> list[Text]:
+    """Mail the codes that were replaced outside the meeting. Return a sentence if there are any."""
+    others = new_code.others
+    if others.logins:
+        await send_new_codes(ctx, others.logins, without=new_code.here.name, done=others)
+    if others.names(Replaced.REPLACED):
+        return [lazy("Their codes for other elections and meetings were replaced too.")]
+    return []
+
+
+def _describe_delivery(member: Member, *, is_sent: bool) -> Text:
+    if is_sent:
+        return lazy("The invitation is on its way to %(name)s.", name=member.display_name)
+    return lazy("No e-mail was sent. Print a letter for %(name)s.", name=member.display_name)
 
 
 @desk_page
@@ -138,9 +167,9 @@ async def dispute(ctx: DeskContext) -> Response:
     meeting = await read_meeting(ctx)
 
     def record(directory: Directory) -> Member:
-        member = _find(ctx, directory, meeting, "disputant")
+        member = _find_person(ctx.form, "disputant", directory, meeting)
         vote = opened_vote(meeting, ctx.form.value("vote"))
-        steps.dispute(directory.client, meeting, vote, member)
+        meeting_codes.dispute(directory.client, meeting, vote, member)
         return member
 
     try:

@@ -6,15 +6,16 @@ The field `heads0` has the heads for the first choice, and `weights0` their weig
 
 import asyncio
 from collections.abc import Sequence
+from dataclasses import dataclass
 from datetime import datetime
 from hashlib import sha256
 
 from babel.numbers import get_decimal_symbol
 from starlette.responses import Response
 
-from quorate_client import LocalError, validation
+from quorate_client import Client, LocalError, validation
 from quorate_counting.publishing.publication import Publication
-from quorate_counting.publishing.sections import sections
+from quorate_counting.publishing.sections import Section, sections
 from quorate_counting.publishing.sentences import display_names
 from quorate_office.meetings.hands import (
     HandsPlan,
@@ -28,67 +29,114 @@ from quorate_office.meetings.hands import (
     scale_of,
     verdict_of,
 )
-from quorate_office.meetings.overview import describe_vote
+from quorate_office.meetings.overview import Item, describe_vote
 from quorate_office.meetings.refusals import MeetingRefused
 from quorate_record.offline_votes import Hands
 from quorate_web.desk.fields import FieldError, FormError, read_timestamp
 from quorate_web.desk.meetings.meeting_request import (
-    letters_of,
+    MeetingFormPage,
     meeting_action,
     meeting_name,
     read_meeting,
     read_names,
+    readable_codes,
     refusal_text,
-    show,
+    show_form,
 )
 from quorate_web.desk.request import DeskContext
+from quorate_web.server.form import Form
+from quorate_web.server.i18n import Text
 from quorate_web.server.i18n.errors import error_text
 
 MAX_TICKED = 2000
 """The most members who are listed for ticking."""
+_MAX_DIGITS = 20
+
+
+@dataclass(frozen=True)
+class Preview:
+    """The outcome that the typed totals would give, for the chair to confirm."""
+
+    hands: Hands
+    outcome: Section
+    draws_lots: bool
+    cautions: Sequence[Text]
+    fingerprint: str
+    """The button that confirms sends this back as `checked`."""
+
+
+@dataclass(frozen=True, kw_only=True)
+class HandsPage(MeetingFormPage):
+    """The form for the totals, and their outcome once it was sent."""
+
+    template = "desk/meetings/hands.html"
+
+    plan: HandsPlan
+    item: Item
+    vote_name: str
+    """The vote as the request named it. The plan's vote may be its copy."""
+    rows: Sequence[str]
+    """The names of the choices, and of abstentions if they are counted apart."""
+    can_tick: bool
+    members: Sequence[tuple[str, int]]
+    """The names and numbers of the members to tick. Empty if the chair enters totals."""
+    corrects: bool
+    """Whether this replaces an annulled entry, whose time it then has by default."""
+    zone: str
+    preview: Preview | None
 
 
 @meeting_action("/meeting")
 async def form(ctx: DeskContext) -> Response:
     """Show the empty form, with who is entitled."""
-    return await _show(ctx, await _latest_plan(ctx))
+    return await _show(ctx, await _default_plan(ctx))
 
 
 @meeting_action("/meeting")
 async def enter(ctx: DeskContext) -> Response | None:
     """Show the outcome of the totals. Enter them once the chair has seen that and confirms it."""
-    plan = await _latest_plan(ctx)
+    plan = await _default_plan(ctx)
     try:
-        held_us = _read_time(ctx)
+        held_us = _parse_time(ctx.form, ctx.zone)
         plan = await _plan(ctx, held_us)
     except FormError as invalid:
         return await _show(ctx, plan, invalid.errors)
     except (MeetingRefused, LocalError) as error:
         return await _show(ctx, plan, [FieldError("held", refusal_text(error))])
+
     try:
-        hands = await (_add_up if _is_by_members(ctx, plan) else _read_hands)(ctx, plan)
-        preview = preview_hands(plan, hands)
-        checked = _fingerprint(ctx, plan, hands, preview)
-        if ctx.form.value("checked") != checked:
-            return await _show(ctx, plan, preview=preview, checked=checked, hands=hands)
-        await ctx.desk.run(
-            lambda client: enter_hands(
-                client,
-                ctx.desk.folder,
-                plan.meeting.name,
-                _vote_name(ctx),
-                hands,
-                held_us=held_us,
-                seen=plan.vote.draft.digest.hex(),
-                gettext=ctx.for_members,
-                codes=letters_of(ctx),
-            )
-        )
+        if _is_by_members(ctx, plan):
+            hands = await _add_up_ticks(ctx, plan)
+        else:
+            hands = await _parse_totals(ctx, plan)
+        result = preview_hands(plan, hands)
+        fingerprint = _fingerprint(ctx.form, plan, hands, result)
+        if ctx.form.value("checked") != fingerprint:
+            preview = await _preview(ctx, plan, hands, result, fingerprint)
+            return await _show(ctx, plan, preview=preview)
+        await _store(ctx, plan, hands, held_us)
     except FormError as invalid:
         return await _show(ctx, plan, invalid.errors)
     except (MeetingRefused, LocalError) as error:
         return await _show(ctx, plan, [FieldError("totals", refusal_text(error))])
     return None
+
+
+async def _store(ctx: DeskContext, plan: HandsPlan, hands: Hands, held_us: int) -> None:
+    def store(client: Client) -> None:
+        enter_hands(
+            client,
+            ctx.desk.folder,
+            plan.meeting.name,
+            _vote_name(ctx),
+            hands,
+            held_us=held_us,
+            seen=plan.vote.draft.digest.hex(),
+            gettext=ctx.for_members,
+            codes=readable_codes(ctx),
+        )
+
+    await ctx.desk.run(store)
 
 
 def _vote_name(ctx: DeskContext) -> str:
@@ -101,94 +149,106 @@ async def _plan(ctx: DeskContext, held_us: int) -> HandsPlan:
     return await ctx.desk.run(lambda client: plan_hands(client, name, vote, held_us=held_us))
 
 
-async def _latest_plan(ctx: DeskContext) -> HandsPlan:
-    """Return the plan with today's attendance, or that of an annulled entry, or of the end."""
+async def _default_plan(ctx: DeskContext) -> HandsPlan:
+    """Return the plan for now. After the meeting, use the time of an annulled entry, or its end."""
     meeting = await read_meeting(ctx)
     return await _plan(ctx, first_held_us(meeting, _vote_name(ctx)) or meeting.ended_us)
 
 
-def _read_time(ctx: DeskContext) -> int:
-    if not (text := ctx.form.text("held")):
+def _parse_time(form: Form, zone: str) -> int:
+    """Return when the show of hands was held, or 0 for now. Raises FormError."""
+    text = form.text("held")
+    if not text:
         return 0
-    moment = datetime.fromisoformat(read_timestamp("held", text, ctx.zone))
+    moment = datetime.fromisoformat(read_timestamp("held", text, zone))
     return validation.timestamp(moment, "held").ToMicroseconds()
 
 
 def _is_by_members(ctx: DeskContext, plan: HandsPlan) -> bool:
-    return bool(ctx.form.value("by") or ctx.query("by")) and len(plan.weights) <= MAX_TICKED
+    is_wanted = ctx.form.is_set("by") or bool(ctx.query("by"))
+    return is_wanted and len(plan.weights) <= MAX_TICKED
 
 
-def _numbers(ctx: DeskContext, field: str) -> list[int]:
-    return [int(each[:20]) for each in ctx.filled.get(field, ()) if each.isdecimal()]
-
-
-async def _add_up(ctx: DeskContext, plan: HandsPlan) -> Hands:
+async def _add_up_ticks(ctx: DeskContext, plan: HandsPlan) -> Hands:
     """Return the totals of the ticked members and the others. Raises LocalError."""
-    places = range(len(plan.question.choices) + 2)  # then blank votes, and not voting
-    ticked = [(at, number) for at in places for number in _numbers(ctx, f"hand{at}")]
-    names = await read_names(ctx, plan.meeting, [number for _, number in ticked])
-    named = ((at, number, names.get(number, str(number))) for at, number in ticked)
-    return add_up(plan, named, 0 if plan.question.counting_method.is_motion else None)
+    ticks = list[tuple[int, int]]()
+    for choice in range(len(plan.question.choices) + 2):  # then blank votes, and not voting
+        for value in ctx.form.values(f"hand{choice}"):
+            if value.isdecimal():
+                ticks.append((choice, int(value[:_MAX_DIGITS])))
+    names = await read_names(ctx, plan.meeting, [number for _, number in ticks])
+    named = [(choice, number, names.get(number, str(number))) for choice, number in ticks]
+    return add_up(plan, named, plan.choice_of_others)
 
 
-async def _read_hands(ctx: DeskContext, plan: HandsPlan) -> Hands:
-    """Return the totals, of which an empty one is 0. Raises FormError."""
-    totals = {measure: list[int]() for measure in Hands._fields}
+async def _parse_totals(ctx: DeskContext, plan: HandsPlan) -> Hands:
+    """Return the typed totals, of which an empty one is 0. Raises FormError."""
+    scale = await asyncio.to_thread(lambda: scale_of(plan, readable_codes(ctx)))
+    decimal_mark = get_decimal_symbol(ctx.language)
+    totals = {"heads": list[int](), "weights": list[int]()}
     errors = list[FieldError]()
-    scale = await asyncio.to_thread(lambda: scale_of(plan, letters_of(ctx)))
-    mark = get_decimal_symbol(ctx.language)
     for measure in plan.measures:
-        for at in range(len(plan.question.choices) + 1):
-            text = ctx.form.text(f"{measure}{at}") or "0"
+        for choice in range(len(plan.question.choices) + 1):  # the last is for blank votes
+            field = f"{measure}{choice}"
+            text = ctx.form.text(field) or "0"
             try:
-                totals[measure].append(read_total(text, measure, scale, mark))
+                totals[measure].append(read_total(text, measure, scale, decimal_mark))
             except LocalError as error:
-                errors.append(FieldError(f"{measure}{at}", refusal_text(error)))
+                errors.append(FieldError(field, refusal_text(error)))
     if errors:
         raise FormError(*errors)
-    return Hands(*map(tuple, totals.values()))
+    return Hands(heads=tuple(totals["heads"]), weights=tuple(totals["weights"]))
 
 
-def _fingerprint(ctx: DeskContext, plan: HandsPlan, hands: Hands, preview: Publication) -> str:
+def _fingerprint(form: Form, plan: HandsPlan, hands: Hands, result: Publication) -> str:
     """Return a hash of what the chair confirms. It differs if the outcome or the wording does."""
-    seen = (hands, ctx.form.value("held"), plan.vote.draft.digest, verdict_of(preview))
-    return sha256(repr(seen).encode()).hexdigest()
+    confirmed = (hands, form.value("held"), plan.vote.draft.digest, verdict_of(result))
+    return sha256(repr(confirmed).encode()).hexdigest()
 
 
-async def _show(  # noqa: PLR0913 - the form, and its outcome
+async def _preview(
+    ctx: DeskContext, plan: HandsPlan, hands: Hands, result: Publication, fingerprint: str
+) -> Preview:
+    warnings = await ctx.desk.run(lambda client: cautions(client, readable_codes(ctx), plan))
+    return Preview(
+        hands=hands,
+        outcome=sections(result, ctx.gettext)[0],
+        draws_lots=plan.question.ties == "lot" and bool(result.results[0].ties),
+        cautions=[error_text(warning) for warning in warnings],
+        fingerprint=fingerprint,
+    )
+
+
+async def _members_to_tick(ctx: DeskContext, plan: HandsPlan) -> list[tuple[str, int]]:
+    if not _is_by_members(ctx, plan):
+        return []
+    names = await read_names(ctx, plan.meeting, plan.weights)
+    members = [(names.get(number, str(number)), number) for number in plan.weights]
+    return sorted(members, key=lambda member: member[0].casefold())
+
+
+async def _show(
     ctx: DeskContext,
     plan: HandsPlan,
     errors: Sequence[FieldError] = (),
     *,
-    preview: Publication | None = None,
-    checked: str = "",
-    hands: Hands | None = None,
+    preview: Preview | None = None,
 ) -> Response:
-    is_by_members = _is_by_members(ctx, plan)
-    names = await read_names(ctx, plan.meeting, plan.weights if is_by_members else ())
-    members = sorted(
-        ((names.get(n, str(n)), n) for n in plan.weights), key=lambda it: it[0].casefold()
-    )
-    rows = display_names(plan.question, ctx.gettext)
-    warned = await ctx.desk.run(lambda it: cautions(it, letters_of(ctx), plan)) if preview else []
-    return show(
-        ctx,
-        "hands.html",
-        plan.meeting,
-        422 if errors else 200,
-        can_tick=0 < len(plan.weights) <= MAX_TICKED,
-        cautions=[error_text(each) for each in warned],
-        checked=checked,
-        corrects=first_held_us(plan.meeting, plan.vote.name),
-        draws_lots=preview and plan.question.ties == "lot" and preview.results[0].ties,
-        errors=errors,
+    rows = list(display_names(plan.question, ctx.gettext))
+    if plan.takes_blanks:
+        rows.append(ctx.gettext("Abstentions"))
+    page = HandsPage(
+        meeting=plan.meeting,
         filled=ctx.filled,
-        hands=hands,
-        item=describe_vote(plan.meeting, plan.vote, None, ctx.gettext),
-        members=members if is_by_members else (),
-        outcome=preview and sections(preview, ctx.gettext)[0],
+        errors=errors,
         plan=plan,
-        rows=[*rows, ctx.gettext("Abstentions")] if plan.takes_blanks else rows,
+        item=describe_vote(plan.meeting, plan.vote, None, ctx.gettext),
         vote_name=_vote_name(ctx),
+        rows=rows,
+        can_tick=0 < len(plan.weights) <= MAX_TICKED,
+        members=await _members_to_tick(ctx, plan),
+        corrects=bool(first_held_us(plan.meeting, plan.vote.name)),
         zone=ctx.zone,
+        preview=preview,
     )
+    return show_form(ctx, page)

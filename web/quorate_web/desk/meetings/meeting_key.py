@@ -1,11 +1,13 @@
 """Desk views for a meeting's secret votes: who holds the keys, the backup, and taking over."""
 
 import asyncio
+from collections.abc import Sequence
+from dataclasses import dataclass
 from urllib.parse import urlencode
 
 from starlette.responses import Response
 
-from quorate_client import Client, LocalError, MeetingState
+from quorate_client import LocalError, MeetingState
 from quorate_office.letters.mailing import parse_root_url
 from quorate_office.meetings import secret
 from quorate_office.meetings.meeting_key import (
@@ -17,6 +19,7 @@ from quorate_office.meetings.meeting_key import (
 )
 from quorate_office.sealed.election_key import ElectionKey, unlock_file
 from quorate_office.sealed.passphrase import suggest_passphrase
+from quorate_record.formats.charter import Charter
 from quorate_record.formats.meeting_vote import MAX_TELLERS
 from quorate_record.meetings import MeetingTerms
 from quorate_record.trustees.keystore import KeyFile
@@ -27,6 +30,7 @@ from quorate_web.desk.elections.key_backup import (
     sent_backup,
 )
 from quorate_web.desk.meetings.meeting_request import (
+    MeetingPage,
     back_to,
     meeting_action,
     meeting_name,
@@ -36,10 +40,30 @@ from quorate_web.desk.meetings.meeting_request import (
 )
 from quorate_web.desk.refusals import DeskError, describe_error
 from quorate_web.desk.request import DeskContext, desk_page
-from quorate_web.server.i18n import lazy
+from quorate_web.server.i18n import Text, lazy
 
 PATH = "/meeting/secret"
 _UNSAVED = lazy("Save the backup first.")
+
+
+@dataclass(frozen=True, kw_only=True)
+class SecretVotesPage(MeetingPage):
+    """The setup of secret votes, and then the key's backup, restoring or deletion."""
+
+    template = "desk/meetings/secret.html"
+
+    charter: Charter | None
+    """None until secret votes are set up."""
+    tellers: Sequence[Teller]
+    max_tellers: int = MAX_TELLERS
+    needs_key: bool
+    has_backup: bool
+    refusal: Text | None
+    """The reason why this officer may not save a backup."""
+    words: str
+    """The passphrase for the first backup. It is empty once that is saved."""
+    is_finished: bool
+    """Whether the meeting has ended, and all of its secret votes are final."""
 
 
 @desk_page
@@ -48,41 +72,42 @@ async def secret_votes(ctx: DeskContext) -> Response:
     meeting = await read_meeting(ctx)
     folder = ctx.desk.folder
     terms = meeting.terms
-
-    def read(client: Client) -> tuple[list[Teller], bool]:
-        return secret.list_tellers(client, folder, terms), secret.needs_key(folder, terms)
-
-    tellers, needs_key = await ctx.desk.run(read)
-    refusal = await backup_refusal(ctx, _key(ctx, terms), terms)
-    is_over = meeting.state == MeetingState.ENDED
-    is_in_use = bool(terms.charter) and not needs_key and not is_over
+    tellers = await ctx.desk.run(lambda client: secret.list_tellers(client, folder, terms))
+    needs_key = await asyncio.to_thread(secret.needs_key, folder, terms)
+    refusal = await backup_refusal(ctx, _key_of(ctx, terms), terms)
     has_backup = kept_backup(folder, terms) is not None
-    shows_words = is_in_use and not has_backup and refusal is None
-    if shows_words and ctx.query("saved"):
+
+    has_ended = meeting.state == MeetingState.ENDED
+    is_key_in_use = bool(terms.charter) and not needs_key and not has_ended
+    needs_first_backup = is_key_in_use and not has_backup and refusal is None
+    if needs_first_backup and ctx.query("saved"):
         return back_to(ctx, PATH, "bad", [_UNSAVED])
-    return show(
-        ctx,
-        "secret.html",
-        meeting,
+    is_finished = False
+    if has_ended:
+        is_finished = await ctx.desk.run(lambda client: secret.is_finished(client, meeting))
+
+    page = SecretVotesPage(
+        meeting=meeting,
         charter=charter_of(terms) if terms.charter else None,
-        has_backup=has_backup,
-        is_finished=is_over and await ctx.desk.run(lambda it: secret.is_finished(it, meeting)),
-        most=MAX_TELLERS,
-        needs_key=needs_key,
-        refusal=refusal,
         tellers=tellers,
-        words=suggest_passphrase(folder, terms.meeting_id.hex()) if shows_words else "",
+        needs_key=needs_key,
+        has_backup=has_backup,
+        refusal=refusal,
+        words=suggest_passphrase(folder, terms.meeting_id.hex()) if needs_first_backup else "",
+        is_finished=is_finished,
     )
+    return show(ctx, page)
 
 
-def _key(ctx: DeskContext, terms: MeetingTerms) -> ElectionKey:
+def _key_of(ctx: DeskContext, terms: MeetingTerms) -> ElectionKey:
     return ElectionKey.at(ctx.desk.folder, terms.meeting_id)
 
 
-def _kept(ctx: DeskContext, terms: MeetingTerms) -> KeyFile:
-    if (kept := kept_backup(ctx.desk.folder, terms)) is None:
+def _require_backup(ctx: DeskContext, terms: MeetingTerms) -> KeyFile:
+    backup = kept_backup(ctx.desk.folder, terms)
+    if backup is None:
         raise DeskError(_UNSAVED)
-    return kept
+    return backup
 
 
 @meeting_action(PATH)
@@ -94,11 +119,13 @@ async def set_up(ctx: DeskContext) -> None:
 @meeting_action(PATH)
 async def invite_tellers(ctx: DeskContext) -> None:
     """Make a link for each teller. Without names, do without tellers."""
-    names = [line for line in ctx.form.value("tellers").splitlines() if line.strip()]
+    names = ctx.form.lines("tellers")
     site = parse_root_url(ctx.form.text("site")) if names else ""
     name = meeting_name(ctx)
     folder = ctx.desk.folder
-    await ctx.desk.run(lambda it: secret.invite_tellers(it, folder, name, names, site, renew=True))
+    await ctx.desk.run(
+        lambda client: secret.invite_tellers(client, folder, name, names, site, renew=True)
+    )
 
 
 @meeting_action(PATH)
@@ -112,18 +139,18 @@ async def save_backup(ctx: DeskContext) -> Response:
         raise DeskError(lazy("The key is not at this desk"))
 
     def read() -> KeyFile:
-        return keep_backup(folder, terms, words) if words else _kept(ctx, terms)
+        return keep_backup(folder, terms, words) if words else _require_backup(ctx, terms)
 
     back = f"{PATH}?{urlencode({'name': meeting.name})}"
-    return await send_backup(ctx, meeting.name, read, _key(ctx, terms), terms, back=back)
+    return await send_backup(ctx, meeting.name, read, _key_of(ctx, terms), terms, back=back)
 
 
 @meeting_action(PATH)
 async def try_passphrase(ctx: DeskContext) -> Response:
     """Say whether the typed words unlock the backup."""
-    kept = _kept(ctx, (await read_meeting(ctx)).terms)
+    backup = _require_backup(ctx, (await read_meeting(ctx)).terms)
     try:
-        await asyncio.to_thread(unlock_file, kept, ctx.form.value("passphrase"))
+        await asyncio.to_thread(unlock_file, backup, ctx.form.value("passphrase"))
     except LocalError as error:
         return back_to(ctx, PATH, "bad", [describe_error(error)])
     return back_to(ctx, PATH, "good", [RIGHT_PASSPHRASE])
@@ -133,7 +160,7 @@ async def try_passphrase(ctx: DeskContext) -> Response:
 async def renew_passphrase(ctx: DeskContext) -> None:
     """Suggest a new passphrase for the next backup."""
     terms = (await read_meeting(ctx)).terms
-    if refusal := await backup_refusal(ctx, _key(ctx, terms), terms):
+    if refusal := await backup_refusal(ctx, _key_of(ctx, terms), terms):
         raise DeskError(refusal)
     forget_backup(ctx.desk.folder, terms)
 
@@ -154,5 +181,6 @@ async def delete_key(ctx: DeskContext) -> None:
     require_confirmed(ctx)
     name = meeting_name(ctx)
     folder = ctx.desk.folder
-    if await ctx.desk.run(lambda client: secret.finish(client, folder, name)):
+    uncounted = await ctx.desk.run(lambda client: secret.finish(client, folder, name))
+    if uncounted:
         raise DeskError(lazy("A secret vote is not counted yet. Wait for it, or annul it."))

@@ -1,4 +1,4 @@
-"""What the desk's views of a meeting share: finding it, and reporting on an action.
+"""Helpers for all desk views of a meeting: finding it, rendering it, and reporting on an action.
 
 These pages keep themselves up to date, so an action always leads back to the live page. Its
 outcome travels there as a notice, which is shown once.
@@ -7,6 +7,7 @@ outcome travels there as a notice, which is shown once.
 import secrets
 from collections.abc import Awaitable, Callable, Collection, Iterable, Mapping, Sequence
 from contextlib import suppress
+from dataclasses import dataclass, replace
 from functools import wraps
 from typing import NamedTuple, TypeVar
 
@@ -17,15 +18,18 @@ from quorate_office.meetings.exclusions import Review
 from quorate_office.meetings.members import MeetingMembers
 from quorate_office.meetings.refusals import MeetingRefused
 from quorate_office.roll.credentials import CodeList
+from quorate_web.desk.fields import FieldError
 from quorate_web.desk.refusals import ACTION_ERRORS, DeskError, describe_error
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
 from quorate_web.desk.state import keep_recent
+from quorate_web.server.form import FormFields
 from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.i18n.errors import error_text
+from quorate_web.server.page import Page
 from quorate_web.server.request import Endpoint, redirect
 
 T = TypeVar("T")
-_REFUSALS: Mapping[str, Text] = {each.name: text for each, text in ACTION_ERRORS.items()} | {
+_REFUSALS: Mapping[str, Text] = {outcome.name: text for outcome, text in ACTION_ERRORS.items()} | {
     "DRAFT_CHANGED": lazy("Somebody has changed this since you saw it. Check it again."),
     "DRAFT_NOT_FOUND": lazy("This vote has been deleted."),
 }
@@ -33,18 +37,34 @@ _REFUSALS: Mapping[str, Text] = {each.name: text for each, text in ACTION_ERRORS
 
 
 class Notice(NamedTuple):
-    """The outcome of an action, for the page that follows: a title, and paragraphs.
-
-    `sheet` is the text of a key's sheet, so that the officer need not type it again.
-    `letter_for` is the login id of a member whose letter the page offers.
-    `by_heads` is the name of a vote that the page offers to count by heads.
-    """
+    """The outcome of an action, for the page that follows."""
 
     tone: str
+    """One of "good", "info", "warn" and "bad"."""
     texts: Sequence[Text]
+    """The title, and then the paragraphs."""
     sheet: str = ""
+    """The text of a key's sheet that was refused, so that the officer need not type it again."""
     letter_for: str = ""
+    """The login id of a member whose letter the page offers to print."""
     by_heads: str = ""
+    """The name of a vote that the page offers to count by heads."""
+
+
+@dataclass(frozen=True, kw_only=True)
+class MeetingPage(Page):
+    """A page with a meeting's heading and tabs. `show` fills in the notice."""
+
+    meeting: Meeting
+    notice: Notice | None = None
+
+
+@dataclass(frozen=True, kw_only=True)
+class MeetingFormPage(MeetingPage):
+    """A meeting's page with a form: the values to show in it, and their errors."""
+
+    filled: FormFields
+    errors: Sequence[FieldError] = ()
 
 
 class _Notices(dict[str, Notice]):
@@ -81,11 +101,13 @@ async def read_names(
     ctx: DeskContext, meeting: Meeting, numbers: Collection[int]
 ) -> dict[int, str]:
     """Return the names of the members who have these numbers."""
-    return await with_members(ctx, meeting, lambda it: it.names(numbers)) if numbers else {}
+    if not numbers:
+        return {}
+    return await with_members(ctx, meeting, lambda members: members.names(numbers))
 
 
-def letters_of(ctx: DeskContext) -> CodeList | None:
-    """Return the code list if it can be read, in a thread. The chair can do without it."""
+def readable_codes(ctx: DeskContext) -> CodeList | None:
+    """Return the code list if it can be read: the chair can do without. Call it in a thread."""
     with suppress(LocalError):
         return ctx.desk.codes()
     return None
@@ -96,14 +118,18 @@ class _UnseenProxiesError(LocalError):
 
     def __init__(self, lost: Iterable[str]) -> None:
         super().__init__("the vote is not open")
-        self.texts = [error_text(each) for each in lost]
+        self.texts = [error_text(warning) for warning in lost]
 
 
 def review_of(ctx: DeskContext) -> Review:
-    """Return the check that the form's page has named everybody whose proxy is excluded."""
+    """Return a check that keeps a vote shut until the chair has seen who loses their proxy.
+
+    The form's field `lost` has the numbers of the members whom its page has named.
+    """
+    named = ctx.form.value("lost").split()
 
     def review(lost: Mapping[int, str]) -> None:
-        if not set(map(str, lost)) <= set(ctx.form.value("lost").split()):
+        if any(str(number) not in named for number in lost):
             raise _UnseenProxiesError(lost.values())
 
     return review
@@ -120,34 +146,36 @@ def require_confirmed(ctx: DeskContext) -> None:
         raise DeskError(lazy("Tick the box to confirm. This cannot be undone."))
 
 
-def show(
-    ctx: DeskContext, template: str, meeting: Meeting, status: int = 200, **variables: object
-) -> Response:
+def show(ctx: DeskContext, page: MeetingPage, status: int = 200) -> Response:
     """Respond with a page about a meeting, and with the notice that the address names."""
     notice = ctx.desk.state.of(_Notices).pop(ctx.query("notice"), None)
-    return ctx.render_desk(
-        f"meetings/{template}", status, meeting=meeting, notice=notice, **variables
-    )
+    return ctx.render_page(replace(page, notice=notice), status)
+
+
+def show_form(ctx: DeskContext, page: MeetingFormPage) -> Response:
+    """Like `show`, with the status 422 if the form has errors."""
+    return show(ctx, page, 422 if page.errors else 200)
 
 
 def back_to(
     ctx: DeskContext, path: str, tone: str = "", texts: Sequence[Text] = (), *, name: str = ""
 ) -> Response:
-    """Lead to a page of a meeting, by default the request's. It shows the texts in a notice."""
-    notice = Notice(tone, texts, ctx.form.value("sheet") * (tone == "bad"))
-    return with_notice(ctx, path, notice, name=name)
+    """Redirect to a page of a meeting, by default the request's. It shows the texts in a notice."""
+    sheet = ctx.form.value("sheet") if tone == "bad" else ""
+    return with_notice(ctx, path, Notice(tone, texts, sheet), name=name)
 
 
 def with_notice(ctx: DeskContext, path: str, notice: Notice, *, name: str = "") -> Response:
     """Like `back_to`, for any notice. One without texts is not shown."""
-    key = secrets.token_urlsafe(9) if notice.texts else ""
-    if key:
+    key = ""
+    if notice.texts:
+        key = secrets.token_urlsafe(9)
         keep_recent(ctx.desk.state.of(_Notices), key, notice)
     return redirect(path, name=name or meeting_name(ctx), notice=key)
 
 
 def after_saving(ctx: DeskContext, warnings: Sequence[str], name: str = "") -> Response:
-    """Lead to the chair's page, with the nodes' warnings about what was saved."""
+    """Redirect to the chair's page, with the nodes' warnings about what was saved."""
     texts = [lazy("Please check"), *map(error_text, warnings)] if warnings else []
     return back_to(ctx, "/meeting", "warn", texts, name=name)
 
@@ -156,7 +184,10 @@ Action = Callable[[DeskContext], Awaitable[Response | None]]
 
 
 def meeting_action(path: str) -> Callable[[Action], Endpoint]:
-    """Make an endpoint of an action. It leads to `path` unless it responds, also if refused."""
+    """Make an endpoint of an action.
+
+    If the action returns no response, or is refused, the endpoint redirects to `path`.
+    """
 
     def decorate(action: Action) -> Endpoint:
         @wraps(action)

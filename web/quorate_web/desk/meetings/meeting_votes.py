@@ -1,13 +1,14 @@
 """The desk's form for one vote of a meeting. Its questions have the election form's fields."""
 
-from collections.abc import Iterable, Sequence
-from dataclasses import replace
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import dataclass, replace
 from functools import partial
 
 from starlette.responses import Response
 
 from quorate_client import (
     ActionOutcome,
+    Client,
     LocalError,
     Meeting,
     MeetingState,
@@ -17,6 +18,7 @@ from quorate_client import (
 from quorate_counting.definition import MAX_TITLE_BYTES
 from quorate_office.agenda_numbers import new_vote_name
 from quorate_office.meetings import agenda, weighting
+from quorate_office.meetings.members import MeetingMembers
 from quorate_office.meetings.refusals import MeetingRefused
 from quorate_office.meetings.votes import find_item, is_unopened, open_vote, title_for
 from quorate_record.formats.meeting_vote import MIN_BALLOTS
@@ -31,29 +33,30 @@ from quorate_web.desk.elections.election_form import (
     with_questions,
 )
 from quorate_web.desk.elections.question_form import question_fields
-from quorate_web.desk.fields import FieldError, FormError, read_lines, read_number
+from quorate_web.desk.fields import DeskForm, FieldError, FormError, read_number
 from quorate_web.desk.mail.mail_state import meeting_mail
 from quorate_web.desk.meetings.meeting_request import (
+    MeetingFormPage,
     Notice,
     after_saving,
     back_to,
-    letters_of,
     meeting_action,
     read_meeting,
     read_names,
+    readable_codes,
     refusal_text,
     refusal_texts,
     require_confirmed,
     review_of,
-    show,
+    show_form,
     with_members,
     with_notice,
 )
 from quorate_web.desk.meetings.meetings import WEIGHTED, check_length, read_weighted
 from quorate_web.desk.refusals import describe_error
 from quorate_web.desk.request import DeskContext
-from quorate_web.server.form import FormFields, form_value
-from quorate_web.server.i18n import lazy
+from quorate_web.server.form import Form, FormFields
+from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.i18n.errors import error_text
 
 _CHANGED = lazy(
@@ -62,6 +65,60 @@ _CHANGED = lazy(
 _IN_FORM = {"weight-identifies", "secrecy-rare-weights"}
 """The nodes' warnings that the form gives while the officer can still choose."""
 _SECRET_ROLL_CALL = lazy("A vote cannot be both secret and a roll call. Untick one of them.")
+_NOT_OPEN = lazy("The vote is saved, but not open")
+
+
+@dataclass(frozen=True, kw_only=True)
+class VotePage(MeetingFormPage):
+    """The form for a motion, an election, or an item without a vote."""
+
+    template = "desk/meetings/vote.html"
+
+    questions: Sequence[Mapping[str, str]]
+    """The fields of each question, without their prefix."""
+    methods: Mapping[str, Text]
+    usual_methods: Sequence[str]
+    method_fields: Mapping[str, Iterable[str]]
+    """The fields that apply to each counting method."""
+    has_weights: bool
+    rule: bool | None
+    """Whether the meeting counts by weight; None if it has no rule."""
+    totals_warning: Text | None
+    min_ballots: int = MIN_BALLOTS
+
+
+@dataclass(frozen=True)
+class VoteForm:
+    """A submitted vote, without its questions."""
+
+    vote: str
+    """The name of the vote that is edited, or "" for a new one."""
+    seen: str
+    """The digest of the draft that the officer began with."""
+    is_item: bool
+    """Whether it is an item without a vote."""
+    title: str
+    secret: bool
+    roll_call: bool
+    excluded: Sequence[str]
+    weighted: bool | None
+    opens: bool
+    """Whether the officer has pressed "Save and open the vote now"."""
+
+
+def parse_vote_form(form: DeskForm) -> VoteForm:
+    """Return the fields of a submitted vote."""
+    return VoteForm(
+        vote=form.value("vote"),
+        seen=form.value("replaces"),
+        is_item=form.value("kind") == "item",
+        title=" ".join(form.value("title").split()),
+        secret=form.is_set("secret"),
+        roll_call=form.is_set("roll_call"),
+        excluded=form.lines("excluded"),
+        weighted=read_weighted(form),
+        opens=form.value("do") == "open",
+    )
 
 
 @meeting_action("/meeting")
@@ -77,24 +134,37 @@ async def form(ctx: DeskContext) -> Response:
     if not is_unopened(vote):
         raise MeetingRefused(ActionOutcome.VOTE_OPENED)
     names = await read_names(ctx, meeting, vote.draft.excluded)
-    by_heads = {"weighted": ["no"], "small": [""]} if ctx.query("by") == "heads" else {}
-    return await _show(ctx, meeting, {**_fields_of(meeting, vote, names.values()), **by_heads})
+    filled = _fields_of(meeting, vote, names.values())
+    if ctx.query("by") == "heads":
+        filled = {**filled, "weighted": ["no"], "small": [""]}
+    return await _show(ctx, meeting, filled)
 
 
 def _new_fields(meeting: Meeting, *, is_election: bool) -> FormFields:
-    """Return an empty form. During the meeting, a new vote is the next one."""
-    waiting = (meeting.agenda.index(vote) + 1 for vote in meeting.votes if is_unopened(vote))
-    place = next(waiting, 0) if meeting.state == MeetingState.OPEN else 0
-    question = {"method": "plurality", "seats": "1"} if is_election else {"method": "motion"}
+    """Return an empty form."""
     fields = {
-        "position": [str(place)],
+        "position": [str(_default_position(meeting))],
         "secret": ["yes" if is_election else ""],  # people are elected by secret ballot
         "weighted": [WEIGHTED[weighting.rule_of(meeting)]],
     }
-    return with_questions(fields, [{"text": "", "blank": "yes" if is_election else "", **question}])
+    if is_election:
+        question = {"text": "", "blank": "yes", "method": "plurality", "seats": "1"}
+    else:
+        question = {"text": "", "blank": "", "method": "motion"}
+    return with_questions(fields, [question])
+
+
+def _default_position(meeting: Meeting) -> int:
+    """Return the place of a new vote: the next one during the meeting, or else 0 for the end."""
+    if meeting.state == MeetingState.OPEN:
+        for vote in meeting.votes:
+            if is_unopened(vote):
+                return meeting.agenda.index(vote) + 1
+    return 0
 
 
 def _fields_of(meeting: Meeting, vote: MeetingVote, excluded: Iterable[str]) -> FormFields:
+    """Return the form as a stored vote fills it in. `excluded` has the members' names."""
     draft = vote.draft
     usual_title = title_for(draft.questions[0].text) if draft.questions else ""
     fields = {
@@ -109,7 +179,7 @@ def _fields_of(meeting: Meeting, vote: MeetingVote, excluded: Iterable[str]) -> 
     }
     if weighting.sorts_by_weight(meeting, draft):
         fields["small"] = "accept" if draft.count_every_ballot else "withhold"
-    questions = [question_fields(each, {}) for each in draft.questions]
+    questions = [question_fields(question, {}) for question in draft.questions]
     return with_questions({name: [value] for name, value in fields.items()}, questions)
 
 
@@ -119,130 +189,147 @@ async def _show(
     filled: FormFields,
     errors: Sequence[FieldError] = (),
 ) -> Response:
-    vote = form_value(filled, "vote")
-    warning = await ctx.desk.members(lambda it: weighting.totals_warning(it, meeting, vote))
-    return show(
-        ctx,
-        "vote.html",
-        meeting,
-        422 if errors else 200,
-        errors=errors,
-        filled=filled,
-        has_weights=weighting.has_weights(meeting),
-        least=MIN_BALLOTS,
-        method_fields=METHOD_FIELDS,
-        methods=METHOD_NAMES,
-        questions=questions_in(filled),
-        rule=weighting.rule_of(meeting),
-        totals_warning=warning and error_text(warning),
-        usual_methods=USUAL_METHODS,
+    edited = Form(filled).value("vote")
+    warning = await ctx.desk.members(
+        lambda directory: weighting.totals_warning(directory, meeting, edited)
     )
+    page = VotePage(
+        meeting=meeting,
+        filled=filled,
+        errors=errors,
+        questions=questions_in(filled),
+        methods=METHOD_NAMES,
+        usual_methods=USUAL_METHODS,
+        method_fields=METHOD_FIELDS,
+        has_weights=weighting.has_weights(meeting),
+        rule=weighting.rule_of(meeting),
+        totals_warning=error_text(warning) if warning else None,
+    )
+    return show_form(ctx, page)
 
 
 @meeting_action("/meeting")
 async def save(ctx: DeskContext) -> Response:
     """Save a vote, and open it if the officer asks. A refused form keeps what was typed."""
     meeting = await read_meeting(ctx)
-    filled = ctx.filled
-    if ctx.query("options"):
-        return await _show(ctx, meeting, filled)
-    old = meeting.item(form_value(filled, "vote"))
+    if ctx.query("options"):  # the switch "Show all options" posts the form, to keep its values
+        return await _show(ctx, meeting, ctx.filled)
+    submitted = parse_vote_form(ctx.form)
+    old = meeting.item(submitted.vote)
     try:
-        if form_value(filled, "kind") == "item":
-            draft = _read_item(filled, old)
+        if submitted.is_item:
+            draft = _item_draft(submitted, old)
         else:
-            draft = _read_weighting(filled, meeting, await _read_draft(ctx, meeting, old))
-        put = await _put(ctx, meeting, draft, old)
+            draft = await _vote_draft(ctx, meeting, submitted, old)
+            draft = _with_weighting(ctx.form, meeting, draft, weighted=submitted.weighted)
+        result = await _store(ctx, meeting, draft, old, submitted.seen)
     except FormError as invalid:
-        return await _show(ctx, meeting, filled, invalid.errors)
+        return await _show(ctx, meeting, ctx.filled, invalid.errors)
     except (MeetingRefused, LocalError) as error:
-        text = refusal_text(error)
         if old and getattr(error, "outcome", None) is ActionOutcome.DRAFT_CHANGED:
-            filled = {**filled, "replaces": [old.draft.digest.hex()]}
-            text = _CHANGED
-        return await _show(ctx, meeting, filled, [FieldError("save", text)])
-    opens = form_value(filled, "do") == "open"
-    risk = weighting.secrecy_risk(put.warnings)
-    is_chosen = opens and risk == "secrecy-rare-weights"  # "Count every ballot" has said so
-    if risk and not is_chosen:
-        title = lazy("The vote is saved, but not open") if opens else lazy("Please check")
-        texts = [title, *map(error_text, put.warnings)]
-        return with_notice(ctx, "/meeting", Notice("warn", texts, by_heads=put.name))
+            # With the current digest, saving again overwrites the other officer's change.
+            filled = {**ctx.filled, "replaces": [old.draft.digest.hex()]}
+            return await _show(ctx, meeting, filled, [FieldError("save", _CHANGED)])
+        return await _show(ctx, meeting, ctx.filled, [FieldError("save", refusal_text(error))])
+    return await _after_saving(ctx, meeting, result, opens=submitted.opens)
+
+
+async def _after_saving(
+    ctx: DeskContext, meeting: Meeting, result: VoteResult, *, opens: bool
+) -> Response:
+    """Open the saved vote if asked to, unless the nodes warn about its secrecy."""
+    risk = weighting.secrecy_risk(result.warnings)
+    is_accepted = opens and risk == "secrecy-rare-weights"  # "Count every ballot" has said so
+    if risk and not is_accepted:
+        title = _NOT_OPEN if opens else lazy("Please check")
+        texts = [title, *map(error_text, result.warnings)]
+        return with_notice(ctx, "/meeting", Notice("warn", texts, by_heads=result.name))
+
+    def open_saved(client: Client) -> None:
+        codes = readable_codes(ctx)
+        review = review_of(ctx)
+        open_vote(client, ctx.desk.folder, meeting.name, result.name, codes=codes, review=review)
+
     if opens:
         try:
-            await ctx.desk.run(
-                lambda it: open_vote(
-                    it,
-                    ctx.desk.folder,
-                    meeting.name,
-                    put.name,
-                    codes=letters_of(ctx),
-                    review=review_of(ctx),
-                )
-            )
+            await ctx.desk.run(open_saved)
         except (MeetingRefused, LocalError) as error:
-            texts = [lazy("The vote is saved, but not open"), *refusal_texts(error)]
-            return back_to(ctx, "/meeting", "bad", texts)
-    return after_saving(ctx, [it for it in put.warnings if getattr(it, "code", "") not in _IN_FORM])
+            return back_to(ctx, "/meeting", "bad", [_NOT_OPEN, *refusal_texts(error)])
+    unseen = [text for text in result.warnings if getattr(text, "code", "") not in _IN_FORM]
+    return after_saving(ctx, unseen)
 
 
-async def _put(
-    ctx: DeskContext, meeting: Meeting, draft: VoteDraft, old: MeetingVote | None
+async def _store(
+    ctx: DeskContext, meeting: Meeting, draft: VoteDraft, old: MeetingVote | None, seen: str
 ) -> VoteResult:
     """Store the vote. A form that is sent twice makes one vote."""
     position = read_number("position", ctx.form.value("position") or "0")
-    if old is None:
-        mail = None if meeting.began_us else await meeting_mail(ctx, meeting.name)
-        is_announced = mail is None or mail.invited or mail.letters_printed
-        name = new_vote_name(meeting, act := ctx.action_id, position if is_announced else 0)
-        add = partial(agenda.add_vote, name=name, position=position, action_id=act)
-        return await ctx.desk.run(lambda client: add(client, meeting, draft))
-    reword = partial(agenda.reword_vote, position=position, seen=ctx.form.value("replaces"))
-    return await ctx.desk.run(lambda client: reword(client, ctx.desk.folder, meeting, old, draft))
+    if old is not None:
+        reword = partial(agenda.reword_vote, position=position, seen=seen)
+        folder = ctx.desk.folder
+        return await ctx.desk.run(lambda client: reword(client, folder, meeting, old, draft))
+    # Once members know the agenda, an inserted vote gets a letter, so no other number changes.
+    keeps_numbers = await _is_agenda_known(ctx, meeting)
+    name = new_vote_name(meeting, ctx.action_id, position if keeps_numbers else 0)
+    add = partial(agenda.add_vote, name=name, position=position, action_id=ctx.action_id)
+    return await ctx.desk.run(lambda client: add(client, meeting, draft))
 
 
-def _read_item(filled: FormFields, old: MeetingVote | None) -> VoteDraft:
-    """Return the form's item without a vote. Raises FormError."""
-    if not (title := " ".join(form_value(filled, "title").split())):
+async def _is_agenda_known(ctx: DeskContext, meeting: Meeting) -> bool:
+    if meeting.began_us:
+        return True
+    mail = await meeting_mail(ctx, meeting.name)
+    return bool(mail.invited or mail.letters_printed)
+
+
+def _item_draft(submitted: VoteForm, old: MeetingVote | None) -> VoteDraft:
+    """Return the draft of an item without a vote. Raises FormError."""
+    if not submitted.title:
         raise FormError(FieldError("title", lazy("Enter a title.")))
-    check_length("title", title, MAX_TITLE_BYTES)
-    return VoteDraft(title, (), description=old.draft.description if old else "")
+    check_length("title", submitted.title, MAX_TITLE_BYTES)
+    return VoteDraft(submitted.title, (), description=old.draft.description if old else "")
 
 
-async def _read_draft(ctx: DeskContext, meeting: Meeting, old: MeetingVote | None) -> VoteDraft:
-    """Return the form's vote, with those of its settings that the form lacks. Raises FormError."""
-    filled = ctx.filled
-    questions = read_questions(questions_in(filled))
-    title = " ".join(form_value(filled, "title").split()) or title_for(questions[0].text)
+async def _vote_draft(
+    ctx: DeskContext, meeting: Meeting, submitted: VoteForm, old: MeetingVote | None
+) -> VoteDraft:
+    """Return the draft of a vote. Settings that the form lacks stay. Raises FormError."""
+    questions = read_questions(questions_in(ctx.form.fields))
+    title = submitted.title or title_for(questions[0].text)
     check_length("title", title, MAX_TITLE_BYTES)
-    if form_value(filled, "secret") and form_value(filled, "roll_call"):
+    if submitted.secret and submitted.roll_call:
         raise FormError(FieldError("roll_call", _SECRET_ROLL_CALL))
+
+    def find_excluded(members: MeetingMembers) -> set[int]:
+        return {members.find(name).number for name in submitted.excluded}
+
     try:
-        lines = read_lines(form_value(filled, "excluded"))
-        excluded = await with_members(ctx, meeting, lambda it: {it.find(x).number for x in lines})
+        excluded = await with_members(ctx, meeting, find_excluded)
     except LocalError as error:
         raise FormError(FieldError("excluded", describe_error(error))) from None
     return replace(
         old.draft if old else VoteDraft(title, questions),
         title=title,
         questions=questions,
-        secret=bool(form_value(filled, "secret")),
-        roll_call=bool(form_value(filled, "roll_call")),
+        secret=submitted.secret,
+        roll_call=submitted.roll_call,
         excluded=tuple(sorted(excluded)),
     )
 
 
-def _read_weighting(filled: FormFields, meeting: Meeting, draft: VoteDraft) -> VoteDraft:
+def _with_weighting(
+    form: Form, meeting: Meeting, draft: VoteDraft, *, weighted: bool | None
+) -> VoteDraft:
     """Return the draft with the officer's choices about weights. Raises FormError."""
-    weighted = read_weighted(filled)
-    is_stated = draft.weighted or any(each.weighted is not None for each in draft.questions)
+    is_stated = draft.weighted or any(question.weighted is not None for question in draft.questions)
     if weighted is not None or not is_stated:
-        if weighting.has_weights(meeting) and weighted is weighting.rule_of(meeting) is None:
+        is_undecided = weighted is None and weighting.rule_of(meeting) is None
+        if is_undecided and weighting.has_weights(meeting):
             raise FormError(FieldError("weighted", lazy("Choose how the ballots count.")))
         draft = weighting.weigh(meeting, draft, weighted=weighted)
     if not weighting.sorts_by_weight(meeting, draft):
         return draft
-    return replace(draft, count_every_ballot=read_rare_weights(filled) == "accept")
+    return replace(draft, count_every_ballot=read_rare_weights(form.fields) == "accept")
 
 
 @meeting_action("/meeting")

@@ -1,12 +1,20 @@
 """Desk views of meetings as a whole: the list, and a meeting's settings."""
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
 from hashlib import sha256
 
 from starlette.responses import Response
 
-from quorate_client import InvalidRequest, LocalError, Meeting, MeetingState, VoteState
-from quorate_client.validation import from_microseconds, parse_time, timestamp
+from quorate_client import (
+    InvalidRequest,
+    LocalError,
+    Meeting,
+    MeetingState,
+    MeetingSummary,
+    VoteState,
+)
+from quorate_client.validation import from_microseconds, timestamp
 from quorate_common.messages import Message
 from quorate_counting.definition import (
     ELECTION_CODES,
@@ -21,20 +29,12 @@ from quorate_office.meetings import weighting
 from quorate_office.meetings.chairing import delete_meeting
 from quorate_office.meetings.changes import change_terms, create_meeting, with_paper
 from quorate_office.meetings.refusals import MeetingRefused, require
-from quorate_office.roll.directory import Directory
 from quorate_office.roll.electorates.export import read_link
 from quorate_record.meetings import ID_BYTES, MAX_PROXIES_HELD, MeetingTerms
 from quorate_web.desk.elections.drafts import count_groups
 from quorate_web.desk.elections.election_form import groups_in, names_for
 from quorate_web.desk.elections.question_form import rule_fields, rule_table
-from quorate_web.desk.fields import (
-    FieldError,
-    FormError,
-    read_number,
-    read_paragraphs,
-    read_timestamp,
-    written,
-)
+from quorate_web.desk.fields import DeskForm, FieldError, FormError, written
 from quorate_web.desk.mail.mail_state import site_for
 from quorate_web.desk.meetings.meeting_request import (
     after_saving,
@@ -46,9 +46,10 @@ from quorate_web.desk.meetings.meeting_request import (
     require_confirmed,
 )
 from quorate_web.desk.request import DeskContext, desk_page
-from quorate_web.server.form import FormFields, form_value
+from quorate_web.server.form import Form, FormFields
 from quorate_web.server.i18n import lazy
 from quorate_web.server.i18n.errors import error_text
+from quorate_web.server.page import Page
 from quorate_web.server.request import redirect
 
 _ORDER = {MeetingState.OPEN: 0, MeetingState.PLANNED: 1, MeetingState.ENDED: 2}
@@ -56,12 +57,43 @@ WEIGHTED = {True: "yes", False: "no", None: ""}
 """The values of the field `weighted`."""
 
 
+@dataclass(frozen=True, kw_only=True)
+class MeetingsPage(Page):
+    """The list of all meetings."""
+
+    template = "desk/meetings/list.html"
+
+    meetings: Sequence[MeetingSummary]
+
+
+@dataclass(frozen=True, kw_only=True)
+class SettingsPage(Page):
+    """The form for a meeting's terms."""
+
+    template = "desk/meetings/settings.html"
+
+    meeting: Meeting | None
+    """None for a new meeting."""
+    filled: FormFields
+    errors: Sequence[FieldError]
+    groups: Mapping[str, int]
+    """The groups to choose from, with their numbers of members."""
+    zone: str
+    has_weights: bool
+    asks_weighting: bool
+    asks_access: bool
+    """Whether to ask for codes and privacy, which only a new meeting can choose."""
+    uses_lasting: bool
+    """Whether another meeting uses lasting codes, so that the choice is worth showing."""
+    auditors_links: Sequence[tuple[str, str]]
+
+
 @desk_page
 async def meetings(ctx: DeskContext) -> Response:
     """List the meetings, the running ones first."""
-    found = [each async for each in ctx.client.list_meetings()]
-    in_order = sorted(found, key=lambda each: (_ORDER[each.state], -each.starts_us))
-    return ctx.render_desk("meetings/list.html", meetings=in_order)
+    summaries = [summary async for summary in ctx.client.list_meetings()]
+    summaries.sort(key=lambda summary: (_ORDER[summary.state], -summary.starts_us))
+    return ctx.render_page(MeetingsPage(meetings=summaries))
 
 
 @desk_page
@@ -69,15 +101,22 @@ async def settings(ctx: DeskContext) -> Response:
     """Show a meeting's settings, or the form for a new meeting."""
     if meeting_name(ctx):
         meeting = await read_meeting(ctx)
-        return await _form(ctx, meeting, _fields_of(meeting, ctx.zone))
-    usual = {"max_proxies": ["0"], "quorum_counts": ["represented"], "check_in": ["self"]}
-    usual |= {"codes": [ELECTION_CODES], "audience": [MEMBERS]}
-    return await _form(ctx, None, {**usual, "groups": list(await count_groups(ctx))})
+        return await _show_form(ctx, meeting, _fields_of(meeting, ctx.zone))
+    defaults = {
+        "max_proxies": ["0"],
+        "quorum_counts": ["represented"],
+        "check_in": ["self"],
+        "codes": [ELECTION_CODES],
+        "audience": [MEMBERS],
+        "groups": list(await count_groups(ctx)),
+    }
+    return await _show_form(ctx, None, defaults)
 
 
 def _fields_of(meeting: Meeting, zone: str) -> FormFields:
+    """Return the form as a meeting's terms fill it in."""
     terms = meeting.terms
-    quorum = meeting.terms.quorum
+    quorum = terms.quorum
     fields = {
         **rule_fields("quorum", quorum.as_json() if quorum else {}),
         "check_in": "self" if terms.self_check_in else "door",
@@ -92,38 +131,39 @@ def _fields_of(meeting: Meeting, zone: str) -> FormFields:
     return {name: [value] for name, value in fields.items()} | {"groups": list(terms.groups)}
 
 
-async def _form(
+async def _show_form(
     ctx: DeskContext,
     meeting: Meeting | None,
     filled: FormFields,
     errors: Sequence[FieldError] = (),
 ) -> Response:
     sizes = await count_groups(ctx)
-
-    def asks_weighting(directory: Directory) -> bool:
-        matters = form_value(filled, "weighted") or directory.counts(sizes).is_weighted
-        return bool(matters) and weighting.can_store_rule(directory.client)
-
-    return ctx.render_desk(
-        "meetings/settings.html",
-        422 if errors else 200,
-        asks_access=meeting is None and await ctx.desk.run(weighting.can_store_rule),
-        asks_weighting=await ctx.desk.members(asks_weighting),
-        auditors_links=await _auditors_links(ctx, meeting) if meeting else [],
-        errors=errors,
-        filled=filled,
-        groups=dict.fromkeys(groups_in(filled), 0) | sizes,
-        has_weights=await ctx.desk.members(lambda it: it.counts(sizes).is_weighted),
+    is_new = meeting is None
+    has_weights = await ctx.desk.members(lambda directory: directory.counts(sizes).is_weighted)
+    is_weighting_relevant = has_weights or Form(filled).is_set("weighted")
+    # Both the rule of weighting and the settings of access need data format 6.
+    has_format_6 = False
+    if is_new or is_weighting_relevant:
+        has_format_6 = await ctx.desk.run(weighting.can_store_rule)
+    page = SettingsPage(
         meeting=meeting,
-        notice=None,
-        uses_lasting=meeting is None and await _uses_lasting_codes(ctx),
+        filled=filled,
+        errors=errors,
+        groups=dict.fromkeys(groups_in(filled), 0) | sizes,
         zone=ctx.zone,
+        has_weights=has_weights,
+        asks_weighting=is_weighting_relevant and has_format_6,
+        asks_access=is_new and has_format_6,
+        uses_lasting=is_new and await _uses_lasting_codes(ctx),
+        auditors_links=await _auditors_links(ctx, meeting) if meeting else [],
     )
+    return ctx.render_page(page, 422 if errors else 200)
 
 
 async def _uses_lasting_codes(ctx: DeskContext) -> bool:
-    async for each in ctx.client.list_meetings():
-        if (await ctx.client.get_meeting(each.name)).terms.codes != ELECTION_CODES:
+    async for summary in ctx.client.list_meetings():
+        meeting = await ctx.client.get_meeting(summary.name)
+        if meeting.terms.codes != ELECTION_CODES:
             return True
     return False
 
@@ -131,34 +171,39 @@ async def _uses_lasting_codes(ctx: DeskContext) -> bool:
 async def _auditors_links(ctx: DeskContext, meeting: Meeting) -> list[tuple[str, str]]:
     """Return the title and the link of each result that is for members only."""
     site = site_for(ctx.desk, ctx.desk.organisation, meeting.terms.groups)
-    published = [each for each in meeting.votes if each.state == VoteState.PUBLISHED]
+    published = [vote for vote in meeting.votes if vote.state == VoteState.PUBLISHED]
     if not (meeting.members_only and site and published):
         return []
     token = await ctx.client.get_read_token(meeting.name)
-    return [(each.draft.title, read_link(site, each.name, token)) for each in published]
+    return [(vote.draft.title, read_link(site, vote.name, token)) for vote in published]
 
 
 @desk_page
 async def save(ctx: DeskContext) -> Response:
     """Create a meeting, or change its settings."""
     meeting = await read_meeting(ctx) if meeting_name(ctx) else None
-    if ctx.query("options"):
-        return await _form(ctx, meeting, ctx.filled)
+    if ctx.query("options"):  # the switch "Show all options" posts the form, to keep its values
+        return await _show_form(ctx, meeting, ctx.filled)
+    # The id follows from the form, so sending the form twice makes one meeting.
+    meeting_id = sha256(ctx.action_id).digest()[:ID_BYTES]
     try:
-        terms = _read_terms(ctx)
-        return await (_change(ctx, meeting, terms) if meeting else _create(ctx, terms))
+        terms = parse_terms(ctx.form, meeting_id, ctx.zone)
+        if meeting is None:
+            return await _create(ctx, terms)
+        return await _change(ctx, meeting, terms)
     except FormError as invalid:
-        return await _form(ctx, meeting, ctx.filled, invalid.errors)
+        errors = invalid.errors
     except (MeetingRefused, LocalError) as error:
-        return await _form(ctx, meeting, ctx.filled, [FieldError("save", refusal_text(error))])
+        errors = (FieldError("save", refusal_text(error)),)
     except InvalidRequest as error:
-        return await _form(ctx, meeting, ctx.filled, [FieldError("save", error_text(str(error)))])
+        errors = (FieldError("save", error_text(str(error))),)
+    return await _show_form(ctx, meeting, ctx.filled, errors)
 
 
 async def _create(ctx: DeskContext, terms: MeetingTerms) -> Response:
     names = names_for(terms.title)
     name, warnings = await ctx.desk.run(
-        lambda it: create_meeting(it, ctx.desk.codes(), terms, names, ctx.action_id)
+        lambda client: create_meeting(client, ctx.desk.codes(), terms, names, ctx.action_id)
     )
     return after_saving(ctx, warnings, name)
 
@@ -180,61 +225,61 @@ async def _change(ctx: DeskContext, meeting: Meeting, terms: MeetingTerms) -> Re
     return after_saving(ctx, changed.warnings)
 
 
-def read_weighted(filled: FormFields) -> bool | None:
+def read_weighted(form: Form) -> bool | None:
     """Return the form's choice of weighting, if it has one."""
-    return {"yes": True, "no": False}.get(form_value(filled, "weighted"))
+    return {"yes": True, "no": False}.get(form.value("weighted"))
 
 
-def _read_terms(ctx: DeskContext) -> MeetingTerms:
-    """Return the form's settings, with an id that follows from the form. Raises FormError."""
-    filled = ctx.filled
-    title = " ".join(form_value(filled, "title").split())
-    description = read_paragraphs(form_value(filled, "description"))
+def parse_terms(form: DeskForm, meeting_id: bytes, zone: str) -> MeetingTerms:
+    """Return the terms that the settings form states. Raises FormError."""
+    title = " ".join(form.value("title").split())
+    description = form.paragraphs("description")
     if not title:
         raise FormError(FieldError("title", lazy("Fill in this field.")))
     check_length("title", title, MAX_TITLE_BYTES)
     check_length("description", description, MAX_TEXT_BYTES)
-    if not (groups := groups_in(filled)):
+    groups = groups_in(form.fields)
+    if not groups:
         raise FormError(FieldError("groups", lazy("Choose at least one group.")))
-    most = read_number("max_proxies", form_value(filled, "max_proxies").strip() or "0")
-    if most > MAX_PROXIES_HELD:
+    max_proxies = form.number("max_proxies", default=0)
+    if max_proxies > MAX_PROXIES_HELD:
         error = lazy("Enter a whole number from 0 to %(most)s.", most=MAX_PROXIES_HELD)
         raise FormError(FieldError("max_proxies", error))
     starts_us = 0
-    codes = form_value(filled, "codes")
-    if starts := form_value(filled, "starts"):
-        moment = parse_time(read_timestamp("starts", starts, ctx.zone))
-        starts_us = timestamp(moment, "starts").ToMicroseconds()
+    if form.is_set("starts"):
+        starts_us = timestamp(form.timestamp("starts", zone), "starts").ToMicroseconds()
+    codes = form.value("codes")
     terms = MeetingTerms(
-        meeting_id=sha256(ctx.action_id).digest()[:ID_BYTES],
+        meeting_id=meeting_id,
         title=title,
         groups=tuple(sorted(groups)),
-        quorum=_read_quorum(filled),
-        max_proxies=most,
-        self_check_in=form_value(filled, "check_in") != "door",
+        quorum=_parse_quorum(form),
+        max_proxies=max_proxies,
+        self_check_in=form.value("check_in") != "door",
         starts_us=starts_us,
         description=description,
-        weighted=read_weighted(filled),
+        weighted=read_weighted(form),
         codes=codes if codes in {ELECTION_CODES, LASTING_CODES} else "",
-        audience=MEMBERS if form_value(filled, "audience") == MEMBERS else PUBLIC,
-        officers_see_voters=bool(form_value(filled, "officers_see_voters")),
+        audience=MEMBERS if form.value("audience") == MEMBERS else PUBLIC,
+        officers_see_voters=form.is_set("officers_see_voters"),
     )
-    return with_paper(terms, allowed=bool(form_value(filled, "paper")))
+    return with_paper(terms, allowed=form.is_set("paper"))
 
 
 def check_length(field: str, text: str, most: int) -> None:
     """Raise FormError if a text has more than `most` bytes."""
-    if (size := len(text.encode())) > most:
+    size = len(text.encode())
+    if size > most:
         message = Message("is too long", code="too-long", size=size, most=most)
         raise FormError(FieldError(field, error_text(message)))
 
 
-def _read_quorum(filled: FormFields) -> Quorum | None:
-    if form_value(filled, "quorum").strip() in {"", "0"}:
+def _parse_quorum(form: Form) -> Quorum | None:
+    if form.text("quorum") in {"", "0"}:
         return None
-    rule = rule_table("quorum", {name: form_value(filled, name) for name in filled})
+    rule = rule_table("quorum", {name: form.value(name) for name in form.fields})
     try:
-        return Quorum.from_json(rule | {"counts": form_value(filled, "quorum_counts")})
+        return Quorum.from_json(rule | {"counts": form.value("quorum_counts")})
     except QuestionError as error:
         message = Message(str(error), error.code, **error.params)
         raise FormError(FieldError("quorum", error_text(message))) from None

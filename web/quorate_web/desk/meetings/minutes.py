@@ -1,6 +1,7 @@
 """Desk views of a meeting's minutes: the document, and the form for its names and notes."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass
 from hashlib import sha256
 from urllib.parse import urlencode
 from zoneinfo import ZoneInfo
@@ -14,11 +15,35 @@ from quorate_office.meetings import minutes_notes
 from quorate_office.meetings.minutes import Minutes, named_officers, read_minutes
 from quorate_office.meetings.minutes_page import write_minutes
 from quorate_web.desk.documents import document_response
-from quorate_web.desk.fields import FieldError
-from quorate_web.desk.meetings.meeting_request import meeting_name, read_meeting, show
+from quorate_web.desk.fields import FieldError, FormError
+from quorate_web.desk.meetings.meeting_request import (
+    MeetingFormPage,
+    meeting_name,
+    read_meeting,
+    show_form,
+)
 from quorate_web.desk.refusals import describe_error
 from quorate_web.desk.request import DeskContext, desk_page
+from quorate_web.server.form import Form
 from quorate_web.server.request import redirect
+
+
+@dataclass(frozen=True, kw_only=True)
+class NotesPage(MeetingFormPage):
+    """The form for the officers' names and the chair's notes. Its maps are by field."""
+
+    template = "desk/meetings/notes.html"
+
+    saved: Mapping[str, str]
+    seen: Mapping[str, str]
+    """The digest of each text as the officer first saw it. The form sends it back."""
+    limits: Mapping[str, int]
+    officers: Sequence[str]
+    """Names to suggest."""
+    numbers: Mapping[str, str]
+    """The agenda's numbers, by the name of the item."""
+    vote_field: Callable[[str], str]
+    earlier_field: Callable[[str], str]
 
 
 @desk_page
@@ -31,21 +56,26 @@ async def minutes(ctx: DeskContext) -> Response:
     def read(client: Client) -> Minutes:
         return read_minutes(client, ctx.desk.folder, ctx.desk.codes(), name, language=language)
 
-    found = await ctx.desk.run(read)
-    query = urlencode({"name": name})
-    chosen = f"&language={language}" if ctx.chosen else ""
-    links = [(gettext("Save as a file"), f"/meeting/minutes?{query}&download=yes{chosen}")]
-    if not found.meeting.is_attendance_deleted:
-        links.insert(0, (gettext("Enter the officers' names and notes"), f"/meeting/notes?{query}"))
+    content = await ctx.desk.run(read)
+    is_download = bool(ctx.query("download"))
+    links = list[tuple[str, str]]()
+    if not is_download:
+        query = urlencode({"name": name})
+        if not content.meeting.is_attendance_deleted:
+            links.append(
+                (gettext("Enter the officers' names and notes"), f"/meeting/notes?{query}")
+            )
+        chosen = f"&language={language}" if ctx.chosen else ""
+        links.append((gettext("Save as a file"), f"/meeting/minutes?{query}&download=yes{chosen}"))
     page = write_minutes(
-        found,
+        content,
         organisation=ctx.desk.organisation.name,
         language=language,
         zone=ZoneInfo(ctx.zone),
-        links=() if ctx.query("download") else links,
+        links=links,
     )
     response = document_response(page)
-    if ctx.query("download"):
+    if is_download:
         response.headers["Content-Disposition"] = 'attachment; filename="minutes.html"'
     return response
 
@@ -60,49 +90,62 @@ async def notes(ctx: DeskContext) -> Response:
 async def save_notes(ctx: DeskContext) -> Response:
     """Save the fields that this officer has changed, so that another's changes stay."""
     meeting = await read_meeting(ctx)
+    try:
+        changed = parse_changed_notes(ctx.form, meeting)
+    except FormError as invalid:
+        return await _show_form(ctx, meeting, invalid.errors)
+    folder = ctx.desk.folder
+    await ctx.desk.run(lambda client: minutes_notes.save_notes(client, folder, meeting, changed))
+    is_chairing = ctx.form.value("then") == "meeting"
+    return redirect("/meeting" if is_chairing else "/meeting/minutes", name=meeting.name)
+
+
+def parse_changed_notes(form: Form, meeting: Meeting) -> dict[str, str]:
+    """Return the texts that differ from those that the form showed, by field. Raises FormError."""
     changed = dict[str, str]()
     errors = list[FieldError]()
-    for field in filter(ctx.filled.__contains__, minutes_notes.max_lengths(meeting)):
-        text = minutes_notes.tidy_note(field, ctx.form.value(field))
-        if _digest(text) != ctx.form.value(f"seen-{field}"):
+    for field in minutes_notes.max_lengths(meeting):
+        if field not in form:
+            continue
+        text = minutes_notes.tidy_note(field, form.value(field))
+        if _digest(text) != form.value(f"seen-{field}"):
             changed[field] = text
         try:
             minutes_notes.check_note(meeting, field, text)
         except LocalError as error:
             errors.append(FieldError(field, describe_error(error)))
     if errors:
-        return await _show_form(ctx, meeting, errors)
-    await ctx.desk.run(lambda it: minutes_notes.save_notes(it, ctx.desk.folder, meeting, changed))
-    is_chairing = ctx.form.value("then") == "meeting"
-    return redirect("/meeting" if is_chairing else "/meeting/minutes", name=meeting.name)
+        raise FormError(*errors)
+    return changed
 
 
 async def _show_form(
     ctx: DeskContext, meeting: Meeting, errors: Sequence[FieldError] = ()
 ) -> Response:
-    def read(client: Client) -> tuple[Mapping[str, str], list[str]]:
+    def read(client: Client) -> NotesPage:
         logged = named_officers(client, meeting, client.read_audit_log())
-        names = dict.fromkeys(filter(None, (ctx.officer, *(each.officer for each in logged))))
-        return minutes_notes.read_notes(client, ctx.desk.folder, meeting), list(names)
+        names = dict.fromkeys([ctx.officer, *(row.officer for row in logged)])
+        saved = minutes_notes.read_notes(client, ctx.desk.folder, meeting)
+        limits = minutes_notes.max_lengths(meeting)
+        # A form that is shown again keeps the digests that it was first shown with.
+        seen = {
+            field: ctx.form.value(f"seen-{field}") or _digest(saved.get(field, ""))
+            for field in limits
+        }
+        return NotesPage(
+            meeting=meeting,
+            filled=ctx.filled,
+            errors=errors,
+            saved=saved,
+            seen=seen,
+            limits=limits,
+            officers=[name for name in names if name],
+            numbers=vote_numbers(meeting),
+            vote_field=minutes_notes.vote_field,
+            earlier_field=minutes_notes.earlier_field,
+        )
 
-    saved, officers = await ctx.desk.run(read)
-    limits = minutes_notes.max_lengths(meeting)
-    seen = {field: _digest(saved.get(field, "")) for field in limits}
-    return show(
-        ctx,
-        "notes.html",
-        meeting,
-        422 if errors else 200,
-        earlier_field=minutes_notes.earlier_field,
-        errors=errors,
-        filled=ctx.filled,
-        limits=limits,
-        numbers=vote_numbers(meeting),
-        officers=officers,
-        saved=saved,
-        seen={field: ctx.form.value(f"seen-{field}") or it for field, it in seen.items()},
-        vote_field=minutes_notes.vote_field,
-    )
+    return show_form(ctx, await ctx.desk.run(read))
 
 
 def _digest(text: str) -> str:

@@ -1,7 +1,7 @@
 """Desk views of absent members' requests: their list, a paper form, and the pages to print."""
 
-from collections.abc import Mapping, Sequence
-from functools import partial
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass
 
 from starlette.responses import Response
 from starlette.routing import Route
@@ -14,89 +14,124 @@ from quorate_office.meetings.codes import require_entry
 from quorate_office.meetings.members import MeetingMembers
 from quorate_office.meetings.proxy_requests import Request, settle
 from quorate_office.meetings.refusals import MeetingRefused
+from quorate_office.meetings.request_overview import (
+    MAX_DECIDED_AT_ONCE,
+    RequestOverview,
+    read_overview,
+)
 from quorate_office.roll.directory import Directory
 from quorate_web.desk.documents import document_response
 from quorate_web.desk.fields import FieldError, FormError
 from quorate_web.desk.meetings.meeting_request import (
+    MeetingFormPage,
+    MeetingPage,
     back_to,
     meeting_action,
     meeting_name,
     read_names,
     refusal_text,
     show,
+    show_form,
 )
-from quorate_web.desk.portal.proxy_form import filled_from, form_items, read_request
+from quorate_web.desk.portal.proxy_form import FormItem, filled_from, form_items, parse_request
 from quorate_web.desk.request import DeskContext, desk_page
-from quorate_web.server.form import form_value
+from quorate_web.server.form import Form
 from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.i18n.errors import error_text
 
 LIST = "/meeting/requests"
 FORM = "/meeting/request"
-MAX_DECIDED_AT_ONCE = 200
 _EXISTS = lazy(
     "Not saved: this member has a request already, shown here. Save again to replace it."
 )
 
 
-async def _settled(ctx: DeskContext) -> tuple[Meeting, dict[int, Request]]:
+@dataclass(frozen=True, kw_only=True)
+class RequestsPage(MeetingFormPage):
+    """The requests, with the form for accepting them, and the attendance to expect."""
+
+    template = "desk/meetings/requests.html"
+
+    overview: RequestOverview
+    items_of: Callable[[Request], Sequence[FormItem]]
+    can_mail: bool
+    has_portal: bool
+
+
+@dataclass(frozen=True, kw_only=True)
+class InstructionsPage(MeetingPage):
+    """One sheet for each holder, with the instructions of the members whom they represent."""
+
+    template = "desk/meetings/instructions.html"
+
+    overview: RequestOverview
+    items_of: Callable[[Request], Sequence[FormItem]]
+
+
+@dataclass(frozen=True, kw_only=True)
+class PaperFormPage(MeetingFormPage):
+    """The form in which an officer types in, changes or refuses one request."""
+
+    template = "desk/meetings/request.html"
+
+    request: Request
+    member: str
+    """The name of the request's member, or "" for a new request."""
+    items: Sequence[FormItem]
+
+
+@dataclass(frozen=True)
+class Acceptance:
+    """The officer's decision on one ticked request."""
+
+    member: int
+    row: str
+    """The name of its row in the form: the member's number, a hyphen, and `seen`."""
+    seen: str
+    holder: str
+    is_guest: bool
+
+
+async def _settle(ctx: DeskContext) -> tuple[Meeting, dict[int, Request]]:
     return await ctx.desk.run(lambda client: settle(client, ctx.desk.folder, meeting_name(ctx)))
 
 
-async def _show_list(
-    ctx: DeskContext, template: str, errors: Sequence[FieldError] = ()
-) -> Response:
-    meeting, requests = await _settled(ctx)
-    holders = {each.member: each.holder for each in meeting.proxies}
-    standing = {n: it for n, it in requests.items() if it.stands}
-    waiting = [n for n, it in standing.items() if it.state == "waiting"]
-    revoked = [n for n, it in standing.items() if it.state == "accepted" and n not in holders]
-    undecided = [*waiting, *(n for n in revoked if n not in meeting.present)][:MAX_DECIDED_AT_ONCE]
-    chairs = {
-        holders[n] for n in holders.keys() & standing.keys() - {*waiting} if not standing[n].holder
-    }
-    chair = chairs.pop() if len(chairs) == 1 else 0
-
-    def read(directory: Directory) -> dict[str, object]:
-        members = MeetingMembers(directory, meeting.terms, guests=True)
-        suggest = partial(absence.suggest_holder, directory, members)
-        suggested = {n: suggest(requests[n]) for n in undecided if requests[n].holder}
-        wanted = {n: suggested.get(n) or requests[n].holder.casefold() or chair for n in waiting}
-        return {
-            "expected": [absence.expected(directory, meeting, it) for it in ({}, wanted)],
-            "names": members.names({*requests, *holders, *holders.values(), *suggested.values()}),
-            "people": directory.by_numbers(requests),
-            "suggested": suggested,
-        }
-
-    return show(
-        ctx,
-        template,
-        meeting,
-        422 if errors else 200,
-        can_mail=ctx.desk.organisation.mail.is_set_up,
-        chair=chair,
-        errors=errors,
-        filled=ctx.filled,
-        has_portal=bool(ctx.desk.portal_url),
-        holders=holders,
-        items_of=lambda request: [*form_items(meeting, request, ctx.gettext)],
-        requests=requests,
-        undecided=undecided,
-        **await ctx.members(read),
-    )
+async def _read_overview(ctx: DeskContext) -> tuple[Meeting, RequestOverview]:
+    meeting, requests = await _settle(ctx)
+    overview = await ctx.members(lambda directory: read_overview(directory, meeting, requests))
+    return meeting, overview
 
 
 @desk_page
 async def listing(ctx: DeskContext) -> Response:
     """List the requests, with the quorum to expect."""
-    return await _show_list(ctx, "requests.html")
+    return await _show_list(ctx)
+
+
+async def _show_list(ctx: DeskContext, errors: Sequence[FieldError] = ()) -> Response:
+    meeting, overview = await _read_overview(ctx)
+    page = RequestsPage(
+        meeting=meeting,
+        filled=ctx.filled,
+        errors=errors,
+        overview=overview,
+        items_of=lambda request: form_items(meeting, request, ctx.gettext),
+        can_mail=ctx.desk.organisation.mail.is_set_up,
+        has_portal=bool(ctx.desk.portal_url),
+    )
+    return show_form(ctx, page)
 
 
 @desk_page
 async def sheets(ctx: DeskContext) -> Response:
     """Show each holder's instructions, for printing."""
-    return await _show_list(ctx, "instructions.html")
+    meeting, overview = await _read_overview(ctx)
+    page = InstructionsPage(
+        meeting=meeting,
+        overview=overview,
+        items_of=lambda request: form_items(meeting, request, ctx.gettext),
+    )
+    return show(ctx, page)
 
 
 @meeting_action(LIST)
@@ -108,88 +143,133 @@ async def blank_form(ctx: DeskContext) -> Response:
     return document_response(blank_proxy_form(mailing, sender.language).encode())
 
 
+def parse_acceptances(form: Form, requests: Mapping[int, Request]) -> list[Acceptance]:
+    """Return the decisions on the ticked requests, oldest first."""
+    rows = _ticked_rows(form)
+    acceptances = list[Acceptance]()
+    for number, request in requests.items():
+        row = rows.get(str(number))
+        if row is None:
+            continue
+        # A request for "the chair" takes its holder from one shared field, unless its row has one.
+        field = row if form.text(row) or request.holder else "chair"
+        _, _, seen = row.partition("-")
+        is_guest = form.is_set(f"guest-{field}")
+        acceptances.append(Acceptance(number, row, seen, form.value(field), is_guest))
+    return acceptances
+
+
+def _ticked_rows(form: Form) -> dict[str, str]:
+    """Return the names of the ticked rows, by the member's number."""
+    rows = form.values("accept")[:MAX_DECIDED_AT_ONCE]
+    return {row.partition("-")[0]: row for row in rows}
+
+
 @desk_page
 async def accept(ctx: DeskContext) -> Response:
     """Accept the ticked requests, oldest first. One that fails does not hold up the others."""
-    (meeting, requests), value = await _settled(ctx), partial(form_value, ctx.filled)
+    meeting, requests = await _settle(ctx)
+    acceptances = parse_acceptances(ctx.form, requests)
     errors = list[FieldError]()
     warnings = list[Text]()
-    ticked = {it.partition("-")[0]: it for it in ctx.filled.get("accept", ())[:MAX_DECIDED_AT_ONCE]}
 
-    def work(directory: Directory) -> None:
-        for number in (each for each in requests if str(each) in ticked):
-            row = ticked[str(number)]
-            field = row if value(row).strip() or requests[number].holder else "chair"
-            seen = row.partition("-")[2]
-            is_guest = bool(value(f"guest-{field}"))
+    def accept_all(directory: Directory) -> None:
+        for decision in acceptances:
             try:
                 given = absence.accept(
-                    directory, meeting, number, seen, value(field), is_guest=is_guest
+                    directory,
+                    meeting,
+                    decision.member,
+                    decision.seen,
+                    decision.holder,
+                    is_guest=decision.is_guest,
                 )
-                warnings.extend([error_text(given.warning)] if given.warning else [])
             except (LocalError, MeetingRefused) as error:
-                errors.append(FieldError(row, refusal_text(error)))
+                errors.append(FieldError(decision.row, refusal_text(error)))
+                continue
+            if given.warning:
+                warnings.append(error_text(given.warning))
 
-    await ctx.members(work)
+    await ctx.members(accept_all)
     if errors:
-        return await _show_list(ctx, "requests.html", errors)
-    done = lazy("Requests accepted: %(count)s", count=len(ticked))
-    return back_to(ctx, LIST, "warn" if warnings or not ticked else "good", [done, *warnings])
+        return await _show_list(ctx, errors)
+    count = len(_ticked_rows(ctx.form))
+    title = lazy("Requests accepted: %(count)s", count=count)
+    return back_to(ctx, LIST, "warn" if warnings or not count else "good", [title, *warnings])
 
 
 @meeting_action(LIST)
 async def refuse(ctx: DeskContext) -> Response:
     """Refuse a request, with the reason that the member reads."""
-    (meeting, requests), value = await _settled(ctx), partial(form_value, ctx.filled)
-    number = _request_of(requests, value("number")).member
-    seen = value("seen")
-    await ctx.members(lambda it: absence.refuse(it, meeting, number, seen, value("reason")))
+    meeting, requests = await _settle(ctx)
+    number = _request_of(requests, ctx.form.value("number")).member
+    seen = ctx.form.value("seen")
+    reason = ctx.form.value("reason")
+    await ctx.members(lambda directory: absence.refuse(directory, meeting, number, seen, reason))
     return back_to(ctx, LIST, "info", [lazy("The request is refused")])
 
 
 def _request_of(requests: Mapping[int, Request], number: str) -> Request:
-    return next((it for it in requests.values() if str(it.member) == number), Request(0, ""))
+    """Return the request of the member with this number, or an empty one."""
+    for request in requests.values():
+        if str(request.member) == number:
+            return request
+    return Request(member=0, login="")
 
 
 @meeting_action(LIST)
 async def paper_form(ctx: DeskContext) -> Response:
     """Show or save a form that the officer types in. It replaces no request that was not shown."""
-    (meeting, requests), errors = await _settled(ctx), list[FieldError]()
+    meeting, requests = await _settle(ctx)
     request = _request_of(requests, ctx.query("number"))
+    form = ctx.form
+    if not form.fields:
+        return await _show_paper_form(ctx, meeting, request)
 
     def save(directory: Directory) -> None:
         nonlocal request
-        member = MeetingMembers(directory, meeting.terms).find(ctx.form.value("member"))
+        member = MeetingMembers(directory, meeting.terms).find(form.value("member"))
         require_entry(directory, meeting, member)
-        request = requests.get(member.number, request)
-        wanted = read_request(meeting, ctx.filled)
-        seen = ctx.form.value("seen")
-        sender = absence.Sender(member.number, member.login_id)
-        submit = partial(absence.submit, directory.client, ctx.desk.folder, meeting.name)
-        submit(sender, seen, *wanted, is_edit=ctx.form.value("edits") == str(member.number))
+        request = requests.get(member.number, request)  # an error page shows this member's
+        submitted = parse_request(meeting, form)
+        absence.submit(
+            directory.client,
+            ctx.desk.folder,
+            meeting.name,
+            absence.Sender(member.number, member.login_id),
+            submitted.seen,
+            submitted.holder,
+            submitted.instructions,
+            is_edit=form.value("edits") == str(member.number),
+        )
 
     try:
-        if ctx.filled:
-            await ctx.members(save)
-            return back_to(ctx, LIST, "good", [lazy("The form is saved")])
+        await ctx.members(save)
     except absence.StaleFormError:
-        errors.append(FieldError("member", _EXISTS))
+        errors = [FieldError("member", _EXISTS)]
     except FormError as invalid:
-        errors += invalid.errors
+        errors = list(invalid.errors)
     except LocalError as error:
-        errors.append(FieldError("member", refusal_text(error)))
-    name = (await read_names(ctx, meeting, [request.member])).get(request.member, "")
-    return show(
-        ctx,
-        "request.html",
-        meeting,
-        422 if errors else 200,
+        errors = [FieldError("member", refusal_text(error))]
+    else:
+        return back_to(ctx, LIST, "good", [lazy("The form is saved")])
+    return await _show_paper_form(ctx, meeting, request, errors)
+
+
+async def _show_paper_form(
+    ctx: DeskContext, meeting: Meeting, request: Request, errors: Sequence[FieldError] = ()
+) -> Response:
+    names = await read_names(ctx, meeting, [request.member])
+    name = names.get(request.member, "")
+    page = PaperFormPage(
+        meeting=meeting,
+        filled=ctx.filled or {**filled_from(meeting, request), "member": [name]},
         errors=errors,
-        filled=ctx.filled or filled_from(meeting, request) | {"member": [name]},
-        items=[*form_items(meeting, request, ctx.gettext)],
-        member=name,
         request=request,
+        member=name,
+        items=form_items(meeting, request, ctx.gettext),
     )
+    return show_form(ctx, page)
 
 
 ROUTES = [

@@ -25,28 +25,37 @@ def allow_camera(response: Response) -> Response:
 
 @desk_page
 async def read_frame(ctx: DeskContext) -> Response:
-    """Return the text of the QR code in a JPEG picture. With `width`, it has one byte a pixel."""
-    if (frame := ctx.files.get("frame")) is None:
+    """Return the text of the QR code in a picture.
+
+    The picture is a JPEG. If the form has a `width`, it is grey pixels of one byte each instead.
+    """
+    frame = ctx.files.get("frame")
+    if frame is None:
         raise HTTPException(400)
     try:
-        text = await asyncio.to_thread(_read, frame.content, ctx.form.value("width"))
+        text = await asyncio.to_thread(_read_qr_code, frame.content, ctx.form.value("width"))
     except (OSError, SyntaxError, ValueError):  # Pillow raises each of them
         raise HTTPException(400) from None
     return JSONResponse({"text": text})
 
 
-def _read(content: bytes, typed_width: str) -> str:
-    pixels, width = (content, int(typed_width[:9])) if typed_width else _decode(content)
+def _read_qr_code(content: bytes, typed_width: str) -> str:
+    if typed_width:
+        pixels = content
+        width = int(typed_width[:9])
+    else:
+        pixels, width = _decode_jpeg(content)
     if not 0 < width <= len(pixels) <= MAX_FRAME_PIXELS or len(pixels) % width:
         raise ValueError("no picture")
-    if max(width, height := len(pixels) // width) > _MAX_FRAME_SIDE_PX:
+    height = len(pixels) // width
+    if max(width, height) > _MAX_FRAME_SIDE_PX:
         raise ValueError("too long")
     formats = zxingcpp.BarcodeFormats(zxingcpp.BarcodeFormat.QRCode)  # a global would leak at exit
     codes = zxingcpp.read_barcodes(memoryview(pixels).cast("B", shape=[height, width]), formats)
     return str(codes[0].text) if codes else ""
 
 
-def _decode(jpeg: bytes) -> tuple[bytes, int]:
+def _decode_jpeg(jpeg: bytes) -> tuple[bytes, int]:
     """Return a picture's grey pixels, and its width."""
     from PIL.JpegImagePlugin import JpegImageFile  # noqa: PLC0415 - slow to import
 

@@ -5,19 +5,24 @@ from quorate_office.meetings.participants import forget_deleted
 from quorate_web.desk.state import DeskSite
 
 POLL_S = 0.2
+"""The pause between the steps of one count."""
 LOOK_EVERY_S = 10
+"""How often the desk looks for closed secret votes, which another desk may have closed."""
 FORGET_EVERY_S = 3600
 
 
 class _Counts:
-    made: SecretCounts | None = None
+    """Holds the desk's `SecretCounts`, which is made on first use."""
+
+    counts: SecretCounts | None = None
 
 
 def counts_of(desk: DeskSite) -> SecretCounts:
     """Return the desk's counts of secret votes."""
-    state = desk.state.of(_Counts)
-    state.made = state.made or SecretCounts(desk.state.jobs, desk.connect, desk.folder, POLL_S)
-    return state.made
+    holder = desk.state.of(_Counts)
+    if holder.counts is None:
+        holder.counts = SecretCounts(desk.state.jobs, desk.connect, desk.folder, POLL_S)
+    return holder.counts
 
 
 def schedule(desk: DeskSite) -> None:

@@ -5,9 +5,18 @@ from collections.abc import Collection, Iterable, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from functools import partial
+from itertools import chain
 from typing import NamedTuple
 
-from quorate_client import Client, EntitledSet, LocalError, Meeting, NotFound, VoteState
+from quorate_client import (
+    Client,
+    EntitledSet,
+    LocalError,
+    Meeting,
+    MeetingVote,
+    NotFound,
+    VoteState,
+)
 from quorate_counting.answers import Answer
 from quorate_counting.naming import describe_answer
 from quorate_counting.publishing.sentences import Translate, display_names
@@ -21,10 +30,11 @@ from quorate_web.server.i18n import Text
 from quorate_web.server.i18n.errors import error_text
 
 MAX_MISSING_NAMES = 200
+"""While more ballots than this are missing, the page lists no names."""
 
 
 class Named(NamedTuple):
-    """A member, and the holder of their proxy if that has their ballot."""
+    """A member's name, and that of the holder who casts their ballot by proxy, if any."""
 
     name: str
     holder: str = ""
@@ -32,18 +42,25 @@ class Named(NamedTuple):
 
 
 class Missing(NamedTuple):
-    """The ballots that are not in."""
+    """The members who have not voted yet, and those who were given a paper."""
 
     online: Sequence[Named] = ()
     on_paper: Sequence[Named] = ()
 
 
-class _NotVoted(dict[str, tuple[int, set[int]]]):
-    """By vote and opening: its ballots at the last look, and the numbers that had cast none."""
+class _LastLook(NamedTuple):
+    """A vote's number of ballots at the last poll, and the numbers that had cast none by then."""
+
+    ballots: int
+    not_voted: set[int]
+
+
+class _LastLooks(dict[str, _LastLook]):
+    """The last look at each open vote, by its name and the time of its opening."""
 
 
 async def read_missing(ctx: DeskContext, meeting: Meeting) -> Missing | None:
-    """Return who has not voted in the open vote. A poll asks only for those missing before."""
+    """Return who has not voted in the open vote, or None if no vote is open."""
     vote = votes.current_vote(meeting)
     if vote is None or vote.presence is None or vote.state != VoteState.OPEN:
         return None
@@ -51,26 +68,42 @@ async def read_missing(ctx: DeskContext, meeting: Meeting) -> Missing | None:
         return Missing()
     if vote.presence.voting.voters - vote.ballots - vote.paper_marks > MAX_MISSING_NAMES:
         return Missing()
-    now = await ctx.client.get_meeting(meeting.name, numbers=True)
-    if (entitled := now.entitled) is None:
+    with_numbers = await ctx.client.get_meeting(meeting.name, numbers=True)
+    entitled = with_numbers.entitled
+    if entitled is None:
         return Missing()
-    kept = ctx.desk.state.of(_NotVoted)
-    key = f"{vote.name} {vote.opened_us}"
-    ballots, numbers = kept.get(key, (0, set(entitled.voters)))
-    if ballots != vote.ballots:
-        look = partial(turnout.not_voted, meeting=meeting, vote=vote.name, among=numbers)
-        numbers = await ctx.desk.run(look)
-        keep_recent(kept, key, (vote.ballots, numbers))
-    members = {entitled.voters[each] for each in numbers if each in entitled.voters}
-    marked = {entitled.voters[each] for each in now.on_paper}
-    named = await _named(ctx, meeting, entitled, members | marked)
+
+    # `entitled.voters` maps a member's or a card's number to the member whose ballot it is.
+    not_voted = await _read_not_voted(ctx, meeting, vote, entitled)
+    missing = {entitled.voters[number] for number in not_voted if number in entitled.voters}
+    on_paper = {entitled.voters[number] for number in with_numbers.on_paper}
+    named = await _read_named(ctx, meeting, entitled, missing | on_paper)
     return Missing(
-        _sorted(map(named.__getitem__, members - marked)), _sorted(map(named.__getitem__, marked))
+        online=_by_name(named[member] for member in missing - on_paper),
+        on_paper=_by_name(named[member] for member in on_paper),
     )
 
 
+async def _read_not_voted(
+    ctx: DeskContext, meeting: Meeting, vote: MeetingVote, entitled: EntitledSet
+) -> set[int]:
+    """Return the numbers without a ballot. The nodes are asked only about those missing before."""
+    looks = ctx.desk.state.of(_LastLooks)
+    key = f"{vote.name} {vote.opened_us}"
+    last = looks.get(key, _LastLook(0, set(entitled.voters)))
+    if last.ballots == vote.ballots:
+        return last.not_voted
+    look = partial(turnout.not_voted, meeting=meeting, vote=vote.name, among=last.not_voted)
+    not_voted = await ctx.desk.run(look)
+    keep_recent(looks, key, _LastLook(vote.ballots, not_voted))
+    return not_voted
+
+
 class Takers(NamedTuple):
-    """Who may want a paper again, by who casts the ballots, and a warning about their secrecy."""
+    """The members who probably want a paper again, and a warning about their secrecy.
+
+    Each group is one person's ballots: their own, and those of their proxies.
+    """
 
     groups: Sequence[Sequence[marking.Person]] = ()
     warning: Text | None = None
@@ -84,10 +117,10 @@ async def read_paper_takers(ctx: DeskContext, meeting: Meeting) -> Takers:
 
     def read(client: Client) -> Takers:
         poll = Poll.of(client, ctx.desk.codes(), vote.name)
-        found = marking.likely_takers(poll, client.get_meeting(meeting.name, numbers=True))
-        everybody = [each for people in found for each in people]
+        groups = marking.likely_takers(poll, client.get_meeting(meeting.name, numbers=True))
+        everybody = list(chain.from_iterable(groups))
         warning = marking.secrecy_warning(poll, everybody) if poll.sealed else None
-        return Takers(found, error_text(warning) if warning else None)
+        return Takers(groups, error_text(warning) if warning else None)
 
     with suppress(LocalError, NotFound):  # the chair can do without
         return await ctx.desk.run(read)
@@ -97,37 +130,46 @@ async def read_paper_takers(ctx: DeskContext, meeting: Meeting) -> Takers:
 async def read_roll_call(ctx: DeskContext, meeting: Meeting) -> list[tuple[str, list[Named]]]:
     """Return each answer to the latest vote with its members, if that is a published roll call."""
     vote = meeting.current
-    is_listed = vote and vote.draft.roll_call and vote.state == VoteState.PUBLISHED
-    if vote is None or not is_listed or vote.deleted or ctx.is_refresh:
+    if vote is None or ctx.is_refresh:
+        return []
+    if not vote.draft.roll_call or vote.state != VoteState.PUBLISHED or vote.deleted:
         return []
     rows = await ctx.client.list_roll_call(vote.name)
     entitled = await ctx.client.get_entitled(meeting.name, vote.name)
-    named = await _named(ctx, meeting, entitled, set(entitled.voters.values()))
-    groups = dict[str, list[Named]]()
-    for row in sorted(rows, key=lambda each: each.vote):
+    unlisted = await _read_named(ctx, meeting, entitled, set(entitled.voters.values()))
+    by_answer = dict[str, list[Named]]()
+    for row in sorted(rows, key=lambda row: row.vote):
         answers = zip(vote.draft.questions, json.loads(row.vote), strict=True)
-        words = " · ".join(_describe(*each, ctx.gettext) for each in answers)
-        groups.setdefault(words, []).append(named.pop(row.member)._replace(on_paper=row.on_paper))
-    if named:
-        groups[ctx.gettext("Did not vote")] = list(named.values())
-    return [(words, _sorted(members)) for words, members in groups.items()]
+        words = " · ".join(_describe(question, answer, ctx.gettext) for question, answer in answers)
+        member = unlisted.pop(row.member)._replace(on_paper=row.on_paper)
+        by_answer.setdefault(words, []).append(member)
+    if unlisted:
+        by_answer[ctx.gettext("Did not vote")] = list(unlisted.values())
+    return [(words, _by_name(members)) for words, members in by_answer.items()]
 
 
 def _describe(question: Question, answer: Answer | int, gettext: Translate) -> str:
-    if isinstance(answer, int):
+    if isinstance(answer, int):  # a spoilt paper
         return gettext("Invalid")
-    named = replace(question, choices=tuple(display_names(question, gettext)))
-    return describe_answer(named, answer) if answer else gettext("Abstentions")
+    if not answer:
+        return gettext("Abstentions")
+    translated = replace(question, choices=tuple(display_names(question, gettext)))
+    return describe_answer(translated, answer)
 
 
-async def _named(
+async def _read_named(
     ctx: DeskContext, meeting: Meeting, entitled: EntitledSet, members: Collection[int]
 ) -> dict[int, Named]:
-    holders = {each.member: each.holder for each in entitled.proxies if each.member in members}
+    """Return these members with their holders, by number. An unknown name is the number."""
+    holders = {proxy.member: proxy.holder for proxy in entitled.proxies if proxy.member in members}
     numbers = {*members, *holders.values()}
-    names = {each: str(each) for each in numbers} | await read_names(ctx, meeting, numbers)
-    return {each: Named(names[each], names.get(holders.get(each, 0), "")) for each in members}
+    names = {number: str(number) for number in numbers}
+    names |= await read_names(ctx, meeting, numbers)
+    return {
+        member: Named(names[member], names[holders[member]] if member in holders else "")
+        for member in members
+    }
 
 
-def _sorted(members: Iterable[Named]) -> list[Named]:
-    return sorted(members, key=lambda each: each.name.casefold())
+def _by_name(members: Iterable[Named]) -> list[Named]:
+    return sorted(members, key=lambda member: member.name.casefold())

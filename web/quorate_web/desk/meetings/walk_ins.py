@@ -1,27 +1,48 @@
 """Desk views that add a missing member at the door, and check them in."""
 
 from collections.abc import Sequence
+from dataclasses import dataclass
+from functools import partial
 
 from starlette.responses import Response
 
 from quorate_client import LocalError, Meeting
 from quorate_office.meetings.door import set_attendance
+from quorate_office.meetings.door_lists import Weights, read_weights
 from quorate_office.meetings.refusals import MeetingRefused
 from quorate_office.meetings.walk_ins import WalkIn, add_walk_in
 from quorate_office.roll.directory import Directory, Member
 from quorate_office.roll.members import MemberError, RollRefused
-from quorate_office.roll.shares.units import weight_unit
 from quorate_web.desk.fields import FieldError, FormError
-from quorate_web.desk.meetings.meeting_request import back_to, read_meeting, refusal_text, show
+from quorate_web.desk.meetings.meeting_request import (
+    MeetingFormPage,
+    back_to,
+    read_meeting,
+    refusal_text,
+    show_form,
+)
 from quorate_web.desk.refusals import describe_error, roll_error
 from quorate_web.desk.request import DeskContext, desk_page
 from quorate_web.desk.state import keep_recent
 from quorate_web.desk.weights import typed_weight
+from quorate_web.server.form import Form
 from quorate_web.server.i18n import lazy
 from quorate_web.server.request import redirect
 
 PATH = "/meeting/add"
 _DOOR = "/meeting/door"
+_MAX_DIGITS = 18
+
+
+@dataclass(frozen=True, kw_only=True)
+class WalkInPage(MeetingFormPage):
+    """The form for a missing member."""
+
+    template = "desk/meetings/walk_in.html"
+
+    weights: Weights
+    alike: Sequence[Member]
+    """The members who may be the same person. The officer has to rule them out."""
 
 
 class _Added(dict[str, int]):
@@ -37,20 +58,11 @@ async def form(ctx: DeskContext) -> Response:
 async def _show(
     ctx: DeskContext, meeting: Meeting, *errors: FieldError, alike: Sequence[Member] = ()
 ) -> Response:
-    is_weighted, unit = await ctx.members(
-        lambda it: (it.counts(meeting.terms.groups).is_weighted, weight_unit(it.codes).text)
+    weights = await ctx.members(lambda directory: read_weights(directory, meeting))
+    page = WalkInPage(
+        meeting=meeting, filled=ctx.filled, errors=errors, weights=weights, alike=alike
     )
-    return show(
-        ctx,
-        "walk_in.html",
-        meeting,
-        422 if errors else 200,
-        alike=alike,
-        errors=errors,
-        filled=ctx.filled,
-        is_weighted=is_weighted,
-        unit=unit,
-    )
+    return show_form(ctx, page)
 
 
 @desk_page
@@ -58,7 +70,7 @@ async def add(ctx: DeskContext) -> Response:
     """Add a member and check them in, unless somebody on the list may be the same person."""
     meeting = await read_meeting(ctx, numbers=True)
     try:
-        found = await ctx.members(lambda directory: _add(ctx, directory, meeting))
+        outcome = await ctx.members(lambda directory: _add(ctx, directory, meeting))
     except FormError as invalid:
         return await _show(ctx, meeting, *invalid.errors)
     except MemberError as error:
@@ -66,32 +78,43 @@ async def add(ctx: DeskContext) -> Response:
         return await _show(ctx, meeting, FieldError(field, describe_error(error)))
     except RollRefused as refusal:
         return ctx.show_message(*roll_error(refusal.result), status=409)
-    if isinstance(found, list):
-        return await _show(ctx, meeting, alike=found)
+    if isinstance(outcome, list):
+        return await _show(ctx, meeting, alike=outcome)
+
+    number = outcome
     try:
-        await ctx.members(lambda it: set_attendance(it, meeting.name, found, present=True))
+        await ctx.members(
+            partial(set_attendance, meeting=meeting.name, number=number, present=True)
+        )
     except (MeetingRefused, LocalError) as error:
         title = lazy("The member is added, but not checked in")
         return back_to(ctx, _DOOR, "warn", [title, refusal_text(error)])
-    return redirect(_DOOR, name=meeting.name, added=str(found))
+    return redirect(_DOOR, name=meeting.name, added=str(number))
+
+
+def parse_walk_in(form: Form, meeting: Meeting, weight: int) -> WalkIn:
+    """Return the form's new member. It asks for a group only if the meeting has several."""
+    groups = meeting.terms.groups
+    return WalkIn(
+        name=form.value("display_name"),
+        group=groups[0] if len(groups) == 1 else form.value("group"),
+        member_number=form.value("member_number"),
+        weight=weight,
+    )
 
 
 def _add(ctx: DeskContext, directory: Directory, meeting: Meeting) -> int | list[Member]:
     """Return the new member's number, or their look-alikes."""
-    name, group, number = (
-        ctx.form.value(field) for field in ("display_name", "group", "member_number")
-    )
-    groups = meeting.terms.groups
-    weight = typed_weight(ctx, directory.client)
-    new = WalkIn(name, groups[0] if len(groups) == 1 else group, number, weight)
-    seen = ctx.filled.get("none_of", ())
-    ruled_out = {int(each[:18]) for each in seen if each.isdecimal()}
+    walk_in = parse_walk_in(ctx.form, meeting, typed_weight(ctx, directory.client))
+    ruled_out = {
+        int(number[:_MAX_DIGITS]) for number in ctx.form.values("none_of") if number.isdecimal()
+    }
     added = ctx.desk.state.of(_Added)
     key = ctx.action_id.hex()
     with directory.codes.locked():
         if key not in added:
-            found = add_walk_in(directory, meeting, new, is_none_of=ruled_out)
-            if isinstance(found, list):
-                return found
-            keep_recent(added, key, found.number)
+            outcome = add_walk_in(directory, meeting, walk_in, is_none_of=ruled_out)
+            if isinstance(outcome, list):
+                return outcome
+            keep_recent(added, key, outcome.number)
         return added[key]

@@ -1,13 +1,28 @@
-"""The page "I cannot come", and the instructions that a holder's phone asks for."""
+"""The portal's page "I cannot come", and the instructions that a holder's phone asks for.
+
+The portal has no session, so each of the member's forms carries their voting code.
+"""
 
 import asyncio
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
 from functools import partial
+from typing import NamedTuple
 
 from starlette.responses import JSONResponse, Response
 
-from quorate_client import Client, InvalidRequest, NotFound, QuorateError, Unauthenticated
+from quorate_client import (
+    Client,
+    InvalidRequest,
+    Meeting,
+    MeetingVote,
+    MyMeeting,
+    NotFound,
+    QuorateError,
+    Unauthenticated,
+)
 from quorate_common.logs import once_a_minute
+from quorate_counting.publishing.sentences import Translate
 from quorate_office.i18n import translations
 from quorate_office.meetings import absence
 from quorate_office.meetings.proxy_requests import (
@@ -19,11 +34,18 @@ from quorate_office.meetings.proxy_requests import (
 from quorate_office.meetings.refusals import MeetingRefused
 from quorate_proto.signing.codes import read_code
 from quorate_web.desk.fields import FieldError, FormError
-from quorate_web.desk.portal.proxy_form import ballot_fields, filled_from, form_items, read_request
+from quorate_web.desk.portal.proxy_form import (
+    FormItem,
+    ballot_fields,
+    filled_from,
+    form_items,
+    parse_request,
+)
 from quorate_web.desk.portal.request import BUSY, Visit, portal_page
-from quorate_web.server.form import FormFields, form_value
+from quorate_web.server.form import Form, FormFields
 from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.middleware.rate_limit import Rate
+from quorate_web.server.page import Page
 from quorate_web.server.request import LOGIN_ERRORS, read_form
 from quorate_web.server.session import decode_session, decode_value
 
@@ -33,7 +55,7 @@ HALL = Rate(3000, 3000, "the portal's limit on requests for instructions")
 HOLDER = Rate(60, 60, "the limit on one holder's requests for instructions")
 _OTHER_CODE = lazy("This code does not work here. Use your newest invitation to this meeting.")
 _STALE = lazy("This page was out of date. Check where your request stands now.")
-_NO_MEMBER = InvalidRequest, NotFound, Unauthenticated
+_NO_MEMBER = (InvalidRequest, NotFound, Unauthenticated)
 _log = once_a_minute(__name__)
 
 
@@ -44,10 +66,51 @@ class _Threads(asyncio.Semaphore):
         super().__init__(2)
 
 
+@dataclass(frozen=True, kw_only=True)
+class CodePage(Page):
+    """The question for the member's code."""
+
+    template = "desk/portal/absent_code.html"
+
+    name: str
+    """The name of the meeting."""
+    error: Text | None
+    filled: FormFields
+    """A form that was sent with a wrong code. The page carries it along, to send it again."""
+
+
+@dataclass(frozen=True, kw_only=True)
+class AbsentPage(Page):
+    """The state of a member's request, and the form for making or changing it."""
+
+    template = "desk/portal/absent.html"
+
+    meeting: Meeting
+    mine: MyMeeting
+    code: str
+    request: Request
+    holder: str
+    """The name of the person who holds the member's proxy now, or ""."""
+    lines: Sequence[str]
+    """Sentences on the state of the request."""
+    items: Sequence[FormItem]
+    filled: FormFields
+    errors: Sequence[FieldError]
+    again: str = ""
+    """No links to other languages: this page answers a POST, which a link cannot repeat."""
+
+
+class _HeldBallot(NamedTuple):
+    """A vote in which a holder's card may cast for a member."""
+
+    card: int
+    member: int
+    vote: MeetingVote
+
+
 def _ask_for_code(visit: Visit, status: int, error: Text | None, filled: FormFields) -> Response:
-    """The page carries a filled-in form along, so that it can be sent again."""
     name = visit.request.query_params.get("meeting", "")
-    return visit.render("absent_code.html", status, error=error, filled=filled, name=name)
+    return visit.render_page(CodePage(name=name, error=error, filled=filled), status)
 
 
 @portal_page
@@ -59,12 +122,15 @@ async def entrance(visit: Visit) -> Response:
 @portal_page
 async def form(visit: Visit) -> Response:
     """Show a member their request, after any change that they have sent."""
-    (filled, _), desk = await read_form(visit.request, max_files=0), visit.desk
+    filled, _ = await read_form(visit.request, max_files=0)
+    posted = Form(filled)
+    desk = visit.desk
     name = visit.request.query_params.get("meeting", "")
     try:
-        code = read_code(form_value(filled, "code"))
+        code = read_code(posted.value("code"))
     except ValueError:
         return _ask_for_code(visit, 422, LOGIN_ERRORS["slip"], filled)
+
     try:
         key = await desk.client.voter_by_code(code=code)
         mine = await desk.client.my_meeting(name, key)
@@ -74,40 +140,48 @@ async def form(visit: Visit) -> Response:
             return _ask_for_code(visit, 429, LOGIN_ERRORS["often"], filled)
         sender = absence.Sender(mine.number, mine.name, key.public_bytes)
         async with desk.state.of(_Threads):
-            errors = await desk.run(partial(_save, visit, name, sender, filled))
-            meeting, requests = await desk.run(lambda it: settle(it, desk.folder, name))
-        holder = (await desk.client.my_meeting(name, key)).represented_by
+            errors = await desk.run(lambda client: _save(client, visit, name, sender, posted))
+            meeting, requests = await desk.run(lambda client: settle(client, desk.folder, name))
+        holder = (await desk.client.my_meeting(name, key)).represented_by  # saving may end it
     except _NO_MEMBER:
         return _ask_for_code(visit, 403, _OTHER_CODE, filled)
     except QuorateError as error:
         _log.warning(f"the portal cannot take proxy forms: {error}")
         return _ask_for_code(visit, 503, BUSY, filled)
+
     request = requests.get(mine.number, Request(mine.number, mine.name))
     gettext = translations(visit.language).gettext
-    return visit.render(
-        "absent.html",
-        422 if errors else 200,
-        again="",
-        code=code,
-        errors=errors,
-        filled=filled if errors and "holder" in filled else filled_from(meeting, request),
-        holder=holder,
-        items=[*form_items(meeting, request, gettext)],
-        lines=absence.describe_request(request, holder, gettext),
+    page = AbsentPage(
         meeting=meeting,
         mine=mine,
+        code=code,
         request=request,
+        holder=holder,
+        lines=absence.describe_request(request, holder, gettext),
+        items=form_items(meeting, request, gettext),
+        filled=filled if errors and "holder" in posted else filled_from(meeting, request),
+        errors=errors,
     )
+    return visit.render_page(page, 422 if errors else 200)
 
 
 def _save(
-    visit: Visit, name: str, sender: absence.Sender, filled: FormFields, client: Client
+    client: Client, visit: Visit, name: str, sender: absence.Sender, posted: Form
 ) -> Sequence[FieldError]:
+    """Store the request, unless the form had only the code. Return the errors."""
+    if "holder" not in posted and "withdraw" not in posted:
+        return ()
     try:
-        if filled.keys() & {"holder", "withdraw"}:
-            wanted = read_request(client.get_meeting(name), filled)
-            seen = form_value(filled, "seen")
-            absence.submit(client, visit.desk.folder, name, sender, seen, *wanted)
+        submitted = parse_request(client.get_meeting(name), posted)
+        absence.submit(
+            client,
+            visit.desk.folder,
+            name,
+            sender,
+            submitted.seen,
+            submitted.holder,
+            submitted.instructions,
+        )
     except absence.StaleFormError:
         return [FieldError("state", _STALE)]
     except FormError as invalid:
@@ -123,31 +197,53 @@ async def instructions(visit: Visit) -> Response:
 
     No cookie counts here, so the voting site may ask under any of its names.
     """
-    (filled, _), desk = await read_form(visit.request, max_files=0), visit.desk
+    filled, _ = await read_form(visit.request, max_files=0)
+    posted = Form(filled)
+    desk = visit.desk
     respond = partial(JSONResponse, headers={"Access-Control-Allow-Origin": "*"})
-    if (session := decode_session(decode_value(form_value(filled, "session")))) is None:
+    session = decode_session(decode_value(posted.value("session")))
+    if session is None:
         return respond({}, 403)
+    name = posted.value("meeting")
     try:
-        mine = await desk.client.my_meeting(name := form_value(filled, "meeting"), session.token)
+        mine = await desk.client.my_meeting(name, session.token)
         if not desk.rate_limiter.allow(HOLDER, mine.name):
             return respond({}, 429)
         meeting = await desk.client.get_meeting(name)
-        held = [(it.card, it.member, vote) for it in mine.holds for vote in meeting.votes]
-        if current := meeting.vote(mine.vote):  # a proxy that has ended keeps this one ballot
-            held += [(it.card, it.member, current) for it in mine.ballots if it.card]
+        ballots = _held_ballots(meeting, mine)
+        members = {ballot.member for ballot in ballots}
         async with desk.state.of(_Threads):
-            members = {member for _, member, _ in held}
             requests = await asyncio.to_thread(read_requests, desk.folder, meeting, members)
     except QuorateError as error:
         return respond({}, 403 if isinstance(error, _NO_MEMBER) else 503)
-    found = {card: dict[str, object]() for card, _, _ in held}
-    for card, member, vote in held:
-        given = requests[member].instructions.get(vote.name) if member in requests else None
-        if given and requests[member].state == "accepted" and keeps_instructions(vote):
-            found[card][vote.name] = {
-                "wording": given.wording if given.fits(vote) else "",
-                "text": absence.describe(given, vote, translations(visit.language).gettext),
-                "fields": ballot_fields(given, vote),
-                "whole": None not in given.answers,
+    return respond(_instructions_json(ballots, requests, translations(visit.language).gettext))
+
+
+def _held_ballots(meeting: Meeting, mine: MyMeeting) -> list[_HeldBallot]:
+    ballots = list[_HeldBallot]()
+    for proxy in mine.holds:
+        ballots += [_HeldBallot(proxy.card, proxy.member, vote) for vote in meeting.votes]
+    current = meeting.vote(mine.vote)
+    if current:  # a proxy that has ended keeps its ballot in this one vote
+        for ballot in mine.ballots:
+            if ballot.card:
+                ballots.append(_HeldBallot(ballot.card, ballot.member, current))
+    return ballots
+
+
+def _instructions_json(
+    ballots: Sequence[_HeldBallot], requests: Mapping[int, Request], gettext: Translate
+) -> dict[int, dict[str, object]]:
+    by_card = {ballot.card: dict[str, object]() for ballot in ballots}
+    for card, member, vote in ballots:
+        request = requests.get(member)
+        if request is None or request.state != "accepted" or not keeps_instructions(vote):
+            continue
+        if instruction := request.instructions.get(vote.name):
+            by_card[card][vote.name] = {
+                "wording": instruction.wording if instruction.fits(vote) else "",
+                "text": absence.describe(instruction, vote, gettext),
+                "fields": ballot_fields(instruction, vote),
+                "whole": None not in instruction.answers,
             }
-    return respond(found)
+    return by_card

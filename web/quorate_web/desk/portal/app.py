@@ -5,7 +5,7 @@ from functools import partial
 from starlette.applications import Starlette
 from starlette.middleware import Middleware
 from starlette.routing import Route
-from starlette.types import ASGIApp
+from starlette.types import ASGIApp, Receive, Scope, Send
 
 from quorate_office.sign_in.flow import CALLBACK_PATH, PAGE_PATH, START_PATH
 from quorate_web.desk.portal import absent, send_link, sign_in
@@ -25,16 +25,21 @@ MAX_BODY_BYTES = 2 << 10
 BODY_TIMEOUT_S = 5.0
 
 
-def _guarded(app: ASGIApp, origin: str) -> ASGIApp:
-    """Check each request's origin and size. A proxy form may be as large as a ballot."""
-    own = partial(CsrfMiddleware, site_urls=(origin,), loopback_only=False, exact=True)
-    small = BodyLimitMiddleware(app, MAX_BODY_BYTES, BODY_TIMEOUT_S)
+def _with_request_checks(app: ASGIApp, origin: str) -> ASGIApp:
+    """Return the application behind the checks of each request's origin and size."""
+    from_own_origin = partial(CsrfMiddleware, site_urls=(origin,), loopback_only=False, exact=True)
+    with_small_body = BodyLimitMiddleware(app, MAX_BODY_BYTES, BODY_TIMEOUT_S)
     by_path: dict[str, ASGIApp] = {
-        "/proxy": own(BodyLimitMiddleware(app)),
-        absent.INSTRUCTIONS_PATH: small,
+        "/proxy": from_own_origin(BodyLimitMiddleware(app)),  # it may be as large as a ballot
+        absent.INSTRUCTIONS_PATH: with_small_body,  # the voting site asks, from its own origin
     }
-    usual = own(small)
-    return lambda scope, *rest: by_path.get(scope.get("path", ""), usual)(scope, *rest)
+    default = from_own_origin(with_small_body)
+
+    async def dispatch(scope: Scope, receive: Receive, send: Send) -> None:
+        checked = by_path.get(scope.get("path", ""), default)
+        await checked(scope, receive, send)
+
+    return dispatch
 
 
 def make_portal(desk: DeskSite, origin: str) -> Starlette:
@@ -62,10 +67,11 @@ def make_portal(desk: DeskSite, origin: str) -> Starlette:
             Middleware(AccessLogMiddleware),
             Middleware(SecurityHeadersMiddleware, (), secure=origin.startswith("https:")),
             Middleware(ErrorMiddleware),
-            Middleware(_guarded, origin),
+            Middleware(_with_request_checks, origin),
         ],
     )
-    app.state.site, app.state.settings = desk, desk.settings
+    app.state.site = desk
+    app.state.settings = desk.settings
     app.state.sign_in = SignInService(desk, origin)
     return app
 

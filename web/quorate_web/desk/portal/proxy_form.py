@@ -1,10 +1,12 @@
 """The fields of a proxy form, which the portal and the desk share.
 
-A vote's fields are those of its ballot, behind a prefix. The prefix follows from the vote's name
-and wording, so an answer never moves to a wording that its form did not show.
+A vote's fields are those of its ballot, behind a prefix: `q0` for the first question, or `q0.2` for
+its third choice in a ranking or scoring. The prefix follows from the vote's name and wording, so an
+answer never moves to a wording that its form did not show.
 """
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
 from hashlib import sha256
 from typing import Any, NamedTuple
 
@@ -17,16 +19,26 @@ from quorate_office.meetings.proxy_requests import Instruction, Request
 from quorate_office.meetings.votes import is_unopened
 from quorate_web.desk.fields import FieldError, FormError
 from quorate_web.server.ballot_form import BallotQuestion, lay_out, read_ballot
-from quorate_web.server.form import FormFields, form_value
+from quorate_web.server.form import Form
 from quorate_web.server.i18n import lazy
 
 _NONE = "none"
+"""The value of the radio button "No instruction"."""
 _CHANGED = lazy("The agenda has changed. Check your instructions, and send the form again.")
 _NO_HOLDER = lazy("Either choose the chair, or write one person's name.")
 
 
 class FormItem(NamedTuple):
-    """A vote on the form. `given` is the stored instruction, in words."""
+    """A vote on the form.
+
+    Attributes:
+        number: its number on the agenda.
+        prefix: the prefix of its fields.
+        wording: the digest of its wording.
+        papers: its questions as on a ballot. Empty if it takes no instruction.
+        given: the stored instruction in words, or "".
+        is_outdated: whether that instruction is for an earlier wording.
+    """
 
     vote: MeetingVote
     number: str
@@ -37,82 +49,139 @@ class FormItem(NamedTuple):
     is_outdated: bool
 
 
+@dataclass(frozen=True)
+class SubmittedRequest:
+    """A submitted proxy form. The fields are the arguments of `absence.submit`."""
+
+    seen: str
+    holder: str | None
+    """Empty for the chair, and None for a withdrawal."""
+    instructions: Mapping[str, Instruction]
+
+
 def _prefix(vote: MeetingVote) -> str:
-    return f"v{sha256((wording_digest(vote.draft) + vote.name).encode()).hexdigest()[:12]}-"
+    digest = sha256((wording_digest(vote.draft) + vote.name).encode()).hexdigest()
+    return f"v{digest[:12]}-"
 
 
-def form_items(meeting: Meeting, request: Request, gettext: Translate) -> Iterator[FormItem]:
-    """Yield the votes that are yet to open, or still have an instruction."""
+def form_items(meeting: Meeting, request: Request, gettext: Translate) -> list[FormItem]:
+    """Return the votes that are yet to open, or still have an instruction."""
     numbers = vote_numbers(meeting)
+    items = list[FormItem]()
     for vote in meeting.votes:
-        if (given := request.instructions.get(vote.name)) or is_unopened(vote):
-            is_offered = is_unopened(vote) and not vote.draft.secret
-            yield FormItem(
-                vote,
-                numbers[vote.name],
-                _prefix(vote),
-                wording_digest(vote.draft),
-                lay_out(vote.draft.definition(meeting.terms, 0), request.login) * is_offered,
-                describe(given, vote, gettext) if given else "",
-                given is not None and not given.fits(vote),
-            )
+        instruction = request.instructions.get(vote.name)
+        if instruction is None and not is_unopened(vote):
+            continue
+        papers = list[BallotQuestion]()
+        if is_unopened(vote) and not vote.draft.secret:
+            papers = lay_out(vote.draft.definition(meeting.terms, 0), request.login)
+        item = FormItem(
+            vote=vote,
+            number=numbers[vote.name],
+            prefix=_prefix(vote),
+            wording=wording_digest(vote.draft),
+            papers=papers,
+            given=describe(instruction, vote, gettext) if instruction else "",
+            is_outdated=instruction is not None and not instruction.fits(vote),
+        )
+        items.append(item)
+    return items
 
 
 def ballot_fields(instruction: Instruction, vote: MeetingVote) -> dict[str, list[str]]:
     """Return an instruction as the fields of its vote's ballot; none after an amendment."""
+    if not instruction.fits(vote):
+        return {}
     fields = dict[str, list[str]]()
-    answers: Sequence[Any] = instruction.answers if instruction.fits(vote) else ()
-    for at, answer in enumerate(answers):
-        if answer is None:
-            continue
-        if (kind := vote.draft.questions[at].kind) == "choosing" or not answer:
-            fields[f"q{at}"] = [*map(str, answer)] or [""]
-        elif kind == "ranking":
-            fields |= {f"q{at}.{it}": [str(n)] for n, rank in enumerate(answer, 1) for it in rank}
-        else:
-            fields |= {f"q{at}.{it}": [str(score)] for it, score in enumerate(answer) if score >= 0}
+    for index, answer in enumerate(instruction.answers):
+        if answer is not None:
+            fields |= _answer_fields(f"q{index}", vote.draft.questions[index].kind, answer)
+    return fields
+
+
+def _answer_fields(name: str, kind: str, answer: Sequence[Any]) -> dict[str, list[str]]:
+    if not answer:
+        return {name: [""]}  # a blank vote
+    if kind == "choosing":
+        return {name: [str(choice) for choice in answer]}
+    fields = dict[str, list[str]]()
+    if kind == "ranking":
+        for rank, choices in enumerate(answer, 1):
+            for choice in choices:
+                fields[f"{name}.{choice}"] = [str(rank)]
+    else:
+        for choice, score in enumerate(answer):
+            if score >= 0:  # a negative one means that the choice has no score
+                fields[f"{name}.{choice}"] = [str(score)]
     return fields
 
 
 def filled_from(meeting: Meeting, request: Request) -> dict[str, list[str]]:
     """Return the form as a stored request fills it in."""
-    is_chair = request.stands and not request.holder
-    filled = {"holder": [request.holder], "chair": ["yes" * is_chair]}
+    is_for_chair = request.stands and not request.holder
+    filled = {"holder": [request.holder], "chair": ["yes" if is_for_chair else ""]}
     for vote in instructable(meeting):
-        if given := request.instructions.get(vote.name):
-            filled |= {_prefix(vote) + name: it for name, it in ballot_fields(given, vote).items()}
+        if instruction := request.instructions.get(vote.name):
+            for name, values in ballot_fields(instruction, vote).items():
+                filled[_prefix(vote) + name] = values
     return filled
 
 
-def read_request(
-    meeting: Meeting, filled: FormFields
-) -> tuple[str | None, Mapping[str, Instruction]]:
-    """Return the holder and the instructions, for `absence.submit`. Raises FormError."""
-    if "withdraw" in filled:
-        return None, {}
-    holder = form_value(filled, "holder").strip()
+def parse_request(meeting: Meeting, form: Form) -> SubmittedRequest:
+    """Return a submitted proxy form. Raises FormError."""
+    seen = form.value("seen")
+    if "withdraw" in form:
+        return SubmittedRequest(seen, holder=None, instructions={})
     errors = list[FieldError]()
-    if bool(holder) == bool(form_value(filled, "chair")) or len(holder) > MAX_TEXT_CHARS:
+    holder = form.text("holder")
+    names_exactly_one = bool(holder) != form.is_set("chair")
+    if not names_exactly_one or len(holder) > MAX_TEXT_CHARS:
         errors.append(FieldError("holder", _NO_HOLDER))
-    votes = {_prefix(it): it for it in instructable(meeting)}
-    given = dict[str, Instruction]()
-    if votes.keys() != (shown := set(filled.get("item", ()))):
-        errors += [FieldError(it, _CHANGED) for it in sorted(votes.keys() - shown) or ["items"]]
+
+    votes = {_prefix(vote): vote for vote in instructable(meeting)}
+    shown_prefixes = set(form.values("item"))
+    if votes.keys() != shown_prefixes:
+        # If votes were only removed, the error belongs to the heading above them all.
+        places = sorted(votes.keys() - shown_prefixes) or ["items"]
+        errors += [FieldError(place, _CHANGED) for place in places]
+
+    instructions = dict[str, Instruction]()
     for prefix, vote in votes.items():
-        own = {
-            name.removeprefix(prefix): values
-            for name, values in filled.items()
-            if name.startswith(prefix) and values != [_NONE] and (any(values) or "." not in name)
-        }
-        answered = {name.partition(".")[0] for name in own}
-        answers, invalid = read_ballot(vote.draft.questions, own)
-        errors += [
-            FieldError(prefix, it.message) for it in invalid if f"q{it.question}" in answered
-        ]
-        wanted = [each if f"q{at}" in answered else None for at, each in enumerate(answers)]
-        if any(each is not None for each in wanted):
-            made = instruct(vote, wanted)
-            given[vote.name] = made._replace(wording="") if "earlier" in own else made
+        try:
+            if instruction := _parse_instruction(form, prefix, vote):
+                instructions[vote.name] = instruction
+        except FormError as invalid:
+            errors += invalid.errors
     if errors:
         raise FormError(*errors)
-    return holder, given
+    return SubmittedRequest(seen, holder, instructions)
+
+
+def _parse_instruction(form: Form, prefix: str, vote: MeetingVote) -> Instruction | None:
+    """Return the instruction for a vote, or None if no question is answered. Raises FormError."""
+    fields = _touched_fields(form, prefix)
+    answered = {name.partition(".")[0] for name in fields}
+    answers, invalid = read_ballot(vote.draft.questions, fields)
+    errors = [
+        FieldError(prefix, error.message) for error in invalid if f"q{error.question}" in answered
+    ]
+    if errors:
+        raise FormError(*errors)
+    wanted = [answer if f"q{index}" in answered else None for index, answer in enumerate(answers)]
+    if all(answer is None for answer in wanted):
+        return None
+    instruction = instruct(vote, wanted)
+    if "earlier" in fields:  # the officer has ticked that the paper has another wording
+        return instruction._replace(wording="")
+    return instruction
+
+
+def _touched_fields(form: Form, prefix: str) -> dict[str, list[str]]:
+    """Return a vote's fields without their prefix, apart from those that give no instruction."""
+    fields = dict[str, list[str]]()
+    for name, values in form.fields.items():
+        # An empty `q0` is a blank vote. An empty `q0.2` is a choice that was left alone.
+        is_empty_choice = "." in name and not any(values)
+        if name.startswith(prefix) and values != [_NONE] and not is_empty_choice:
+            fields[name.removeprefix(prefix)] = values
+    return fields

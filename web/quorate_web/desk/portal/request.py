@@ -1,4 +1,4 @@
-"""What the portal's pages share: the organisation's look, the language and the rate limit."""
+"""The request context of the portal's pages: the organisation's look, language and rate limit."""
 
 import time
 from collections.abc import Awaitable, Callable
@@ -15,31 +15,34 @@ from quorate_web.desk.state import DeskSite
 from quorate_web.server.i18n import lazy
 from quorate_web.server.i18n.locales import negotiate_language
 from quorate_web.server.middleware.rate_limit import Rate
+from quorate_web.server.page import Page
 from quorate_web.server.rendering import Renderer
 from quorate_web.site.branding import with_organisation
 from quorate_web.site.views import site
 
 PAGES = Rate(120, 120, "the portal's limit on pages")
 BUSY = lazy("This did not work just now. Please try again in a minute.")
-_LOOK_EVERY_S = 1.0
+_RELOAD_EVERY_S = 1.0
 
 
-class _Look:
-    """When the organisation's settings are read next."""
+class _Reload:
+    """The time at which the organisation's settings are read next."""
 
     due = 0.0
 
 
 def current_site(request: Request) -> DeskSite:
-    """Return the desk with the look that the voting site has, or else with its last good one."""
+    """Return the desk with the organisation's current look, or else with its last good one."""
     desk: DeskSite = request.app.state.site
-    if time.monotonic() >= (look := desk.state.of(_Look)).due:
-        look.due = time.monotonic() + _LOOK_EVERY_S
-        with suppress(LocalError):
-            configured = request.app.state.settings
-            if (settings := with_organisation(configured, desk.folder)) != desk.settings:
-                desk = replace(desk, settings=settings, renderer=Renderer(settings))
-                request.app.state.site = desk
+    reload = desk.state.of(_Reload)
+    if time.monotonic() < reload.due:
+        return desk
+    reload.due = time.monotonic() + _RELOAD_EVERY_S
+    with suppress(LocalError):
+        settings = with_organisation(request.app.state.settings, desk.folder)
+        if settings != desk.settings:
+            desk = replace(desk, settings=settings, renderer=Renderer(settings))
+            request.app.state.site = desk
     return desk
 
 
@@ -47,23 +50,27 @@ class Visit:
     """One request to the portal. `client` is the network that limits count by."""
 
     def __init__(self, request: Request) -> None:
-        self.request, self.desk = request, current_site(request)
+        self.request = request
+        self.desk = current_site(request)
         self.client = client_network(request.client.host[:100]) if request.client else ""
         query = request.query_params
         accepted = request.headers.get("accept-language", "")[:200]
         chosen = (query.get("language") or query.get("lang") or "")[:5]
         self.language = negotiate_language(chosen, accepted, self.desk.settings.language)
 
-    def render(self, template: str, status: int = 200, **variables: object) -> Response:
-        """Respond with one of the portal's templates."""
-        common = {"again": f"{self.request.scope['path']}?", "voting_site": self.desk.served_site}
+    def render_page(self, page: Page, status: int = 200) -> Response:
+        """Respond with a page in the portal's layout."""
         renderer = self.desk.renderer
-        common["styles"] = (
-            renderer.inline_styles
-        )  # a member comes once, so files only cost requests
-        page = renderer.render(f"desk/portal/{template}", self.language, common | variables)
+        layout = {
+            # The links to other languages append `language=…` to this.
+            "again": f"{self.request.scope['path']}?",
+            "voting_site": self.desk.served_site,
+            # A member comes once, so a file for the styles would only cost a request.
+            "styles": renderer.inline_styles,
+        }
+        html = renderer.render(page.template, self.language, layout | page.variables())
         policy = renderer.inline_policy.decode()
-        return HTMLResponse(page, status, {"Content-Security-Policy": policy})
+        return HTMLResponse(html, status, {"Content-Security-Policy": policy})
 
 
 def portal_page(

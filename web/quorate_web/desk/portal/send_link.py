@@ -2,6 +2,7 @@
 
 import asyncio
 import time
+from dataclasses import dataclass
 
 from starlette.responses import Response
 
@@ -17,10 +18,11 @@ from quorate_office.organisation.mail_account import parse_email
 from quorate_office.organisation.settings import Organisation
 from quorate_web.desk.portal.request import BUSY, Visit, portal_page
 from quorate_web.server.i18n import Text, lazy
+from quorate_web.server.page import Page
 from quorate_web.server.request import redirect
 
 ANSWER_S = 0.3
-"""No request is taken sooner, so that the time hides whether the desk is busy with another."""
+"""No request is confirmed sooner, so that the time hides whether the desk is busy with another."""
 MAX_WAITING = 32
 MAX_ADDRESS_CHARS = 254
 _INVALID = lazy("Enter one e-mail address, such as ada@example.org.")
@@ -40,7 +42,29 @@ class _Queue:
     """Requests take turns, so that they occupy one of the desk's threads at most."""
 
     def __init__(self) -> None:
-        self.lock, self.waiting, self.log = asyncio.Lock(), 0, once_a_minute(__name__)
+        self.lock = asyncio.Lock()
+        self.waiting = 0
+        self.log = once_a_minute(__name__)
+
+
+@dataclass(frozen=True, kw_only=True)
+class SendLinkPage(Page):
+    """The form that asks for the member's address."""
+
+    template = "desk/portal/send_link.html"
+
+    typed: str
+    error: Text | None
+
+
+@dataclass(frozen=True, kw_only=True)
+class SentPage(Page):
+    """The confirmation, with the limits on mails to one member."""
+
+    template = "desk/portal/sent.html"
+
+    mails_per_day: int = MEMBER_MAILS_PER_DAY
+    gap_minutes: int = MEMBER_GAP_S // 60
 
 
 @portal_page
@@ -50,7 +74,7 @@ async def form(visit: Visit) -> Response:
 
 
 def _form(visit: Visit, status: int = 200, error: Text | None = None, typed: str = "") -> Response:
-    return visit.render("send_link.html", status, error=error, typed=typed[:MAX_ADDRESS_CHARS])
+    return visit.render_page(SendLinkPage(typed=typed[:MAX_ADDRESS_CHARS], error=error), status)
 
 
 @portal_page
@@ -72,7 +96,7 @@ async def ask(visit: Visit) -> Response:
             return None
         return take_request(folder, typed, visit.client, time.time())
 
-    until = time.monotonic() + ANSWER_S
+    confirm_at = time.monotonic() + ANSWER_S
     queue.waiting += 1
     try:
         async with queue.lock:
@@ -86,11 +110,11 @@ async def ask(visit: Visit) -> Response:
         return _form(visit, 503, _NO_MAIL, typed)
     if answer != Answer.TAKEN:
         return _form(visit, 429, _LIMITS[answer], typed)
-    await asyncio.sleep(until - time.monotonic())
+    await asyncio.sleep(confirm_at - time.monotonic())
     return redirect("/sent", language=visit.language)
 
 
 @portal_page
 async def sent(visit: Visit) -> Response:
     """Say what happens next."""
-    return visit.render("sent.html", most=MEMBER_MAILS_PER_DAY, minutes=MEMBER_GAP_S // 60)
+    return visit.render_page(SentPage())

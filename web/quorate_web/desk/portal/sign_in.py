@@ -1,4 +1,8 @@
-"""The public link: to the provider, and back to the member's ballot.
+"""The portal's pages for signing in with an account, from the public link to the member's ballot.
+
+`offer` names the provider, `start` sends the browser there, and `callback` takes the answer and
+redirects to the ballot. A *flow* is one such round trip. Its *target* is the name of an election or
+meeting, `ALL` for the member's list, or empty for an officer's test.
 
 `quorate_office.sign_in` has the rules. Each step is a link or a redirect, and never a form, since
 `form-action` would also apply to the provider's own redirects.
@@ -7,6 +11,7 @@
 import json
 import re
 from contextlib import suppress
+from dataclasses import dataclass
 from functools import partial
 from urllib.parse import quote, urlencode
 
@@ -34,28 +39,44 @@ from quorate_office.sign_in.trial import is_ticket
 from quorate_web.desk.portal.link_lock import lock_link, set_probe
 from quorate_web.desk.portal.request import Visit, portal_page
 from quorate_web.desk.portal.sign_in_service import SignInService
+from quorate_web.server.i18n import Text
 from quorate_web.server.i18n.errors import error_text
 from quorate_web.server.i18n.locales import negotiate_language
 from quorate_web.server.middleware.rate_limit import Rate
+from quorate_web.server.page import Page
 
 SIGN_INS = Rate(30_000, 6_000, "the portal's limit on sign-ins")
 """A sign-in is three requests, and a whole campus may have one address."""
 MAX_FLOWS = 5
 """In one browser. A further one ends the oldest."""
 _STATUS = {
-    **dict.fromkeys(("expired", Cause.CODE, Cause.DENIED, Cause.STALE_LOGIN), 400),
-    **dict.fromkeys(("unlisted", "no_addresses", "shared", "taken", "not_entitled"), 403),
-    **dict.fromkeys(("on_paper", "own_keys", "no_code", "over", "none_open"), 409),
-    **dict.fromkeys(("busy", Cause.DOWN), 503),
+    "expired": 400,
+    Cause.CODE: 400,
+    Cause.DENIED: 400,
+    Cause.STALE_LOGIN: 400,
+    "unlisted": 403,
+    "no_addresses": 403,
+    "shared": 403,
+    "taken": 403,
+    "not_entitled": 403,
     "off": 404,
     "incomplete": 404,
+    "on_paper": 409,
+    "own_keys": 409,
+    "no_code": 409,
+    "over": 409,
+    "none_open": 409,
+    "busy": 503,
+    Cause.DOWN: 503,
 }
+"""The HTTP status of each reason for a refusal. Any other is a wrong answer of the provider."""
 _WRONG_ANSWER = 502
 OTHERS_PATH = f"{PAGE_PATH}/others"
 _OTHERS_COOKIE = "others"
 OTHERS_S = 120
 """A member who gets no ballot for one link can go on to their others: once, and for this long."""
 _FOR_ONE_LINK = {"not_entitled", "on_paper", "own_keys", "no_code", "over"}
+"""The refusals that concern only this link's election."""
 _SHOWN_NAME = re.compile(r"(?!.*\.[^\W\d]{2})[^@*]{1,100}")
 """Anybody can put a name into a link, so one that has an address in it is not shown."""
 _NO_REFERRER = {"Referrer-Policy": "no-referrer"}
@@ -63,8 +84,58 @@ _NO_REFERRER = {"Referrer-Policy": "no-referrer"}
 sign_in_page = partial(portal_page, rate=SIGN_INS)
 
 
+@dataclass(frozen=True, kw_only=True)
+class OfferPage(Page):
+    """The button that starts a sign-in."""
+
+    template = "desk/portal/sign_in.html"
+
+    election: str
+    """The title or name to show, or ""."""
+    provider: str
+    start: str
+    """The address that starts the sign-in."""
+    again: str
+    """The start of the links to other languages, or "" for none."""
+
+
+@dataclass(frozen=True, kw_only=True)
+class RefusalPage(Page):
+    """The reason why a sign-in gave no ballot, and the other ways to vote."""
+
+    template = "desk/portal/not_signed_in.html"
+
+    outcome: str
+    account: str
+    """The account that has signed in, if the sign-in got that far."""
+    others: str
+    """The address of the member's other elections, if they may go on to them."""
+    picture: str
+    """The address of a hidden image on the voting site. Loading it ends the last login there."""
+    provider: str
+    start: str
+    again: str
+
+
+@dataclass(frozen=True, kw_only=True)
+class TestedPage(Page):
+    """The outcome of an officer's test of the sign-in."""
+
+    template = "desk/portal/tested.html"
+
+    problem: Text | None
+    identity: Identity | None
+    member: str
+    """The name of the member whom the account matches, or ""."""
+    refusal: str | None
+    again: str = ""
+
+
 class _Step:
-    """One request of a sign-in. `settings` is None if it is off, or they cannot be read."""
+    """One request of a sign-in.
+
+    `settings` is None if signing in is off, or they cannot be read. `unavailable` then says which.
+    """
 
     def __init__(self, visit: Visit, target: str) -> None:
         self.visit = visit
@@ -79,64 +150,86 @@ class _Step:
             self.unavailable = "busy"
             self.log(error)
 
-    def log(self, error: QuorateError | TimeoutError) -> None:
-        """Only the provider's errors are sure to name no member."""
-        code = getattr(message_of(error), "code", "") or type(error).__name__
-        said = error if isinstance(error, SignInError) else code
-        self.service.log.warning(f"a member could not sign in: {said}")  # noqa: G004 - it takes no arguments
+    @property
+    def provider_name(self) -> str:
+        return self.settings.provider.name if self.settings else ""
 
-    def render(self, template: str, status: int = 200, **variables: object) -> Response:
-        provider = self.settings and self.settings.provider
-        to = urlencode({"to": self.target})
-        response = self.visit.render(
-            template,
-            status,
-            provider=provider.name if provider else "",
-            start=self.target and f"{START_PATH}?{to}&language={self.visit.language}",
-            again=f"{PAGE_PATH}?{to}&" if self.visit.request.scope["path"] == PAGE_PATH else "",
-            **variables,
-        )
+    @property
+    def start_url(self) -> str:
+        if not self.target:
+            return ""
+        return f"{START_PATH}?{urlencode({'to': self.target})}&language={self.visit.language}"
+
+    @property
+    def language_url(self) -> str:
+        """The start of the links to other languages. Only the first step can be repeated."""
+        if self.visit.request.scope["path"] != PAGE_PATH:
+            return ""
+        return f"{PAGE_PATH}?{urlencode({'to': self.target})}&"
+
+    def log(self, error: QuorateError | TimeoutError) -> None:
+        """Log an error. Only the provider's are sure to name no member, so others give a code."""
+        code = getattr(message_of(error), "code", "") or type(error).__name__
+        reason = error if isinstance(error, SignInError) else code
+        self.service.log.warning(f"a member could not sign in: {reason}")  # noqa: G004 - it takes no arguments
+
+    def render_page(self, page: Page, status: int = 200) -> Response:
+        response = self.visit.render_page(page, status)
         response.headers.update(_NO_REFERRER)
         return response
 
     def refuse(self, outcome: str, account: str = "", others: str = "") -> Response:
-        status = _STATUS.get(outcome, _WRONG_ANSWER)
-        outcome = outcome.replace("_", "-")
-        is_answer = self.target and self.visit.request.scope["path"] == CALLBACK_PATH
-        site = self.visit.desk.served_site if is_answer else ""
-        picture = site and f"{site}/refused-sign-in"  # ends the last member's login there
-        response = self.render(
-            "not_signed_in.html",
-            status,
-            outcome=outcome,
+        """Respond with the page that explains why there is no ballot."""
+        site = self.visit.desk.served_site
+        is_callback = self.visit.request.scope["path"] == CALLBACK_PATH
+        picture = f"{site}/refused-sign-in" if site and self.target and is_callback else ""
+        page = RefusalPage(
+            outcome=outcome.replace("_", "-"),
             account=account,
-            picture=picture,
             others=others,
+            picture=picture,
+            provider=self.provider_name,
+            start=self.start_url,
+            again=self.language_url,
         )
+        response = self.render_page(page, _STATUS.get(outcome, _WRONG_ANSWER))
         if picture:
             policy = response.headers["Content-Security-Policy"]
             allowed = f"img-src {quote(picture, ':/[]')} "
             response.headers["Content-Security-Policy"] = policy.replace("img-src ", allowed)
         return response
 
-    def set_cookie(self, response: Response, flow_id: str, value: str = "") -> None:
-        """An empty value deletes it. Lax, since the browser comes back from another site."""
-        name = self.cookie_prefix + flow_id
-        age_s = value and FLOW_S
-        secure = self.service.is_secure
-        response.set_cookie(name, value, age_s or 0, secure=secure, httponly=True, samesite="lax")
+    def set_cookie(self, response: Response, flow_id: str, value: str) -> None:
+        """Set a flow's cookie. It is `lax`, since the browser comes back from another site."""
+        response.set_cookie(
+            self.cookie_prefix + flow_id,
+            value,
+            max_age=FLOW_S if value else 0,
+            secure=self.service.is_secure,
+            httponly=True,
+            samesite="lax",
+        )
+
+    def delete_cookie(self, response: Response, flow_id: str) -> None:
+        self.set_cookie(response, flow_id, "")
 
 
 @sign_in_page
 async def offer(visit: Visit) -> Response:
     """Name the provider and the election. One for members only is shown like an unknown one."""
-    step = _Step(visit, target := parse_target(visit.request.query_params.get("to", ALL)))
+    target = parse_target(visit.request.query_params.get("to", ALL))
+    step = _Step(visit, target)
     if step.settings is None:
         return step.refuse(step.unavailable)
     if not target:
         return step.refuse("incomplete")
-    title = target != ALL and await step.service.public_title(target)
-    return step.render("sign_in.html", election=title or (_SHOWN_NAME.fullmatch(target) and target))
+    title = "" if target == ALL else await step.service.public_title(target)
+    if not title and _SHOWN_NAME.fullmatch(target):
+        title = target
+    page = OfferPage(
+        election=title, provider=step.provider_name, start=step.start_url, again=step.language_url
+    )
+    return step.render_page(page)
 
 
 @sign_in_page
@@ -144,27 +237,35 @@ async def start(visit: Visit) -> Response:
     """Send the browser to the provider, for an election or for an officer's test."""
     query = visit.request.query_params
     step = _Step(visit, parse_target(query.get("to", "")))
-    if (settings := step.settings) is None:
+    settings = step.settings
+    if settings is None:
         return step.refuse(step.unavailable)
     if not step.target and not is_ticket(settings, query.get("test", "")):
         return step.refuse("expired" if "test" in query else "incomplete")
     flow = Flow.begin(step.target, visit.language)
     try:
         url = await step.service.at_provider(
-            settings.provider, lambda it: it.authorization_url(flow)
+            settings.provider, lambda party: party.authorization_url(flow)
         )
     except (SignInError, TimeoutError) as error:
         return await _failed(step, settings, error)
     response = RedirectResponse(url, 303, _NO_REFERRER)
-    prefix = step.cookie_prefix
-    earlier = [it.removeprefix(prefix) for it in visit.request.cookies if it.startswith(prefix)]
-    for flow_id in filter(is_flow_id, earlier[: 1 - MAX_FLOWS]):  # browsers send the oldest first
-        step.set_cookie(response, flow_id)
-    if _OTHERS_COOKIE in earlier:
-        step.set_cookie(response, _OTHERS_COOKIE)
+    _delete_old_cookies(step, response)
     step.set_cookie(response, flow.id, flow.seal(settings.key))
     set_probe(visit.request, response, visit.desk.served_site)
     return response
+
+
+def _delete_old_cookies(step: _Step, response: Response) -> None:
+    """Make room for one more flow, and end an earlier member's way to their other elections."""
+    prefix = step.cookie_prefix
+    cookies = step.visit.request.cookies
+    names = [name.removeprefix(prefix) for name in cookies if name.startswith(prefix)]
+    for name in names[: -(MAX_FLOWS - 1)]:  # browsers send the oldest first
+        if is_flow_id(name):
+            step.delete_cookie(response, name)
+    if _OTHERS_COOKIE in names:
+        step.delete_cookie(response, _OTHERS_COOKIE)
 
 
 @sign_in_page
@@ -172,15 +273,17 @@ async def callback(visit: Visit) -> Response:
     """Take the provider's answer, once, in the browser that has asked for it."""
     state = visit.request.query_params.get("state", "")
     step = _Step(visit, target_of(state))
-    if (settings := step.settings) is None:
+    settings = step.settings
+    if settings is None:
         return step.refuse(step.unavailable)
     cookie = visit.request.cookies.get(step.cookie_prefix + state[:ID_CHARS], "")
-    if (flow := Flow.open(settings.key, cookie, state)) is None:
+    flow = Flow.open(settings.key, cookie, state)
+    if flow is None:
         return step.refuse("expired")
     visit.language = negotiate_language(flow.language, "", visit.language)
     is_first = step.service.finish(flow.id)
     response = await _finish(step, settings, flow) if is_first else step.refuse("expired")
-    step.set_cookie(response, flow.id)
+    step.delete_cookie(response, flow.id)
     return response
 
 
@@ -188,7 +291,9 @@ async def _finish(step: _Step, settings: Settings, flow: Flow) -> Response:
     query = step.visit.request.query_params
     service = step.service
     try:
-        identity = await service.at_provider(settings.provider, lambda it: it.identify(flow, query))
+        identity = await service.at_provider(
+            settings.provider, lambda party: party.identify(flow, query)
+        )
     except (SignInError, TimeoutError) as error:
         return await _failed(step, settings, error)
     if not flow.target:
@@ -200,21 +305,34 @@ async def _finish(step: _Step, settings: Settings, flow: Flow) -> Response:
 async def others(visit: Visit) -> Response:
     """Lead a member who has just got no ballot for one link to their list of elections."""
     step = _Step(visit, ALL)
-    identity = None
-    if (settings := step.settings) is None:
+    settings = step.settings
+    if settings is None:
         return step.refuse(step.unavailable)
     cookie = visit.request.cookies.get(step.cookie_prefix + _OTHERS_COOKIE, "")
-    with suppress(InvalidToken, ValueError):  # a flow's cookie has more fields
-        issuer, subject, shown = json.loads(Fernet(settings.key).decrypt(cookie, OTHERS_S))
-        identity = Identity(issuer, subject, name=shown)  # only its pin finds the member
+    identity = _unseal_identity(settings, cookie)
     if identity is None:
         return RedirectResponse(f"{PAGE_PATH}?language={visit.language}", 303)
     response = await _deliver(step, settings, identity)
-    step.set_cookie(response, _OTHERS_COOKIE)
+    step.delete_cookie(response, _OTHERS_COOKIE)
     return response
 
 
+def _seal_identity(settings: Settings, identity: Identity) -> str:
+    """Return the cookie for `others`. It has no address, so only a linked account matches it."""
+    issuer, subject, *_ = identity
+    content = json.dumps([issuer, subject, identity.shown]).encode()
+    return Fernet(settings.key).encrypt(content).decode()
+
+
+def _unseal_identity(settings: Settings, cookie: str) -> Identity | None:
+    with suppress(InvalidToken, ValueError):  # a flow's cookie has more fields
+        issuer, subject, name = json.loads(Fernet(settings.key).decrypt(cookie, OTHERS_S))
+        return Identity(issuer, subject, name=name)
+    return None
+
+
 async def _deliver(step: _Step, settings: Settings, identity: Identity) -> Response:
+    """Redirect a member who has signed in to their ballot, or say why they have none."""
     try:
         link, refusal = await step.service.deliver(identity, step.target)
     except (QuorateError, TimeoutError) as error:
@@ -222,8 +340,7 @@ async def _deliver(step: _Step, settings: Settings, identity: Identity) -> Respo
         return step.refuse("busy")
     if refusal and refusal in _FOR_ONE_LINK and step.target != ALL:
         response = step.refuse(refusal, identity.shown, OTHERS_PATH)
-        account = json.dumps([*identity[:2], identity.shown]).encode()
-        step.set_cookie(response, _OTHERS_COOKIE, Fernet(settings.key).encrypt(account).decode())
+        step.set_cookie(response, _OTHERS_COOKIE, _seal_identity(settings, identity))
         return response
     if refusal:
         return step.refuse(refusal, identity.shown)
@@ -233,6 +350,7 @@ async def _deliver(step: _Step, settings: Settings, identity: Identity) -> Respo
 
 
 async def _failed(step: _Step, settings: Settings, error: SignInError | TimeoutError) -> Response:
+    """Respond to a provider that has failed or refused."""
     if not isinstance(error, SignInError):
         error = errors.down(host=settings.provider.base, reason="timed out")
     if not step.target:
@@ -243,15 +361,19 @@ async def _failed(step: _Step, settings: Settings, error: SignInError | TimeoutE
 
 
 async def _tested(step: _Step, settings: Settings, outcome: Identity | str) -> Response:
+    """Record and show an officer's test. `outcome` is the account, or else the problem."""
     try:
-        trial = await step.service.at_office(lambda it: it.test(settings.provider, outcome))
+        trial = await step.service.at_office(
+            lambda deliverer: deliverer.test(settings.provider, outcome)
+        )
     except (QuorateError, TimeoutError) as error:
         step.log(error)
         return step.refuse("busy")
-    return step.render(
-        "tested.html",
-        problem=trial.tested.problem and error_text(trial.tested.problem),
+    problem = trial.tested.problem
+    page = TestedPage(
+        problem=error_text(problem) if problem else None,
         identity=outcome if isinstance(outcome, Identity) else None,
         member=trial.member,
         refusal=trial.refusal,
     )
+    return step.render_page(page)

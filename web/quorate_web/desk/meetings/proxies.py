@@ -1,0 +1,167 @@
+"""The desk's page of a meeting's proxies: listing, recording and revoking them.
+
+The door role reaches these views, so they read members through `DeskContext.members`.
+"""
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+
+from starlette.responses import JSONResponse, Response
+from starlette.routing import Route
+
+from quorate_client import LocalError, Meeting, NotDone, Unknown
+from quorate_office.meetings import door
+from quorate_office.meetings.door_lists import ProxyList, read_proxy_list
+from quorate_office.meetings.members import MeetingMembers, is_guest
+from quorate_office.meetings.refusals import MeetingRefused
+from quorate_office.meetings.walk_ins import look_alikes
+from quorate_office.roll.directory import Directory, Member
+from quorate_web.desk.fields import FieldError, FormError
+from quorate_web.desk.meetings.door import MAX_SEARCH_CHARS, read_member_number
+from quorate_web.desk.meetings.meeting_request import (
+    MeetingFormPage,
+    Notice,
+    back_to,
+    meeting_action,
+    meeting_name,
+    read_meeting,
+    refusal_text,
+    show_form,
+    with_notice,
+)
+from quorate_web.desk.refusals import describe_error
+from quorate_web.desk.request import DeskContext, desk_page
+from quorate_web.server.form import Form
+from quorate_web.server.i18n import Text, lazy
+from quorate_web.server.i18n.errors import error_text
+
+PATH = "/meeting/proxies"
+
+
+@dataclass(frozen=True, kw_only=True)
+class ProxiesPage(MeetingFormPage):
+    """The proxies, with the form for another."""
+
+    template = "desk/meetings/proxies.html"
+
+    listing: ProxyList
+    waiting_requests: int
+
+
+@desk_page
+async def proxies(ctx: DeskContext) -> Response:
+    """List the proxies, with the form for another."""
+    return await _show(ctx)
+
+
+async def _show(ctx: DeskContext, errors: Sequence[FieldError] = ()) -> Response:
+    meeting = await read_meeting(ctx, numbers=True)
+    listing = await ctx.members(lambda directory: read_proxy_list(directory, meeting))
+    page = ProxiesPage(
+        meeting=listing.meeting,
+        errors=errors,
+        filled=ctx.filled,
+        listing=listing,
+        waiting_requests=listing.waiting_requests,
+    )
+    return show_form(ctx, page)
+
+
+@desk_page
+async def suggest(ctx: DeskContext) -> Response:
+    """Return the names of a few members who match what has been typed."""
+    meeting = await read_meeting(ctx)
+    text = ctx.query("q")[:MAX_SEARCH_CHARS]
+
+    def read(directory: Directory) -> list[str]:
+        return MeetingMembers(directory, meeting.terms, guests=True).suggest(text)
+
+    return JSONResponse({"names": await ctx.members(read)})
+
+
+@desk_page
+async def give_proxy(ctx: DeskContext) -> Response:
+    """Record a proxy. Its holder becomes a guest only if the box says so."""
+    meeting = await read_meeting(ctx)
+    try:
+        notice = await ctx.members(lambda directory: _record_proxy(directory, meeting, ctx.form))
+    except FormError as invalid:
+        return await _show(ctx, invalid.errors)
+    except MeetingRefused as refusal:
+        return await _show(ctx, [FieldError(_field_at_fault(refusal), refusal_text(refusal))])
+    return with_notice(ctx, PATH, notice)
+
+
+def _field_at_fault(refusal: MeetingRefused) -> str:
+    is_from_guest = getattr(refusal.because, "code", "") == "guest-gives"
+    return "member" if is_from_guest or refusal.outcome.name == "PROXY_EXISTS" else "holder"
+
+
+def _record_proxy(directory: Directory, meeting: Meeting, form: Form) -> Notice:
+    """Give the form's proxy, and return the confirmation. Raises FormError and MeetingRefused."""
+    members = MeetingMembers(directory, meeting.terms, guests=True)
+    warnings = list[Text]()
+    if form.is_set("guest"):
+        [member] = _find_people(form, members, "member")
+        name = form.value("holder")
+        try:
+            holder, given = door.give_proxy_to_guest(directory, meeting.name, member, name)
+        except (NotDone, Unknown):  # no fault of the name
+            raise
+        except LocalError as error:
+            raise FormError(FieldError("holder", describe_error(error))) from None
+        warnings += map(_look_alike_warning, look_alikes(directory, holder.display_name))
+    else:
+        member, holder = _find_people(form, members, "member", "holder")
+        given = door.give_proxy(directory, meeting.name, member, holder)
+    if given.warning:
+        warnings.append(error_text(given.warning))
+
+    # `members` has cached the guests from before this one was added.
+    names = MeetingMembers(directory, meeting.terms).names([member.number, holder.number])
+    title = lazy(
+        "%(holder)s holds the proxy of %(member)s",
+        holder=names[holder.number],
+        member=names[member.number],
+    )
+    texts = [title, *warnings]
+    if is_guest(holder):
+        texts.append(lazy("A guest gets no invitation. They get their code at the door."))
+    return Notice("warn" if warnings else "good", texts)
+
+
+def _look_alike_warning(member: Member) -> Text:
+    return lazy(
+        "%(name)s is on the member list. If you meant them, revoke this proxy and enter it again.",
+        name=member.display_name,
+    )
+
+
+def _find_people(form: Form, members: MeetingMembers, *fields: str) -> list[Member]:
+    """Return the person whom each field names. Raises FormError with the errors of all fields."""
+    people = list[Member]()
+    errors = list[FieldError]()
+    for field in fields:
+        try:
+            people.append(members.find(form.text(field)))
+        except LocalError as error:
+            errors.append(FieldError(field, describe_error(error)))
+    if errors:
+        raise FormError(*errors)
+    return people
+
+
+@meeting_action(PATH)
+async def revoke_proxy(ctx: DeskContext) -> Response:
+    """End a proxy."""
+    member = read_member_number(ctx.form, "member")
+    await ctx.desk.run(lambda client: door.revoke_proxy(client, meeting_name(ctx), member))
+    return back_to(ctx, PATH, "info", [lazy("The proxy is revoked")])
+
+
+ROUTES = [
+    Route(PATH, proxies),
+    Route("/meeting/members", suggest),
+    Route("/meeting/proxy", give_proxy, methods=["POST"]),
+    Route("/meeting/proxy/revoke", revoke_proxy, methods=["POST"]),
+]

@@ -1,0 +1,88 @@
+"""The votes as the chair's page and the projector show them, and which one is on the screen.
+
+The cluster knows which vote is open or in debate. Only this desk knows that the chair has taken a
+result off the screen.
+"""
+
+from quorate_client import GetResultsOutcome, Meeting, MeetingState, MeetingVote, VoteState
+from quorate_counting.decision import awaits_casting_vote
+from quorate_office.meetings import votes
+from quorate_office.meetings.overview import CountedVote, Item, describe_vote
+from quorate_office.publishing import read_publication
+from quorate_web.desk.request import DeskContext
+
+MAX_CACHED_RESULTS = 500
+
+
+class _Results(dict[tuple[str, int], CountedVote]):
+    """Published results, by the vote's name and the time of its opening."""
+
+
+class _TakenOff(dict[str, tuple[str, VoteState]]):
+    """By meeting, the name and state of the vote that the chair has taken off the projector.
+
+    The vote comes back when its state changes, for example when its count is done.
+    """
+
+
+async def read_item(ctx: DeskContext, meeting: Meeting, vote: MeetingVote) -> Item:
+    """Return a vote with its rules, and with its result if that is published."""
+    counted = None
+    if vote.state == VoteState.PUBLISHED:
+        counted = await _read_result(ctx, vote)
+        # A dispute adds a remark to a result that is cached already.
+        if counted and vote is meeting.current and meeting.terms.has_electorate:
+            election = await ctx.client.get_election(vote.name)
+            if election.corrections.disputed != counted.publication.corrections.disputed.voters:
+                counted = await _read_result(ctx, vote, cached=False)
+    return describe_vote(meeting, vote, counted, ctx.gettext)
+
+
+async def _read_result(
+    ctx: DeskContext, vote: MeetingVote, *, cached: bool = True
+) -> CountedVote | None:
+    """Return a published result. It is cached, unless a casting vote can still change it."""
+    cache = ctx.desk.state.of(_Results)
+    key = (vote.name, vote.opened_us)
+    if cached and key in cache:
+        return cache[key]
+
+    results = await ctx.client.get_results(vote.name)
+    if results.outcome != GetResultsOutcome.AVAILABLE:
+        return None
+    details = await ctx.client.get_election_details(vote.name)
+    sealed = None
+    if vote.sealed:
+        sealed = await ctx.client.get_sealed_election(vote.name, e=vote.sealed)
+    publication = read_publication(vote.name, results, details, sealed=sealed)
+    counted = CountedVote(publication, sealed)
+
+    if not any(awaits_casting_vote(question, result) for question, result in publication.counted):
+        if len(cache) >= MAX_CACHED_RESULTS:
+            cache.clear()
+        cache[key] = counted
+    return counted
+
+
+def vote_on_screen(ctx: DeskContext, meeting: Meeting) -> MeetingVote | None:
+    """Return the vote that the projector shows, or None for the agenda."""
+    if meeting.state != MeetingState.OPEN:
+        return meeting.shown
+    current = votes.current_vote(meeting)
+    if current and current.state in {VoteState.OPEN, VoteState.OPENING}:
+        return current
+    if meeting.shown or current is None:
+        return meeting.shown
+    taken_off = ctx.desk.state.of(_TakenOff).get(meeting.name)
+    return None if taken_off == (current.name, current.state) else current
+
+
+def take_result_off(ctx: DeskContext, meeting: Meeting) -> None:
+    """Let the projector show the agenda in place of the latest vote."""
+    if current := votes.current_vote(meeting):
+        ctx.desk.state.of(_TakenOff)[meeting.name] = (current.name, current.state)
+
+
+def put_result_back(ctx: DeskContext, meeting_name: str) -> None:
+    """Undo `take_result_off`."""
+    ctx.desk.state.of(_TakenOff).pop(meeting_name, None)
