@@ -1,0 +1,165 @@
+"""The chair's steps are refused where they would change a vote, or lose one."""
+
+from dataclasses import replace
+from unittest.mock import MagicMock
+
+import pytest
+
+from quorate_client import ActionOutcome, LocalError, MeetingResult, NotDone, VoteState
+from quorate_common.data_format import DataFormat
+from quorate_office.meetings import agenda, chairing, changes, file_import, minutes_notes, votes
+from quorate_office.meetings.codes import creating, dispute
+from quorate_office.meetings.meeting_toml import WrittenMeeting, WrittenVote
+from quorate_office.meetings.proxy_requests import Instruction, Request
+from quorate_record.meetings import MAX_MEETING_VOTES, VoteDraft
+from support.fakes.fake_meeting import (
+    MOTION,
+    OWN_LIST,
+    PRESENCE,
+    TERMS,
+    client_for,
+    meeting,
+    member,
+    refused,
+    vote,
+)
+
+OTHER_MOTION = votes.draft_of(votes.motion("Sell the barn?"))
+AWAITS_PAPER = vote(VoteState.CLOSED, name="agm-2", awaits_paper=True)
+
+
+@pytest.mark.parametrize(
+    ("agm", "which", "seen", "reason"),
+    [
+        (meeting(vote()), "agm-1", "00", "DRAFT_CHANGED"),
+        (meeting(vote()), "agm-9", None, "vote-unknown"),
+        (meeting(vote(VoteState.PUBLISHED)), "agm-1", None, "vote-over"),
+        (meeting(vote(VoteState.PUBLISHED)), "", None, "DRAFT_NOT_FOUND"),
+        (meeting(vote(), AWAITS_PAPER), "agm-1", None, "vote-awaits-paper"),
+    ],
+)
+def test_vote_that_must_not_open_is_refused(tmp_path, agm, which, seen, reason):
+    client = client_for(agm)
+    with refused(reason):
+        votes.open_vote(client, tmp_path, "agm", which, seen)
+    client.open_vote.assert_not_called()
+
+
+@pytest.mark.parametrize(
+    ("state", "reason"),
+    [
+        (VoteState.PREPARED, "vote-not-opened"),
+        (VoteState.OPEN, "vote-open"),
+        (VoteState.CLOSED, "vote-uncounted"),
+    ],
+)
+def test_runoff_is_refused_until_the_first_vote_is_counted(tmp_path, state, reason):
+    with refused(reason):
+        votes.open_runoff(client_for(meeting(vote(state))), tmp_path, "agm", "agm-1")
+
+
+def test_vote_that_is_still_opening_cannot_be_closed():
+    with refused("vote-opening"):
+        votes.close_vote(MagicMock(), vote(VoteState.OPENING))
+
+
+def test_meeting_with_an_open_vote_does_not_end(tmp_path):
+    with refused("vote-unfinished"):
+        chairing.end_meeting(client_for(meeting(vote(VoteState.OPEN))), tmp_path, None, "agm")
+
+
+def test_rewording_does_not_overwrite_another_officers_change(tmp_path):
+    with refused("DRAFT_CHANGED"):
+        agenda.reword_vote(MagicMock(), tmp_path, meeting(vote()), vote(), OTHER_MOTION, seen="00")
+
+
+def test_refusal_of_the_cluster_is_raised():
+    client = MagicMock()
+    client.delete_vote.return_value = MeetingResult(ActionOutcome.VOTE_OPENED)
+    with refused("VOTE_OPENED"):
+        agenda.remove_vote(client, meeting(vote()), "agm-1")
+
+
+@pytest.mark.parametrize(
+    ("terms", "drafts", "reason"),
+    [
+        (replace(TERMS, paper=True), {}, "meeting-paper-impossible"),
+        (TERMS, {"agm-1": OTHER_MOTION}, "VOTE_OPENED"),
+        (TERMS, {"agm-2": OTHER_MOTION}, "NAME_TAKEN"),  # the client has an election of any name
+        (TERMS, {f"new-{number}": MOTION for number in range(MAX_MEETING_VOTES)}, "MEETING_FULL"),
+    ],
+)
+def test_foreseeable_refusal_comes_before_the_first_change(terms, drafts, reason):
+    agm = meeting(vote(VoteState.OPEN))
+    client = client_for(agm)
+    with refused(reason):
+        changes.change_meeting(client, "agm", agm, replace(terms, title="New"), drafts)
+    client.put_meeting.assert_not_called()
+
+
+@pytest.mark.parametrize(
+    ("draft", "needed"),
+    [(replace(MOTION, roll_call=True), "format 6"), (VoteDraft("Report", ()), "format 7")],
+)
+def test_draft_is_refused_before_the_data_format_that_it_needs(draft, needed):
+    agm = meeting(vote())
+    with pytest.raises(NotDone, match=needed):
+        changes.change_meeting(client_for(agm, DataFormat.V5), "agm", agm, TERMS, {"agm-1": draft})
+
+
+def test_meeting_with_its_own_codes_is_not_created_without_the_member_list():
+    with (
+        pytest.raises(LocalError, match="needs the member list's folder"),
+        creating(None, OWN_LIST),
+    ):
+        pass
+
+
+def save_file(agm, terms, *drafts, replaces):
+    written = WrittenMeeting("agm", terms, [WrittenVote(draft, ()) for draft in drafts])
+    file_import.save_meeting(client_for(agm), None, written, replaces=replaces)
+
+
+def test_file_overwrites_no_vote_unasked():
+    with pytest.raises(LocalError, match="another version of agm-1"):
+        save_file(meeting(vote()), TERMS, OTHER_MOTION, replaces=False)
+
+
+def test_file_cannot_change_who_sees_a_meeting():
+    with pytest.raises(LocalError, match="officers_see_voters cannot change"):
+        save_file(meeting(), replace(TERMS, officers_see_voters=True), replaces=True)
+
+
+def test_file_cannot_move_a_vote_away_from_its_instructions(monkeypatch):
+    request = Request(1, "ada", "accepted", instructions={"agm-1": Instruction("", [], [])})
+    monkeypatch.setattr(file_import, "standing_requests", lambda *_: [request])
+    with pytest.raises(LocalError, match="moves or replaces agm-1"):
+        save_file(meeting(vote()), TERMS, OTHER_MOTION, MOTION, replaces=True)
+
+
+@pytest.mark.parametrize(
+    ("outcome", "reason"),
+    [
+        (ActionOutcome.HAS_NOT_CAST, "meeting-code-unused"),
+        (ActionOutcome.MEETING_ENDED, "MEETING_ENDED"),
+    ],
+)
+def test_dispute_that_the_cluster_does_not_record_is_refused(outcome, reason):
+    client = client_for(meeting())
+    client.record_dispute.return_value = MeetingResult(outcome)
+    with refused(reason):
+        dispute(client, meeting(), vote(), member(1))
+
+
+@pytest.mark.parametrize(
+    ("agm", "name", "reason"),
+    [
+        (meeting(vote(VoteState.PUBLISHED, presence=PRESENCE, deleted=True)), "A", "notes-deleted"),
+        (meeting(), "A" * 201, "note-too-long"),
+        (meeting(), "A\N{RIGHT-TO-LEFT OVERRIDE}da", "note-hidden"),
+    ],
+)
+def test_note_that_the_minutes_must_not_have_is_not_stored(tmp_path, agm, name, reason):
+    with refused(reason):
+        minutes_notes.save_notes(MagicMock(), tmp_path, agm, {"chair": name})
+    assert not list(tmp_path.iterdir())
