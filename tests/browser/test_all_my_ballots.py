@@ -407,7 +407,7 @@ def test_a_result_on_her_list_checks_her_vote(campus, phone):
 
 
 @pytest.mark.extended
-def test_the_most_ballots_fit_and_two_tabs_keep_their_logins(campus, phone):
+def test_sign_in_with_the_most_ballots_works_and_two_tabs_keep_their_logins(campus, phone):
     for number in range(MAX_BALLOTS + 1):
         announce(campus, f"seat.{number}", group="music")
     sign_in(campus, phone, "lea")
@@ -420,7 +420,7 @@ def test_the_most_ballots_fit_and_two_tabs_keep_their_logins(campus, phone):
 
 
 @pytest.mark.extended
-def test_she_goes_on_without_the_desk_and_the_leader(campus, phone):
+def test_member_goes_on_to_her_next_ballot_without_the_desk_and_the_leader(campus, phone):
     sign_in(campus, phone, "gus", "budget")
     vote(phone)
     kill_group(campus.desks[1])

@@ -60,7 +60,9 @@ def read_and_fill_in(page: Page, picture: str) -> None:
     expect(page.locator(".answer").nth(3)).to_contain_text("Ann: YesBen: Abstain")
 
 
-def test_the_plain_ballot(council: Council, chromium: Browser) -> None:
+def test_plain_ballot_shows_the_description_statements_and_withdrawals(
+    council: Council, chromium: Browser
+) -> None:
     council.office(upload)
     name = council.announce(*QUESTIONS, description=DESCRIPTION)
     withdraw_dan(council, name)
@@ -75,7 +77,9 @@ def test_the_plain_ballot(council: Council, chromium: Browser) -> None:
 
 
 @pytest.mark.extended
-def test_the_booth(council: Council, chromium: Browser, tmp_path: Path) -> None:
+def test_secret_ballot_shows_the_description_statements_and_withdrawals(
+    council: Council, chromium: Browser, tmp_path: Path
+) -> None:
     def announce(client: Client) -> bytes:
         upload(client)
         nobody = dict[str, VoterKey]()

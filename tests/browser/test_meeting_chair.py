@@ -112,7 +112,9 @@ def chair(tmp_path, monkeypatch, chromium, server):
 
 
 @pytest.mark.extended
-def test_a_paper_costs_four_clicks_from_the_second_vote_on_and_one_mail(chair, server):
+def test_paper_voter_costs_the_chair_four_clicks_from_the_second_vote_on_and_gets_one_mail(
+    chair, server
+):
     page = chair.begin(MOTION * 2 + SECRET + MOTION * 2 + SECRET + MOTION)
     offers = page.locator("form[action='/paper/mark'] button")
     chair.open_vote()

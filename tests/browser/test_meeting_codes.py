@@ -78,7 +78,7 @@ def cast(page: Page, *answers: str) -> None:
         expect(ballot.locator(".cast.done")).to_be_visible()
 
 
-def test_a_meeting_forgives_mistakes_and_stays_among_members(  # noqa: PLR0915 - one evening
+def test_members_only_meeting_survives_mistakes_with_codes_and_stays_private(  # noqa: PLR0915 - one evening
     chromium: Browser, club: Club
 ) -> None:
     desk, windows = club.desk, list[Window]()

@@ -343,7 +343,7 @@ def test_the_form_saves_only_what_this_officer_changed(owners, chromium):
 
 
 @in_thread
-def test_erasure_leaves_a_number_and_deletion_leaves_no_note(owners):
+def test_minutes_show_an_erased_member_by_number_and_lose_their_notes_on_deletion(owners):
     for name in ("Gil Gray", owners.people[GUEST].login_id):
         owners.run(f"roll erase '{name}' --yes")
     minutes, gil = owners.minutes(), owners.people["Gil Gray"].number

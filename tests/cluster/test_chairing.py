@@ -142,7 +142,7 @@ def test_impossible_totals_are_refused_and_named_members_are_added_up(owners):
     assert "500.00 yes, 300.00 no" in owners.chair("Fence?")
 
 
-def test_a_repeat_finishes_an_interrupted_entry_and_changes_no_other(owners, office):
+def test_repeating_an_interrupted_entry_of_hands_finishes_it_and_changes_no_other(owners, office):
     owners.run("add 'Mend the roof?'")
     owners.run("open")
     owners.cast("Bob", YES)
@@ -318,7 +318,7 @@ def test_a_paper_voter_is_offered_in_the_next_vote_and_marked_only_on_request(ow
     assert owners.meeting.current.paper_marks == 1
 
 
-def test_the_switch_offers_all_ways_to_count_and_keeps_what_is_typed(owners):
+def test_showing_all_options_offers_every_method_and_keeps_what_is_typed(owners):
     desk = owners.desk
     owners.chair()
     desk.follow("Add an election")

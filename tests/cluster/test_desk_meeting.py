@@ -252,7 +252,7 @@ def test_a_second_officer_takes_over(desk, client, letters, folder, tmp_path) ->
         eventually(lambda: "Chosen: Ben" in desk.open("/meeting?name=autumn"), "it is counted")
 
 
-def test_a_member_returns_after_a_wrong_group(desk, client, letters) -> None:
+def test_member_takes_part_again_once_a_wrong_group_is_corrected(desk, client, letters) -> None:
     create(desk, "Frost")
     desk.press("Begin the meeting")
     hall, name = Hall(client, letters, "frost"), NAMES[37]

@@ -301,7 +301,7 @@ def test_another_machine_takes_over_a_secret_vote_with_the_backup(run, monkeypat
     assert "Secret vote" in run("meeting minutes winter")
 
 
-def test_the_checklist_waits_for_letters(run, cluster):
+def test_checklist_counts_members_as_invited_only_once_their_letters_are_printed(run, cluster):
     Path("post.csv").write_text("name,group,email\nPia,post,pia@example.org\nPer,post,")
     run("roll import post.csv --codes letters.csv")
     Path("post.toml").write_text('name = "post"\ngroups = ["post"]')

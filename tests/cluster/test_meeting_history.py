@@ -140,7 +140,7 @@ def test_a_suspended_proxy_is_not_among_the_lost_ones(hall):
     assert vote["lost_proxies"] == [{"member": "Dora", "holder": "Carl"}]
 
 
-def test_the_desk_opens_no_vote_before_it_has_named_them(hall):
+def test_desk_opens_no_vote_before_it_has_named_the_lost_proxies(hall):
     hall.run("add Contract? --exclude Carl")
     assert f"Dora {DORA}" in hall.page()
     hall.run("proxy Emil --to Carl")  # at the door, after the chair's page was loaded
@@ -168,7 +168,9 @@ def test_the_minutes_keep_a_motions_earlier_wordings(hall):
     assert hall.run("minutes --json")["votes"][0]["earlier_wordings"] == ["Buy the field?"]
 
 
-def test_rewording_elsewhere_leaves_no_store_there(hall, tmp_path, monkeypatch, caplog):
+def test_rewording_in_a_folder_without_members_creates_no_store(
+    hall, tmp_path, monkeypatch, caplog
+):
     hall.run("add Build?")
     monkeypatch.chdir(tmp_path)
     hall.run("reword 1 Rent?")
@@ -176,7 +178,7 @@ def test_rewording_elsewhere_leaves_no_store_there(hall, tmp_path, monkeypatch, 
     assert list(tmp_path.iterdir()) == []
 
 
-def test_the_door_asks_about_a_removed_member(hall):
+def test_walk_in_who_resembles_a_removed_member_needs_confirming(hall):
     codes = "--codes", "letters.csv"
     assert main(["roll", "add", "Hal Holm", "--member-number=7", "--group=members", *codes]) == 0
     assert main(["roll", "remove", "Hal Holm"]) == 0
@@ -213,7 +215,7 @@ def test_an_annulled_show_of_hands_is_entered_again_after_the_end(hall):
     hall.run("audit")
 
 
-def test_a_late_entry_names_what_has_changed_since(hall):
+def test_late_entry_of_hands_names_what_has_changed_since_they_were_raised(hall):
     hall.run("add Build? --exclude Carl")
     line = f"hands 1 --for 350 --held {datetime.now(UTC).isoformat()}"
     said = hall.run(line, 2)  # it asks

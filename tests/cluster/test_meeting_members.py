@@ -63,7 +63,7 @@ def test_every_offered_name_finds_its_member(directory, members):
         (" ", "no member"),
     ],
 )
-def test_nobody_is_guessed(members, text, error):
+def test_text_that_fits_no_member_or_several_is_refused(members, text, error):
     with pytest.raises(LocalError, match=error):
         members.find(text)
 

@@ -105,7 +105,9 @@ def test_member_who_is_removed_and_added_again_keeps_their_name_in_the_minutes(c
     assert club.listed() == EVERYBODY
 
 
-def test_an_ending_that_dies_after_the_cluster_has_it_keeps_the_names(client, club, monkeypatch):
+def test_names_are_kept_if_the_process_dies_right_after_ending_the_meeting(
+    client, club, monkeypatch
+):
     def end_and_die(_, name, end=client.end_meeting):
         end(name)
         raise KeyboardInterrupt
@@ -157,7 +159,7 @@ def test_a_meeting_that_ended_elsewhere_has_the_weights_of_its_end(client, club)
 
 
 @pytest.mark.parametrize("is_here", [True, False])
-def test_erasure_takes_the_name_and_leaves_the_weight(client, club, is_here):
+def test_erasure_removes_a_name_from_the_minutes_and_keeps_the_weight(client, club, is_here):
     club.end()
     before = club.minutes().meeting
     club.change_roll()
@@ -171,7 +173,7 @@ def test_erasure_takes_the_name_and_leaves_the_weight(client, club, is_here):
 
 
 @pytest.mark.parametrize("has_vote", [True, False])
-def test_the_names_go_with_the_meeting_or_its_attendance(client, club, has_vote):
+def test_stored_names_are_deleted_with_the_meeting_or_its_attendance(client, club, has_vote):
     if has_vote:
         vote = client.put_vote(club.name, votes.draft_of(votes.motion("Buy a boat?"))).name
         votes.open_vote(client, club.folder, club.name, vote)

@@ -100,7 +100,7 @@ def test_a_motion_from_the_floor_follows_the_rule_and_a_repeat_its_first_vote(ch
     assert chair.weighted("floor") == [True, True, False, False]
 
 
-def test_one_weighted_vote_makes_no_rule(chair):
+def test_one_weighted_vote_does_not_make_the_meeting_count_by_weight(chair):
     chair.save("heads", "")
     chair("meeting add heads 'Budget?' --weighted")
     assert "one vote each" in chair("meeting add heads 'Adjourn?'").out
@@ -120,7 +120,7 @@ def test_a_meeting_of_format_5_has_the_rule_of_its_votes(chair, monkeypatch):
     assert not chair.weighted("old")[-1]
 
 
-def test_a_released_file_by_weight_gives_terms_that_its_release_reads(chair):
+def test_weighted_file_of_an_old_release_gives_terms_that_this_old_release_can_read(chair):
     chair.save("true", BY_WEIGHT + MOTION)
     chair("meeting add true 'Only the gutter?'")
     assert chair.weighted("true") == [True, True]

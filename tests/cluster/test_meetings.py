@@ -160,7 +160,7 @@ def test_a_proxy_given_again_with_the_holders_code_gets_the_derived_keys(client)
         client.my_meeting("renewal", old)
 
 
-def test_mistakes_get_clear_answers(cluster, client, keys):
+def test_invalid_meeting_calls_get_a_specific_error_or_warning(cluster, client, keys):
     begin(client, "errors")
     with pytest.raises(NotFound):
         client.get_meeting("nowhere")

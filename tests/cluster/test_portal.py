@@ -74,7 +74,9 @@ def limit_account(**limits):
     change_settings(Path(), lambda old: replace(old, mail=replace(old.mail, **limits)))
 
 
-def test_the_form_answers_alike_and_mails_only_the_address_on_file(client, server, tmp_path):
+def test_link_form_answers_alike_for_any_address_and_mails_only_the_one_on_file(
+    client, server, tmp_path
+):
     client.cast_vote("board", [[0]], by=client.voter_by_code("M01", code_of("M01")))
     port = free_ports(2)
     url, log = f"http://127.0.0.1:{port + 1}", tmp_path / "desk.log"
@@ -124,7 +126,7 @@ def code_of(name):
     return open_codes(Path("letters.csv"))[name].code
 
 
-def test_requested_mail_leaves_the_officers_their_limits(client, server):
+def test_requested_links_do_not_use_up_the_officers_mail_limits(client, server):
     limit_account(daily_limit=20)
     mailer = Mailer(Path())
     mailer.send(client, Request("board", resend=["M00"]))  # 17 invitations are waiting
@@ -154,7 +156,7 @@ def test_a_failed_mail_is_tried_again_twice(server, monkeypatch):
 
 
 @pytest.mark.usefixtures("client")
-def test_the_limits_hold_for_two_desks_together(server, tmp_path, monkeypatch):
+def test_limits_on_requested_links_are_shared_by_two_desks(server, tmp_path, monkeypatch):
     cluster, first, second = tmp_path / "cluster", tmp_path / "office", tmp_path / "second"
     ensure_backup_key(cluster)
     assert main(["desk", "share", "--output", str(tmp_path / "handover")]) == 0

@@ -191,7 +191,7 @@ def test_a_stream_follows_the_door_the_proxies_and_the_vote(council: Council) ->
         stream.next("view", state="ended")
 
 
-def test_bad_requests_are_refused(council: Council) -> None:
+def test_malformed_requests_to_the_meeting_page_are_refused(council: Council) -> None:
     meeting, member = Assembly(council), council.someone()
     meeting.admit(member)
     vote = meeting.open(KINDS[1])

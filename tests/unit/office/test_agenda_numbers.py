@@ -40,7 +40,7 @@ def test_amendments_runoffs_and_repeats_get_letters():
     assert in_order(inserted(inserted(meeting, 7), 1)) == "0a 1 2 2a 2c 2b 3 4"
 
 
-def test_letters_do_not_run_out():
+def test_agenda_letters_go_on_after_z():
     meeting = invited("agm-1", "show-of-hands")
     for position in range(2, 29):
         meeting = inserted(meeting, position)

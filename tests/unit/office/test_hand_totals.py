@@ -20,12 +20,12 @@ from quorate_office.meetings.hands import impossible_total
         ((), (600, 150), None),
     ],
 )
-def test_a_total_that_no_members_have_is_found(heads, weights, total):
+def test_total_that_the_members_weights_cannot_add_up_to_is_found(heads, weights, total):
     assert impossible_total(Hands(heads, weights), [100, 150, 750]) == total
 
 
 @given(st.lists(st.tuples(st.integers(1, 50), st.integers(0, 3)), min_size=1, max_size=8))
-def test_true_totals_pass(members):
+def test_totals_that_members_really_raised_are_never_impossible(members):
     raised = [[weight for weight, choice in members if choice == at] for at in range(3)]
     weights, ascending = tuple(map(sum, raised)), sorted(weight for weight, _ in members)
     for heads in ((), tuple(map(len, raised))):

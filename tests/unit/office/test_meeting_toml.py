@@ -55,6 +55,6 @@ def test_a_meeting_needs_no_prepared_vote(tmp_path):
         ('# excluded = ["Dee Dunn"]', 'excluded = "Dee"', r"line 18: question 1, .*a list"),
     ],
 )
-def test_an_error_names_its_line(tmp_path, right, wrong, error):
+def test_error_in_a_meetings_file_names_its_line(tmp_path, right, wrong, error):
     with pytest.raises(LocalError, match=error):
         read(tmp_path, EXAMPLE.replace(right, wrong))

@@ -19,7 +19,7 @@ JO, OTHER_JO = member(3, "Jö Park", "30"), member(4, "Jö Park", "31")
 MEMBERS = [ANN, ANNA, JO, OTHER_JO]
 
 
-def test_the_journal_gives_stays_and_proxies():
+def test_replaying_the_attendance_log_gives_each_members_stays_and_proxies():
     def event(kind, who, at_us, holder=0):
         return AttendanceEvent(AttendanceKind[kind], who, holder, 0, at_us, at_door=False)
 

@@ -6,7 +6,7 @@ from quorate_proto.signing.encoding import to_base64
 from quorate_record.meetings import EntitledSet, MeetingTerms, Proxy
 
 
-def test_the_limit_holds_for_votes_that_opened_under_the_terms():
+def test_audit_finds_too_many_proxies_only_in_votes_opened_under_the_current_terms():
     terms = MeetingTerms(bytes(16), "AGM", ("members",), max_proxies=1)
     entitled = EntitledSet(
         meeting_id=terms.meeting_id,
