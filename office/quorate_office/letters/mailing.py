@@ -313,7 +313,7 @@ def parse_site_url(typed: str, *, allow_lan: bool = False) -> str:
             code="address-not-https",
             address=typed,
         )
-    return f"{typed.rstrip('/')}/".removesuffix(PATH)  # people also paste the booth's address
+    return f"{typed.rstrip('/')}/".removesuffix(PATH)  # the booth's address stands for its site
 
 
 def parse_root_url(typed: str, *, allow_lan: bool = False) -> str:

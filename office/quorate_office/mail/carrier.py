@@ -15,7 +15,7 @@ from quorate_common.sample_members import is_practice
 from quorate_office import sharing
 from quorate_office.letters.mailing import LetterElection
 from quorate_office.mail.bounces import check_imap, read_bounces, unreadable
-from quorate_office.mail.health import OF_ACCOUNT, MailHealth, WatchedTransport
+from quorate_office.mail.health import ACCOUNT_FAILURES, MailHealth, WatchedTransport
 from quorate_office.mail.ledger import QUEUE_FOLDER
 from quorate_office.mail.login import Login
 from quorate_office.mail.message import Mail, Sender, encode
@@ -132,7 +132,7 @@ class Carrier:
                 content = encode(mail._replace(to=address), sender, new_token(), language)
                 attempt = transport.send(address, content, before_body=lambda: None)
                 attempts.append(attempt)
-                if attempt.outcome in OF_ACCOUNT:
+                if attempt.outcome in ACCOUNT_FAILURES:
                     break
         return attempts
 

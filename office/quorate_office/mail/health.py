@@ -8,7 +8,7 @@ from typing import NamedTuple
 from quorate_office.mail.replies import Attempt, Outcome
 from quorate_office.mail.sending import Transport
 
-OF_ACCOUNT = frozenset({Outcome.BLOCKED, Outcome.UNAVAILABLE})
+ACCOUNT_FAILURES = frozenset({Outcome.BLOCKED, Outcome.UNAVAILABLE})
 """The failures that any other mail would meet too."""
 
 
@@ -46,7 +46,7 @@ class MailHealth:
 
     def note(self, attempt: Attempt, recipient: str) -> None:
         """Record a mail's outcome. The recipient, who may be a voter, is not kept."""
-        if attempt.outcome in OF_ACCOUNT:
+        if attempt.outcome in ACCOUNT_FAILURES:
             redacted, replacements = re.subn(f"(?i){re.escape(recipient)}", "...", attempt.reply)
             # The reply may be a `Message`, whose code the redacted copy lacks.
             reason = redacted if replacements else attempt.reply

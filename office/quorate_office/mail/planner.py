@@ -17,7 +17,12 @@ from quorate_office.mail.audience import Audience, who_has_voted, with_voters
 from quorate_office.mail.compose import Composer, Words
 from quorate_office.mail.marks import find_with_mark
 from quorate_office.mail.message import Mail
-from quorate_office.mail.planning import agrees, failed_addresses, is_over, reconcile
+from quorate_office.mail.planning import (
+    failed_addresses,
+    is_reminder_over,
+    is_up_to_date,
+    reconcile,
+)
 from quorate_office.mail.queue import FAILED, PENDING, Delivery, Kind, MailQueue, State
 from quorate_office.roll.roll_copy import in_pages
 
@@ -149,7 +154,7 @@ class Planner:
         if not same_kind or self._request.again:
             return None
         last = same_kind[-1]
-        if kind == Kind.REMINDER and is_over(
+        if kind == Kind.REMINDER and is_reminder_over(
             last.counts, self._queue.last_sent(last.id), time.time()
         ):
             return None
@@ -237,7 +242,7 @@ class Planner:
             if (
                 delivery is None
                 or delivery.name != letter.display_name
-                or not agrees(delivery, letter, self._request.kind)
+                or not is_up_to_date(delivery, letter, self._request.kind)
             ):
                 yield letter.name
         for delivery in stored.values():  # these voters no longer get the mail

@@ -23,7 +23,7 @@ _STALLED_ATTEMPTS = 7
 _UNSENT = frozenset({State.WAITING, State.DEFERRED, State.NO_ADDRESS})
 
 
-def is_over(reminder: Mapping[State, int], last_sent: float, now: float) -> bool:
+def is_reminder_over(reminder: Mapping[State, int], last_sent: float, now: float) -> bool:
     """Return whether a reminder is finished and old, so that another one begins a new batch.
 
     `reminder` has the number of its deliveries in each state.
@@ -32,7 +32,7 @@ def is_over(reminder: Mapping[State, int], last_sent: float, now: float) -> bool
     return not is_interrupted and now - last_sent >= REMINDER_GAP_S
 
 
-def agrees(delivery: Delivery, letter: Letter, kind: Kind) -> bool:
+def is_up_to_date(delivery: Delivery, letter: Letter, kind: Kind) -> bool:
     """Return whether a delivery has the voter's present address and code."""
     return delivery.address == letter.email and delivery.code_hash == _code_hash(letter, kind)
 
@@ -59,7 +59,7 @@ def reconcile(
     for letter in letters:
         former = stored.pop(letter.name, None)
         is_repeated = letter.name in repeat
-        is_valid = former is not None and agrees(former, letter, kind)
+        is_valid = former is not None and is_up_to_date(former, letter, kind)
         if former is not None and is_valid and (former.state in PENDING or not is_repeated):
             yield former._replace(name=letter.display_name)
         else:
