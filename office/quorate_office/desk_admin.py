@@ -4,7 +4,7 @@ No officer is signed in here: access to the desk's folder is the authority. That
 administrator is invited, and how an officer who has lost their passkey gets back in.
 """
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from pathlib import Path
 
 from quorate_client import LocalError
@@ -19,7 +19,7 @@ class IssuedInvitation:
     """An invitation to make a passkey, and the token for its link."""
 
     invitation: Invitation
-    token: str
+    token: str = field(repr=False)
     reset_officer: str | None
     """The name of the existing officer whose passkeys were revoked. None for a new officer."""
     administrators: tuple[str, ...]
