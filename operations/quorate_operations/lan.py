@@ -1,5 +1,7 @@
 """Choosing the address, and checking the certificate, with which a hall's phones reach the site.
 
+A hall is the room of a meeting, whose members vote over its local network (`quorate start --lan`).
+
 Rule 1: only this machine's interfaces are read. Nothing is sent and no name is resolved, because a
 hall's network may have no internet, no default route and no DNS.
 Rule 2: plain HTTP is never served at a public address.

@@ -9,7 +9,7 @@ ROOT = Path("/var/lib")
 
 # Folders under ROOT, for `path`.
 SERVER = "quorate-server"
-"""Holds the files of `quorate server`, among them the whole cluster's folder."""
+"""Holds the files of `quorate server`: its record, the recovery file, a single server's keys."""
 NODES = "quorate"
 """Holds a folder for each node on this machine."""
 WEB = "quorate-web"

@@ -1,5 +1,7 @@
 """The folder of `quorate start`: an officer's files, and beside them a cluster on this machine.
 
+With `--lan`, the voting site is also served on the local network, for phones in a meeting hall.
+
 Rule 1: ports are chosen once, when the cluster is made. Mailed links hold the voting site's
 address, so a port that is taken later is reported and never replaced.
 Rule 2: a new cluster takes one block of consecutive ports, away from those of `quorate init`.
@@ -45,7 +47,7 @@ from quorate_operations.provision.layout import local_web_settings
 
 CLUSTER = "cluster"
 HOME_FOLDER = "quorate-elections"
-"""The default, in the user's home. It is not hidden, since officers look for their files there."""
+"""The default folder, in the user's home. It is not hidden: officers look for their files there."""
 NODE_COUNT = 3
 PORT_COUNT = 1 + 4 * NODE_COUNT
 """A block has the site's port, and then the nodes' client, officer, peer and metrics ports."""
@@ -152,7 +154,7 @@ class Workspace:
             change_settings(self.folder, lambda stored: replace(stored, site=url))
 
     def last_lan_site(self) -> tuple[str, str]:
-        """Return the IP address and the URL of the last start for a hall, or empty texts."""
+        """Return the IP address and the URL of the last start with `--lan`, or two empty texts."""
         try:
             settings = read_web_settings(self.cluster, LAN_SETTINGS)
             address, _ = parse_address(str(settings["listen"]))
@@ -196,7 +198,8 @@ class Workspace:
             address = _taken_address(self.cluster / NODES / node.name)
             if address:
                 taken.append(address)
-        if len(nodes) - len(taken) <= len(nodes) // 2:
+        can_majority_start = len(nodes) - len(taken) > len(nodes) // 2
+        if not can_majority_start:
             raise LocalError(
                 f"other programs use {' and '.join(taken)}, which this cluster needs; stop them "
                 "and start again"

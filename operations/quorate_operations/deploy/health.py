@@ -1,8 +1,9 @@
-"""Waiting for nodes to be ready, and choosing the order of a rolling restart.
+"""Waiting for ready nodes or an off-site copy, and choosing the order of a rolling restart.
 
 Rule 1: a node may be stopped only while every other node is ready.
 Rule 2: a node that is not ready goes first. Stopping it costs nothing, and an interrupted upgrade
-resumes there. The desks' machines go last. Otherwise the leader does, so leadership moves once.
+resumes there. Nodes on a machine with a desk go last. Within each of these groups, the leader goes
+last, so that leadership moves as seldom as possible.
 """
 
 import time

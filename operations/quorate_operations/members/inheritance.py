@@ -11,11 +11,7 @@ from pathlib import Path
 from typing import Any
 
 from quorate_client import LocalError
-from quorate_operations.cluster_folder import (
-    NODES,
-    SETTINGS,
-    read_node_settings,
-)
+from quorate_operations.cluster_folder import NODES, SETTINGS, read_node_settings
 
 # A node's identity and paths. `voters_create` applies only to the initial members.
 _NOT_INHERITED = {

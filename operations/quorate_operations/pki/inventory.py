@@ -5,11 +5,7 @@ from collections.abc import Collection
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from quorate_client import (
-    LocalError,
-    Officer,
-    Profile,
-)
+from quorate_client import LocalError, Officer, Profile
 from quorate_client.transport.tls import load_tls
 from quorate_operations.pki.store import (
     CA_CERTIFICATE,

@@ -10,17 +10,10 @@ from contextlib import suppress
 
 from cryptography import x509
 
-from quorate_client import (
-    Client,
-    NotDone,
-    QuorateError,
-    SealedStage,
-)
+from quorate_client import Client, NotDone, QuorateError, SealedStage
 from quorate_client.sealed.definition import names_authority
 from quorate_operations.pki.inventory import officer_profile
-from quorate_operations.pki.store import (
-    CertificateStore,
-)
+from quorate_operations.pki.store import CertificateStore
 from quorate_proto.v1.cluster_pb2 import NodeCertificates, NodeStatus
 from quorate_record.formats.definition import Definition
 

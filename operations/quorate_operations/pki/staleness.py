@@ -22,12 +22,7 @@ from socket import create_connection
 from cryptography import x509
 from cryptography.x509.oid import NameOID
 
-from quorate_client import (
-    Client,
-    LocalError,
-    Node,
-    QuorateError,
-)
+from quorate_client import Client, LocalError, Node, QuorateError
 from quorate_client.api.audit_log import load_authorities
 from quorate_common.address import parse_address
 from quorate_operations.cluster_folder import PROFILE, SECRET, lock_folder, read_secrets

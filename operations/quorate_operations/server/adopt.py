@@ -24,7 +24,7 @@ def adopt(servers: Installation, path: Path) -> Installed:
     candidates = (path, path / HOST_LIST, path / SERVER_FOLDER / HOST_LIST)
     host_list = next(filter(Path.is_file, candidates), path / HOST_LIST).absolute()
     nodes = servers.tools.read_host_list(host_list)
-    variables = next(iter(nodes.values()), {})  # the first node's have those of all
+    variables = next(iter(nodes.values()), {})  # every node has the shared variables too
     if DOMAIN not in variables:
         raise LocalError(f"{path} is neither the playbooks' host list, nor a folder that has moved")
     _log_in_to_all(servers, nodes, host_list)

@@ -13,7 +13,7 @@ POLL_S = 3
 _PORT = 80
 
 Records = Mapping[str, Sequence[Host]]
-"""Each name, with the servers to which it may lead."""
+"""The servers to which each DNS name may lead, by that name."""
 
 
 def describe(records: Records) -> Iterator[str]:
@@ -76,13 +76,17 @@ def _problems(records: Records) -> Iterator[str]:
 
 
 def _leads_to(address: str, host: Host) -> bool:
-    """Return whether an address that the host does not know is its own, as with NAT."""
+    """Return whether an address that is not among a server's own still leads to it, as with NAT.
+
+    The test is whether the server answers at that address on port 80.
+    """
     candidate = ip_address(address)
     known = [ip_address(text) for text in host.machine.addresses]
     has_public_address = any(
         other.is_global and other.version == candidate.version for other in known
     )
-    # A busy port is only checked for accepting a connection, which any web server would do.
+    # On a free port the server sends a token. A busy one can only be checked for accepting a
+    # connection, which any stranger's web server would do too.
     is_unprovable = has_public_address and _PORT in host.machine.busy_ports
     if not candidate.is_loopback and (isinstance(candidate, IPv6Address) or is_unprovable):
         return False

@@ -26,11 +26,7 @@ from quorate_operations.processes.process_table import (
 )
 from quorate_operations.processes.run_file import RunFile
 from quorate_operations.processes.spawn import GRACE_S
-from quorate_operations.supervisor.before_start import (
-    LOCK_FILE,
-    supervisor_lock,
-    user_name,
-)
+from quorate_operations.supervisor.before_start import LOCK_FILE, supervisor_lock, user_name
 
 _UP_GRACE_S = (GRACE_S + 5.0, 5.0)
 """The waits after the first and the second SIGTERM to `up`. At the second, it kills its nodes."""

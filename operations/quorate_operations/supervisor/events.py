@@ -20,7 +20,7 @@ from quorate_proto.v1.cluster_pb2 import GetClusterStatusResponse, NodeStatus, R
 
 @dataclass(frozen=True, slots=True)
 class Started:
-    """A node's process was started."""
+    """The process of a node, a web server or the desk was started."""
 
     style: ClassVar[str] = ""
     name: str
@@ -65,7 +65,7 @@ class Unfit:
     name: str
     why: str
     to_do: str = ""
-    """The command that fixes it, if there is one."""
+    """Advice on how to fix it, if there is any."""
 
     @property
     def line(self) -> str:
@@ -280,8 +280,8 @@ async def wait_until_ready(
     Nodes for which `running` returns false are not waited for.
     """
     began = time.monotonic()
-    reports = 0
-    led_since: float | None = None
+    waiting_reports = 0
+    led_since: float | None = None  # when a ready leader was first seen
     async with AsyncClient(profile, timeout_s=_CALL_TIMEOUT_S) as client:
         while True:
             status = await _status(client)
@@ -295,8 +295,8 @@ async def wait_until_ready(
                     ready = Ready(leader.name, leader.term, _rows(profile, status, running))
                     report(ready)
                     return ready
-            elif now - began > (reports + 1) * WAITING_REPORT_S:
-                reports += 1
+            elif now - began > (waiting_reports + 1) * WAITING_REPORT_S:
+                waiting_reports += 1
                 report(Waiting(now - began))
             await asyncio.sleep(POLL_S)
 

@@ -11,10 +11,7 @@ from pathlib import Path
 
 from quorate_client import LocalError, Profile
 from quorate_operations.cluster_folder import BOOTSTRAP_MARKER, remote_hosts
-from quorate_operations.supervisor.events import (
-    Event,
-    Unfit,
-)
+from quorate_operations.supervisor.events import Event, Unfit
 from quorate_operations.supervisor.run import Supervisor
 
 NEW_NODE_POLL_S = 0.5

@@ -17,12 +17,7 @@ from quorate_operations.processes.spawn import (
     rotate_log,
     start_process,
 )
-from quorate_operations.supervisor.events import (
-    Died,
-    Event,
-    Started,
-    Unfit,
-)
+from quorate_operations.supervisor.events import Died, Event, Started, Unfit
 from quorate_operations.supervisor.run import LOGS, MAINTENANCE_INTERVAL_S, Backoff
 
 
