@@ -8,7 +8,7 @@ import pytest
 from quorate_client import LocalError
 from quorate_counting.formats import candidate_names
 from quorate_office.election_toml import read_election_file
-from quorate_office.roll import csv_import
+from quorate_office.roll import entries
 from support.regexes.slow_lines import CPU_LIMIT_S, LONG_LINE_CHARS, slow_line
 from support.regexes.source_patterns import find_uses
 
@@ -24,7 +24,7 @@ ONLY_OUR_OWN_TEXT = (
 )
 LIMITED_INPUT = {
     candidate_names._WITH_PARTY: candidate_names.MAX_CHARACTERS,  # noqa: SLF001
-    csv_import._EMAIL: csv_import.MAX_EMAIL_CHARS,  # noqa: SLF001
+    entries._EMAIL: entries.MAX_EMAIL_CHARS,  # noqa: SLF001
 }
 """Patterns whose callers check the text's length first."""
 

@@ -1,11 +1,21 @@
 """The members: importing them from a spreadsheet, changing one, and finding them.
 
-`csv_table` reads the file, `columns` finds its header, `eligibility` filters its rows, and
-`csv_import` finds its voters and their `findings`. `inspection` shows the columns to choose from.
-`matching` recognises those who are on the roll, and `plan` lists the differences. `apply` signs and
-submits the changes, and `intents` finishes those that were interrupted.
+Terms:
 
-`credentials` is the list of codes and addresses, which `stored_codes` keeps in the store and in its
-`codes_file`. `directory` searches the `roll_copy`. `members` changes single voters, and `links`
-builds a voter's personal link.
+- The *member list* is the organisation's own spreadsheet. An `Entry` is one of its lines.
+- The *roll* is the cluster's list of voters. The registrar signs each change of it.
+- A *login id* names a voter for good. It is their name as first imported, made unique.
+- The *code list* is the registrar's private list of codes and addresses. A `Letter` is one of its
+  rows: what the letter to that voter needs.
+- A *lasting code* works in every election that uses the roll's keys. An *election code* works in
+  only one `electorate`, which is the fixed list of voters of an election or a meeting.
+
+`importing` runs an import. In its course, `csv_table` reads the file, `columns` finds the header,
+`eligibility` filters the rows, `csv_import` turns them into `entries`, and `entry_checks` reports
+`findings`. `matching` recognises those who are on the roll, and `plan` lists the differences.
+`apply` signs and submits the changes, and `intents` finishes those that were interrupted.
+
+`credentials` is the code list, which `stored_codes` keeps in the store and in its `codes_file`.
+`directory` searches the `roll_copy`. `members` changes single voters, and `links` builds a voter's
+personal link.
 """

@@ -26,12 +26,13 @@ HEADINGS = in_order("import.account")
 _MAYBE_BANK = ExactHeadings("<import.maybe_bank>")
 _BANK_ACCOUNT = re.compile("[0-9]{6,}|[A-Z]{2}[0-9]{2}[0-9A-Z]{11,}")
 _HANDLE = re.compile(r"@(.*)|(?:https?://)?(?:www\.)?github\.com/@?([^?#]*[^?#/]|)/*(?:[?#].*)?")
+"""`@ann` or the address of a GitHub profile. One of its two groups has the user name."""
 _NO_ACCOUNT = ExactWords(r"[\W_]*+(?:0|<import.no_account>)?[\W_]*")
 _SAMPLE_ROWS = 200
 
 
 class Stored(NamedTuple):
-    """A member's account, and the one that it has replaced by hand."""
+    """A member's account, and the one that an officer has replaced with it by hand."""
 
     account: str = ""
     replaced: str = ""
@@ -51,66 +52,77 @@ def is_account(text: str) -> bool:
     return is_plain and len(text) <= MAX_ACCOUNT_CHARS and bool(account_key(text))
 
 
-def account_of(letters: CodeList, login: str) -> str:
+def account_of(codes: CodeList, login: str) -> str:
     """Return a member's account, or ""."""
     sql = "SELECT account FROM member_accounts WHERE login = ? AND list = ?"
-    rows = letters.store.query(sql, (login, letters.rows.name))
-    return "".join(account for (account,) in rows if account_key(account))
+    for (account,) in codes.store.query(sql, (login, codes.rows.name)):
+        if account_key(account):
+            return str(account)
+    return ""
 
 
-def has_accounts(letters: CodeList) -> bool:
+def has_accounts(codes: CodeList) -> bool:
     """Return whether any present or former member has an account."""
     sql = "SELECT 1 FROM member_accounts WHERE account_key > '' AND +list = ? LIMIT 1"
-    return bool(letters.store.query(sql, (letters.rows.name,)))
+    return bool(codes.store.query(sql, (codes.rows.name,)))
 
 
-def stored_accounts(letters: CodeList) -> dict[str, Stored]:
+def stored_accounts(codes: CodeList) -> dict[str, Stored]:
     """Return the accounts of present and former members, by login id."""
     sql = "SELECT login, account, replaced FROM member_accounts WHERE list = ?"
-    return {row[0]: Stored(*row[1:]) for row in letters.store.query(sql, (letters.rows.name,))}
+    rows = codes.store.query(sql, (codes.rows.name,))
+    return {login: Stored(account, replaced) for login, account, replaced in rows}
 
 
 def comparable_accounts(
     listed: Mapping[int, str], stored: Mapping[str, Stored]
 ) -> dict[int | str, str]:
-    """Return the keys of a file's accounts by line, and of members' by login id (rule 2)."""
-    found: dict[int | str, str] = {line: account_key(each) for line, each in listed.items()}
-    in_file = set(found.values())
-    for login, each in stored.items():
-        key = account_key(each.account)
-        found[login] = key if key in in_file else account_key(each.replaced)
-    return found
+    """Return the keys of a file's accounts by line, and those of members' accounts by login id.
+
+    If the file lacks a member's account, they are matched by the one that it replaced (rule 2).
+    """
+    keys: dict[int | str, str] = {line: account_key(account) for line, account in listed.items()}
+    keys_in_file = set(keys.values())
+    for login, (account, replaced) in stored.items():
+        key = account_key(account)
+        keys[login] = key if key in keys_in_file else account_key(replaced)
+    return keys
 
 
-def exported_accounts(letters: CodeList | None) -> dict[str, str]:
-    """Return the accounts for `roll_as_csv`."""
-    stored = {} if letters is None else stored_accounts(letters)
-    return {login: each.account for login, each in stored.items() if account_key(each.account)}
+def exported_accounts(codes: CodeList | None) -> dict[str, str]:
+    """Return the accounts for `roll_as_csv`, by login id."""
+    stored = {} if codes is None else stored_accounts(codes)
+    return {login: account for login, (account, _) in stored.items() if account_key(account)}
 
 
-def logins_with(letters: CodeList, *accounts: str) -> list[str]:
+def logins_with(codes: CodeList, *accounts: str) -> list[str]:
     """Return the login ids of the present and former members who have one of these accounts."""
     keys = {key for key in map(account_key, accounts) if key}
     stored = json.dumps([*keys, *(f"{key}/" for key in keys)])  # older keys may end in a slash
     sql = """SELECT login, account FROM member_accounts INDEXED BY member_accounts_key
         WHERE account_key IN (SELECT value FROM json_each(?)) AND list = ? ORDER BY +login"""
-    rows = letters.store.query(sql, (stored, letters.rows.name))
+    rows = codes.store.query(sql, (stored, codes.rows.name))
     return [login for login, account in rows if account_key(account) in keys]
 
 
-def set_account(letters: CodeList, login: str, account: str) -> None:
+def set_account(codes: CodeList, login: str, account: str) -> None:
     """Correct a member's account by hand. An empty one deletes it."""
     sql = "SELECT account, replaced FROM member_accounts WHERE login = ? AND list = ?"
-    with letters.saving():
-        known = Stored(*next(iter(letters.store.query(sql, (login, letters.rows.name))), ()))
-        if account != known.account:
-            save_accounts(letters, [(login, Stored(account, known.replaced or known.account))])
+    with codes.saving():
+        rows = codes.store.query(sql, (login, codes.rows.name))
+        before = Stored(*rows[0]) if rows else Stored()
+        if account != before.account:
+            # After several corrections, the member list still has the first account.
+            save_accounts(codes, [(login, Stored(account, before.replaced or before.account))])
 
 
-def save_accounts(letters: CodeList, accounts: Iterable[tuple[str, Stored]]) -> None:
-    """Store accounts, each after its member's login id."""
-    rows = ((letters.rows.name, login, *it, account_key(it.account)) for login, it in accounts)
-    with letters.saving(), letters.store.transaction() as database:
+def save_accounts(codes: CodeList, accounts: Iterable[tuple[str, Stored]]) -> None:
+    """Store pairs of a login id and its account."""
+    rows = (
+        (codes.rows.name, login, account, replaced, account_key(account))
+        for login, (account, replaced) in accounts
+    )
+    with codes.saving(), codes.store.transaction() as database:
         database.executemany("REPLACE INTO member_accounts VALUES (?, ?, ?, ?, ?)", rows)
 
 
@@ -119,48 +131,73 @@ def find_account_column(
 ) -> Columns:
     """Return the column of accounts. Raises LocalError.
 
-    It takes none from another field, except the names in a list that has only handles.
+    Unless `named` has it, the column is guessed. A guess takes no column from another field,
+    except that a single column of names may be the accounts as well.
     """
     if ACCOUNT in named:
-        place = find_column(header, named[ACCOUNT])
-        if named[ACCOUNT] and place is None:
-            has = ", ".join(map(repr, header.filled))
-            wrong = f"there is no column {named[ACCOUNT]!r}; line {header.line} has {has}"
-            raise LocalError(f"{path}: --map: {wrong}")
-        return {} if place is None else {ACCOUNT: [place]}
-    name = columns.get("name", [])
-    sample = rows[:_SAMPLE_ROWS]
-    shared = name if len(name) == 1 else []
-    used = {
-        at
-        for field, places in columns.items()
-        for at in places
-        if (field, places) != ("name", shared)
+        return _named_column(header, named[ACCOUNT], path)
+    name_places = columns.get("name", [])
+    shareable = name_places if len(name_places) == 1 else []
+    used = set[int]()
+    for field, places in columns.items():
+        if field != "name" or not shareable:
+            used.update(places)
+    free = {
+        heading_key(title): place for place, title in enumerate(header.cells) if place not in used
     }
-    unused = {heading_key(cell): at for at, cell in enumerate(header.cells) if at not in used}
-    keys = filter(unused.__contains__, map(heading_key, HEADINGS))
-    for key in sorted(keys, key=lambda each: unused[each] in shared):
-        filled = [cell for row in sample if (cell := row.text([unused[key]]))]
-        cells = list(filter(account_key, filled))
-        maybe_bank = key in _MAYBE_BANK and "roll number" not in columns
-        unlikely = [c for c in cells if " " in c or (maybe_bank and _BANK_ACCOUNT.fullmatch(c))]
-        if (cells or not filled) and 2 * len(unlikely) <= len(cells) <= 2 * len(set(cells)):
-            return {ACCOUNT: [unused[key]]}
-    are_handles = sample and all(_HANDLE.fullmatch(row.text(shared).lower()) for row in sample)
-    return {ACCOUNT: shared} if are_handles else {}
+
+    sample = rows[:_SAMPLE_ROWS]
+    candidates = [key for key in map(heading_key, HEADINGS) if key in free]
+    candidates.sort(key=lambda key: free[key] in shareable)  # the column of names comes last
+    for key in candidates:
+        may_be_bank = key in _MAYBE_BANK and "roll number" not in columns
+        if _has_accounts_below(sample, free[key], may_be_bank=may_be_bank):
+            return {ACCOUNT: [free[key]]}
+    if sample and all(_HANDLE.fullmatch(row.text(shareable).lower()) for row in sample):
+        return {ACCOUNT: shareable}
+    return {}
+
+
+def _named_column(header: Row, title: str, path: Path) -> Columns:
+    """Return the column that the officer has named. An empty title means that there is none."""
+    place = find_column(header, title)
+    if place is not None:
+        return {ACCOUNT: [place]}
+    if title:
+        titles = ", ".join(map(repr, header.filled))
+        problem = f"there is no column {title!r}; line {header.line} has {titles}"
+        raise LocalError(f"{path}: --map: {problem}")
+    return {}
+
+
+def _has_accounts_below(rows: Sequence[Row], place: int, *, may_be_bank: bool) -> bool:
+    """Return whether a column is empty, or most of its cells are different, plausible accounts."""
+    cells = [row.text([place]) for row in rows]
+    if not any(cells):
+        return True
+    accounts = [cell for cell in cells if account_key(cell)]
+    implausible = [
+        cell for cell in accounts if " " in cell or (may_be_bank and _BANK_ACCOUNT.fullmatch(cell))
+    ]
+    are_plausible = 2 * len(implausible) <= len(accounts)
+    are_different = 2 * len(set(accounts)) >= len(accounts)
+    return bool(accounts) and are_plausible and are_different
 
 
 def read_accounts(rows: Iterable[Row], columns: Columns, findings: list[Finding]) -> dict[int, str]:
-    """Return the accounts by line."""
-    found = dict[int, str]()
-    for row in rows if ACCOUNT in columns else ():
-        if is_account(text := row.text(columns[ACCOUNT])):
-            found[row.line] = text
+    """Return the accounts by line, and add a note for each cell that is none."""
+    accounts = dict[int, str]()
+    if ACCOUNT not in columns:
+        return accounts
+    for row in rows:
+        text = row.text(columns[ACCOUNT])
+        if is_account(text):
+            accounts[row.line] = text
         elif text:
             problem = f"{excerpt(text)} is not an account, and is not kept"
             message = Message(problem, code="account-invalid", account=excerpt(text))
             findings.append(note(row.line, message))
-    return found
+    return accounts
 
 
 def check_shared(
@@ -168,14 +205,18 @@ def check_shared(
 ) -> Iterator[Finding]:
     """Report the lines whose account another of the `members` has too. All are by login id."""
     owners = dict[str, str]()
-    for login in sorted(accounts.keys() & members, key=lambda each: lines.get(each, 0)):
+    # Members without a line come first, so that each note has a line to stand on.
+    for login in sorted(accounts.keys() & members, key=lambda login: lines.get(login, 0)):
         key = account_key(accounts[login])
-        if key and (first := owners.setdefault(key, login)) != login and login in lines:
+        if not key:
+            continue
+        owner = owners.setdefault(key, login)
+        if owner != login and login in lines:
             account = excerpt(accounts[login])
             message = Message(
-                f"{quoted(first)} has the account {account} too; neither can sign in with it",
+                f"{quoted(owner)} has the account {account} too; neither can sign in with it",
                 code="account-repeated",
                 account=account,
-                other=first,
+                other=owner,
             )
             yield note(lines[login], message)

@@ -5,10 +5,12 @@ voters' random numbers, because the order of the member list or of the names wou
 """
 
 import json
+from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from collections.abc import Set as AbstractSet
 from contextlib import AbstractContextManager, nullcontext
 from dataclasses import dataclass
+from datetime import datetime
 from functools import partial
 
 from quorate_client import (
@@ -27,8 +29,9 @@ from quorate_common import sample_members
 from quorate_office.roll import intents
 from quorate_office.roll.cards import end_proxies, leave_meetings, unended_meetings
 from quorate_office.roll.credentials import CodeList, Letter
-from quorate_office.roll.csv_import import Entry
+from quorate_office.roll.entries import Entry
 from quorate_office.roll.former_names import keep_for_meetings
+from quorate_office.roll.latecomers import CURRENT_STATES
 from quorate_office.roll.plan import Plan
 from quorate_office.roll.roll_copy import CodeState, accepts, code_state, voters_by_number
 from quorate_office.roll.stored_codes import Intent
@@ -36,7 +39,7 @@ from quorate_proto.signing.roll import Add, Change, Reissue, Remove, hash_name
 from quorate_proto.v1.election_pb2 import Election
 from quorate_proto.v1.roll_pb2 import Voter
 
-_ALREADY_ISSUED = (PutRollBatchOutcome.NUMBER_TAKEN, PutRollBatchOutcome.KEY_TAKEN)
+_PAGE_SIZE = 1000
 _WITHOUT_CODE = (CodeState.UNLISTED, CodeState.REPLACED)
 
 
@@ -56,9 +59,9 @@ class RollUpdater:
 
     def locked(self) -> AbstractContextManager[None]:
         """Lock the code list. Hold this from making a plan until it is applied."""
-        return (
-            nullcontext() if self.letters is None else intents.changing(self.client, self.letters)
-        )
+        if self.letters is None:
+            return nullcontext()
+        return intents.changing(self.client, self.letters)
 
     @property
     def _code_list(self) -> CodeList:
@@ -80,14 +83,14 @@ class RollUpdater:
                     return RollChanged(PutRollBatchOutcome.NAME_TAKEN, 0)
                 self._save(plan, self.letters)
             removed = plan.absent if remove or strike else ()
-            others = [
+            changes = [
                 *by_number(_removals(removed)),
                 *by_number(_changes(plan)),
                 *by_number(_reissues(plan)),
             ]
-            result = self._change(others)
+            result = self._change(changes)
             if result.outcome == PutRollBatchOutcome.DONE:
-                result = self._add(plan.new, cluster, len(others))
+                result = self._add(plan.new, cluster, done_before=len(changes))
             else:
                 self._withdraw(plan.new)
             if self.letters is not None:
@@ -102,9 +105,9 @@ class RollUpdater:
 
     def _change(self, changes: Sequence[RollChange]) -> RollChanged:
         result = self.client.change_roll(changes, progress=self.progress)
-        removed = [each for each in changes[: result.done] if isinstance(each.act, Remove)]
-        end_proxies(self.client, (each.act.number for each in removed))
-        leave_meetings(self.client, [each.name for each in removed])
+        removals = [change for change in changes[: result.done] if isinstance(change.act, Remove)]
+        end_proxies(self.client, (removal.act.number for removal in removals))
+        leave_meetings(self.client, [removal.name for removal in removals])
         return result
 
     def reissue(self, name: str, *, replaces: int = 0) -> RollChanged:
@@ -127,8 +130,8 @@ class RollUpdater:
                 return RollChanged(PutRollBatchOutcome.HAS_OWN_KEYS, 0)
             if replaces in {0, voter.key_pairs}:
                 return self.replace_codes([voter])
-            known = self._code_list.get(name)
-            if known is None or not accepts(voter, known, self.client.get_roll_head().cluster):
+            letter = self._code_list.get(name)
+            if letter is None or not accepts(voter, letter, self.client.get_roll_head().cluster):
                 return RollChanged(PutRollBatchOutcome.VERSION_WRONG, 0)
             return RollChanged(PutRollBatchOutcome.DONE, 0)
 
@@ -138,51 +141,49 @@ class RollUpdater:
         After Unknown, the codes of the batch in doubt are intents: the next use of the list takes
         those that the roll accepts.
         """
-        letters = self._code_list
+        codes = self._code_list
         ordered = sorted(voters, key=lambda voter: voter.number)
         if not ordered:
             return RollChanged(PutRollBatchOutcome.DONE, 0)
         cluster = self.client.get_roll_head().cluster
-        done = 0
+        applied = 0
 
-        def count(applied: int) -> None:
-            nonlocal done
-            done = applied
-            self.progress(applied)
+        def note_progress(count: int) -> None:
+            nonlocal applied
+            applied = count
+            self.progress(count)
 
-        with self.locked(), letters.flushing_once():
-            renewed = [letters.with_new_code(voter) for voter in ordered]
-            with letters.saving() as rows:
-                rows.intend(Intent.CODE, renewed)
+        with self.locked(), codes.flushing_once():
+            new_letters = [codes.with_new_code(voter) for voter in ordered]
+            with codes.saving() as rows:
+                rows.intend(Intent.CODE, new_letters)
             changes = (
-                RollChange(
-                    Reissue(v.number, v.key_pairs + 1, *public_keys_of(new, cluster)), v.name
-                )
-                for v, new in zip(ordered, renewed, strict=True)
+                _reissue(voter, public_keys_of(letter, cluster))
+                for voter, letter in zip(ordered, new_letters, strict=True)
             )
+            # Unless the cluster gives a definite answer, one more batch may still arrive.
             in_doubt = MAX_BATCH_CHANGES
             try:
-                result = self.client.change_roll(changes, progress=count)
-                done = result.done
+                result = self.client.change_roll(changes, progress=note_progress)
+                applied = result.done
                 in_doubt = 0
             except QuorateError as error:
-                in_doubt = in_doubt if isinstance(error, Unknown) else 0
+                if not isinstance(error, Unknown):
+                    in_doubt = 0
                 raise
             finally:
-                letters.restore(renewed[:done])
-                intents.withdraw(letters, renewed[done + in_doubt :])
-            intents.settle(self.client, letters)
+                codes.restore(new_letters[:applied])
+                intents.withdraw(codes, new_letters[applied + in_doubt :])
+            intents.settle(self.client, codes)
             return result
 
     def without_code(self, plan: Plan, roll: Iterable[Voter], *, remove: bool) -> list[Voter]:
         """Return the voters who stay on the roll, and whose valid code is not in the code list."""
         exempt = {entry.name for entry in plan.known if entry.keys}
-        exempt.update(voter.name for voter in plan.absent if remove)
+        if remove:
+            exempt.update(voter.name for voter in plan.absent)
         voters = {
-            v.name: v
-            for v in roll
-            if v.number and not v.own_keys and v.name not in exempt
-            if v.group != sample_members.GROUP
+            voter.name: voter for voter in roll if _needs_code(voter) and voter.name not in exempt
         }
         if self.letters is None or not voters:
             return []
@@ -198,19 +199,22 @@ class RollUpdater:
 
         A code that somebody has replaced since `voters` were read is kept.
         """
-        seen = {voter.number: voter.key_pairs for voter in voters}
-        letters = self._code_list
+        versions = {voter.number: voter.key_pairs for voter in voters}
+        codes = self._code_list
         with self.locked():
-            roll = voters_by_number(self.client, seen)
-            result = self.replace_codes(v for v in roll if seen.get(v.number) == v.key_pairs)
-            if _store_details(letters, plan.known):
-                letters.save()
+            current = voters_by_number(self.client, versions)
+            result = self.replace_codes(
+                voter for voter in current if voter.key_pairs == versions.get(voter.number)
+            )
+            if _store_details(codes, plan.known):
+                codes.save()
             return result
 
     def _is_overtaken(self, new: Iterable[Entry]) -> bool:
         """Return whether another writer has added one of a plan's new voters since."""
-        listed = (letter.number for entry in new if (letter := self._code_list.get(entry.name)))
-        return any(True for _ in voters_by_number(self.client, listed))
+        letters = (self._code_list.get(entry.name) for entry in new)
+        numbers = (letter.number for letter in letters if letter is not None)
+        return any(True for _ in voters_by_number(self.client, numbers))
 
     def publish(
         self,
@@ -227,59 +231,69 @@ class RollUpdater:
             voters: whom to check; by default the whole roll.
             names: display names by login id, which take precedence over the code list.
         """
-        roll = self.client.list_voters(page_size=1000) if voters is None else voters
+        roll = self.client.list_voters(page_size=_PAGE_SIZE) if voters is None else voters
         return intents.send_details(self.client, self.letters, roll, names)
 
-    def _save(self, plan: Plan, letters: CodeList) -> None:
+    def _save(self, plan: Plan, codes: CodeList) -> None:
         """Store the new voters and the corrections in the code list, with their intents."""
         corrected = (entry for _, entry in (*plan.renamed, *plan.readdressed, *plan.renumbered))
-        changes = letters.set_emails(plan.emails) + _store_details(letters, corrected)
+        changes = codes.set_emails(plan.emails)
+        changes += _store_details(codes, corrected)
         if changes or plan.new:
-            with letters.saving() as rows:
+            with codes.saving() as rows:
                 self._issue(plan.new)
-                renamed = (letters.get(entry.name) for _, entry in plan.renamed)
-                rows.intend(Intent.DETAILS, filter(None, renamed))
+                renamed = (codes.get(entry.name) for _, entry in plan.renamed)
+                rows.intend(Intent.DETAILS, (letter for letter in renamed if letter is not None))
 
     def _issue(self, new: Sequence[Entry], *, fresh: bool = False) -> None:
-        """Give entries to new voters. Those who were listed before stay listed in any case."""
-        letters = self._code_list
-        returning = {entry.name for entry in new if intents.is_established(letters, entry.name)}
+        """Give entries to new voters. With `fresh`, they all get other numbers and codes."""
+        codes = self._code_list
+        returning = {entry.name for entry in new if intents.is_established(codes, entry.name)}
         if fresh:
-            intents.forget(letters, (letters[entry.name] for entry in new))
+            intents.forget(codes, (codes[entry.name] for entry in new))
         for entry in new:
             with_code = entry.keys is None
-            letters.issue(
+            codes.issue(
                 entry.name, entry.group, entry.weight or 1, with_code=with_code, fresh=fresh
             )
-        _store_details(letters, new)
-        letters.rows.intend(Intent.ADD, (letters[e.name] for e in new if e.name not in returning))
-        letters.rows.intend(Intent.DETAILS, map(letters.__getitem__, returning))
+        _store_details(codes, new)
+        # A refused ADD deletes its entry. A former member's entry must stay in any case.
+        first_timers = (codes[entry.name] for entry in new if entry.name not in returning)
+        codes.rows.intend(Intent.ADD, first_timers)
+        codes.rows.intend(Intent.DETAILS, (codes[login] for login in returning))
 
     def _withdraw(self, refused: Sequence[Entry]) -> None:
         if refused:
             intents.withdraw(self._code_list, (self._code_list[entry.name] for entry in refused))
 
-    def _add(self, new: Sequence[Entry], cluster: bytes, before: int) -> RollChanged:
-        """Add voters. `before` is the number of other changes already applied."""
-        done = 0
+    def _add(self, new: Sequence[Entry], cluster: bytes, *, done_before: int) -> RollChanged:
+        """Add voters. `done_before` is the number of other changes already applied."""
+        done = done_before
+        remaining = new
         while True:
-            progress = partial(self._report_progress, before + done)
-            new = sorted(new, key=lambda entry: self._code_list[entry.name].number)
-            result = self.client.change_roll(self._additions(new, cluster), progress=progress)
-            done = done + result.done
-            new = new[result.done :]
-            refused = result.refused
-            is_issued = result.outcome in _ALREADY_ISSUED and refused is not None
-            letter = self._code_list.get(refused.name) if is_issued and refused else None
-            if letter is None or (result.outcome != _ALREADY_ISSUED[0] and not letter.code):
-                self._withdraw(new)
-                return result._replace(done=before + done)
-            if self._is_overtaken(new):  # a batch that was in doubt has arrived
-                return RollChanged(PutRollBatchOutcome.NAME_TAKEN, before + done)
+            progress = partial(self._report_progress, done)
+            remaining = sorted(remaining, key=lambda entry: self._code_list[entry.name].number)
+            result = self.client.change_roll(self._additions(remaining, cluster), progress=progress)
+            done += result.done
+            remaining = remaining[result.done :]
+            if not self._is_curable_by_new_entry(result):
+                self._withdraw(remaining)
+                return result._replace(done=done)
+            if self._is_overtaken(remaining):  # a batch that was in doubt has arrived
+                return RollChanged(PutRollBatchOutcome.NAME_TAKEN, done)
             # The number or code was a removed voter's. Others may be returning too, so renew all.
-            self._keep_former_names(new)
+            self._keep_former_names(remaining)
             with self._code_list.saving():
-                self._issue(new, fresh=True)
+                self._issue(remaining, fresh=True)
+
+    def _is_curable_by_new_entry(self, result: RollChanged) -> bool:
+        """Return whether the roll has refused a number or a code that the code list can replace."""
+        letter = self._code_list.get(result.refused.name) if result.refused else None
+        if letter is None:
+            return False
+        if result.outcome == PutRollBatchOutcome.KEY_TAKEN:
+            return bool(letter.code)  # without a code, the key is the voter's own
+        return result.outcome == PutRollBatchOutcome.NUMBER_TAKEN
 
     def _keep_former_names(self, new: Sequence[Entry]) -> None:
         """Let meetings keep the names of returning voters, who are about to get new numbers."""
@@ -294,8 +308,8 @@ class RollUpdater:
         for entry in new:
             letter = self._code_list[entry.name]
             keys = entry.keys or public_keys_of(letter, cluster)
-            name = hash_name(entry.name, letter.number, bytes.fromhex(letter.salt))
-            add = Add(letter.number, entry.group, entry.weight or 1, *keys, name)
+            name_hash = hash_name(entry.name, letter.number, bytes.fromhex(letter.salt))
+            add = Add(letter.number, entry.group, entry.weight or 1, *keys, name_hash)
             yield RollChange(add, entry.name)
 
 
@@ -304,10 +318,14 @@ def by_number(changes: Iterable[RollChange]) -> list[RollChange]:
     return sorted(changes, key=lambda change: change.act.number)
 
 
-def _store_details(letters: CodeList, entries: Iterable[Entry]) -> int:
+def _needs_code(voter: Voter) -> bool:
+    return bool(voter.number) and not voter.own_keys and voter.group != sample_members.GROUP
+
+
+def _store_details(codes: CodeList, entries: Iterable[Entry]) -> int:
     """Store names, addresses and member numbers. Returns how many voters' have changed."""
     return sum(
-        letters.update(
+        codes.update(
             entry.name,
             display_name=entry.display_name,
             email=entry.email or None,
@@ -327,7 +345,9 @@ def open_elections(client: Client, moved: AbstractSet[str]) -> Iterator[str]:
 
     A voter who changes group now may gain or lose a vote in them, unless they have an electorate.
     """
-    for election in client.list_elections(page_size=1000) if moved else ():
+    if not moved:
+        return
+    for election in client.list_elections(page_size=_PAGE_SIZE):
         follows_roll = election.state == ElectionState.OPEN and not election.electorate
         if follows_roll and moved & set(election.groups):
             yield election.name
@@ -335,8 +355,12 @@ def open_elections(client: Client, moved: AbstractSet[str]) -> Iterator[str]:
 
 def voting_groups(client: Client) -> frozenset[str]:
     """Return the groups of the elections and meetings in which ballots can still be cast."""
-    elections = [each.groups for each in _unfinished(client)]
-    return frozenset[str]().union(*elections, *(each.groups for each in unended_meetings(client)))
+    groups = set[str]()
+    for election in _unfinished_elections(client):
+        groups.update(election.groups)
+    for meeting in unended_meetings(client):
+        groups.update(meeting.groups)
+    return frozenset(groups)
 
 
 def removed_while_voting(client: Client, letters: Iterable[Letter]) -> set[str]:
@@ -344,30 +368,54 @@ def removed_while_voting(client: Client, letters: Iterable[Letter]) -> set[str]:
 
     An election that no officer has announced has no known beginning, so every removal counts.
     """
-    elections = (client.get_election(it.name) for it in _unfinished(client) if not it.meeting)
-    votes = [(set(each.groups), each.announce_time.ToMicroseconds()) for each in elections]
-    meetings = (client.get_meeting(each.name) for each in unended_meetings(client))
-    votes += ((set(each.terms.groups), each.began_us) for each in meetings if each.began_us)
-    rows = (row for row in client.read_audit_log().actions if row.what == "roll")
-    times = {row.object["seq"]: row.at for row in rows if "electorate" not in row.object}
-    removed = {
-        act["number"]: times[batch["seq"]]
-        for batch in map(json.loads, client.get_roll_log())
-        for act in batch.get("acts", ())
-        if act["act"] == "strike" and batch["seq"] in times
-    }
+    voting_since = _voting_since(client)
+    removal_times = _removal_times(client)
+    logins = set[str]()
+    for letter in letters:
+        began_at = voting_since.get(letter.group)
+        removed_at = removal_times.get(letter.number)
+        if began_at and removed_at and removed_at >= began_at:
+            logins.add(letter.name)
+    return logins
+
+
+def _voting_since(client: Client) -> dict[str, datetime]:
+    """Return when the earliest unfinished election or meeting of each group began."""
+    beginnings_us = defaultdict[str, list[int]](list)
+    for listed in _unfinished_elections(client):
+        if not listed.meeting:
+            election = client.get_election(listed.name)
+            for group in election.groups:
+                beginnings_us[group].append(election.announce_time.ToMicroseconds())
+    for summary in unended_meetings(client):
+        meeting = client.get_meeting(summary.name)
+        if meeting.began_us:
+            for group in meeting.terms.groups:
+                beginnings_us[group].append(meeting.began_us)
     return {
-        each.name
-        for each in letters
-        for groups, since_us in (votes if each.number in removed else ())
-        if each.group in groups and removed[each.number] >= validation.from_microseconds(since_us)
+        group: validation.from_microseconds(min(times)) for group, times in beginnings_us.items()
     }
 
 
-def _unfinished(client: Client) -> Iterator[Election]:
-    for each in client.list_elections(page_size=1000):
-        if each.state in {ElectionState.ANNOUNCED, ElectionState.OPEN} or each.paper.awaited:
-            yield each
+def _removal_times(client: Client) -> dict[int, datetime]:
+    """Return when each roll number was removed. Only the audit log has the times of batches."""
+    batch_times = {
+        row.object["seq"]: row.at
+        for row in client.read_audit_log().actions
+        if row.what == "roll" and "electorate" not in row.object
+    }
+    removal_times = dict[int, datetime]()
+    for batch in map(json.loads, client.get_roll_log()):
+        for change in batch.get("acts", ()):
+            if change["act"] == "strike" and batch["seq"] in batch_times:
+                removal_times[change["number"]] = batch_times[batch["seq"]]
+    return removal_times
+
+
+def _unfinished_elections(client: Client) -> Iterator[Election]:
+    for election in client.list_elections(page_size=_PAGE_SIZE):
+        if election.state in CURRENT_STATES or election.paper.awaited:
+            yield election
 
 
 def _removals(voters: Sequence[Voter]) -> Iterator[RollChange]:
@@ -385,4 +433,8 @@ def _changes(plan: Plan) -> Iterator[RollChange]:
 def _reissues(plan: Plan) -> Iterator[RollChange]:
     for voter, entry in plan.rekeyed:
         if entry.keys is not None:
-            yield RollChange(Reissue(voter.number, voter.key_pairs + 1, *entry.keys), voter.name)
+            yield _reissue(voter, entry.keys)
+
+
+def _reissue(voter: Voter, keys: tuple[bytes, bytes]) -> RollChange:
+    return RollChange(Reissue(voter.number, voter.key_pairs + 1, *keys), voter.name)

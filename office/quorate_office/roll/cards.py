@@ -1,4 +1,7 @@
-"""Keeps meetings' proxies and members in step with the roll, after a new code or a removal."""
+"""Keeps meetings' proxies and members in step with the roll, after a new code or a removal.
+
+The holder of a proxy votes with a *card* for the absent member, which is tied to the holder's code.
+"""
 
 import logging
 from collections.abc import Collection, Iterable
@@ -15,11 +18,11 @@ def unended_meetings(client: Client) -> list[MeetingSummary]:
     """Return the meetings that are planned or in progress."""
     if not client.get_roll_head().takes_details:  # older nodes have no meetings
         return []
-    return [each for each in client.list_meetings() if each.state != MeetingState.ENDED]
+    return [meeting for meeting in client.list_meetings() if meeting.state != MeetingState.ENDED]
 
 
 def renew_cards(client: Client, letters: Iterable[Letter]) -> None:
-    """Let the cards that these voters hold follow their new codes.
+    """Give these voters' proxies to them again, so that the cards work with their new codes.
 
     A failure is only logged: the new codes are in force, and must still be handed over.
     """
@@ -40,8 +43,10 @@ def end_proxies(client: Client, removed: Iterable[int]) -> None:
     voters are removed.
     """
     numbers = set(removed)
+    if not numbers:
+        return
     try:
-        for meeting in unended_meetings(client) if numbers else ():
+        for meeting in unended_meetings(client):
             end_proxies_in(client, meeting.name, numbers)
     except QuorateError as error:
         log.warning("if a removed voter gave or held proxies, revoke them at the desk: %s", error)
@@ -56,14 +61,22 @@ def end_proxies_in(client: Client, meeting: str, numbers: set[int]) -> None:
 
 def leave_meetings(client: Client, logins: Collection[str]) -> None:
     """Take removed voters out of meetings' electorates. After a failure, the next sync does it."""
+    if not logins:
+        return
     try:
-        for each in client.list_electorates() if logins else ():
-            for names in in_pages(logins) if each.is_meeting else ():
-                entries = sorted(
-                    (it.number, it.name) for it in client.list_entries(each.id, names=names)
-                )
-                end_proxies(client, (number for number, _ in entries))
-                removals = [(RollChange(Remove(number), name), None) for number, name in entries]
-                client.change_electorate(each.id, removals)
+        for electorate in client.list_electorates():
+            if electorate.is_meeting:
+                for page in in_pages(logins):
+                    _leave_electorate(client, electorate.id, page)
     except QuorateError as error:
         log.warning("a removed voter may stay in a meeting until its next vote opens: %s", error)
+
+
+def _leave_electorate(client: Client, electorate_id: bytes, logins: list[str]) -> None:
+    # The order of the numbers says nothing about the voters; see `apply`.
+    entries = sorted(
+        client.list_entries(electorate_id, names=logins), key=lambda entry: entry.number
+    )
+    end_proxies(client, (entry.number for entry in entries))
+    removals = [(RollChange(Remove(entry.number), entry.name), None) for entry in entries]
+    client.change_electorate(electorate_id, removals)

@@ -20,12 +20,14 @@ from quorate_proto.signing.codes import format_code, read_code
 COLUMNS = ("number", "name", "group", "weight", "code", "salt")
 ALL_COLUMNS = (*COLUMNS, "email", "display_name", "member_number")
 _NUMBER = re.compile(r"-*[0-9](-*[0-9]){0,17}-*")
+"""A roll number, with any dashes."""
 _ROUNDED = re.compile(r"\d([.,]\d+)?E\+\d+")
+"""A number as a spreadsheet shortens it, such as `1.23E+11`."""
 _MAX_DIGITS = 18  # the store's integers have 63 bits
 
 
 class Letter(NamedTuple):
-    """One voter's entry. `code` is empty if they have their own keys; `salt` is hexadecimal.
+    """A row of the code list. `code` is empty for a voter with own keys; `salt` is hexadecimal.
 
     `name` is the login id, which never changes. Address the voter by `display_name`.
     """
@@ -53,7 +55,11 @@ def parse_codes(content: bytes, path: Path) -> tuple[dict[str, Letter], list[int
     letters = dict[str, Letter]()
     erased = list[int]()
     rows = parse_rows(content, path, marked=False) if content else []
-    if rows and tuple(rows[0].cells) != ALL_COLUMNS[: max(len(rows[0].cells), len(COLUMNS))]:
+    if not rows:
+        return letters, erased
+    header = rows[0].cells
+    width = max(len(header), len(COLUMNS))
+    if tuple(header) != ALL_COLUMNS[:width]:
         problem = f"{path}: not a list of codes from `quorate roll import --codes`"
         raise local_error(problem, code="code-list-invalid", file=path)
     for row in rows[1:]:
@@ -61,7 +67,7 @@ def parse_codes(content: bytes, path: Path) -> tuple[dict[str, Letter], list[int
             erased.append(int(row.cells[0].replace("-", "")))
             continue
         try:
-            letter = _parse_letter(row.cells, len(rows[0].cells))
+            letter = _parse_letter(row.cells, width)
         except ValueError as error:
             problem = f"{path}: line {row.line}: was changed: {error}"
             raise local_error(
@@ -77,10 +83,12 @@ def format_codes(letters: Iterable[Letter], erased: Iterable[int], width: int) -
     text = io.TextIOWrapper(content, "utf-8-sig", newline="")
     writer = csv.writer(text)
     writer.writerow(ALL_COLUMNS[:width])
-    for number, name, group, weight, code, *rest in letters:
-        cells = [format_roll_number(number), name, group, str(weight), code and format_code(code)]
-        writer.writerow(escape_formulas([*cells, *rest][:width]))
-    writer.writerows([format_roll_number(number), *[""] * (width - 1)] for number in erased)
+    for number, name, group, weight, code, *details in letters:
+        printed_code = format_code(code) if code else ""
+        cells = [format_roll_number(number), name, group, str(weight), printed_code, *details]
+        writer.writerow(escape_formulas(cells[:width]))
+    empty_cells = [""] * (width - 1)
+    writer.writerows([format_roll_number(number), *empty_cells] for number in erased)
     text.flush()
     return content.getvalue()
 
@@ -94,10 +102,16 @@ def _parse_letter(cells: list[str], width: int) -> Letter:
         raise ValueError(
             f"a spreadsheet has rounded the number to {number}; `quorate roll export` has it"
         )
-    bytes.fromhex(salt)
-    whole = _parse_int("number", number.replace("-", ""))
-    votes = _parse_int("weight", weight)
-    return Letter(whole, name, group, votes, code and read_code(code), salt, *details)
+    bytes.fromhex(salt)  # raises ValueError for a damaged salt
+    return Letter(
+        _parse_int("number", number.replace("-", "")),
+        name,
+        group,
+        _parse_int("weight", weight),
+        read_code(code) if code else "",
+        salt,
+        *details,
+    )
 
 
 def _parse_int(column: str, cell: str) -> int:

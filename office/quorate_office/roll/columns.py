@@ -1,14 +1,15 @@
 """Finds the header of a member list, and the column of each field.
 
 Headings are compared by their letters and digits alone, so `First_Name` is `first name`. Where
-they leave a doubt, the cells below them decide.
+they leave a doubt, the cells below them decide. A *place* is the index of a column. A name such as
+`<import.votes>` in a pattern stands for that entry of the vocabulary, in all its languages.
 
 Scripts rely on what an import reads unasked, so that comes only from the vocabulary's frozen table
 `import`. `suggestions.py` offers the columns that have other headings.
 """
 
 import re
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from itertools import takewhile
 from pathlib import Path
 
@@ -47,6 +48,9 @@ _MAYBE_OTHER_NAME = ExactHeadings("<import.name_or_number>|<import.maybe_other_n
 _MAYBE_ROW_NUMBER = ExactHeadings("<import.maybe_row_number>")
 _USER_NAME = re.compile("[a-z0-9._]+")
 _REQUIRED = ExactWords(r"\(<import.required>\)")
+"""The remark "(required)", which forms add to a heading."""
+_WHOLE_WEIGHT = re.compile("[1-9][0-9]{0,5}")
+_MEMBER_NUMBER = re.compile(r"(?:\S{0,4}|[A-Z]+[-/])[0-9][-0-9./ ]*")
 _ANY_OF_SEVERAL = frozenset({"email", "member number"})
 """Fields for which the first of two columns with one heading will do."""
 _SAMPLE_ROWS = 200
@@ -94,155 +98,223 @@ def find_columns(rows: Sequence[Row], path: Path, named: Mapping[str, str]) -> t
     if unknown := sorted(named.keys() - FIELDS.keys()):
         fields = ", ".join((*FIELDS, ACCOUNT))
         raise LocalError(f"--map: there is no field {unknown[0]!r}; there are {fields}")
-    head = rows[:MAX_HEADER_ROW]
-    found = [(at, _match(row, named)) for at, row in enumerate(head)]
-    usable = [(at, each) for at, each in found if _has_names(each) and not _missing(named, each)]
-    if not named.get("name"):
-        usable = [(at, each) for at, each in usable if not _is_member_row(rows, at, each)]
+    usable = dict[int, Columns]()
+    for index, row in enumerate(rows[:MAX_HEADER_ROW]):
+        columns = _match_headings(row, named)
+        if not _has_names(columns) or _missing_fields(named, columns):
+            continue
+        if named.get("name") or not _is_member_row(rows, index, columns):
+            usable[index] = columns
     if not usable:
-        raise _header_error(rows[guess_header(rows) or 0] if rows else None, path, named)
-    header, columns = max(usable, key=lambda each: len(each[1]))  # a title may say "Name: ..."
-    _check_unique(rows[header], columns, path)
+        likeliest = rows[guess_header(rows) or 0] if rows else None
+        raise _header_error(likeliest, path, named)
+
+    # A title above the header may say "Name: ...", so the row with the most fields wins.
+    header_index = max(usable, key=lambda index: len(usable[index]))
+    columns = usable[header_index]
+    _check_unique(rows[header_index], columns, path)
     if not named.get("name"):
-        _settle_name(rows[header:], columns, path)
-    weight = () if "weight" in named else columns.get("weight", ())
-    if re.search("[%?]", rows[header].text(weight)) and not _are_weights(
-        row.text(weight) for row in rows[header + 1 :]
-    ):
-        del columns["weight"]  # `Shares (%)` with fractions, or `Votes?` with yes and no
+        _settle_name(rows[header_index:], columns, path)
+    if "weight" not in named and _is_false_weight(rows[header_index:], columns.get("weight", ())):
+        del columns["weight"]
     for half in NAME_PARTS:
         columns.pop(half, None)
-    return header, columns
+    return header_index, columns
+
+
+def _is_false_weight(rows: Sequence[Row], places: Sequence[int]) -> bool:
+    """Return whether a column is like `Shares (%)` with fractions, or `Votes?` with yes and no."""
+    title = rows[0].text(places)
+    if "%" not in title and "?" not in title:
+        return False
+    return not _are_weights(row.text(places) for row in rows[1:])
+
+
+def column_titles(header: Row, columns: Columns) -> dict[str, list[str]]:
+    """Return the headings of each field's columns."""
+    return {field: [header.cells[place] for place in places] for field, places in columns.items()}
 
 
 def guess_header(rows: Sequence[Row]) -> int | None:
-    """Return the row that looks most like unknown headings, or None if the list has none."""
+    """Return the row that looks most like unknown headings, or None if the list has none.
+
+    That is the widest row above the first member. Narrow rows are titles, and do not count.
+    """
     widths = [len(row.filled) for row in rows[:MAX_HEADER_ROW]]
-    wide = [at for at, width in enumerate(widths) if 2 * width > max(widths)]
-    above = takewhile(lambda at: not _has_data(rows[at]), wide)
-    widest = widths.index(max(widths))
-    return max(above, key=widths.__getitem__, default=None if _has_data(rows[widest]) else widest)
+    max_width = max(widths)
+    wide_rows = [index for index, width in enumerate(widths) if 2 * width > max_width]
+    above_members = list(takewhile(lambda index: not _has_data(rows[index]), wide_rows))
+    if above_members:
+        return max(above_members, key=lambda index: widths[index])
+    widest = widths.index(max_width)
+    return None if _has_data(rows[widest]) else widest
 
 
 def _has_data(row: Row) -> bool:
     return any(_ADDRESS.search(cell) or _NUMBER.fullmatch(cell) for cell in row.cells)
 
 
-def _is_member_row(rows: Sequence[Row], at: int, columns: Columns) -> bool:
+def holds_for_most(test: Callable[[str], object], cells: Sequence[str]) -> bool:
+    """Return whether more than half of the cells pass a test."""
+    passed = [cell for cell in cells if test(cell)]
+    return 2 * len(passed) > len(cells)
+
+
+def _is_member_row(rows: Sequence[Row], index: int, columns: Columns) -> bool:
     """Return whether a row only looks like a header, as `Ann Lee, Member, No` does."""
-    row = rows[at]
-    name = columns.get("name", ())
-    if not name or any(
-        heading_key(row.text(each)) not in _ALSO_VALUES for each in columns.values()
-    ):
+    row = rows[index]
+    name_places = columns.get("name", ())
+    may_be_values = all(
+        heading_key(row.text(places)) in _ALSO_VALUES for places in columns.values()
+    )
+    if not name_places or not may_be_values:
         return False
-    below = [each for each in rows[at + 1 : at + _SAMPLE_ROWS] if each.cells != row.cells]
-    cells = [each.text(name) for each in below]
-    if row.text(name) in cells or any(map(_ADDRESS.search, row.cells)):
+
+    below = [other for other in rows[index + 1 : index + _SAMPLE_ROWS] if other.cells != row.cells]
+    names_below = [other.text(name_places) for other in below]
+    # A heading is not repeated in its own column, and a header has no address.
+    if row.text(name_places) in names_below or any(map(_ADDRESS.search, row.cells)):
         return True
+    # Addresses or numbers below the headings for them confirm a header.
     for field, fits in (("email", _ADDRESS.search), ("member number", _NUMBER.fullmatch)):
-        if 2 * sum(bool(fits(each.text(columns.get(field, ())))) for each in below) > len(below):
+        if holds_for_most(fits, [other.text(columns.get(field, ())) for other in below]):
             return False
-    above = [each for each in rows[:at] if len(each.filled) >= max(2, len(row.filled))]
+    above = [other for other in rows[:index] if len(other.filled) >= max(2, len(row.filled))]
     if has_header(above, {}):
         return True
-    if 2 * len({cell for cell in cells if cell and not cell.isalpha()}) > len(cells):
-        return False  # different full names or numbers
-    before = Row(row.line, row.cells[: name[0]])  # a member's name comes before their status
-    has_names = all(" " in each.text([0]) for each in (before, *below))
-    return has_names or (bool(before.filled) and (bool(above) or _has_data(row)))
+    full_names_or_numbers = {cell for cell in names_below if cell and not cell.isalpha()}
+    if 2 * len(full_names_or_numbers) > len(names_below):
+        return False
+
+    # A member's name comes before their status.
+    before_status = Row(row.line, row.cells[: name_places[0]])
+    if all(" " in other.text([0]) for other in (before_status, *below)):
+        return True
+    return bool(before_status.filled) and (bool(above) or _has_data(row))
 
 
 def find_by_content(
     header: Row, rows: Sequence[Row], columns: Columns, named: Mapping[str, str]
 ) -> Columns:
     """Return columns of addresses and weights, for fields that no known heading has given."""
-    found = Columns()
+    guessed = Columns()
     for place in _address_columns(header, rows, columns):
-        is_own = _OWN_ADDRESS.fullmatch(heading_key(header.cells[place]))
-        if is_own or _has_own_names(rows, columns.get("name", ()), place):
-            found.setdefault("email", [place])
-    for place, key, cells in _unused(header, rows, columns):
+        says_own = _OWN_ADDRESS.fullmatch(heading_key(header.cells[place]))
+        if says_own or _has_own_names(rows, columns.get("name", ()), place):
+            guessed.setdefault("email", [place])
+    for place, key, cells in _unused_columns(header, rows, columns):
         if _WEIGHT.fullmatch(key) and _are_weights(cells):
-            found.setdefault("weight", [place])
-    return {field: at for field, at in found.items() if field not in columns and field not in named}
+            guessed.setdefault("weight", [place])
+    return {
+        field: places
+        for field, places in guessed.items()
+        if field not in columns and field not in named
+    }
 
 
 def unclear_addresses(header: Row, rows: Sequence[Row], columns: Columns) -> str:
-    """Return the heading of a list's only addresses, if they may be other people's."""
-    places = () if "email" in columns else _address_columns(header, rows, columns)
-    return next((header.cells[place] for place in places), "")
+    """Return the heading of a list's only addresses, if they may be other people's. Else ""."""
+    if "email" in columns:
+        return ""
+    place = next(_address_columns(header, rows, columns), None)
+    return "" if place is None else header.cells[place]
 
 
 def _address_columns(header: Row, rows: Sequence[Row], columns: Columns) -> Iterator[int]:
     """Yield the unused columns of addresses, except those that plainly are not the members'."""
-    for place, key, cells in _unused(header, rows, columns):
-        has_addresses = 2 * sum(bool(_ADDRESS.search(cell)) for cell in cells) > len(cells)
-        may_be_own = 2 * len(set(cells)) > len(cells) and not _OF_ANOTHER_PERSON.search(key)
+    for place, key, cells in _unused_columns(header, rows, columns):
+        has_addresses = holds_for_most(_ADDRESS.search, cells)
+        are_different = 2 * len(set(cells)) > len(cells)
+        may_be_own = are_different and not _OF_ANOTHER_PERSON.search(key)
         is_filled = "mail" in key or _SPARSEST * len(cells) >= min(len(rows), _SAMPLE_ROWS)
         if has_addresses and may_be_own and is_filled:
             yield place
 
 
-def _has_own_names(rows: Sequence[Row], name: Sequence[int], place: int) -> bool:
+def _has_own_names(rows: Sequence[Row], name_places: Sequence[int], place: int) -> bool:
     """Return whether most addresses have their row's first name. Relatives share the last one."""
-    filled = [row for row in rows[:_SAMPLE_ROWS] if row.text([place])]
-    found = sum(
-        (first_name(row.text(name)) or name_key(row.text(name)) or " ")
-        in map(name_key, re.split(r"[\W\d_]+", row.text([place]).partition("@")[0]))
-        for row in filled
-    )
-    return 2 * found > len(filled)
+    with_address = [row for row in rows[:_SAMPLE_ROWS] if row.text([place])]
+    with_own_name = [
+        row for row in with_address if _has_name_in(row.text(name_places), row.text([place]))
+    ]
+    return 2 * len(with_own_name) > len(with_address)
+
+
+def _has_name_in(name: str, address: str) -> bool:
+    wanted = first_name(name) or name_key(name)
+    words = re.split(r"[\W\d_]+", address.partition("@")[0])
+    return bool(wanted) and wanted in map(name_key, words)
 
 
 def is_guess(field: str, title: str) -> bool:
     """Return whether a heading leaves open that its column has addresses, weights or accounts."""
     if field not in {"email", "weight"}:
         return field == ACCOUNT
-    plain = set(FIELDS[field]).difference(_FURTHER_EMAILS, _FURTHER_WEIGHTS)
-    return heading_key(_REQUIRED.pattern.sub("", title)) not in map(heading_key, plain)
+    plain_headings = set(FIELDS[field]).difference(_FURTHER_EMAILS, _FURTHER_WEIGHTS)
+    return _bare_key(title) not in map(heading_key, plain_headings)
+
+
+def _bare_key(title: str) -> str:
+    return heading_key(_REQUIRED.pattern.sub("", title))
 
 
 def find_shares(header: Row, rows: Sequence[Row], columns: Columns, *, whole_too: bool) -> Columns:
-    """Return a column of shares that no known heading has given, as the field `weight`."""
-    for place, key, cells in () if "weight" in columns else _unused(header, rows, columns):
-        has_shares = 2 * sum(map(is_share, cells)) > len(cells)
-        if _SHARES.fullmatch(key) and has_shares and (whole_too or not _are_weights(cells)):
+    """Return a column of shares that no known heading has given, as the field `weight`.
+
+    A column that has only whole numbers counts only with `whole_too`.
+    """
+    if "weight" in columns:
+        return {}
+    for place, key, cells in _unused_columns(header, rows, columns):
+        has_shares = _SHARES.fullmatch(key) and holds_for_most(is_share, cells)
+        if has_shares and (whole_too or not _are_weights(cells)):
             return {"weight": [place]}
     return {}
 
 
 def _are_weights(cells: Iterable[str]) -> bool:
-    return all(re.fullmatch("[1-9][0-9]{0,5}", plain_digits(cell)) for cell in cells if cell)
+    return all(_WHOLE_WEIGHT.fullmatch(plain_digits(cell)) for cell in cells if cell)
 
 
 def possible_weights(header: Row, rows: Sequence[Row], columns: Columns) -> Iterator[str]:
     """Yield the headings of unused columns that may be weights, unlike `Voter ID`."""
-    for place, key, cells in _unused(header, rows, columns):
-        if not _MAYBE_WEIGHT.search(key) or _NO_WEIGHT.search(key):
-            continue
-        amounts = [cell for cell in cells if cell[0].isdecimal() and not _DATE.match(cell)]
-        if 2 * len(amounts) > len(cells):
+    for place, key, cells in _unused_columns(header, rows, columns):
+        may_mean_weight = _MAYBE_WEIGHT.search(key) and not _NO_WEIGHT.search(key)
+        if may_mean_weight and holds_for_most(_is_amount, cells):
             yield header.cells[place]
 
 
-def _unused(
+def _is_amount(cell: str) -> bool:
+    return cell[0].isdecimal() and not _DATE.match(cell)
+
+
+def _unused_columns(
     header: Row, rows: Sequence[Row], columns: Columns
 ) -> Iterator[tuple[int, str, list[str]]]:
-    """Yield each unused column that has a heading, with its key and a sample of filled cells."""
-    used = {place for places in columns.values() for place in places}
+    """Yield each unused column's place, the key of its heading, and a sample of filled cells."""
+    used = used_places(columns)
     for place, title in enumerate(header.cells):
-        cells = [cell for row in rows[:_SAMPLE_ROWS] if (cell := row.text([place]))]
-        if title and cells and place not in used:
-            yield place, heading_key(title), cells
+        if not title or place in used:
+            continue
+        cells = [row.text([place]) for row in rows[:_SAMPLE_ROWS]]
+        if filled := [cell for cell in cells if cell]:
+            yield place, heading_key(title), filled
+
+
+def used_places(columns: Columns) -> set[int]:
+    """Return the columns that some field is read from."""
+    return {place for places in columns.values() for place in places}
 
 
 def former_name_columns(header: Row, current: Sequence[int]) -> list[list[int]]:
     """Return other columns from which an earlier release may have read the names."""
     titles = [fold(re.sub("[-_]", " ", cell)) for cell in header.cells]
-    name, first, last = (
-        [titles.index(each) for each in known if each in titles][:1] for known in _HEADINGS_0_2
-    )
+
+    def first_place(headings: Sequence[str]) -> list[int]:
+        places = [titles.index(heading) for heading in headings if heading in titles]
+        return places[:1]
+
+    name, first, last = map(first_place, _HEADINGS_0_2)
     if first and last:
         return [name or first + last]
     joined = first + name + last
@@ -251,28 +323,31 @@ def former_name_columns(header: Row, current: Sequence[int]) -> list[list[int]]:
 
 def has_header(rows: Sequence[Row], named: Mapping[str, str]) -> bool:
     """Return whether a table has a column of names."""
-    return any(_has_names(_match(row, named)) for row in rows[:MAX_HEADER_ROW])
+    return any(_has_names(_match_headings(row, named)) for row in rows[:MAX_HEADER_ROW])
 
 
 def find_column(header: Row, title: str) -> int | None:
-    """Return the column with the heading that a user typed."""
-    for same in (fold, heading_key):
-        if (wanted := same(title)) and wanted in (titles := list(map(same, header.cells))):
+    """Return the column with the heading that a user typed. A closer spelling wins."""
+    for normalize in (fold, heading_key):
+        wanted = normalize(title)
+        titles = [normalize(cell) for cell in header.cells]
+        if wanted and wanted in titles:
             return titles.index(wanted)
     return None
 
 
-def _match(row: Row, named: Mapping[str, str]) -> Columns:
-    keys = [heading_key(_REQUIRED.pattern.sub("", cell)) for cell in row.cells]
+def _match_headings(row: Row, named: Mapping[str, str]) -> Columns:
+    """Return the fields that a row would give as a header, in the order of `FIELDS`."""
     columns = Columns()
-    for field, text in named.items():
-        if field == ACCOUNT:
-            continue
-        whole = find_column(row, text) if "+" not in text or text in row.cells else None
-        places = [find_column(row, part) for part in text.split("+")] if whole is None else [whole]
-        if None not in places:
-            columns[field] = [place for place in places if place is not None]
-    taken = {place for field in columns.keys() - {"name", "language"} for place in columns[field]}
+    for field, heading in named.items():
+        if field != ACCOUNT and (places := _find_named(row, heading)):
+            columns[field] = places
+    # A column that was named for the name or the language may serve another field as well.
+    taken = set[int]()
+    for field in columns.keys() - {"name", "language"}:
+        taken.update(columns[field])
+
+    keys = [_bare_key(cell) for cell in row.cells]
     for field in FIELDS.keys() - named.keys():
         places = [keys.index(key) for key in map(heading_key, FIELDS[field]) if key in keys]
         if free := [place for place in places if place not in taken]:
@@ -280,7 +355,19 @@ def _match(row: Row, named: Mapping[str, str]) -> Columns:
     return {field: columns[field] for field in FIELDS if field in columns}
 
 
-def _missing(named: Mapping[str, str], columns: Columns) -> list[str]:
+def _find_named(row: Row, heading: str) -> list[int]:
+    """Return the column of a typed heading, or those of "First+Last". Empty if one is missing."""
+    parts = [heading] if heading in row.cells else heading.split("+")
+    places = list[int]()
+    for part in parts:
+        place = find_column(row, part)
+        if place is None:
+            return []
+        places.append(place)
+    return places
+
+
+def _missing_fields(named: Mapping[str, str], columns: Columns) -> list[str]:
     return sorted(field for field, title in named.items() if title and field not in columns)
 
 
@@ -290,13 +377,14 @@ def _has_names(columns: Columns) -> bool:
 
 def _header_error(row: Row | None, path: Path, named: Mapping[str, str]) -> HeaderError:
     titles = row.filled if row else []
-    has = ", ".join(map(repr, titles)) or "nothing"
-    if row and (missing := _missing(named, _match(row, named))):
-        wrong = f"--map: there is no column {named[missing[0]]!r}; line {row.line} has {has}"
-        return HeaderError(f"{path}: {wrong}", titles)
+    listed = ", ".join(map(repr, titles)) or "nothing"
+    missing = _missing_fields(named, _match_headings(row, named)) if row else []
+    if row and missing:
+        problem = f"--map: there is no column {named[missing[0]]!r}; line {row.line} has {listed}"
+        return HeaderError(f"{path}: {problem}", titles)
     return HeaderError(
         f"{path}: no column has the names: a line must say what the columns are, and line "
-        f"{row.line if row else 1} has {has}; say which one by --map name=COLUMN",
+        f"{row.line if row else 1} has {listed}; say which one by --map name=COLUMN",
         titles,
     )
 
@@ -316,45 +404,69 @@ def _check_unique(header: Row, columns: Columns, path: Path) -> None:
 
 
 def _settle_name(rows: Sequence[Row], columns: Columns, path: Path) -> None:
-    """Choose the columns that form the name, where the headings alone do not say."""
+    """Choose the columns that form the name, where the headings alone do not say.
+
+    `rows` begins with the header. The *halves* are the columns of first and last names. A column
+    such as `Member` may turn out to have numbers, and then becomes the member number.
+    """
     header = rows[0]
     sample = rows[1 : _SAMPLE_ROWS + 1]
-    halves = [place for half in NAME_PARTS for place in columns.get(half, ())]
-    vague = [at for at, cell in enumerate(header.cells) if heading_key(cell) in _NAME_OR_NUMBER]
-    has_halves = len(halves) == len(NAME_PARTS)
     name = columns.get("name", [])
-    numbers = [at for at in vague + name if are_numbers([row.text([at]) for row in sample])]
-    if has_halves and name and name[0] not in numbers:
-        is_contact = heading_key(header.text(name)) == "contactname"  # often a relative
-        agrees = _has_part(sample, name, halves[:1] if is_contact else halves[-1:])
-        if not agrees and not _names_each_row(header, sample, name):
+    halves = columns.get("first name", []) + columns.get("last name", [])
+    vague = [
+        place for place, title in enumerate(header.cells) if heading_key(title) in _NAME_OR_NUMBER
+    ]
+    numeric = [
+        place for place in vague + name if are_numbers([row.text([place]) for row in sample])
+    ]
+    has_name_column = bool(name) and name[0] not in numeric
+
+    if len(halves) == len(NAME_PARTS):
+        if not has_name_column:
+            columns["name"] = halves
+        elif not _is_whole_name(header, sample, name, halves):
             _require_vague_heading(header, name, halves, path)
             columns["name"] = halves
-    elif has_halves:
-        columns["name"] = halves
-    elif len(halves) == 1 and name[0] not in numbers:
+    elif len(halves) == 1 and has_name_column:
         columns["name"] = _name_beside_half(rows, columns, path)
-    if others := [at for at in numbers if at not in columns["name"]]:
-        known = columns.get("member number", ())
-        if not known or heading_key(header.text(known)) in _MAYBE_ROW_NUMBER:
-            columns["member number"] = others[:1]
+
+    if free_numeric := [place for place in numeric if place not in columns["name"]]:
+        number = columns.get("member number", ())
+        if not number or heading_key(header.text(number)) in _MAYBE_ROW_NUMBER:
+            columns["member number"] = free_numeric[:1]
+
+
+def _is_whole_name(
+    header: Row, rows: Sequence[Row], name: Sequence[int], halves: Sequence[int]
+) -> bool:
+    """Return whether a column of names is to be used, although both halves have columns too."""
+    # A contact is often a relative, who shares the last name. So there the first name must agree.
+    is_contact = heading_key(header.text(name)) == "contactname"
+    half = halves[:1] if is_contact else halves[-1:]
+    return _has_part(rows, name, half) or _names_each_row(header, rows, name)
 
 
 def _names_each_row(header: Row, rows: Sequence[Row], name: Sequence[int]) -> bool:
     """Return whether `Name` differs in every row, as with firms beside their contact persons."""
     is_definite = heading_key(header.text(name)) not in _MAYBE_OTHER_NAME
-    return is_definite and len({row.text(name) for row in rows}) == len(rows) > 1
+    different_names = {row.text(name) for row in rows}
+    return is_definite and len(rows) > 1 and len(different_names) == len(rows)
 
 
 def _has_part(rows: Sequence[Row], name: Sequence[int], half: Sequence[int]) -> bool:
     """Return whether a first or last name is part of the name, in at least half of the rows."""
-    pairs = [(fold(row.text(name)), fold(row.text(half))) for row in rows]
-    found = [
-        part in whole and (not _USER_NAME.fullmatch(whole) or part == whole)
-        for whole, part in pairs
-        if part
-    ]
-    return 2 * sum(found) >= len(found)
+    compared = 0
+    agreeing = 0
+    for row in rows:
+        whole = fold(row.text(name))
+        part = fold(row.text(half))
+        if not part:
+            continue
+        compared += 1
+        is_user_name = _USER_NAME.fullmatch(whole)  # `alee` has Lee in it, but is not a name
+        if part == whole or (part in whole and not is_user_name):
+            agreeing += 1
+    return 2 * agreeing >= compared
 
 
 def _require_vague_heading(
@@ -377,16 +489,14 @@ def _require_vague_heading(
 
 def are_numbers(cells: Sequence[str]) -> bool:
     """Return whether most cells look like `1001` or `M-17`."""
-    filled = [cell for cell in cells if cell]
-    numbers = [c for c in filled if re.fullmatch(r"(?:\S{0,4}|[A-Z]+[-/])[0-9][-0-9./ ]*", c)]
-    return 2 * len(numbers) > len(filled)
+    return holds_for_most(_MEMBER_NUMBER.fullmatch, [cell for cell in cells if cell])
 
 
 def are_row_numbers(header: Row, rows: Sequence[Row], column: Sequence[int]) -> bool:
     """Return whether a column such as `No.` only counts the rows. Sorting changes such numbers."""
     if heading_key(header.text(column)) not in _MAYBE_ROW_NUMBER:
         return False
-    return all(row.text(column).rstrip(".") == str(at) for at, row in enumerate(rows, 1))
+    return all(row.text(column).rstrip(".") == str(count) for count, row in enumerate(rows, 1))
 
 
 def _name_beside_half(rows: Sequence[Row], columns: Columns, path: Path) -> list[int]:
@@ -396,28 +506,39 @@ def _name_beside_half(rows: Sequence[Row], columns: Columns, path: Path) -> list
     """
     header = rows[0]
     name = columns["name"]
-    (other,) = (columns[half] for half in NAME_PARTS if half in columns)
-    found = dict[bool, Row]()
+    has_first_names = "first name" in columns
+    half = columns["first name"] if has_first_names else columns["last name"]
+    both_columns = half + name if has_first_names else name + half
+
+    full_name_row = None
+    partial_name_row = None
     for row in rows[1:]:
-        half, whole = (
-            set(row.text(places).casefold().replace(",", " ").split()) for places in (other, name)
-        )
-        if half and whole and row.cells != header.cells:
-            found.setdefault(half <= whole, row)
-    parts = other + name if "first name" in columns else name + other
-    if len(found) > 1:
+        half_words = _name_words(row.text(half))
+        name_words = _name_words(row.text(name))
+        if not half_words or not name_words or row.cells == header.cells:
+            continue
+        if half_words <= name_words:
+            full_name_row = full_name_row or row
+        else:
+            partial_name_row = partial_name_row or row
+
+    if full_name_row and partial_name_row:
         title = header.text(name)
-        both = "+".join(header.cells[part] for part in parts)
+        both = "+".join(header.cells[place] for place in both_columns)
         raise LocalError(
             Message(
-                f"{path}: the column {title!r} has a full name on line {found[True].line} "
-                f"and part of a name on line {found[False].line}; use --map "
+                f"{path}: the column {title!r} has a full name on line {full_name_row.line} "
+                f"and part of a name on line {partial_name_row.line}; use --map "
                 f"'name={title}' or --map 'name={both}'",
                 code="csv-mixed-names",
                 column=title,
-                whole=found[True].line,
-                part=found[False].line,
+                whole=full_name_row.line,
+                part=partial_name_row.line,
                 both=both,
             )
         )
-    return parts if False in found else name
+    return both_columns if partial_name_row else name
+
+
+def _name_words(name: str) -> set[str]:
+    return set(name.casefold().replace(",", " ").split())

@@ -1,5 +1,7 @@
 """Names, addresses and member numbers that an officer has corrected by hand.
 
+The store keeps the values that each correction replaced, so that the next import does not undo it.
+
 Rule 1. A member list that still has a replaced value is out of date, and the correction stays.
 Rule 2. A list with any other value has been changed since. It applies, and ends the correction.
 """
@@ -8,7 +10,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from typing import Any, NamedTuple
 
 from quorate_office.roll.credentials import CodeList, Letter
-from quorate_office.roll.csv_import import Entry, member_number_key
+from quorate_office.roll.entries import Entry, member_number_key
 from quorate_office.roll.matching import Person
 from quorate_office.roll.stored_codes import StoredCodes
 from quorate_proto.signing.confusables import tidy
@@ -34,46 +36,50 @@ class Correction(NamedTuple):
     in_file: str
 
 
-def record_corrections(codes: StoredCodes, before: Letter, after: Letter) -> None:
+def record_corrections(rows: StoredCodes, before: Letter, after: Letter) -> None:
     """Note the values that an edit replaces. Call it before the edit is saved."""
-    with codes.store.transaction() as database:
+    with rows.store.transaction() as database:
         for field in _KEYS:
-            if (former := getattr(before, field)) not in ("", getattr(after, field)):
-                row = (codes.name, before.name, field, former)
+            former = getattr(before, field)
+            if former and former != getattr(after, field):
+                row = (rows.name, before.name, field, former)
                 database.execute("REPLACE INTO corrections VALUES (?, ?, ?, ?)", row)
 
 
-def replaced_values(letters: CodeList) -> Replaced:
+def replaced_values(codes: CodeList) -> Replaced:
     """Return the values that were replaced by hand."""
-    found = dict[str, dict[str, list[str]]]()
+    replaced = dict[str, dict[str, list[str]]]()
     sql = "SELECT login, field, former FROM corrections WHERE list = ? ORDER BY rowid"
-    for login, field, former in letters.store.query(sql, (letters.rows.name,)):
-        found.setdefault(login, {}).setdefault(field, []).append(former)
-    return found
+    for login, field, former in codes.store.query(sql, (codes.rows.name,)):
+        replaced.setdefault(login, {}).setdefault(field, []).append(former)
+    return replaced
 
 
-def end_corrections(letters: CodeList, ended: Iterable[tuple[str, str]]) -> None:
+def end_corrections(codes: CodeList, ended: Iterable[tuple[str, str]]) -> None:
     """Forget the corrections of these login ids and fields."""
-    with letters.saving(), letters.store.transaction() as database:
+    with codes.saving(), codes.store.transaction() as database:
         database.executemany(
             "DELETE FROM corrections WHERE list = ? AND login = ? AND field = ?",
-            ((letters.rows.name, *each) for each in ended),
+            ((codes.rows.name, login, field) for login, field in ended),
         )
 
 
 def as_listed(
     people: Sequence[Person], entries: Sequence[Entry], replaced: Replaced
 ) -> Iterator[Person]:
-    """Yield the people for matching: with a replaced value if the list has only that one."""
-    fields = {field for each in replaced.values() for field in each}
-    listed = {field: {_KEYS[field](getattr(each, field)) for each in entries} for field in fields}
+    """Yield the people for matching: with a replaced value, if the list has only that one."""
+    in_file = dict[str, set[str]]()
+    for field, key in _KEYS.items():
+        if any(field in corrected for corrected in replaced.values()):
+            in_file[field] = {key(getattr(entry, field)) for entry in entries}
     for person in people:
-        known = person
+        listed_values = dict[str, Any]()
         for field, formers in replaced.get(person.login_id, {}).items():
-            values = (getattr(person, field), *formers)
-            if found := [each for each in values if each and _KEYS[field](each) in listed[field]]:
-                known = known._replace(**dict[str, Any]({field: found[0]}))
-        yield known
+            for value in (getattr(person, field), *formers):
+                if value and _KEYS[field](value) in in_file[field]:
+                    listed_values[field] = value
+                    break
+        yield person._replace(**listed_values) if listed_values else person
 
 
 def compare_corrections(
@@ -99,11 +105,11 @@ def compare_corrections(
 
 def with_corrections(entry: Entry, corrections: Iterable[Correction]) -> Entry:
     """Return a plan's entry with the corrected values."""
-    for each in corrections:
-        if each.field == "display_name":
-            entry = entry._replace(name=each.value).with_login_id(entry.name)
-        elif each.field == "email":
-            entry = entry._replace(email=each.value)
+    for correction in corrections:
+        if correction.field == "display_name":
+            entry = entry._replace(name=correction.value).with_login_id(entry.name)
+        elif correction.field == "email":
+            entry = entry._replace(email=correction.value)
         else:
-            entry = entry._replace(member_number=each.value)
+            entry = entry._replace(member_number=correction.value)
     return entry

@@ -1,7 +1,7 @@
 """The registrar's code list: each voter's number, code, salt and address.
 
-It is kept in the store beside its CSV file. Those are the only places, besides the letters, that
-have the codes.
+Each row is a `Letter`. The list is kept in the store, and written out to a CSV file beside it.
+Those are the only places, besides the voters' letters, that have the codes.
 
 Rule 1. An entry is synced to disk before anything derived from it is sent. An interrupted import
         resumes with the same numbers and codes.
@@ -50,10 +50,11 @@ def lock_code_list(path: Path, timeout_s: float | None = None) -> Generator[None
     with ExitStack() as stack:
         try:
             stack.enter_context(lock_file(target.parent / f".{target.name}.lock", timeout_s))
-            if path.name == OWN_LIST and not stack.enter_context(
-                lease(path.parent, "codes", timeout_s=timeout_s)
-            ):
-                raise TimeoutError  # noqa: TRY301
+            if path.name == OWN_LIST:
+                # The file lock works on this machine, and the lease across desks (rule 3).
+                has_lease = stack.enter_context(lease(path.parent, "codes", timeout_s=timeout_s))
+                if not has_lease:
+                    raise TimeoutError  # noqa: TRY301 - reported like a busy file lock
         except TimeoutError as error:
             problem = f"somebody else is changing {path}; try again in a moment"
             raise local_error(problem, code="code-list-busy", file=path) from error
@@ -69,7 +70,7 @@ class CodeList:
         path: its file, which need not exist.
         live: read each entry from the store when it is needed. Otherwise the whole list is read
             now, and again when it is locked.
-        background: somebody else calls `flush` soon, so `save` need not write a long file.
+        background: somebody else calls `flush` soon, so `save` need not write a long file itself.
         store: the folder's store, if it is open already. Only changes create one.
     """
 
@@ -84,9 +85,9 @@ class CodeList:
         self.path = path
         self._is_live = live
         self._background = background
-        self._is_stream = _is_stream(path)
+        self._is_stream = _is_stream(path)  # such as a pipe, which has no store and no lock
         self._has_given_store = store is not None
-        self._writer: int | None = None
+        self._writer: int | None = None  # the thread that holds the lock
         self._unsaved = dict[str, Letter]()
         self._new_numbers = set[int]()
         self._open(store or Store(path.parent, create=False, copy=self._is_stream))
@@ -98,7 +99,7 @@ class CodeList:
 
     @property
     def exists(self) -> bool:
-        """Whether it has a file, or entries for one."""
+        """Whether the list has a file, or stored entries or intents from which to write one."""
         sql = "SELECT 1 FROM intents WHERE list = ? LIMIT 1"
         return (
             self.path.exists()
@@ -113,7 +114,7 @@ class CodeList:
 
     @contextmanager
     def locked(self, timeout_s: float | None = None) -> Generator[None]:
-        """Keep other writers out, and take up what they have saved. Calls may be nested."""
+        """Keep other writers out, and read what they have saved. Calls may be nested."""
         if self.is_locked:
             yield
             return
@@ -134,35 +135,40 @@ class CodeList:
         self.rows = StoredCodes(store, self.path)
         with suppress(StoreUnavailableError):  # reading goes on, and `locked` tries again
             self.rows.take_up()
-        self._loaded: int | None = None
+        self._loaded_revision: int | None = None
         self._load()
         if store.is_shared and not self._background and self.path.name == OWN_LIST:
             with suppress(LocalError):  # it may lack another desk's changes
                 self.flush()
 
     def _open_on_disk(self) -> None:
+        """Switch to the folder's real store. A list that was only read may have one in memory."""
         if not (self.store.is_on_disk or self._is_stream or self._has_given_store):
             self._open(Store(self.path.parent))
 
     def _load(self) -> None:
+        """Read the saved entries into memory, unless they are up to date or the list is live."""
         if self._is_live:
             self._saved: dict[str, Letter] | StoredCodes = self.rows
             return
         with self.store.reading():
-            if (revision := self.rows.status.revision) != self._loaded:
-                self._saved = {each.name: each for each in self.rows}
-                self._loaded = revision
+            revision = self.rows.status.revision
+            if revision != self._loaded_revision:
+                self._saved = {letter.name: letter for letter in self.rows}
+                self._loaded_revision = revision
 
     def __iter__(self) -> Iterator[Letter]:
-        """Iterate in the order of the file."""
+        """Iterate in the order of the file. Entries that are not saved yet come last."""
         unsaved = dict(self._unsaved)
-        for each in [*self._saved.values()] if isinstance(self._saved, dict) else self._saved:
-            yield unsaved.pop(each.name, each)
+        saved = list(self._saved.values()) if isinstance(self._saved, dict) else self._saved
+        for letter in saved:
+            yield unsaved.pop(letter.name, letter)
         yield from unsaved.values()
 
     def __getitem__(self, name: str) -> Letter:
         """Return the letter of a listed voter."""
-        if (letter := self.get(name)) is None:
+        letter = self.get(name)
+        if letter is None:
             raise KeyError(name)
         return letter
 
@@ -174,13 +180,13 @@ class CodeList:
         self, name: str, group: str, weight: int, *, with_code: bool, fresh: bool = False
     ) -> Letter:
         """Return a voter's entry, creating it if needed. With `fresh`, replace any existing one."""
-        known = self.get(name)
-        if known is None:
-            known = Letter(self._new_number(), name, group, weight, "", _new_salt())
+        letter = self.get(name)
+        if letter is None:
+            letter = Letter(self._new_number(), name, group, weight, code="", salt=_new_salt())
         elif fresh:
-            known = known._replace(number=self._new_number(), code="", salt=_new_salt())
-        code = known.code or make_code(_random(RANDOM_BYTES)) if with_code else ""
-        return self._store(known._replace(group=group, weight=weight, code=code))
+            letter = letter._replace(number=self._new_number(), code="", salt=_new_salt())
+        code = (letter.code or _new_code()) if with_code else ""
+        return self._store(letter._replace(group=group, weight=weight, code=code))
 
     def reissue_code(self, voter: Voter) -> Letter:
         """Give a voter on the roll a new code."""
@@ -191,23 +197,24 @@ class CodeList:
 
         The salt is left empty if the voter's first letter came from a different list.
         """
-        known = self.get(voter.name)
-        salt = "" if known is None or known.number != voter.number else known.salt
-        code = make_code(_random(RANDOM_BYTES))
+        listed = self.get(voter.name)
         letter = Letter(
-            voter.number,
-            voter.name,
-            voter.group,
-            voter.weight,
-            code,
-            salt,
+            number=voter.number,
+            name=voter.name,
+            group=voter.group,
+            weight=voter.weight,
+            code=_new_code(),
+            salt="",
             shown_as=voter.display_name,
         )
-        if known is not None:
-            letter = letter._replace(
-                email=known.email, shown_as=known.shown_as, member_number=known.member_number
-            )
-        return letter
+        if listed is None:
+            return letter
+        return letter._replace(
+            salt=listed.salt if listed.number == voter.number else "",
+            email=listed.email,
+            shown_as=listed.shown_as,
+            member_number=listed.member_number,
+        )
 
     def update(
         self,
@@ -218,22 +225,27 @@ class CodeList:
         member_number: str | None = None,
     ) -> bool:
         """Change the given details of a listed voter. Returns whether anything changed."""
-        known = self.get(name)
-        if known is None:
+        before = self.get(name)
+        if before is None:
             return False
-        shown = known.display_name if display_name is None else display_name
-        changed = known._replace(
-            shown_as="" if shown == name else shown,
-            email=known.email if email is None else email,
-            member_number=known.member_number if member_number is None else member_number,
+        if display_name is None:
+            display_name = before.display_name
+        after = before._replace(
+            shown_as="" if display_name == name else display_name,
+            email=before.email if email is None else email,
+            member_number=before.member_number if member_number is None else member_number,
         )
-        return self._store(changed) != known
+        self._store(after)
+        return after != before
 
     def other_emails(self, emails: Mapping[str, str]) -> dict[str, str]:
-        """Return those addresses, by name, that differ from a listed voter's."""
-        return {
-            name: at for name, at in emails.items() if (old := self.get(name)) and old.email != at
-        }
+        """Return those addresses, by login id, that differ from a listed voter's."""
+        changed = dict[str, str]()
+        for login, email in emails.items():
+            letter = self.get(login)
+            if letter is not None and letter.email != email:
+                changed[login] = email
+        return changed
 
     def set_emails(self, emails: Mapping[str, str]) -> int:
         """Store the addresses of the voters who are on this list. Returns how many changed."""
@@ -266,25 +278,31 @@ class CodeList:
         """Store the changes, sync them, and write the file."""
         is_new = not self._unsaved and not self.exists
         with self.saving():
-            pass
-        if is_new:
+            pass  # leaving the block saves
+        if is_new:  # an empty list has no change that would cause its file to be written
             write_file(self.path, self.content())
 
     @contextmanager
     def saving(self, drop: Iterable[str] = ()) -> Generator[StoredCodes]:
-        """Save at the end, in one transaction with whatever else is stored meanwhile."""
+        """Save at the end, in one transaction with whatever else is stored meanwhile.
+
+        The entries named in `drop` are removed. It is read only at the end, so the block may
+        add to it.
+        """
         self._open_on_disk()
         with self.store.transaction():
             yield self.rows
-            is_loaded = self._loaded == self.rows.status.revision
-            if (dropped := list(drop)) or self._unsaved:
+            was_up_to_date = self._loaded_revision == self.rows.status.revision
+            dropped = list(drop)
+            if dropped or self._unsaved:
                 self.rows.change(self._unsaved.values(), dropped)
             revision = self.rows.status.revision
-        if is_loaded and isinstance(self._saved, dict):
+        # Updating the entries in memory saves reading the whole list again.
+        if was_up_to_date and isinstance(self._saved, dict):
             for login in dropped:
                 self._saved.pop(login, None)
             self._saved.update(self._unsaved)
-            self._loaded = revision
+            self._loaded_revision = revision
         self._unsaved.clear()
         self._new_numbers.clear()
         self._load()
@@ -310,7 +328,7 @@ class CodeList:
                 self.flush()
 
     def flush(self) -> None:
-        """Give the file the saved changes that it lacks."""
+        """Write the file, if it lacks some saved changes."""
         if self.store.is_on_disk or self._is_stream:
             self.rows.write()
 
@@ -340,11 +358,14 @@ def open_codes(path: Path, *, background: bool = False) -> CodeList:
 
 def codes_in(folder: Path) -> CodeList:
     """Return a folder's live list: `letters.csv`, or else another one that its store has."""
-    if (own := open_codes(folder / CODES_FILE)).exists:
-        return own
-    names = own.store.query("SELECT list FROM code_lists ORDER BY rowid")
-    others = (open_codes(folder / name) for (name,) in names)
-    return next((each for each in others if each.exists), own)
+    usual = open_codes(folder / CODES_FILE)
+    if usual.exists:
+        return usual
+    for (file_name,) in usual.store.query("SELECT list FROM code_lists ORDER BY rowid"):
+        other = open_codes(folder / file_name)
+        if other.exists:
+            return other
+    return usual
 
 
 def _is_stream(path: Path) -> bool:
@@ -356,10 +377,16 @@ def _is_stream(path: Path) -> bool:
         raise read_error(path, error) from error
 
 
+def _new_code() -> str:
+    return make_code(_random(RANDOM_BYTES))
+
+
 def _new_salt() -> str:
-    """Return a salt that no spreadsheet mistakes for a number."""
-    salt = _random(SALT_BYTES).hex()
-    return salt if set(salt) - set("0123456789e") else _new_salt()
+    """Return a salt that no spreadsheet mistakes for a number, such as `1234e5`."""
+    while True:
+        salt = _random(SALT_BYTES).hex()
+        if not set(salt) <= set("0123456789e"):
+            return salt
 
 
 def _random(length: int) -> bytes:

@@ -2,11 +2,11 @@
 
 The header names the columns, in any order; other columns are ignored. All errors are reported
 together, so that the file needs fixing only once.
+
+An *owner* is a member with several lines, such as one for each flat. With `sums_weights`, those
+lines become one entry, whose weight is their sum.
 """
 
-import re
-import sys
-import unicodedata
 from collections import Counter
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
@@ -14,29 +14,26 @@ from datetime import date
 from functools import partial
 from pathlib import Path
 from shlex import quote
-from types import MappingProxyType
 from typing import NamedTuple
 
 from quorate_client import LocalError
-from quorate_client.keys import read_public_keys
-from quorate_common.messages import Message, message_of
-from quorate_counting.display import quoted
+from quorate_common.messages import Message
 from quorate_counting.formats.model import excerpt, listing
 from quorate_counting.formats.table import (
-    SPREADSHEET_ERROR,
     Row,
     RowLabels,
     Table,
-    is_remark,
 )
 from quorate_counting.shares import WeightUnit
-from quorate_counting.vocabulary import FIRST_LANGUAGES, ExactWords, Words
-from quorate_office.roll.accounts import account_key, find_account_column, read_accounts
-from quorate_office.roll.columns import FIELDS as FIELDS  # noqa: PLC0414
+from quorate_counting.vocabulary import FIRST_LANGUAGES, ExactWords
+from quorate_office.roll import entry_checks
+from quorate_office.roll.accounts import find_account_column, read_accounts
 from quorate_office.roll.columns import (
+    ACCOUNT,
     Columns,
-    are_numbers,
+    HeaderError,
     are_row_numbers,
+    column_titles,
     find_by_content,
     find_column,
     find_columns,
@@ -47,37 +44,50 @@ from quorate_office.roll.columns import (
     is_guess,
     possible_weights,
     unclear_addresses,
+    used_places,
 )
-from quorate_office.roll.columns import HeaderError as HeaderError  # noqa: PLC0414
 from quorate_office.roll.csv_table import parse_tables
 from quorate_office.roll.eligibility import Filter, apply_filters, find_lapsed
-from quorate_office.roll.findings import Finding as Finding  # noqa: PLC0414
-from quorate_office.roll.findings import note
+from quorate_office.roll.entries import (
+    NUMBER_SEPARATOR,
+    Entries,
+    Entry,
+    member_number_key,
+    parse_email,
+    parse_entry,
+    text_problem,
+    without_leading_zeros,
+)
+from quorate_office.roll.findings import Finding, note
 from quorate_office.roll.languages import parse_language, unknown_language
 from quorate_office.roll.memberships import one_row_each, rows_by_owner
 from quorate_office.roll.shares.column import ColumnScale, Weights
-from quorate_office.roll.shares.reading import MAX_WEIGHT as MAX_WEIGHT  # noqa: PLC0414
-from quorate_office.roll.shares.reading import Scale, ShareColumn
+from quorate_office.roll.shares.reading import MAX_WEIGHT, Scale, ShareColumn
 from quorate_office.roll.suggestions import map_options, suggest_columns, suggestion_notes
-from quorate_proto.signing.confusables import MAX_NAME_BYTES, legibility_error, tidy, visual_form
-from quorate_proto.signing.ed25519 import is_voter_key
+from quorate_proto.signing.confusables import tidy, visual_form
+
+__all__ = [
+    "MAX_WEIGHT",
+    "NUMBER_SEPARATOR",
+    "SUMMABLE",
+    "Entries",
+    "Entry",
+    "ListOptions",
+    "WholeList",
+    "find_entries",
+    "member_number_key",
+    "read_member_list",
+    "read_whole_list",
+    "read_with_unit",
+    "text_problem",
+    "without_remarks",
+]
 
 MAX_MISTAKES = 10_000  # reading stops after so many
-MAX_EMAIL_CHARS = 254
 SUMMABLE = frozenset({"name-duplicate", "membership-repeated"})
 """The errors that `sums_weights` may cure, in a list with weights."""
-NUMBER_SEPARATOR = " + "
-"""Joins the member numbers of an owner's lines. Only the first one identifies the owner."""
-_MAX_DIGITS = 15  # of any number here
-_EMAIL = re.compile(r"""(?![=+-])[^\s@<>(),;:"\\]+@[\w-]+(?:\.[\w-]+)+""")
-_NO_NAME = re.compile(r".*(?::|[0-9][-./][0-9]+[-./][0-9]).*|[\W\d_]+|(?i:n/a)")
-_GARBLED = re.compile("\ufffd|[ÃÂ][\x80-\xbf\u0152-\u2122]|[?]|</[a-z]+>|&#?[a-z0-9]+;")
-"""Traces of a wrong encoding or of HTML from an earlier program."""
-_LABEL = Words(r"(?<!\S)<statuses.label>(?!\S)")
 _SKIPPED = RowLabels(partial(ExactWords, only=FIRST_LANGUAGES))
 """The rows that imports have always skipped. A total in another language only gets a note."""
-_ADDRESS_SEPARATOR = re.compile(r"[\s,;/|<>()]+")
-_NAME_WITH_ADDRESS = re.compile(r"([^<>@]*[^<>@ ]) ?<([^<>@ ]+@[^<>@ ]+)>")
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -85,8 +95,8 @@ class ListOptions:
     """How to read a member list.
 
     Attributes:
-        encoding: of a CSV file that is not Unicode.
-        sheet: of a workbook in which several have names.
+        encoding: the encoding of a CSV file that is not Unicode.
+        sheet: the sheet to read, if several have names.
         named: headings by field. "First+Last" joins two columns with a space.
         filters: conditions that a row must meet.
         number_namesakes: add the member number to each name that several members have.
@@ -115,58 +125,6 @@ class ListOptions:
     suggested: Collection[str] = ()
 
 
-class Entry(NamedTuple):
-    """A voter in the file. An empty, zero or None field was not given."""
-
-    line: int
-    name: str
-    group: str = ""
-    weight: int = 0
-    keys: tuple[bytes, bytes] | None = None
-    """The voter's own public login key and ballot key."""
-    number: int = 0
-    """The number on the roll, from an export of it."""
-    member_number: str = ""
-    """The organisation's own number. Like the address, it identifies them in the next import."""
-    email: str = ""
-    """It is saved in the code list, and never sent to a node."""
-    shown_as: str = ""
-    """In a plan, `name` is the login id, and this is the display name if it differs."""
-    aliases: tuple[str, ...] = ()
-    """Other names under which an earlier release may have imported this line."""
-    empty: tuple[str, ...] = ()
-    """The fields that have a column, and nothing in it on this line."""
-    language: str = ""
-
-    @property
-    def display_name(self) -> str:
-        """The voter's name as people should see it."""
-        return self.shown_as or self.name
-
-    def with_login_id(self, login_id: str) -> "Entry":
-        """Return the entry under a login id. Its name becomes the display name."""
-        if login_id == self.name and not self.shown_as:
-            return self
-        return self._replace(name=login_id, shown_as="" if login_id == self.name else self.name)
-
-
-class Entries(NamedTuple):
-    """The voters of a file, in its order. `columns` has the headings that each field came from.
-
-    `headings` are all of the file's. `left_out` are the lines that do not pass the filters.
-    `guessed` are the fields whose column neither the officer nor a plain heading has given.
-    """
-
-    voters: list[Entry]
-    findings: list[Finding]
-    columns: Mapping[str, Sequence[str]] = MappingProxyType({})
-    headings: Sequence[str] = ()
-    left_out: Sequence[Entry] = ()
-    guessed: Collection[str] = ()
-    reasons: Mapping[int, tuple[str, str]] = MappingProxyType({})
-    """For each line of `left_out`, the heading and the cell that a filter refuses."""
-
-
 class WholeList(NamedTuple):
     """A file's voters, the scale of their weights, and their accounts by line."""
 
@@ -175,26 +133,40 @@ class WholeList(NamedTuple):
     accounts: Mapping[int, str]
 
 
+class _Layout(NamedTuple):
+    """A table's header, its rows of members, and the columns that are read."""
+
+    header: Row
+    rows: list[Row]
+    columns: Columns
+    """The columns of every field except the account, which may share that of the names."""
+    account: Columns
+    guessed: list[str]
+    """The fields whose column is a guess."""
+    unused: list[int]
+    """The columns that have a heading, and are not read."""
+
+
 def read_member_list(data: bytes, path: Path, options: ListOptions) -> Entries:
     """Return the voters in a CSV file or a workbook. Raises LocalError if it cannot be read.
 
     `path` appears in errors, and key files are relative to its folder.
     """
-    return read_with_unit(data, path, options)[0]
+    return read_whole_list(data, path, options).entries
 
 
 def read_with_unit(data: bytes, path: Path, options: ListOptions) -> tuple[Entries, WeightUnit]:
     """Like `read_member_list`, with the unit of the weights."""
-    found = read_whole_list(data, path, options)
-    return found.entries, found.shares.scale.unit
+    whole_list = read_whole_list(data, path, options)
+    return whole_list.entries, whole_list.shares.scale.unit
 
 
 def read_whole_list(data: bytes, path: Path, options: ListOptions) -> WholeList:
     """Like `read_with_unit`, with the whole scale and the accounts."""
     tables = parse_tables(data, path, options.encoding, options.sheet)
-    lists = [table for table in tables if has_header(table.rows, options.named)]
-    if len(lists) > 1:
-        names = listing(table.sheet for table in lists)
+    with_names = [table for table in tables if has_header(table.rows, options.named)]
+    if len(with_names) > 1:
+        names = listing(table.sheet for table in with_names)
         raise LocalError(
             Message(
                 f"{path}: several sheets have names: {names}; choose one with --sheet NAME",
@@ -202,17 +174,17 @@ def read_whole_list(data: bytes, path: Path, options: ListOptions) -> WholeList:
                 sheets=names,
             )
         )
-    table = max(lists or tables, key=lambda table: len(table.rows))
-    found = _find_entries(table.rows, path, options)
-    found.entries.findings[:0] = _workbook_notes(table, tables)
-    return found
+    table = max(with_names or tables, key=lambda table: len(table.rows))
+    whole_list = _find_entries(table.rows, path, options)
+    whole_list.entries.findings[:0] = _workbook_notes(table, tables)
+    return whole_list
 
 
 def find_entries(
     rows: Sequence[Row], path: Path, *, named: Mapping[str, str] | None = None
 ) -> Entries:
     """Like `read_member_list`, for a table's rows."""
-    return _find_entries(rows, path, ListOptions(named=named or {}))[0]
+    return _find_entries(rows, path, ListOptions(named=named or {})).entries
 
 
 def _workbook_notes(table: Table, tables: Sequence[Table]) -> Iterator[Finding]:
@@ -225,66 +197,147 @@ def _workbook_notes(table: Table, tables: Sequence[Table]) -> Iterator[Finding]:
 
 
 def _find_entries(rows: Sequence[Row], path: Path, options: ListOptions) -> WholeList:
-    at, columns = _find_or_suggest_columns(rows, path, options.named)
-    header = rows[at]
     findings = list[Finding]()
-    members = without_remarks(rows, at, columns, findings)
-    columns |= _guess_columns(header, members, columns, options)
-    account = find_account_column(header, members, columns, options.named, path)
-    titles = {name: [header.cells[p] for p in each] for name, each in (columns | account).items()}
-    guessed = _guessed(titles, members, account, options)
-    findings += _column_notes(header, members, columns | account, guessed, options)
-    used = {place for places in (columns | account).values() for place in places}
-    others = [place for place, title in enumerate(header.cells) if title and place not in used]
-    findings += _unused_note(header, rows[at + 1 :], others, options.filters)
-    counts_rows = "member number" not in options.named and are_row_numbers(
-        header, members, columns.get("member number", ())
-    )
+    layout = _find_layout(rows, path, options, findings)
+    header = layout.header
+    columns = layout.columns
+    titles = column_titles(header, columns | layout.account)
+
     reasons = dict[int, tuple[str, str]]()
-    passed, filter_notes = apply_filters(header, members, options.filters, path, reasons)
-    left_out = _left_out(members, passed, columns)
-    members, further, repeated = _first_rows(header, passed, columns, options)
+    passed, filter_notes = apply_filters(header, layout.rows, options.filters, path, reasons)
+    findings += filter_notes
+    left_out = _left_out(layout.rows, passed, columns)
+    member_rows, owners_rows = _group_rows(layout, passed, options, findings)
     weights = _weights(header, passed, columns, options)
-    findings += filter_notes + repeated
-    readings = [columns["name"], *former_name_columns(header, columns["name"])]
-    voters = list[Entry]()
-    mistakes = 0
+
     key_folder = path.parent if options.reads_key_files else None
-    for row in members:
-        if mistakes >= MAX_MISTAKES:
+    reader = _EntryReader(layout, weights, key_folder, findings)
+    voters = list[Entry]()
+    for row in member_rows:
+        if reader.mistakes >= MAX_MISTAKES:
             text = f"the check stopped after {MAX_MISTAKES:,} errors; is this the right file?"
             stopped = Finding(0, Message(text, code="csv-too-many-errors", most=MAX_MISTAKES))
             return WholeList(Entries(voters, [stopped, *findings], titles), weights.scale, {})
-        before = len(findings)
-        lines = further.get(row.line) or (row,)
-        if wide := [each for each in lines if any(each.cells[len(header.cells) :])]:
-            findings.append(_too_many_cells(wide[0], header))
-        else:
-            entry = _parse_entry(row, columns, key_folder, findings)
-            entry = _with_all_lines(entry, lines, columns, weights, findings)
-            voters.append(_with_aliases(entry, [row.text(each) for each in readings]))
-        mistakes += sum(finding.wrong for finding in findings[before:])
+        if entry := reader.read(owners_rows.get(row.line) or [row]):
+            voters.append(entry)
+
     if options.number_namesakes:
         voters = _with_numbered_namesakes(voters)
-    findings += _check_are_people(voters, header.text(columns["name"]))
-    if counts_rows:
-        voters = [voter._replace(member_number="") for voter in voters]
-        left_out = [each._replace(member_number="") for each in left_out]
-    accounts = read_accounts(members, account, findings)
-    # With weights, lines of one name are more likely one owner's.
-    _check_duplicates(voters, {} if "weight" in columns else accounts, findings)
-    findings += _check_shared_fields(voters)
-    findings += _check_addresses(voters, has_column="email" in columns)
-    today = date.today()  # noqa: DTZ011 - the officer's own day
-    findings += find_lapsed(
-        header, members, [*others, *columns.get("group", ())], columns["name"], today
+    findings += entry_checks.check_are_people(voters, header.text(columns["name"]))
+    numbers_count_rows = "member number" not in options.named and are_row_numbers(
+        header, layout.rows, columns.get("member number", ())
     )
-    if further and not counts_rows:
-        voters = [_with_all_numbers(each, further.get(each.line, ()), columns) for each in voters]
+    if numbers_count_rows:  # such numbers identify nobody
+        voters = [voter._replace(member_number="") for voter in voters]
+        left_out = [entry._replace(member_number="") for entry in left_out]
+    accounts = read_accounts(member_rows, layout.account, findings)
+    findings += _check_list(layout, member_rows, voters, accounts)
+    if owners_rows and not numbers_count_rows:
+        voters = [
+            _with_all_numbers(voter, owners_rows.get(voter.line, ()), columns) for voter in voters
+        ]
     if "weight" in columns and not options.sums_weights:
-        findings = list(map(_offering_sum, findings))
-    entries = Entries(voters, findings, titles, header.filled, left_out, guessed, reasons)
+        findings = [_offering_sum(finding) for finding in findings]
+    entries = Entries(
+        voters=voters,
+        findings=findings,
+        columns=titles,
+        headings=header.filled,
+        left_out=left_out,
+        guessed=layout.guessed,
+        reasons=reasons,
+    )
     return WholeList(entries, weights.scale, accounts)
+
+
+def _find_layout(
+    rows: Sequence[Row], path: Path, options: ListOptions, findings: list[Finding]
+) -> _Layout:
+    """Find the header and the columns, with notes on guessed and unused ones."""
+    header_index, columns = _find_or_suggest_columns(rows, path, options.named)
+    header = rows[header_index]
+    members = without_remarks(rows, header_index, columns, findings)
+    columns |= _guess_columns(header, members, columns, options)
+    account = find_account_column(header, members, columns, options.named, path)
+
+    all_columns = columns | account
+    guessed = _guessed_fields(header, members, all_columns, options)
+    findings += _column_notes(header, members, all_columns, guessed, options)
+    used = used_places(all_columns)
+    unused = [place for place, title in enumerate(header.cells) if title and place not in used]
+    findings += _unused_note(header, rows[header_index + 1 :], unused, options.filters)
+    return _Layout(header, members, columns, account, guessed, unused)
+
+
+class _EntryReader:
+    """Makes entries from members' rows. It adds their problems to `findings`, and counts errors."""
+
+    def __init__(
+        self, layout: _Layout, weights: Weights, key_folder: Path | None, findings: list[Finding]
+    ) -> None:
+        self._header = layout.header
+        self._columns = layout.columns
+        self._weights = weights
+        self._key_folder = key_folder
+        self._findings = findings
+        name_places = layout.columns["name"]
+        self._name_readings = [name_places, *former_name_columns(layout.header, name_places)]
+        self.mistakes = 0
+
+    def read(self, rows: Sequence[Row]) -> Entry | None:
+        """Return the entry for one member's rows, or None if their cells are out of place."""
+        known_findings = len(self._findings)
+        entry = self._parse(rows)
+        self.mistakes += sum(1 for finding in self._findings[known_findings:] if finding.wrong)
+        return entry
+
+    def _parse(self, rows: Sequence[Row]) -> Entry | None:
+        for row in rows:
+            if any(row.cells[len(self._header.cells) :]):
+                self._findings.append(_too_many_cells(row, self._header))
+                return None
+        entry = parse_entry(rows[0], self._columns, self._key_folder, self._findings)
+        if "language" in self._columns:
+            entry = entry._replace(language=self._first_language(rows))
+        if "weight" in self._columns:
+            entry = self._with_weight(entry, rows)
+        return _with_aliases(entry, [rows[0].text(places) for places in self._name_readings])
+
+    def _first_language(self, rows: Sequence[Row]) -> str:
+        for row in rows:
+            text = row.text(self._columns["language"])
+            if language := parse_language(text):
+                return language
+            if text:
+                self._findings.append(note(row.line, unknown_language(text)))
+        return ""
+
+    def _with_weight(self, entry: Entry, rows: Sequence[Row]) -> Entry:
+        """Return an entry with the weight of all its rows, and with their first address."""
+        email = entry.email
+        for row in rows[1:]:
+            if not email:
+                cell = row.text(self._columns.get("email", ()))
+                email = parse_email(cell, row.line, self._findings)
+        empty = entry.empty
+        if email:
+            empty = tuple(name for name in empty if name != "email")
+        weight = self._weights.sum_of(entry.name, rows, self._findings)
+        return entry._replace(weight=weight, email=email, empty=empty)
+
+
+def _check_list(
+    layout: _Layout, rows: Sequence[Row], voters: Sequence[Entry], accounts: Mapping[int, str]
+) -> Iterator[Finding]:
+    """Report duplicates, misplaced addresses, and members who seem to have lapsed."""
+    columns = layout.columns
+    # With weights, lines of one name are more likely one owner's, whatever their accounts.
+    yield from entry_checks.check_duplicates(voters, {} if "weight" in columns else accounts)
+    yield from entry_checks.check_shared_fields(voters)
+    yield from entry_checks.check_addresses(voters, has_email_column="email" in columns)
+    today = date.today()  # noqa: DTZ011 - the officer's own day
+    status_places = [*layout.unused, *columns.get("group", ())]
+    yield from find_lapsed(layout.header, rows, status_places, columns["name"], today)
 
 
 def _find_or_suggest_columns(
@@ -307,18 +360,18 @@ def _find_or_suggest_columns(
 
 
 def _unused_note(
-    header: Row, rows: Sequence[Row], others: Sequence[int], filters: Sequence[Filter]
+    header: Row, rows: Sequence[Row], unused: Sequence[int], filters: Sequence[Filter]
 ) -> Iterator[Finding]:
-    filtered = {find_column(header, each.column) for each in filters}
-    headings = [repr(header.cells[place]) for place in others if place not in filtered]
-    headings += (
-        f"#{place + 1}"
-        for place, title in enumerate(header.cells)
-        if not title and any(row.text([place]) for row in rows)
-    )
-    if unused := ", ".join(headings):
-        text = f"columns that are not used: {unused}; use --map to assign them"
-        yield note(header.line, Message(text, code="csv-unused-columns", columns=unused))
+    """Name the columns that are neither read nor filtered. One without a heading is `#3`."""
+    filtered = {find_column(header, condition.column) for condition in filters}
+    names = [repr(header.cells[place]) for place in unused if place not in filtered]
+    for place, title in enumerate(header.cells):
+        if not title and any(row.text([place]) for row in rows):
+            names.append(f"#{place + 1}")
+    if names:
+        listed = ", ".join(names)
+        text = f"columns that are not used: {listed}; use --map to assign them"
+        yield note(header.line, Message(text, code="csv-unused-columns", columns=listed))
 
 
 def _guess_columns(
@@ -330,18 +383,22 @@ def _guess_columns(
     return guessed
 
 
-def _first_rows(
-    header: Row, rows: Sequence[Row], columns: Columns, options: ListOptions
-) -> tuple[list[Row], dict[int, list[Row]], list[Finding]]:
-    """Return a row for each member, and by its line all rows of those that are added up."""
-    owners = list[list[Row]]()
-    unsummable = list[Finding]()
+def _group_rows(
+    layout: _Layout, rows: Sequence[Row], options: ListOptions, findings: list[Finding]
+) -> tuple[list[Row], dict[int, list[Row]]]:
+    """Return each member's first row, and all rows of each owner by their first line."""
+    header = layout.header
+    columns = layout.columns
     has_namesakes = options.number_namesakes
+    owners_rows = dict[int, list[Row]]()
     if options.sums_weights and "weight" in columns:
-        owners, unsummable = rows_by_owner(header, rows, columns, has_namesakes=has_namesakes)
-        rows = [each[0] for each in owners]
-    kept, repeated = one_row_each(header, rows, columns, has_namesakes=has_namesakes)
-    return kept, {each[0].line: each for each in owners if each[1:]}, unsummable + repeated
+        groups, unsummable = rows_by_owner(header, rows, columns, has_namesakes=has_namesakes)
+        findings += unsummable
+        rows = [group[0] for group in groups]
+        owners_rows = {group[0].line: group for group in groups if len(group) > 1}
+    first_rows, repeated = one_row_each(header, rows, columns, has_namesakes=has_namesakes)
+    findings += repeated
+    return first_rows, owners_rows
 
 
 def _weights(header: Row, rows: Sequence[Row], columns: Columns, options: ListOptions) -> Weights:
@@ -363,31 +420,6 @@ def _weights(header: Row, rows: Sequence[Row], columns: Columns, options: ListOp
     )
 
 
-def _with_all_lines(
-    entry: Entry, rows: Sequence[Row], columns: Columns, weights: Weights, findings: list[Finding]
-) -> Entry:
-    """Return an entry with the weight of its owner's rows, and their first address and language."""
-    entry = _with_language(entry, rows, columns.get("language", []), findings)
-    if "weight" not in columns:
-        return entry
-    email = entry.email
-    for row in rows[1:]:
-        email = email or _parse_email(row.text(columns.get("email", ())), row.line, findings)
-    empty = tuple(each for each in entry.empty if each != "email" or not email)
-    weight = weights.sum_of(entry.name, rows, findings)
-    return entry._replace(weight=weight, email=email, empty=empty)
-
-
-def _with_language(entry: Entry, rows: Sequence[Row], at: list[int], notes: list[Finding]) -> Entry:
-    """Return an entry with the first language among its owner's rows."""
-    for row in rows if at else ():
-        if language := parse_language(text := row.text(at)):
-            return entry._replace(language=language)
-        if text:
-            notes.append(note(row.line, unknown_language(text)))
-    return entry
-
-
 def _with_all_numbers(entry: Entry, rows: Sequence[Row], columns: Columns) -> Entry:
     """Return an entry with the member numbers of its owner's rows, as many as fit."""
     numbers = [entry.member_number] if entry.member_number else []
@@ -400,34 +432,37 @@ def _with_all_numbers(entry: Entry, rows: Sequence[Row], columns: Columns) -> En
 
 
 def _offering_sum(finding: Finding) -> Finding:
-    if finding.code not in SUMMABLE or not isinstance(old := finding.text, Message):
+    """Return a finding with a hint at --sum-weights, if that may cure it."""
+    message = finding.text
+    if finding.code not in SUMMABLE or not isinstance(message, Message):
         return finding
-    text = f"{old}; to add up one owner's lines, add --sum-weights"
-    return finding._replace(text=Message(text, old.code, **old.params))
+    text = f"{message}; to add up one owner's lines, add --sum-weights"
+    return finding._replace(text=Message(text, message.code, **message.params))
 
 
 def _left_out(rows: Sequence[Row], passed: Sequence[Row], columns: Columns) -> list[Entry]:
     """Return the rows that have not passed, to recognise voters by. Their errors do not matter."""
     lines = {row.line for row in passed}
     keyless = {name: places for name, places in columns.items() if not name.endswith("key")}
-    return [_parse_entry(row, keyless, None, []) for row in rows if row.line not in lines]
+    return [parse_entry(row, keyless, None, []) for row in rows if row.line not in lines]
 
 
-def _guessed(
-    titles: Mapping[str, Sequence[str]], rows: Sequence[Row], account: Columns, options: ListOptions
+def _guessed_fields(
+    header: Row, rows: Sequence[Row], columns: Columns, options: ListOptions
 ) -> list[str]:
-    """Return the fields whose column is a guess. An export of the roll leaves nothing open."""
-    is_blank = {name for name, at in account.items() if not any(row.text(at) for row in rows)}
-    return [
-        name
-        for name, (title, *_) in titles.items()
-        if name not in options.named or name in options.suggested
-        if name not in is_blank and (name == "email" or "roll number" not in titles)
-        if is_guess(name, title)
-    ]
+    """Return the fields whose column is a guess that the officer should hear of."""
+    is_export = "roll number" in columns
+    guessed = list[str]()
+    for name, places in columns.items():
+        is_chosen = name in options.named and name not in options.suggested
+        is_blank = name == ACCOUNT and not any(row.text(places) for row in rows)
+        is_exported = is_export and name != "email"  # an export has no addresses of its own
+        if not (is_chosen or is_blank or is_exported) and is_guess(name, header.cells[places[0]]):
+            guessed.append(name)
+    return guessed
 
 
-def _guess(name: str, title: str) -> Message:
+def _guess_message(name: str, title: str) -> Message:
     text = (
         f"{title!r} is read as {name}, which is a guess; confirm it with --map "
         f"{quote(f'{name}={title}')}, or ignore the column with --map {name}="
@@ -442,7 +477,9 @@ def _guess(name: str, title: str) -> Message:
 def _column_notes(
     header: Row, rows: Sequence[Row], columns: Columns, guessed: Sequence[str], options: ListOptions
 ) -> Iterator[Finding]:
-    yield from (note(header.line, _guess(name, header.text(columns[name]))) for name in guessed)
+    """Report columns that are read by a guess, and unread ones that may matter."""
+    for name in guessed:
+        yield note(header.line, _guess_message(name, header.text(columns[name])))
     if "email" not in options.named and (title := unclear_addresses(header, rows, columns)):
         text = (
             f"the addresses under {title!r} may be other people's, who would get the codes; add "
@@ -452,68 +489,83 @@ def _column_notes(
         yield Finding(header.line, Message(text, code="email-column-unclear", column=title))
     suggested = suggest_columns(header, rows, columns)
     yield from suggestion_notes(header, suggested, options.named)
-    weights = [] if "weight" in columns else list(possible_weights(header, rows, columns))
-    weights += (header.cells[place] for place in suggested.get("weight", ()))
-    for title in dict.fromkeys(weights):
-        text = (
-            f"{title!r} may have weights, but is not read, so new voters get one vote each; to "
-            f"use it, add --map {quote(f'weight={title}')}"
-        )
-        if shares := find_shares(header, rows, columns, whole_too=False):
-            unit = ShareColumn(row.text(shares["weight"]) for row in rows).fitting_unit()
-            is_meant = header.text(shares["weight"]) == title
-            text += f" --weight-unit {unit.text or '0.001'}" * is_meant
-        yield note(header.line, Message(text, code="weights-unused", column=title))
+    weight_titles = [] if "weight" in columns else list(possible_weights(header, rows, columns))
+    weight_titles += [header.cells[place] for place in suggested.get("weight", ())]
+    for title in dict.fromkeys(weight_titles):
+        yield note(header.line, _unused_weights_message(header, rows, columns, title))
+
+
+def _unused_weights_message(
+    header: Row, rows: Sequence[Row], columns: Columns, title: str
+) -> Message:
+    text = (
+        f"{title!r} may have weights, but is not read, so new voters get one vote each; to "
+        f"use it, add --map {quote(f'weight={title}')}"
+    )
+    share_places = find_shares(header, rows, columns, whole_too=False).get("weight")
+    if share_places and header.text(share_places) == title:
+        unit = ShareColumn(row.text(share_places) for row in rows).fitting_unit()
+        text += f" --weight-unit {unit.text or '0.001'}"
+    return Message(text, code="weights-unused", column=title)
 
 
 def _with_aliases(entry: Entry, readings: Sequence[str]) -> Entry:
-    forms = (form for text in readings for form in (text, without_leading_zeros(text)))
-    aliases = dict.fromkeys(tidy(form) for form in forms if form not in ("", entry.name))
-    return entry._replace(aliases=tuple(aliases)) if aliases else entry
-
-
-def without_leading_zeros(text: str) -> str:
-    """Return a cell as a spreadsheet stores it: `00042` becomes `42`."""
-    return text.lstrip("0") or "0" if text.isdecimal() else text
+    """Return an entry with the other names that earlier releases could have read from its row."""
+    aliases = list[str]()
+    for text in readings:
+        for form in (text, without_leading_zeros(text)):
+            if form and form != entry.name:
+                aliases.append(tidy(form))
+    return entry._replace(aliases=tuple(dict.fromkeys(aliases))) if aliases else entry
 
 
 def without_remarks(
     rows: Sequence[Row], header: int, columns: Columns, findings: list[Finding]
 ) -> list[Row]:
-    """Return the rows that are members. Titles, totals and footers get a note."""
-    end = len(rows)
-    email = columns.get("email", ())
-    while (
-        end > header + 1
-        and _SKIPPED.is_remark(rows[end - 1])
-        and "@" not in rows[end - 1].text(email)
-    ):
-        end -= 1
+    """Return the rows below the index `header` that are members. The others get a note."""
+
+    def has_address(row: Row) -> bool:  # such a row is a member, whatever else it says
+        return "@" in row.text(columns.get("email", ()))
+
+    footer = len(rows)
+    while footer > header + 1:
+        last = rows[footer - 1]
+        if not _SKIPPED.is_remark(last) or has_address(last):
+            break
+        footer -= 1
+
     members = list[Row]()
-    remarks = [*rows[:header], *rows[end:]]
-    for row in rows[header + 1 : end]:
+    remarks = [*rows[:header], *rows[footer:]]
+    for row in rows[header + 1 : footer]:
         if row.cells == rows[header].cells:
             message = Message(
                 "this line repeats the headings and is skipped", code="csv-repeated-header"
             )
             findings.append(note(row.line, message))
+        elif _SKIPPED.is_total(row) and not has_address(row):
+            remarks.append(row)
         else:
-            is_total = _SKIPPED.is_total(row) and "@" not in row.text(email)
-            (remarks if is_total else members).append(row)
+            members.append(row)
     for row in remarks:
-        text = excerpt(", ".join(row.filled))
-        message = Message(f"{text} is not a member and is skipped", code="csv-remark", text=text)
-        findings.append(note(row.line, message))
-        if (stated := _SKIPPED.stated_count(row)) not in (None, len(members)):
-            message = Message(
-                f"this line says {stated:,}, but the list has {len(members):,}; check that the "
-                "file is complete",
-                code="csv-count-differs",
-                stated=stated,
-                count=len(members),
-            )
-            findings.append(note(row.line, message))
+        findings += _remark_notes(row, len(members))
     return members
+
+
+def _remark_notes(row: Row, members: int) -> Iterator[Finding]:
+    """Note that a row is skipped, and also if it states another number of members."""
+    text = excerpt(", ".join(row.filled))
+    message = Message(f"{text} is not a member and is skipped", code="csv-remark", text=text)
+    yield note(row.line, message)
+    stated = _SKIPPED.stated_count(row)
+    if stated is not None and stated != members:
+        message = Message(
+            f"this line says {stated:,}, but the list has {members:,}; check that the "
+            "file is complete",
+            code="csv-count-differs",
+            stated=stated,
+            count=members,
+        )
+        yield note(row.line, message)
 
 
 def _too_many_cells(row: Row, header: Row) -> Finding:
@@ -527,325 +579,14 @@ def _too_many_cells(row: Row, header: Row) -> Finding:
     return Finding(row.line, message)
 
 
-def _parse_entry(
-    row: Row, columns: Mapping[str, list[int]], key_folder: Path | None, findings: list[Finding]
-) -> Entry:
-    def say(message: str) -> None:
-        findings.append(Finding(row.line, message))
-
-    def cell(field: str) -> str:
-        return row.text(columns[field]) if field in columns else ""
-
-    name = tidy(cell("name"))
-    group = sys.intern(tidy(cell("group")))
-    address = cell("email")
-    if "<" in name and (found := _NAME_WITH_ADDRESS.fullmatch(name)):
-        name = found[1]
-        address = address or found[2]
-    weight = cell("weight")
-    number = cell("roll number").replace("-", "")
-    if not name:
-        say(Message("the name is missing", code="name-missing"))
-    elif problem := text_problem(name):
-        say(
-            Message(
-                f"the name {quoted(name)} {problem}",
-                code="name-invalid",
-                name=name,
-                problem=problem,
-            )
-        )
-    if group and (problem := text_problem(group)):
-        say(
-            Message(
-                f"the group {quoted(group)} {problem}",
-                code="group-invalid",
-                group=group,
-                problem=problem,
-            )
-        )
-    keys = None
-    try:
-        keys = _parse_keys(cell("key"), cell("login key"), cell("ballot key"), key_folder)
-    except LocalError as error:
-        say(message_of(error))
-    on_roll = int(number) if _is_number(number) else 0
-    email = _parse_email(address, row.line, findings)
-    member = cell("member number")
-    given = {"weight": weight, "group": group, "email": address, "member number": member}
-    empty = tuple(field for field, text in given.items() if not text and field in columns)
-    return Entry(row.line, name, group, 0, keys, on_roll, member, email, empty=empty)
-
-
-def is_email(text: str) -> bool:
-    """Return whether a text is one bare e-mail address."""
-    return len(text) <= MAX_EMAIL_CHARS and text.isprintable() and bool(_EMAIL.fullmatch(text))
-
-
-def member_number_key(number: str) -> str:
-    """Return the form in which member numbers are compared. Spreadsheets drop leading zeros."""
-    return number.partition(NUMBER_SEPARATOR)[0].lstrip("0").casefold()
-
-
-def _parse_email(text: str, line: int, findings: list[Finding]) -> str:
-    """Return the first address in a cell such as `Ann <ann@example.org>`, or "" with a note."""
-    address = text.rpartition("<")[2].removesuffix(">").removeprefix("mailto:")
-    if not text or (len(text) <= MAX_EMAIL_CHARS and text.count("@") == 1 and is_email(address)):
-        return address
-    parts = [part for part in _ADDRESS_SEPARATOR.split(text) if "@" in part]
-    if parts[1:] and is_email(first := parts[0].removeprefix("mailto:")):
-        message = Message(
-            f"this line has several e-mail addresses; mail goes to the first, {first}",
-            code="email-several",
-            address=first,
-        )
-        findings.append(note(line, message))
-        return first
-    message = Message(
-        f"{excerpt(text)} is not one e-mail address, and is not kept",
-        code="email-invalid",
-        address=excerpt(text),
-    )
-    findings.append(note(line, message))
-    return ""
-
-
-def _parse_keys(
-    file: str, login: str, ballot: str, folder: Path | None
-) -> tuple[bytes, bytes] | None:
-    if file:
-        if folder is None:
-            problem = (
-                f"{file} names a key file, which this desk cannot read; delete the column “key”"
-            )
-            raise LocalError(Message(problem, code="key-file-refused", file=file))
-        (first, second), _ = read_public_keys(folder / file)
-        if second is None:
-            raise LocalError(
-                Message(
-                    f"{file} has no ballot key: an earlier version made it; see `quorate key new`",
-                    code="key-file-outdated",
-                    file=file,
-                )
-            )
-        return first.public_bytes_raw(), second.public_bytes_raw()
-    if not login and not ballot:
-        return None
-    try:
-        keys = bytes.fromhex(login), bytes.fromhex(ballot)
-    except ValueError:
-        keys = (b"", b"")
-    if not all(map(is_voter_key, keys)):
-        raise LocalError(
-            Message(
-                "a login key and a ballot key are 64 hexadecimal digits each", code="keys-malformed"
-            )
-        )
-    return keys
-
-
-def text_problem(text: str) -> str | None:
-    """Return why a text cannot be a name or a group, as a phrase to follow it, or None."""
-    size = len(text.encode())
-    if size > MAX_NAME_BYTES:
-        return Message(
-            f"has {size} bytes of UTF-8, and {MAX_NAME_BYTES} are allowed",
-            code="too-long",
-            size=size,
-            most=MAX_NAME_BYTES,
-        )
-    if any(map(SPREADSHEET_ERROR.fullmatch, text.split())):
-        return Message("is a spreadsheet error or formula", code="spreadsheet-error")
-    return legibility_error(text)
-
-
 def _with_numbered_namesakes(voters: Sequence[Entry]) -> list[Entry]:
-    names = Counter(visual_form(voter.name) for voter in voters)
-    return [
-        voter._replace(name=name)
-        if voter.member_number
-        and names[visual_form(voter.name)] > 1
-        and not text_problem(name := f"{voter.name} ({tidy(voter.member_number)})")
-        else voter
-        for voter in voters
-    ]
+    """Return the voters, with the member number added to each name that several of them have."""
+    name_counts = Counter(visual_form(voter.name) for voter in voters)
 
+    def numbered(voter: Entry) -> Entry:
+        if not voter.member_number or name_counts[visual_form(voter.name)] == 1:
+            return voter
+        name = f"{voter.name} ({tidy(voter.member_number)})"
+        return voter if text_problem(name) else voter._replace(name=name)
 
-def _check_shared_fields(voters: Sequence[Entry]) -> Iterator[Finding]:
-    """Report a member number or an address that several voters have. Families share both."""
-    numbers = dict[str, Entry]()
-    addresses = dict[str, Entry]()
-    for voter in voters:
-        number = member_number_key(voter.member_number)
-        if number and (first := numbers.setdefault(number, voter)) is not voter:
-            message = Message(
-                f"the member number {excerpt(voter.member_number)} is also on line {first.line}; "
-                "if that is one person, they get two ballots",
-                code="member-number-repeated",
-                number=voter.member_number,
-                line=first.line,
-            )
-            yield note(voter.line, message)
-        elif (
-            voter.email and (first := addresses.setdefault(voter.email.lower(), voter)) is not voter
-        ):
-            message = Message(
-                f"the e-mail address of {quoted(voter.name)} is also on line {first.line}; its "
-                "owner would get both codes",
-                code="email-repeated",
-                name=voter.name,
-                line=first.line,
-            )
-            yield note(voter.line, message)
-
-
-def _check_addresses(voters: Sequence[Entry], *, has_column: bool) -> Iterator[Finding]:
-    """Report addresses that would reach the nodes. As a group, one has slipped from its column."""
-    for voter in voters:
-        for text, is_wrong in ((voter.name, False), (voter.group, has_column)):
-            if "@" in text and _EMAIL.search(text, 0, MAX_EMAIL_CHARS):
-                message = Message(
-                    f"{quoted(text)} has an e-mail address; names and groups are stored on the "
-                    "servers, so put the address in a column called email",
-                    code="email-on-roll",
-                    name=text,
-                )
-                yield Finding(voter.line, message, is_wrong)
-
-
-def _check_are_people(voters: Sequence[Entry], column: str) -> Iterator[Finding]:
-    """Report names that are numbers, dates or labels, or are garbled."""
-    if voters and all(are_numbers([v.name]) and not v.name[0].islower() for v in voters):
-        message = Message(
-            f"the names in {column!r} are numbers, and voters will log in with them; if another "
-            "column has the names, add --map name=COLUMN",
-            code="names-are-numbers",
-            column=column,
-        )
-        yield note(voters[0].line, message)
-        return
-    are_numbered = 2 * sum(bool(voter.member_number) for voter in voters) > len(voters)
-    for voter in voters:
-        is_bare = not (voter.member_number or voter.email or voter.group or voter.weight)
-        if voter.name and ((are_numbered and is_bare) or _is_unlikely(voter.name)):
-            message = Message(
-                f"{quoted(voter.name)} is imported as a voter, but does not look like a name",
-                code="name-unlikely",
-                name=voter.name,
-            )
-            yield note(voter.line, message)
-
-
-def _is_unlikely(name: str) -> bool:
-    if _LABEL.search(name) or "NULL" in name.split():
-        return True
-    has_signs = not name.replace(" ", "").isalpha()
-    return has_signs and bool(
-        _NO_NAME.fullmatch(name) or _GARBLED.search(name) or is_remark(Row(0, [name]))
-    )
-
-
-def _check_namesake(
-    voter: Entry, first: Entry, accounts: Mapping[int, str], marks: set[tuple[str, object]]
-) -> list[Finding]:
-    """Accept a repeated name if a number, an address or an account tells the voters apart.
-
-    `marks` has the names and such values of the namesakes so far, and is extended.
-    """
-    pairs = (
-        (voter.number, first.number),
-        (member_number_key(voter.member_number), member_number_key(first.member_number)),
-        (voter.email.lower(), first.email.lower()),
-    )
-    keys = tuple(account_key(accounts.get(each.line, "")) for each in (voter, first))
-    own, other = next((pair for pair in (*pairs, keys) if all(pair)), ("", ""))
-    mark = (visual_form(voter.name), own)
-    if own == other or mark in marks:
-        message = Message(
-            f"{quoted(voter.name)} is already on line {first.line}; if that is one person, delete "
-            "one line; two people need different member numbers or e-mail addresses",
-            code="name-duplicate",
-            name=voter.name,
-            line=first.line,
-        )
-        return [Finding(voter.line, message)]
-    marks.add(mark)
-    if any(map(all, pairs)):
-        message = Message(
-            f"{quoted(voter.name)} is also on line {first.line}, with another member number or "
-            "address; they are taken for two people, and each gets a ballot",
-            code="name-shared",
-            name=voter.name,
-            line=first.line,
-        )
-    else:
-        message = Message(
-            f"{quoted(voter.name)} is also on line {first.line}, with another account; they are "
-            "taken for two people, and each gets a ballot",
-            code="name-shared-account",
-            name=voter.name,
-            line=first.line,
-        )
-    return [note(voter.line, message)]
-
-
-def _check_duplicates(
-    voters: Sequence[Entry], accounts: Mapping[int, str], findings: list[Finding]
-) -> None:
-    """Report lines that may be one person, confusable names, and duplicate keys."""
-    marks = set[tuple[str, object]]()
-    skeletons = dict[str, Entry]()
-    spelt = dict[str, Entry]()
-    owners = dict[bytes, Entry]()
-    for voter in voters:
-        if not voter.name:
-            continue
-        seen = visual_form(voter.name)
-        first = skeletons.setdefault(seen, voter)
-        similar = spelt.setdefault(seen.casefold(), voter)
-        if first is not voter:
-            findings += _check_namesake(voter, first, accounts, marks)
-        elif similar is not voter:
-            message = Message(
-                f"{quoted(voter.name)} differs from line {similar.line} only in upper and "
-                "lower case",
-                code="name-differs-in-case",
-                name=voter.name,
-                line=similar.line,
-            )
-            findings.append(Finding(voter.line, message, wrong=False))
-        if mixed := _mixed_scripts(voter.name):
-            message = Message(
-                f"{quoted(voter.name)} has letters of {mixed}, which may look alike",
-                code="name-mixed-alphabets",
-                name=voter.name,
-            )
-            findings.append(Finding(voter.line, message, wrong=False))
-        for key in voter.keys or ():
-            owner = owners.setdefault(key, voter)
-            if owner is not voter or (voter.keys and voter.keys[0] == voter.keys[1]):
-                message = Message(
-                    f"a key of {quoted(voter.name)} is already on line {owner.line}",
-                    code="key-duplicate",
-                    name=voter.name,
-                    line=owner.line,
-                )
-                findings.append(Finding(voter.line, message))
-                break
-
-
-def _mixed_scripts(name: str) -> str:
-    """Name the scripts of a name that mixes Latin with Cyrillic or Greek; else empty."""
-    if name.isascii():
-        return ""
-    scripts = {unicodedata.name(c, "").partition(" ")[0] for c in name if c.isalpha()}
-    similar = sorted(scripts & {"CYRILLIC", "GREEK"})
-    return (
-        " and ".join(["Latin", *map(str.capitalize, similar)])
-        if (similar and "LATIN" in scripts)
-        else ""
-    )
-
-
-def _is_number(text: str) -> bool:
-    return text.isascii() and text.isdecimal() and len(text) <= _MAX_DIGITS
+    return [numbered(voter) for voter in voters]

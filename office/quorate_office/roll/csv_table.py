@@ -26,6 +26,9 @@ _FORMULA = ("=", "+", "-", "@", "\t", "\r")
 _SAME_LETTERS = "ÁÂÄÇÉËÍÎÓÔÖÚÜßáâäçéëíîóôöúü\N{NO-BREAK SPACE}".encode("cp1252")
 """The Western and Central European code pages agree on these."""
 _AMBIGUOUS = re.compile(rb"[^\x00-\x7f%s]|[\x80-\xff]{4}" % _SAME_LETTERS)
+"""Any other letter, or four non-ASCII bytes in a row, which suggest another alphabet."""
+COLUMNS = ("name", "group", "weight", "roll number", "login key", "ballot key")
+"""The columns of an export."""
 
 
 class EncodingError(LocalError):
@@ -59,8 +62,9 @@ def parse_tables(
         tables = read_tables(data, encoding, sheet)
     except InputError as error:
         raise _as_local_error(error, path) from error
-    if tables[0].guessed_encoding and (found := _AMBIGUOUS.search(data)):
-        line = data.count(b"\n", 0, found.start()) + 1
+    ambiguous = _AMBIGUOUS.search(data) if tables[0].guessed_encoding else None
+    if ambiguous:
+        line = data.count(b"\n", 0, ambiguous.start()) + 1
         raise _as_local_error(InputError("encoding", "", line), path, "UTF-8")
     return [replace(table, rows=_unescaped(table.rows, marked=marked)) for table in tables]
 
@@ -106,31 +110,42 @@ def _unescaped(rows: list[Row], *, marked: bool) -> list[Row]:
 
     That marker is an apostrophe in a whole column. A single one is part of a name: 't Hooft.
     """
-    quoted = {at for row in rows for at, cell in enumerate(row.cells) if cell[:1] == "'"}
-    if not quoted:
+    with_apostrophe = set[int]()
+    for row in rows:
+        with_apostrophe.update(place for place, cell in enumerate(row.cells) if cell[:1] == "'")
+    if not with_apostrophe:
         return rows
-    whole = set[int]()
-    for at in quoted if marked else ():
-        below = [cell for row in rows[1:] if (cell := row.text([at]))]
-        if len(below) > 1 and all(cell.startswith("'") for cell in below):
-            whole.add(at)
+    marked_columns = {place for place in with_apostrophe if marked and _is_marked(rows, place)}
 
-    def plain(at: int, cell: str) -> str:
-        is_marked = cell[:1] == "'" and (at in whole or cell[1:].startswith(_FORMULA))
-        return cell[1:].strip() if is_marked else cell
+    def unescape(place: int, cell: str) -> str:
+        if not cell.startswith("'"):
+            return cell
+        text = cell[1:]
+        return text.strip() if place in marked_columns or text.startswith(_FORMULA) else cell
 
-    return [Row(row.line, [plain(*each) for each in enumerate(row.cells)]) for row in rows]
+    return [
+        Row(row.line, [unescape(place, cell) for place, cell in enumerate(row.cells)])
+        for row in rows
+    ]
 
 
-COLUMNS = ("name", "group", "weight", "roll number", "login key", "ballot key")
-_NUMBER_COLUMN = COLUMNS.index("roll number")
+def _is_marked(rows: list[Row], place: int) -> bool:
+    """Return whether a column has several values, which all begin with an apostrophe."""
+    cells = [row.text([place]) for row in rows[1:]]
+    filled = [cell for cell in cells if cell]
+    return len(filled) > 1 and all(cell.startswith("'") for cell in filled)
 
 
 def voter_row(voter: Voter) -> list[str]:
-    """Return a voter's row."""
-    number = str(voter.number or "")
-    keys = voter.public_key.hex(), voter.ballot_key.hex()
-    return [voter.name, voter.group, str(voter.weight or 1), number, *keys]
+    """Return a voter's cells, in the order of `COLUMNS`."""
+    return [
+        voter.name,
+        voter.group,
+        str(voter.weight or 1),
+        str(voter.number or ""),
+        voter.public_key.hex(),
+        voter.ballot_key.hex(),
+    ]
 
 
 def roll_as_csv(
@@ -143,16 +158,25 @@ def roll_as_csv(
 
     If there are `accounts` or `languages`, by login id, further columns have them.
     """
+    weight_column = COLUMNS.index("weight")
+    number_column = COLUMNS.index("roll number")
+    further_columns = dict[str, Mapping[str, str]]()
+    if accounts:
+        further_columns["account"] = accounts
+    if languages:
+        further_columns["language"] = languages
+    titles = [*COLUMNS, *further_columns]
+    if unit:
+        titles[weight_column] = "share"
+
     text = io.StringIO(newline="")
-    rows = csv.writer(text)
-    further = {title: it for title, it in (("account", accounts), ("language", languages)) if it}
-    titles = (*COLUMNS, *further)
-    rows.writerow("share" if unit and title == "weight" else title for title in titles)
+    writer = csv.writer(text)
+    writer.writerow(titles)
     for voter in roll:
         cells = voter_row(voter)
-        cells[_NUMBER_COLUMN] = format_roll_number(voter.number) if voter.number else ""
+        cells[number_column] = format_roll_number(voter.number) if voter.number else ""
         if unit:
-            cells[COLUMNS.index("weight")] = unit.format(voter.weight or 1)
-        cells += (each.get(voter.name, "") for each in further.values())
-        rows.writerow(escape_formulas(cells))
+            cells[weight_column] = unit.format(voter.weight or 1)
+        cells += [values.get(voter.name, "") for values in further_columns.values()]
+        writer.writerow(escape_formulas(cells))
     return text.getvalue()

@@ -1,4 +1,8 @@
-"""Finds and counts members in the store's copy of the roll. A query costs what it returns."""
+"""Finds and counts members in the store's copy of the roll.
+
+A query's cost follows the size of its result, and not that of the roll. So the statements name
+their indexes. In SQLite, a `+` before a column keeps the planner from using an index on it.
+"""
 
 import json
 import os
@@ -6,11 +10,11 @@ import re
 import unicodedata
 from collections import Counter
 from collections.abc import Collection, Iterable, Iterator
-from functools import reduce
 from pathlib import Path
 from typing import Any, NamedTuple, Self
 
 from quorate_client import Client
+from quorate_common import sample_members
 from quorate_office.roll.accounts import account_key
 from quorate_office.roll.credentials import CodeList, Letter
 from quorate_office.roll.intents import settle_if_idle
@@ -26,17 +30,31 @@ from quorate_proto.v1.roll_pb2 import GetRollHeadResponse, Voter
 
 MAX_SEARCH_WORDS = 20
 _MEMBER = "display_name, email, member_number, code_state, voter"
+"""The columns from which a `Member` is made."""
 _IN_LIST = "IN (SELECT value FROM json_each(?))"
-_NAME_WITHOUT_UMLAUTS = reduce(
-    lambda sql, pair: "replace({}, '{}', '{}')".format(sql, *pair),
-    UMLAUTS.items(),
-    "lower(display_name)",
-)
 _BEFORE_UMLAUT = re.compile("(.*?[aou])e")
+"""The start of a word up to its first possible umlaut: `mu` of `mueller`."""
+
+
+def _sql_spelling_out_umlauts(expression: str) -> str:
+    for umlaut, spelling in UMLAUTS.items():
+        expression = f"replace({expression}, '{umlaut}', '{spelling}')"
+    return expression
+
+
+_NAME_WITHOUT_UMLAUTS = _sql_spelling_out_umlauts("lower(display_name)")
 
 
 class Member(NamedTuple):
-    """A voter. `number` is that on the signed roll, or 0. `has_code`: the code list has one."""
+    """A voter on the roll, with their details from the code list.
+
+    Attributes:
+        number: their number on the signed roll. It is 0 for a voter registered with only a key.
+        member_number: the organisation's own number.
+        own_keys: whether they have replaced their code by keys of their own.
+        key_pairs: how many key pairs they have had. Each new code adds one.
+        has_code: whether the code list has a code for them.
+    """
 
     login_id: str
     display_name: str
@@ -59,6 +77,11 @@ class Counts(NamedTuple):
     without_code: int
     is_weighted: bool
 
+    @property
+    def real_groups(self) -> list[str]:
+        """The groups, without that of the practice election's sample members."""
+        return [group for group in self.by_group if group != sample_members.GROUP]
+
 
 class Found(NamedTuple):
     """One page of a search, by display name, and how many match in all."""
@@ -71,8 +94,7 @@ class Directory:
     """The members as they are now. Making one finishes open intents, and catches up with the roll.
 
     Without a code list it has no addresses, and lists the whole roll first. Raises QuorateError.
-
-    Unless it `shows_addresses`, a `Member` has none, and nobody is found by theirs.
+    Without `shows_addresses`, a `Member` has no address, and nobody is found by theirs.
     """
 
     shows_addresses = True
@@ -85,15 +107,19 @@ class Directory:
         self.codes = CodeList(Path(os.devnull), live=True) if codes is None else codes
         settle_if_idle(client, self.codes)
         self.head = client.get_roll_head()
-        self.store, self.list = self.codes.store, self.codes.rows.name
+        self.store = self.codes.store
+        self.list = self.codes.rows.name
         RollCopy(client, self.codes.rows, self.head).catch_up()
 
     @classmethod
     def offline(cls, client: Client, codes: CodeList) -> Self:
         """Return the members as the store last saw them, without asking the cluster."""
-        directory = cls.__new__(cls)
-        directory.client, directory.codes, directory.head = client, codes, GetRollHeadResponse()
-        directory.store, directory.list = codes.store, codes.rows.name
+        directory = cls.__new__(cls)  # `__init__` would ask it
+        directory.client = client
+        directory.codes = codes
+        directory.head = GetRollHeadResponse()
+        directory.store = codes.store
+        directory.list = codes.rows.name
         return directory
 
     def rebuild(self) -> None:
@@ -104,25 +130,34 @@ class Directory:
         """Count the members of some groups, or of all."""
         sql = """SELECT group_name, members, members - with_email, without_code, weighted
             FROM member_counts WHERE list = ? AND members ORDER BY 1"""
-        rows = [r for r in self.store.query(sql, (self.list,)) if groups is None or r[0] in groups]
-        total, no_email, no_code, weighted = (sum(row[at] for row in rows) for at in range(1, 5))
-        return Counts(total, {row[0]: row[1] for row in rows}, no_email, no_code, weighted > 0)
+        by_group = dict[str, int]()
+        without_email = 0
+        without_code = 0
+        is_weighted = False
+        for group, size, no_email, no_code, weighted in self.store.query(sql, (self.list,)):
+            if groups is None or group in groups:
+                by_group[group] = size
+                without_email += no_email
+                without_code += no_code
+                is_weighted = is_weighted or weighted > 0
+        return Counts(sum(by_group.values()), by_group, without_email, without_code, is_weighted)
 
     def count_signed(self, *, unsigned_too: bool = False) -> Counter[tuple[str, int]]:
         """Count the voters of the signed roll, by group and weight."""
-        sql = """SELECT group_name, max(weight, 1), count(*) FROM members {}
-            AND +list = ? AND voter IS NOT NULL GROUP BY 1, 2"""
-
-        def count(rows: str) -> Counter[tuple[str, int]]:
-            found = self.store.query(sql.format(rows), (self.list,))
-            return Counter({(group, weight): members for group, weight, members in found})
-
-        if (counts := self.counts()).is_weighted:
-            return count("WHERE true" if unsigned_too else "WHERE +number > 0")
-        everybody = Counter({(group, 1): members for group, members in counts.by_group.items()})
+        counts = self.counts()
+        if counts.is_weighted:
+            return self._count_by_weight("WHERE true" if unsigned_too else "WHERE +number > 0")
+        # Without weights, the stored counts spare reading every member.
+        everybody = Counter({(group, 1): size for group, size in counts.by_group.items()})
         if unsigned_too:
             return everybody
-        return everybody - count("INDEXED BY members_number WHERE number = 0")
+        return everybody - self._count_by_weight("INDEXED BY members_number WHERE number = 0")
+
+    def _count_by_weight(self, selection: str) -> Counter[tuple[str, int]]:
+        sql = f"""SELECT group_name, max(weight, 1), count(*) FROM members {selection}
+            AND +list = ? AND voter IS NOT NULL GROUP BY 1, 2"""
+        rows = self.store.query(sql, (self.list,))
+        return Counter({(group, weight): size for group, weight, size in rows})
 
     def search(  # noqa: PLR0913 - filters
         self,
@@ -137,13 +172,14 @@ class Directory:
         offset: int = 0,
         limit: int = -1,
     ) -> Found:
-        """Find those who have every word of `text` in a name, number or address, in any case.
+        """Find the members who have every word of `text` in a name, number or address.
 
-        Accents do not matter, and an umlaut matches its spelling with an e. An account
-        matches as a whole.
+        Case and accents do not matter, and an umlaut matches its spelling with an e. An account
+        matches as a whole. A `limit` of -1 means none.
         """
-        groups = {group}.intersection(groups or [group]) if group else groups
-        where, values = _matching(text, addresses=self.shows_addresses)
+        if group:
+            groups = {group} if not groups or group in groups else set()
+        where, values = _search_conditions(text, addresses=self.shows_addresses)
         if groups is not None:
             where += f" AND group_name {_IN_LIST}"
             values.append(json.dumps([*groups]))
@@ -155,7 +191,7 @@ class Directory:
             values.append(json.dumps([*without_numbers]))
         index = "members_order"
         if without_email:
-            where = f"{where} AND email = ''"
+            where += " AND email = ''"
             index = "members_without_email"
         if without_code:
             where += " AND code_state IN ('unlisted', 'replaced')"
@@ -163,40 +199,46 @@ class Directory:
         rows = f"FROM members INDEXED BY {index} WHERE list = ? AND voter IS NOT NULL{where}"
         sql = f"SELECT {_MEMBER} {rows} ORDER BY sort_key, login LIMIT ? OFFSET ?"
         members = self._members(sql, (self.list, *values, limit, offset))
-        if len(members) != limit and (members or not offset):
+        is_last_page = len(members) != limit and (members or not offset)
+        if is_last_page:
             return Found(members, offset + len(members))
         if text or numbers is not None or without_numbers or without_code:
             [(total,)] = self.store.query(f"SELECT count(*) {rows}", (self.list, *values))
             return Found(members, total)
-        counts = self.counts(groups)
+        counts = self.counts(groups)  # the stored counts know the other filters
         return Found(members, counts.without_email if without_email else counts.total)
 
     def former(self, text: str = "", *, limit: int = -1) -> list[Letter]:
-        """Return the code list's entries of those who are not on the roll, as `search` would."""
-        where, values = _matching(text, addresses=self.shows_addresses)
+        """Return the code list's entries of removed members. `text` is as in `search`."""
+        where, values = _search_conditions(text, addresses=self.shows_addresses)
         sql = f"""SELECT login FROM members INDEXED BY members_former
             WHERE list = ? AND voter IS NULL{where} ORDER BY sort_key, login LIMIT ?"""
         rows = self.store.query(sql, (self.list, *values, limit))
-        return [letter for (login,) in rows if (letter := self.codes.rows.get(login))]
+        letters = [self.codes.rows.get(login) for (login,) in rows]
+        return [letter for letter in letters if letter is not None]
 
     def near(self, name: str, *, limit: int = 200) -> tuple[list[Member], list[Letter]]:
         """Return present and former members who have a part of this name, to compare it with."""
-        texts = dict.fromkeys(variant_searches(name))
-        members = (each for text in texts for each in self.search(text, limit=limit).members)
-        former = (each for text in texts for each in self.former(text, limit=limit))
-        return [*dict.fromkeys(members)], [*dict.fromkeys(former)]
+        members = list[Member]()
+        former_members = list[Letter]()
+        for text in dict.fromkeys(variant_searches(name)):
+            members += self.search(text, limit=limit).members
+            former_members += self.former(text, limit=limit)
+        return list(dict.fromkeys(members)), list(dict.fromkeys(former_members))
 
     def get(self, login: str) -> Member | None:
         """Return the member who has exactly this login id."""
         sql = f"SELECT {_MEMBER} FROM members WHERE login = ? AND list = ? AND voter IS NOT NULL"
-        return next(iter(self._members(sql, (login, self.list))), None)
+        members = self._members(sql, (login, self.list))
+        return members[0] if members else None
 
     def by_numbers(self, numbers: Iterable[int]) -> dict[int, Member]:
         """Return the members who have one of these numbers."""
         sql = f"""SELECT {_MEMBER} FROM members INDEXED BY members_number
             WHERE number {_IN_LIST} AND list = ? AND voter IS NOT NULL"""
-        found = self._members(sql, (json.dumps([each for each in numbers if each]), self.list))
-        return {each.number: each for each in found}
+        signed_numbers = [number for number in numbers if number]
+        members = self._members(sql, (json.dumps(signed_numbers), self.list))
+        return {member.number: member for member in members}
 
     def voters(self, groups: Collection[str] | None = None) -> Iterator[Voter]:
         """Yield the voters of some groups, or of all, by login id."""
@@ -205,30 +247,32 @@ class Directory:
     def entries(
         self, groups: Collection[str] | None = None
     ) -> Iterator[tuple[Voter, Letter | None, CodeState]]:
-        """Like `voters`, with what the code list has of each."""
-        letter = ", ".join(f"codes.{column}" for column in ENTRY.split(", "))
-        sql = f"""SELECT members.login, members.group_name, voter, code_state, {letter}
+        """Like `voters`, with each voter's entry in the code list and the state of their code."""
+        letter_columns = ", ".join(f"codes.{column}" for column in ENTRY.split(", "))
+        sql = f"""SELECT members.login, members.group_name, voter, code_state, {letter_columns}
             FROM members LEFT JOIN codes USING (login, list)
             WHERE members.login > ? AND +members.list = ? AND voter IS NOT NULL
             ORDER BY 1 LIMIT ?"""
-        after = ""
-        while rows := self.store.query(sql, (after, self.list, PAGE_SIZE)):
-            for _, group, voter, state, *entry in rows:
+        last_login = ""
+        while rows := self.store.query(sql, (last_login, self.list, PAGE_SIZE)):
+            for login, group, serialized, state, *letter_values in rows:
+                last_login = login
                 if groups is None or group in groups:
-                    listed = None if entry[0] is None else Letter(*entry)
-                    yield Voter.FromString(voter), listed, CodeState(state)
-            after = rows[-1][0]
+                    letter = None if letter_values[0] is None else Letter(*letter_values)
+                    yield Voter.FromString(serialized), letter, CodeState(state)
 
     def similar(self, name: str, email: str = "", member_number: str = "") -> list[Person]:
         """Return present and former members who may have this name, address or member number."""
         sql = """SELECT login, display_name, email, member_number, voter FROM members
             WHERE (name_hash = ? OR email_hash = ? OR number_hash = ? OR login_hash = ?)
             AND +list = ? ORDER BY +login"""
-        rows = self.store.query(sql, (*trait_hashes(name, email, member_number, name), self.list))
-        return [
-            Person(login, shown, at, number, raw and Voter.FromString(raw))
-            for login, shown, at, number, raw in rows
-        ]
+        hashes = trait_hashes(name, email, member_number, name)
+        people = list[Person]()
+        for *details, serialized in self.store.query(sql, (*hashes, self.list)):
+            login, display_name, address, number = details
+            voter = None if serialized is None else Voter.FromString(serialized)
+            people.append(Person(login, display_name, address, number, voter))
+        return people
 
     def unused_login_id(self, name: str) -> str:
         """Return a login id for a new member."""
@@ -236,7 +280,8 @@ class Directory:
         ids = LoginIds(())
         while True:
             login = ids.make(name)
-            if not self.store.query(sql, (trait_hashes("", "", "", login)[-1], self.list)):
+            *_, login_hash = trait_hashes("", "", "", login)
+            if not self.store.query(sql, (login_hash, self.list)):
                 return login
 
     def _members(self, sql: str, values: tuple[object, ...]) -> list[Member]:
@@ -246,26 +291,28 @@ class Directory:
         ]
 
 
-def _matching(text: str, *, addresses: bool) -> tuple[str, list[Any]]:
-    """Return the conditions of a search, and their values."""
+def _search_conditions(text: str, *, addresses: bool) -> tuple[str, list[Any]]:
+    """Return the SQL that requires every word of a search, and the values for its placeholders."""
     where = ""
     values = list[Any]()
     for word in split_words(text):
-        tests = list(_tests(word, addresses=addresses))
-        where += f" AND ({' OR '.join(sql for sql, _ in tests)})"
-        values += [value for _, own in tests for value in own]
+        alternatives = list[str]()
+        for condition, condition_values in _word_conditions(word, addresses=addresses):
+            alternatives.append(condition)
+            values += condition_values
+        where += f" AND ({' OR '.join(alternatives)})"
     return where, values
 
 
-def _tests(word: str, *, addresses: bool) -> Iterator[tuple[str, list[str]]]:
+def _word_conditions(word: str, *, addresses: bool) -> Iterator[tuple[str, list[str]]]:
     """Yield the ways in which a word may match. Each tries the index's columns first."""
     key = fold(word)
-    for each in dict.fromkeys((key, spell_out(word))):
+    for spelling in dict.fromkeys((key, spell_out(word))):
         if addresses:
-            yield "instr(search_text, ?)", [each]
+            yield "instr(search_text, ?)", [spelling]
         else:  # a login id may be an address too
-            own = "instr(sort_key, ?) OR instr(lower(member_number), ?)"
-            yield f"instr(search_text, ?) AND ({own})", [each] * 3
+            in_name_or_number = "instr(sort_key, ?) OR instr(lower(member_number), ?)"
+            yield f"instr(search_text, ?) AND ({in_name_or_number})", [spelling] * 3
     if addresses:
         yield (
             "+login IN (SELECT login FROM member_accounts WHERE account_key = ?)",
@@ -273,18 +320,20 @@ def _tests(word: str, *, addresses: bool) -> Iterator[tuple[str, list[str]]]:
         )
     if stem := _BEFORE_UMLAUT.match(key):
         yield f"instr(sort_key, ?) AND instr({_NAME_WITHOUT_UMLAUTS}, ?)", [stem[1], key]
-    if (digits := key.replace("-", "")).isdecimal():
+    digits = key.replace("-", "")
+    if digits.isdecimal():
+        # SQLite casts other scripts' digits to 0, which is the number of every unsigned voter.
         yield "+number = CAST(? AS INTEGER)", [digits if digits.isascii() else "-1"]
 
 
 def split_words(text: str) -> list[str]:
     """Return the words that a search looks for."""
     words = unicodedata.normalize("NFKC", text).replace(",", " ").split()
-    return list(filter(name_key, words))[:MAX_SEARCH_WORDS]
+    return [word for word in words if name_key(word)][:MAX_SEARCH_WORDS]
 
 
-def _member(name: str, email: str, member_number: str, state: str, written: bytes) -> Member:
-    voter = Voter.FromString(written)
+def _member(name: str, email: str, member_number: str, state: str, serialized: bytes) -> Member:
+    voter = Voter.FromString(serialized)
     return Member(
         login_id=voter.name,
         display_name=name,

@@ -2,10 +2,13 @@
 
 Only a filter leaves anybody out. Who may vote is for the statutes to say, so a lapsed member is
 flagged and imported. For those who have plainly left or died, a form proposes the filter.
+
+A *lapsed* member may have lost their vote, as by unpaid fees. A *former* one has left or died. A
+name such as `<statuses.dead>` in a pattern stands for that entry of the vocabulary.
 """
 
 import re
-from collections import Counter
+from collections import Counter, defaultdict
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import suppress
 from datetime import date
@@ -30,21 +33,24 @@ _LAPSED = Words(r"<statuses.lapsed_start>\b(?!.*@).{0,20}|<statuses.lapsed>")
 _MENTION = Words(r"(?!.*@).*(?:\b<statuses.mention>\b|†).*")
 """Words that mark a former member anywhere in a remark, or in the name."""
 _SHOULD_BE_YES = Headings("<status_headings.should_be_yes>[0-9]*")
+"""Headings such as `Paid`, under which a member in good standing has "yes"."""
 _SHOULD_BE_NO = Headings("<status_headings.should_be_no>")
+"""Headings under which such a member has "no", or nothing."""
 _END_DATE = Headings("<status_headings.end_date>")
 _LEFT_HEADING = Headings("<status_headings.left>")
 _ACTIVE_HEADING = Headings("<status_headings.active>")
 _STATUS_HEADING = Headings("<status_headings.status>")
 _OF_SOMETHING_ELSE = Words("<statuses.of_something_else>")
 _WHEN = r"(?:[\W\d]|\b(?:<statuses.when>|<numbers.months>)\b){0,30}"
+"""A date in any form, or nothing."""
 _DEAD = Words("<statuses.dead>|†")
 _LEFT = Words(
     rf"{_WHEN}(?:<statuses.dead>|†|<statuses.left>){_WHEN}(?:(?<=[-,;:(] )\w.*|(?<=\()\w.*)?"
     rf"|†{_WHEN}"
 )
-"""A cell that says it of the member. "Resigned as treasurer" and "wife died" do not."""
+"""A cell that says that the member has left. "Resigned as treasurer" and "wife died" do not."""
 _LEFT_STATUS = Words(f"<statuses.ended>{_WHEN}")
-"""Under another heading, these may describe a flat or a newsletter."""
+"""Words that mean it only in a column of statuses. Elsewhere they may describe a flat."""
 _RETURNED = Words("<statuses.returned>")
 _DEAD_NAME = Words(r"(?!.*<statuses.heirs>).*(?:†|[-,(] ?<statuses.dead>\b).*")
 _MONTH_OF_YEAR = Words(
@@ -54,6 +60,8 @@ _MONTH_OF_YEAR = Words(
 _ISO_DATE = re.compile(r"([0-9]{4})[-/]([0-9]{2})[-/]([0-9]{2})(?![0-9])")
 _LOCAL_DATE = re.compile(r"([0-9]{1,2})([-./])([0-9]{1,2})\2([0-9]{4})\b")
 _DATED = re.compile(r"\b(?:19(?!00)|20)[0-9]{2}\b|\b0?[1-9][0-9]?[./][0-9]{1,2}[./][0-9]{2}\b")
+"""A year, or a date with a year of two digits."""
+_SHORT_YEAR = re.compile(r"\b([0-9]{1,2}[./][0-9]{1,2}[./])([0-4][0-9])\b")
 _MAX_VALUES_SHOWN = 8
 
 
@@ -79,7 +87,8 @@ class Filter(NamedTuple):
                     filter=text,
                 )
             )
-        return cls(column.removesuffix("!").strip(), value.strip(), column.endswith("!"))
+        negated = column.endswith("!")
+        return cls(column.removesuffix("!").strip(), value.strip(), negated)
 
 
 def apply_filters(
@@ -94,50 +103,70 @@ def apply_filters(
     A row must pass the filters of every column. Of several values for one column, it needs one.
     `reasons` gets the heading and the cell that leave out each line.
     """
-    by_column = dict[int, list[Filter]]()
+    by_column = defaultdict[int, list[Filter]](list)
+    for condition in filters:
+        by_column[_column_of(header, condition, path)].append(condition)
     findings = list[Finding]()
-    for each in filters:
-        by_column.setdefault(_column_of(header, each, path), []).append(each)
-    for at, conditions in by_column.items():
-        cells = Counter(row.text([at]) for row in rows)
-        title = header.cells[at]
-        has_codes = any(comparable(cell) not in ("yes", "no", "") for cell in cells)
-        is_code = has_codes and all(len(each.value) <= 1 for each in conditions)
-        same = fold if is_code else comparable  # J may mean junior, and N north
-        wanted = {same(each.value) for each in conditions if not each.negated}
-        unwanted = {same(each.value) for each in conditions if each.negated}
-        keys = {cell: same(cell) for cell in cells}
-        present = set(keys.values())
-        findings += (
-            _matches_nobody(title, each.value, cells)
-            for each in conditions
-            if same(each.value) not in present
-        )
-        out = {c for c, key in keys.items() if key in unwanted or (wanted and key not in wanted)}
-        values = listing(
-            (cell for cell, _ in cells.most_common() if cell in out), _MAX_VALUES_SHOWN
-        )
-        if rows and len(out) == len(cells):
-            raise LocalError(
-                Message(
-                    f"{path}: --where leaves nobody: the column {title!r} has {values}",
-                    code="filter-leaves-nobody",
-                    column=title,
-                    values=values,
-                )
-            )
-        if count := sum(cells[cell] for cell in out):
-            message = Message(
-                f"--where leaves out {count:,} of {len(rows):,}, for whom {title!r} is {values}",
-                code="filter-leaves-out",
-                count=count,
-                column=title,
-            )
-            findings.append(note(0, message))
-        if reasons is not None:
-            reasons.update((r.line, (title, r.text([at]))) for r in rows if r.text([at]) in out)
-        rows = [row for row in rows if row.text([at]) not in out]
+    for place, conditions in by_column.items():
+        title = header.cells[place]
+        cells = Counter(row.text([place]) for row in rows)
+        refused, unknown_values = _test_cells(cells, conditions)
+        findings += [_matches_nobody(title, value, cells) for value in unknown_values]
+        if not refused:
+            continue
+        findings.append(_report_refused(title, cells, refused, path))
+        passed = list[Row]()
+        for row in rows:
+            cell = row.text([place])
+            if cell not in refused:
+                passed.append(row)
+            elif reasons is not None:
+                reasons[row.line] = (title, cell)
+        rows = passed
     return rows, findings
+
+
+def _test_cells(cells: Counter[str], conditions: Sequence[Filter]) -> tuple[set[str], list[str]]:
+    """Return the cells that one column's filters refuse, and the filters' values that none has."""
+    # In a column that is not all yes and no, a single letter is a category: J may mean junior.
+    has_categories = any(comparable(cell) not in ("yes", "no", "") for cell in cells)
+    are_letters = all(len(condition.value) <= 1 for condition in conditions)
+    meaning_of = fold if has_categories and are_letters else comparable
+
+    wanted = {meaning_of(condition.value) for condition in conditions if not condition.negated}
+    unwanted = {meaning_of(condition.value) for condition in conditions if condition.negated}
+    meanings = {cell: meaning_of(cell) for cell in cells}
+    refused = {
+        cell
+        for cell, meaning in meanings.items()
+        if meaning in unwanted or (wanted and meaning not in wanted)
+    }
+    present = set(meanings.values())
+    values = [condition.value for condition in conditions]
+    return refused, [value for value in values if meaning_of(value) not in present]
+
+
+def _report_refused(title: str, cells: Counter[str], refused: set[str], path: Path) -> Finding:
+    """Return the note on the rows that a column leaves out. Raises LocalError if that is all."""
+    commonest_first = (cell for cell, _ in cells.most_common() if cell in refused)
+    values = listing(commonest_first, _MAX_VALUES_SHOWN)
+    if len(refused) == len(cells):
+        raise LocalError(
+            Message(
+                f"{path}: --where leaves nobody: the column {title!r} has {values}",
+                code="filter-leaves-nobody",
+                column=title,
+                values=values,
+            )
+        )
+    count = sum(cells[cell] for cell in refused)
+    message = Message(
+        f"--where leaves out {count:,} of {cells.total():,}, for whom {title!r} is {values}",
+        code="filter-leaves-out",
+        count=count,
+        column=title,
+    )
+    return note(0, message)
 
 
 def _matches_nobody(title: str, value: str, cells: Iterable[str]) -> Finding:
@@ -155,59 +184,84 @@ def _matches_nobody(title: str, value: str, cells: Iterable[str]) -> Finding:
 def find_lapsed(
     header: Row, rows: Sequence[Row], columns: Sequence[int], name: Sequence[int], today: date
 ) -> Iterator[Finding]:
-    """Yield a note for each row in which one of these columns says that the membership is over."""
-    flagged = set[int]()
-    for at in (*columns, *name):
-        title = header.cells[at]
-        key = heading_key(header.cells[at])
-        cells = Counter(row.cells[at] for row in rows if at < len(row.cells))
-        is_lapsed = _MENTION.fullmatch if at in name else lapsed_test(title, today)
-        has_left = former_test(title, today, is_name=at in name)
-        lapsed = set[str]()
-        for cell in cells:
-            text = fold(cell)
-            if is_lapsed(text) or has_left(text):
-                lapsed.add(cell)
+    """Yield one note for each row in which `columns`, or the `name`, suggest a lapsed member."""
+    flagged_lines = set[int]()
+    for place in (*columns, *name):
+        title = header.cells[place]
+        cells = {row.cells[place] for row in rows if place < len(row.cells)}
+        lapsed = _lapsed_cells(title, cells, today, is_name=place in name)
+        if not lapsed:
+            continue
+        key = heading_key(title)
         is_about_leaving = _SHOULD_BE_NO.fullmatch(key) or _LEFT_HEADING.fullmatch(key)
-        # `--where Left=` would also leave out whoever has "no" or a later day there.
-        has_only_leavers = is_about_leaving and cells.keys() - lapsed == {""}
-        for row in rows if lapsed else ():
-            cell = row.text([at])
-            if cell not in lapsed or row.line in flagged:
+        # `--where Left=` keeps only empty cells. So it is no advice if some cell says "no".
+        can_require_empty = is_about_leaving and cells - lapsed == {""}
+        for row in rows:
+            cell = row.text([place])
+            if cell not in lapsed or row.line in flagged_lines:
                 continue
-            flagged.add(row.line)
-            is_dated = has_only_leavers and cell not in _YES
-            option = quote(f"{title}=" if is_dated else f"{title}!={cell}")
-            if _END_DATE.fullmatch(key) and not _LAPSED.fullmatch(fold(cell)):
-                message = Message(
-                    f"{row.text(name)!r} is imported, but {title!r} is in the past; delete the "
-                    f"line if they may not vote, or add --where {option}",
-                    code="member-expired",
-                    name=row.text(name),
-                    column=title,
-                )
+            flagged_lines.add(row.line)
+            if can_require_empty and cell not in _YES:  # one option then covers all dates
+                option = quote(f"{title}=")
             else:
-                message = Message(
-                    f"{row.text(name)!r} is imported, but {title!r} is {cell!r}; to leave such "
-                    f"members out, add --where {option}",
-                    code="member-lapsed",
-                    name=row.text(name),
-                    column=title,
-                    value=cell,
-                )
-            yield note(row.line, message)
+                option = quote(f"{title}!={cell}")
+            yield note(row.line, _lapsed_message(row.text(name), title, cell, option))
+
+
+def _lapsed_cells(title: str, cells: Iterable[str], today: date, *, is_name: bool) -> set[str]:
+    means_lapsed = _MENTION.fullmatch if is_name else lapsed_test(title, today)
+    means_left = former_test(title, today, is_name=is_name)
+    lapsed = set[str]()
+    for cell in cells:
+        folded = fold(cell)
+        if means_lapsed(folded) or means_left(folded):
+            lapsed.add(cell)
+    return lapsed
+
+
+def _lapsed_message(name: str, title: str, cell: str, option: str) -> Message:
+    if _END_DATE.fullmatch(heading_key(title)) and not _LAPSED.fullmatch(fold(cell)):
+        return Message(
+            f"{name!r} is imported, but {title!r} is in the past; delete the "
+            f"line if they may not vote, or add --where {option}",
+            code="member-expired",
+            name=name,
+            column=title,
+        )
+    return Message(
+        f"{name!r} is imported, but {title!r} is {cell!r}; to leave such "
+        f"members out, add --where {option}",
+        code="member-lapsed",
+        name=name,
+        column=title,
+        value=cell,
+    )
 
 
 def lapsed_test(title: str, today: date) -> Callable[[str], object]:
     """Return a test of whether a folded cell below this heading casts doubt on a membership."""
+
+    def lacks_yes(cell: str) -> bool:
+        return not cell or cell in _NO or bool(_LAPSED.fullmatch(cell))
+
+    def lacks_no(cell: str) -> bool:
+        return bool(cell) and cell not in _NO
+
+    def has_expired(cell: str) -> bool:
+        latest_reading = max(_possible_dates(cell), default=today)
+        return latest_reading < today or bool(_LAPSED.fullmatch(cell))
+
+    def says_lapsed(cell: str) -> bool:
+        return bool(_LAPSED.fullmatch(cell) or _MENTION.fullmatch(cell))
+
     heading = heading_key(title)
     if _SHOULD_BE_YES.fullmatch(heading):
-        return lambda cell: not cell or cell in _NO or _LAPSED.fullmatch(cell)
+        return lacks_yes
     if _SHOULD_BE_NO.fullmatch(heading):
-        return lambda cell: cell and cell not in _NO
+        return lacks_no
     if _END_DATE.fullmatch(heading):
-        return lambda cell: max(_readings(cell), default=today) < today or _LAPSED.fullmatch(cell)
-    return lambda cell: _LAPSED.fullmatch(cell) or _MENTION.fullmatch(cell)
+        return has_expired
+    return says_lapsed
 
 
 def former_test(title: str, today: date, *, is_name: bool = False) -> Callable[[str], object]:
@@ -215,53 +269,72 @@ def former_test(title: str, today: date, *, is_name: bool = False) -> Callable[[
 
     Unpaid fees, a suspension and a resignation for a later day do not.
     """
+    if is_name:
+        return _DEAD_NAME.fullmatch
     heading = heading_key(title)
-    is_flag = _LEFT_HEADING.fullmatch(heading)
-    is_active = _ACTIVE_HEADING.fullmatch(heading)
-    is_status = is_flag or _STATUS_HEADING.fullmatch(heading)
-    is_own = not _OF_SOMETHING_ELSE.search(title)
+    asks_if_left = _LEFT_HEADING.fullmatch(heading)
+    asks_if_active = _ACTIVE_HEADING.fullmatch(heading)
+    is_status = asks_if_left or _STATUS_HEADING.fullmatch(heading)
+    is_about_member = not _OF_SOMETHING_ELSE.search(title)
 
     def has_left(cell: str) -> bool:
-        is_marked = (
-            (is_flag and (cell in _YES or _DATED.search(cell)))
-            or (is_active and cell in _NO)
+        says_left = (
+            (asks_if_left and (cell in _YES or _DATED.search(cell)))
+            or (asks_if_active and cell in _NO)
             or (is_status and _LEFT_STATUS.fullmatch(cell))
-            or (is_own and _LEFT.fullmatch(cell) and not _OF_SOMETHING_ELSE.search(cell))
+            or (is_about_member and _LEFT.fullmatch(cell) and not _OF_SOMETHING_ELSE.search(cell))
         )
-        if not is_marked or _RETURNED.search(cell):
+        if not says_left or _RETURNED.search(cell):
             return False
-        return bool(_DEAD.search(f"{title} {cell}")) or not _is_ahead(cell, today)
+        has_died = bool(_DEAD.search(f"{title} {cell}"))
+        return has_died or not _is_ahead(cell, today)
 
-    return _DEAD_NAME.fullmatch if is_name else has_left
+    return has_left
 
 
 def _is_ahead(cell: str, today: date) -> bool:
-    """Return whether a cell may name a day that is not over."""
-    cell = re.sub(r"\b([0-9]{1,2}[./][0-9]{1,2}[./])([0-4][0-9])\b", r"\g<1>20\2", cell)
-    days = [day for at in re.finditer(r"\b[0-9]", cell) for day in _readings(cell[at.start() :])]
-    if not days and (month := _MONTH_OF_YEAR.search(cell)) and int(month[3]) == today.year:
-        number = int(month[2]) if month[2] else position_in("numbers.months", month[1])
-        if number >= today.month:
-            return True
-    years = map(int, re.findall(r"\b[0-9]{4}\b", cell))
-    return any(day >= today for day in days) or any(year > today.year for year in years)
+    """Return whether a cell may name a day, a month or a year that is not over."""
+    cell = _SHORT_YEAR.sub(r"\g<1>20\2", cell)
+    days = list[date]()
+    for number in re.finditer(r"\b[0-9]", cell):
+        days += _possible_dates(cell[number.start() :])
+    if any(day >= today for day in days):
+        return True
+    if not days and _is_month_ahead(cell, today):
+        return True
+    return any(int(year) > today.year for year in re.findall(r"\b[0-9]{4}\b", cell))
 
 
-def _readings(text: str) -> Iterator[date]:
-    """Yield the dates that a text can mean. 01/02/2027 has two."""
-    orders = [(1, 2, 3)]
-    if not (found := _ISO_DATE.match(text)):
-        found = _LOCAL_DATE.match(text)
-        orders = [(4, 3, 1)] if found and found[2] == "." else [(4, 3, 1), (4, 1, 3)]
-    for order in orders:
+def _is_month_ahead(cell: str, today: date) -> bool:
+    """Return whether a cell names this month, or a later one of this year."""
+    match = _MONTH_OF_YEAR.search(cell)
+    if not match:
+        return False
+    month_name, month_number, year = match.group(1, 2, 3)
+    if int(year) != today.year:
+        return False
+    month = int(month_number) if month_number else position_in("numbers.months", month_name)
+    return month >= today.month
+
+
+def _possible_dates(text: str) -> Iterator[date]:
+    """Yield the dates that the start of a text can mean. 01/02/2027 has two."""
+    readings = list[tuple[str, str, str]]()  # year, month and day
+    if iso := _ISO_DATE.match(text):
+        readings.append((iso[1], iso[2], iso[3]))
+    elif local := _LOCAL_DATE.match(text):
+        first, separator, second, year = local.groups()
+        readings.append((year, second, first))
+        if separator != ".":  # with points, the day always comes first
+            readings.append((year, first, second))
+    for year, month, day in readings:
         with suppress(ValueError):
-            if found:
-                yield date(*map(int, found.group(*order)))
+            yield date(int(year), int(month), int(day))
 
 
 def _column_of(header: Row, condition: Filter, path: Path) -> int:
-    at = find_column(header, condition.column)
-    if at is None:
+    place = find_column(header, condition.column)
+    if place is None:
         columns = listing(header.filled)
         raise LocalError(
             Message(
@@ -271,10 +344,14 @@ def _column_of(header: Row, condition: Filter, path: Path) -> int:
                 columns=columns,
             )
         )
-    return at
+    return place
 
 
 def comparable(value: str) -> str:
     """Return a value for comparing. A workbook's checkbox is TRUE, where a user types yes."""
     folded = fold(value)
-    return "yes" if folded in _FILTER_YES else "no" if folded in _FILTER_NO else folded
+    if folded in _FILTER_YES:
+        return "yes"
+    if folded in _FILTER_NO:
+        return "no"
+    return folded

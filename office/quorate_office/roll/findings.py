@@ -1,6 +1,7 @@
 """Errors and notes about a member list, and their summary for people."""
 
 from collections.abc import Iterable
+from operator import attrgetter
 from typing import NamedTuple
 
 from quorate_common.messages import Message
@@ -12,7 +13,7 @@ _PART_OF_THE_KIND = ("problem", "column", "value", "text")
 
 
 class Finding(NamedTuple):
-    """An error (`wrong`) or a note about a line, or about the whole file if `line` is 0.
+    """An error (`wrong`) or a note about a line of a member list. Line 0 is the whole file.
 
     In a summary, `others` has the further lines with the same problem.
     """
@@ -23,9 +24,12 @@ class Finding(NamedTuple):
     others: tuple[int, ...] = ()
 
     def __str__(self) -> str:
-        where = f"line {self.line}: " if self.line else ""
-        more = f" (and {len(self.others):,} more like it: lines {self.other_lines})"
-        return f"{where}{'' if self.wrong else 'note: '}{self.text}{more if self.others else ''}"
+        text = str(self.text) if self.wrong else f"note: {self.text}"
+        if self.line:
+            text = f"line {self.line}: {text}"
+        if self.others:
+            text += f" (and {len(self.others):,} more like it: lines {self.other_lines})"
+        return text
 
     @property
     def code(self) -> str:
@@ -35,8 +39,8 @@ class Finding(NamedTuple):
     @property
     def other_lines(self) -> str:
         """The first of `others`, as text."""
-        shown = ", ".join(map(str, self.others[:_MAX_LINES_SHOWN]))
-        return f"{shown}, ..." if len(self.others) > _MAX_LINES_SHOWN else shown
+        lines = ", ".join(map(str, self.others[:_MAX_LINES_SHOWN]))
+        return f"{lines}, ..." if len(self.others) > _MAX_LINES_SHOWN else lines
 
 
 def note(line: int, text: str) -> Finding:
@@ -45,20 +49,24 @@ def note(line: int, text: str) -> Finding:
 
 
 def summarize(findings: Iterable[Finding]) -> list[Finding]:
-    """Return the findings by line, with each problem that repeats only once."""
-    kinds = dict[tuple[object, ...], list[Finding]]()
-    for finding in sorted(findings, key=lambda each: each.line):
-        kinds.setdefault((finding.wrong, *_kind(finding.text)), []).append(finding)
+    """Return the findings in the order of their lines. A problem that repeats appears once."""
+    by_kind = dict[tuple[object, ...], list[Finding]]()
+    for finding in sorted(findings, key=attrgetter("line")):
+        kind = (finding.wrong, *_kind(finding.text))
+        by_kind.setdefault(kind, []).append(finding)
     summary = list[Finding]()
-    for first, *rest in kinds.values():
-        if len(rest) + 1 < _MIN_REPEATS:
-            summary += [first, *rest]
+    for similar in by_kind.values():
+        if len(similar) < _MIN_REPEATS:
+            summary += similar
         else:
-            summary.append(first._replace(others=tuple(each.line for each in rest)))
-    return sorted(summary, key=lambda each: each.line)
+            other_lines = tuple(finding.line for finding in similar[1:])
+            summary.append(similar[0]._replace(others=other_lines))
+    return sorted(summary, key=attrgetter("line"))
 
 
 def _kind(text: object) -> tuple[object, ...]:
+    """Return a key that is equal for messages about the same problem. Messages can be nested."""
     if not isinstance(text, Message):
         return (text,)
-    return (text.code, *(_kind(text.params.get(name)) for name in _PART_OF_THE_KIND))
+    parts = [_kind(text.params.get(name)) for name in _PART_OF_THE_KIND]
+    return (text.code, *parts)

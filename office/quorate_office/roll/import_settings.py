@@ -5,14 +5,17 @@ the yearly export.
 """
 
 import json
+from collections.abc import Collection, Iterable
 from dataclasses import replace
+from functools import partial
 from typing import NamedTuple
 
 from quorate_counting.formats.table import Row
 from quorate_office.roll.columns import ACCOUNT, find_column
 from quorate_office.roll.credentials import CodeList
-from quorate_office.roll.csv_import import Entries, ListOptions
+from quorate_office.roll.csv_import import ListOptions
 from quorate_office.roll.eligibility import Filter
+from quorate_office.roll.entries import Entries
 from quorate_office.roll.inspection import ListOverview
 
 _PERSONAL = ("name", "email", "member number", ACCOUNT)
@@ -24,7 +27,7 @@ class Remembered(NamedTuple):
 
     Attributes:
         named: headings by field, as in `ListOptions`.
-        filters: those that the file has a column for.
+        filters: the earlier filters that this file has a column for.
         missing: the headings that the earlier import used and this file lacks.
     """
 
@@ -35,15 +38,13 @@ class Remembered(NamedTuple):
     def columns(self, overview: ListOverview) -> dict[str, list[str]]:
         """Return `named` with a list of headings for each field."""
         titles = {column.title for column in overview.columns}
-        return {field: [at] if at in titles else at.split("+") for field, at in self.named.items()}
+        return {field: _split_heading(heading, titles) for field, heading in self.named.items()}
 
     def beyond(self, options: ListOptions) -> "Remembered":
-        """Return the part about which the options say nothing."""
-        filtered = Row(0, [each.column for each in options.filters])
-        return self._replace(
-            named={field: at for field, at in self.named.items() if field not in options.named},
-            filters=[each for each in self.filters if find_column(filtered, each.column) is None],
-        )
+        """Return the columns and filters about which the options say nothing."""
+        named = {field: title for field, title in self.named.items() if field not in options.named}
+        filtered_columns = [condition.column for condition in options.filters]
+        return self._replace(named=named, filters=_except_on(self.filters, filtered_columns))
 
     def added_to(self, options: ListOptions) -> ListOptions:
         """Return the options with these columns and filters."""
@@ -62,59 +63,89 @@ class ImportSettings(NamedTuple):
     @classmethod
     def of(cls, entries: Entries, options: ListOptions) -> "ImportSettings":
         """Return the settings with which a list was read."""
-        personal = Row(0, [at for field in _PERSONAL for at in entries.columns.get(field, ())])
-        filters = [each for each in options.filters if find_column(personal, each.column) is None]
+        personal_columns = list[str]()
+        for field in _PERSONAL:
+            personal_columns += entries.columns.get(field, ())
+        filters = _except_on(options.filters, personal_columns)
         return cls(sorted(entries.headings), dict(options.named), filters)
 
-    def save(self, letters: CodeList) -> None:
+    def save(self, codes: CodeList) -> None:
         """Keep them for the next import."""
-        row = (letters.rows.name, *map(json.dumps, self))
-        with letters.saving(), letters.store.transaction() as database:
-            database.execute("REPLACE INTO import_settings VALUES (?, ?, ?, ?)", row)
+        as_json = [json.dumps(value) for value in (self.headings, self.named, self.filters)]
+        with codes.saving(), codes.store.transaction() as database:
+            sql = "REPLACE INTO import_settings VALUES (?, ?, ?, ?)"
+            database.execute(sql, (codes.rows.name, *as_json))
 
 
-def earlier_settings(letters: CodeList) -> list[ImportSettings]:
+def earlier_settings(codes: CodeList) -> list[ImportSettings]:
     """Return the settings of earlier imports, the latest first."""
     sql = "SELECT headings, named, filters FROM import_settings WHERE list = ? ORDER BY rowid DESC"
-    rows = (map(json.loads, row) for row in letters.store.query(sql, (letters.rows.name,)))
-    return [ImportSettings(at, named, [Filter(*f) for f in filters]) for at, named, filters in rows]
+    return [
+        ImportSettings(
+            headings=json.loads(headings),
+            named=json.loads(named),
+            filters=[Filter(*values) for values in json.loads(filters)],
+        )
+        for headings, named, filters in codes.store.query(sql, (codes.rows.name,))
+    ]
 
 
-def is_familiar(letters: CodeList, overview: ListOverview) -> bool:
+def is_familiar(codes: CodeList, overview: ListOverview) -> bool:
     """Return whether a list with these very headings was imported before."""
     titles = {column.title for column in overview.columns}
-    return any(set(each.headings) == titles for each in earlier_settings(letters))
+    return any(set(settings.headings) == titles for settings in earlier_settings(codes))
 
 
-def recall(letters: CodeList, overview: ListOverview) -> Remembered:
+def recall(codes: CodeList, overview: ListOverview) -> Remembered:
     """Return what the import with the most similar headings did, as far as it matters to a file."""
     header = Row(0, [column.title for column in overview.columns])
-    titles = set(header.cells)
-    found = Remembered({}, [], [])
+    remembered = Remembered({}, [], [])
+    last = max(earlier_settings(codes), key=partial(_likeness, header), default=None)
+    if last is None or not _likeness(header, last):
+        return remembered
 
-    def title_of(text: str) -> str:
-        at = find_column(header, text)
-        if at is None and text not in found.missing:
-            found.missing.append(text)
-        return "" if at is None else header.cells[at]
-
-    def likeness(each: ImportSettings) -> float:
-        shared = sum(find_column(header, title) is not None for title in each.headings)
-        return shared / max(len(titles), len(each.headings), 1)
-
-    last = max(earlier_settings(letters), key=likeness, default=None)
-    if last is None or not likeness(last):
-        return found
-    for field, text in last.named.items():
+    for field, heading in last.named.items():
         guessed = list(overview.fields.get(field, ()))
-        if not text:  # a column that is new since was not refused
+        if not heading:
+            # The officer chose no column. That says nothing of a column that is new since.
             if guessed and set(guessed) <= set(last.headings):
-                found.named[field] = ""
+                remembered.named[field] = ""
             continue
-        parts = [text] if text in titles else text.split("+")
+        parts = _split_heading(heading, header.cells)
         if guessed and any(find_column(header, part) is None for part in parts):
             continue  # its heading has changed, and is recognised
-        if all(parts := list(map(title_of, parts))) and parts != guessed:
-            found.named[field] = "+".join(parts)
-    found.filters.extend(f._replace(column=at) for f in last.filters if (at := title_of(f.column)))
-    return found
+        titles = [_present_title(header, part, remembered.missing) for part in parts]
+        if all(titles) and titles != guessed:
+            remembered.named[field] = "+".join(titles)
+
+    for condition in last.filters:
+        if title := _present_title(header, condition.column, remembered.missing):
+            remembered.filters.append(condition._replace(column=title))
+    return remembered
+
+
+def _likeness(header: Row, settings: ImportSettings) -> float:
+    """Return the part of their headings that a file and an earlier one share, from 0 to 1."""
+    shared = [title for title in settings.headings if find_column(header, title) is not None]
+    return len(shared) / max(len(set(header.cells)), len(settings.headings), 1)
+
+
+def _present_title(header: Row, title: str, missing: list[str]) -> str:
+    """Return a heading as this file spells it. If it lacks it, add it to `missing`; return ""."""
+    place = find_column(header, title)
+    if place is not None:
+        return header.cells[place]
+    if title not in missing:
+        missing.append(title)
+    return ""
+
+
+def _split_heading(heading: str, titles: Collection[str]) -> list[str]:
+    """Return the two columns of "First+Last", unless one column has that very heading."""
+    return [heading] if heading in titles else heading.split("+")
+
+
+def _except_on(filters: Iterable[Filter], columns: list[str]) -> list[Filter]:
+    """Return the filters that are on none of these columns."""
+    header = Row(0, columns)
+    return [condition for condition in filters if find_column(header, condition.column) is None]

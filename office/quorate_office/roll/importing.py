@@ -3,6 +3,8 @@
 Rule 1. `apply_import` enforces every guard. A preview has them as data, to show and to ask about.
 Rule 2. Nobody is removed, and no correction by hand is undone, unless the officer chooses that.
 Rule 3. After an interruption, importing the same list again finishes the work with the same codes.
+
+A code is *exposed* if it was sent to an address that the file replaces.
 """
 
 from collections import Counter
@@ -31,7 +33,7 @@ from quorate_office.roll.apply import (
 )
 from quorate_office.roll.corrections import Replaced, end_corrections, replaced_values
 from quorate_office.roll.credentials import CodeList
-from quorate_office.roll.csv_import import ListOptions, read_whole_list
+from quorate_office.roll.csv_import import ListOptions, WholeList, read_whole_list
 from quorate_office.roll.electorates.announced import Replaced as Replacement
 from quorate_office.roll.electorates.upkeep import (
     Renewal,
@@ -40,6 +42,7 @@ from quorate_office.roll.electorates.upkeep import (
     replace_lasting,
     replacing_codes,
 )
+from quorate_office.roll.entries import Entry
 from quorate_office.roll.findings import Finding
 from quorate_office.roll.import_settings import (
     ImportSettings,
@@ -61,6 +64,7 @@ from quorate_office.roll.unfinished_import import import_warnings, mark_import
 from quorate_proto.v1.roll_pb2 import Voter
 
 _PAGE_SIZE = 1000
+_MAX_NAMES_SHOWN = 5
 
 
 class MemberList(NamedTuple):
@@ -71,14 +75,22 @@ class MemberList(NamedTuple):
     options: ListOptions = ListOptions()
 
 
+class FilteredLine(NamedTuple):
+    """A line that a filter leaves out, with the heading and the cell that do so."""
+
+    name: str
+    column: str
+    cell: str
+
+
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ImportChoices:
     """What an import is to do with a list.
 
     Attributes:
-        group: of new members who have none in the file.
+        group: the group of new members who have none in the file.
         only_new: whether a member who is on the roll already is an error.
-        answers: to the plan's doubts, by line: a login id, or "" for another person.
+        answers: the answers to the plan's doubts, by line: a login id, or "" for another person.
         remove_absent: remove the members who are not in the file, or whom a filter leaves out.
         remove_left_out: remove only those whom a filter leaves out.
         allow_mass_removal: even if that is more than half of the roll.
@@ -99,20 +111,21 @@ class Preview:
     """What an import would do.
 
     Attributes:
-        choices: those that it was made with.
+        choices: the choices that it was made with.
         plan: the differences, errors and notes.
-        removed: those of `plan.absent` who would be removed.
+        removed: the voters of `plan.absent` who would be removed.
         refusal: why it cannot be applied: the list has errors, or removes too many.
-        open_elections: in which a member who changes groups may gain or lose a vote.
+        open_elections: the elections in which a member who changes groups may gain or lose a vote.
         voting: the groups of the unfinished elections and meetings.
         without_code: members who stay, and whose valid code is not in the code list.
-        settings: to remember for the next import.
+        settings: the columns and filters to remember for the next import.
         replaced: the corrections by hand that the plan knows of.
         shares: the unit of the plan's weights, and whether lines were added up.
-        former_shares: what the store has.
-        total_weight: of the file's members.
-        roll_weight: of all members after the import.
-        filtered: each name that a filter leaves out, with the heading and the cell that do so.
+        former_shares: the same, as the store has them now.
+        total_weight: the sum of the weights in the file.
+        roll_weight: the sum of all members' weights after the import.
+        filtered: the lines that a filter leaves out.
+        is_resumed: whether an earlier import was killed, so that this one has work to finish.
     """
 
     choices: ImportChoices
@@ -128,7 +141,7 @@ class Preview:
     former_shares: ShareSettings = field(default_factory=ShareSettings)
     total_weight: int = 0
     roll_weight: int = 0
-    filtered: Sequence[tuple[str, str, str]] = ()
+    filtered: Sequence[FilteredLine] = ()
     is_resumed: bool = False
 
     @property
@@ -148,7 +161,11 @@ class Preview:
         They may be relatives, so a script is only warned.
         """
         lines = {entry.line for entry in self.plan.maybe_known if entry.group in self.voting}
-        return [it for it in self.plan.findings if it.code == "maybe-renamed" and it.line in lines]
+        return [
+            finding
+            for finding in self.plan.findings
+            if finding.code == "maybe-renamed" and finding.line in lines
+        ]
 
     @property
     def count(self) -> int:
@@ -163,7 +180,7 @@ class Preview:
 
     @property
     def left_alone(self) -> list[Voter]:
-        """Those of `plan.absent` who stay on the roll."""
+        """The voters of `plan.absent` who stay on the roll."""
         removed = {voter.name for voter in self.removed}
         return [voter for voter in self.plan.absent if voter.name not in removed]
 
@@ -172,14 +189,27 @@ class Preview:
         """The members whom a filter leaves out, and who can still vote. Ask about them."""
         return () if self.removed else self.plan.left_out
 
-    def only_adds_removals(self, seen: "Preview") -> bool:
+    @property
+    def used_headings(self) -> set[str]:
+        """The headings of the columns that are read, or that leave out some line."""
+        headings = {line.column for line in self.filtered}
+        for titles in self.plan.columns.values():
+            headings.update(titles)
+        return headings
+
+    def only_adds_removals(self, earlier: "Preview") -> bool:
         """Return whether it differs from an earlier preview only in whom it removes."""
-        is_same = replace(self.plan, exposed=[]) == replace(seen.plan, exposed=[])
-        return is_same and (self.voting, self.shares) == (seen.voting, seen.shares)
+        # `exposed` leaves out those who are removed, so it may differ too.
+        has_same_plan = replace(self.plan, exposed=[]) == replace(earlier.plan, exposed=[])
+        return has_same_plan and self.voting == earlier.voting and self.shares == earlier.shares
 
     def recoded(self, *, replace_missing: bool, replace_exposed: bool) -> list[Voter]:
-        """Return the members who get a new code."""
-        voters = [*self.without_code] * replace_missing + self.plan.exposed * replace_exposed
+        """Return the members who get a new code, each once."""
+        voters = list[Voter]()
+        if replace_missing:
+            voters += self.without_code
+        if replace_exposed:
+            voters += self.plan.exposed
         return list({voter.name: voter for voter in voters}.values())
 
 
@@ -187,8 +217,8 @@ class Imported(NamedTuple):
     """The outcome of an import.
 
     Attributes:
-        changes: of the signed roll. Corrected names and addresses apply even if it refuses.
-        new_codes: the replacement of the codes that the officer chose.
+        changes: the signed roll's answer. Corrected names and addresses apply even if it refuses.
+        new_codes: its answer to the replacement of the codes that the officer chose.
         latecomers: new and moved members who cannot vote in an election that is under way.
         needs_sync: the nodes are too old to take display names, and codes without a name.
         renewed: what became of the codes of those whose address or account has changed.
@@ -200,95 +230,158 @@ class Imported(NamedTuple):
     needs_sync: bool
     renewed: Sequence[Renewal] = ()
 
+    def logins_with_new_code(self, recoded: Sequence[Voter]) -> set[str]:
+        """Return the members who must be sent a new code. `recoded` is as for `apply_import`."""
+        logins = Renewals(self.renewed).logins
+        if self.new_codes.done:
+            logins.update(voter.name for voter in recoded)
+        return logins
 
-def unused_settings(letters: CodeList | None, file: MemberList) -> Remembered:
+
+def unused_settings(codes: CodeList | None, file: MemberList) -> Remembered:
     """Return the columns and filters of the last such import that the file's options lack."""
-    if letters is not None and any(s.named or s.filters for s in earlier_settings(letters)):
+    earlier = [] if codes is None else earlier_settings(codes)
+    if codes is not None and any(settings.named or settings.filters for settings in earlier):
         content, path, options = file
         with suppress(LocalError):  # the preview explains it
-            seen = inspect_member_list(
+            overview = inspect_member_list(
                 content, path, encoding=options.encoding, sheet=options.sheet
             )
-            return recall(letters, seen).beyond(options)
+            return recall(codes, overview).beyond(options)
     return Remembered({}, [], [])
 
 
 def preview_import(
-    client: Client, letters: CodeList | None, file: MemberList, choices: ImportChoices
+    client: Client, codes: CodeList | None, file: MemberList, choices: ImportChoices
 ) -> Preview:
     """Compare a list with the roll. Raises LocalError if it cannot be read at all."""
-    former = share_settings(letters)
-    asked = file.options
-    sums = former.sums if asked.sums_weights is None else asked.sums_weights
-    unit = former.unit if asked.weight_unit is None else asked.weight_unit
+    former_shares = share_settings(codes)
+    options = _with_stored_shares(file.options, former_shares)
+    member_list, roll = _read_list_and_roll(
+        client, codes, file._replace(options=options), former_shares
+    )
+    entries = member_list.entries
+    replaced = {} if codes is None else replaced_values(codes)
+    is_first_import = not roll and (codes is None or not codes.exists)
+    voting = frozenset[str]() if is_first_import else voting_groups(client)
+    plan = _make_plan(
+        client, codes, member_list, roll, choices=choices, replaced=replaced, voting=voting
+    )
+
+    removed = _chosen_removals(plan, choices)
+    plan_with_removals = replace(plan, absent=removed)
+    if codes is not None:
+        plan.exposed.extend(_still_exposed(codes, plan_with_removals, roll))
+
+    unit = member_list.shares.scale.unit
+    scale = _settle_scale(plan, member_list.shares, former_shares, roll, removed)
+    changes_unit = unit != former_shares.unit or former_shares.is_changing
+    _report_missing_shares(plan, unit, changes_unit=changes_unit)
+    shares = ShareSettings(
+        unit=unit,
+        sums=bool(options.sums_weights),
+        decimal_mark=options.decimal_mark or scale.mark,
+        whole=scale.whole,
+    )
+    preview = Preview(
+        choices=choices,
+        plan=plan,
+        removed=removed,
+        refusal=_refusal(plan_with_removals, roll, file.path, choices),
+        open_elections=list(open_elections(client, plan.moved)),
+        voting=voting,
+        without_code=RollUpdater(client, codes).without_code(plan_with_removals, roll, remove=True),
+        settings=ImportSettings.of(entries, file.options),
+        replaced=replaced,
+        shares=shares,
+        former_shares=former_shares,
+        total_weight=sum(entry.weight for entry in entries.voters),
+        roll_weight=scale.total,
+        filtered=[
+            FilteredLine(entry.name, *entries.reasons[entry.line]) for entry in entries.left_out
+        ],
+        is_resumed=bool(import_warnings(codes)),
+    )
+    return replace(preview, refusal=preview.refusal or _unit_refusal(client, codes, preview))
+
+
+def _with_stored_shares(options: ListOptions, stored: ShareSettings) -> ListOptions:
+    """Return the options, with the last import's unit and summing where they leave those open."""
+    return replace(
+        options,
+        weight_unit=stored.unit if options.weight_unit is None else options.weight_unit,
+        sums_weights=stored.sums if options.sums_weights is None else options.sums_weights,
+    )
+
+
+def _read_list_and_roll(
+    client: Client, codes: CodeList | None, file: MemberList, stored: ShareSettings
+) -> tuple[WholeList, list[Voter]]:
+    """Read the file, and then the roll. Only shares may need the roll while the file is read."""
 
     @cache
     def read_roll() -> list[Voter]:
-        if letters is not None:
-            intents.settle_if_idle(client, letters)
+        if codes is not None:
+            intents.settle_if_idle(client, codes)
         return client.list_voters(page_size=_PAGE_SIZE)
 
     def find_scale() -> Scale:
-        return former.scale(Counter(() if former.is_changing else _weights(read_roll()).values()))
+        if stored.is_changing:  # the roll may have weights of two units
+            return stored.scale({})
+        return stored.scale(Counter(_weights_by_login(read_roll()).values()))
 
-    options = replace(asked, weight_unit=unit, sums_weights=sums, find_scale=find_scale)
-    entries, column, accounts = read_whole_list(file.content, file.path, options)
+    options = replace(file.options, find_scale=find_scale)
+    member_list = read_whole_list(file.content, file.path, options)
     roll = read_roll()
-    unit = column.scale.unit
     read_roll.cache_clear()
-    replaced = {} if letters is None else replaced_values(letters)
-    stored = stored_accounts(letters) if letters is not None and accounts else {}
-    is_first = not roll and (letters is None or not letters.exists)
-    voting = frozenset[str]() if is_first else voting_groups(client)
+    return member_list, roll
+
+
+def _make_plan(  # noqa: PLR0913 - what the preview keeps too
+    client: Client,
+    codes: CodeList | None,
+    member_list: WholeList,
+    roll: Sequence[Voter],
+    *,
+    choices: ImportChoices,
+    replaced: Replaced,
+    voting: frozenset[str],
+) -> Plan:
+    """Return the differences between the file and the roll, with accounts and languages."""
+    accounts = member_list.accounts
+    known_accounts = stored_accounts(codes) if codes is not None and accounts else {}
+    letters = () if codes is None else codes
     plan = compare(
-        entries,
+        member_list.entries,
         roll,
-        letters=() if letters is None else letters,
+        letters=letters,
         group=choices.group,
         only_new=choices.only_new,
         answers=choices.answers,
         replaced=replaced,
         undo_corrections=choices.undo_corrections,
-        accounts=comparable_accounts(accounts, stored) if stored else None,
+        accounts=comparable_accounts(accounts, known_accounts) if known_accounts else None,
         voting=voting,
         is_whole=choices.remove_absent and bool(voting),
-        find_leavers=lambda: removed_while_voting(client, () if letters is None else letters),
+        find_leavers=lambda: removed_while_voting(client, letters),
     )
-    if letters is None:
+    if codes is None:
         plan = _without_reread_names(plan)
     elif accounts:
-        compare_accounts(plan, accounts, stored, undo_corrections=choices.undo_corrections)
+        compare_accounts(plan, accounts, known_accounts, undo_corrections=choices.undo_corrections)
     if "language" in plan.columns:
-        compare_languages(plan, stored_languages(letters), undo=choices.undo_corrections)
-    removed = plan.absent if choices.remove_absent else plan.left_out * choices.remove_left_out
-    removing = replace(plan, absent=removed)
-    if letters is not None:
-        plan.exposed.extend(_still_exposed(letters, removing, roll))
-    scale = _settle_scale(plan, column, former, roll, removed)
-    changes_unit = unit != former.unit or former.is_changing
-    plan.findings.extend(_without_share(plan, unit, changes_unit=changes_unit))
-    preview = Preview(
-        choices=choices,
-        plan=plan,
-        removed=removed,
-        refusal=_refusal(removing, roll, file.path, choices),
-        open_elections=list(open_elections(client, plan.moved)),
-        voting=voting,
-        without_code=RollUpdater(client, letters).without_code(removing, roll, remove=True),
-        settings=ImportSettings.of(entries, file.options),
-        replaced=replaced,
-        shares=ShareSettings(unit, sums, False, asked.decimal_mark or scale.mark, scale.whole),
-        former_shares=former,
-        total_weight=sum(entry.weight for entry in entries.voters),
-        roll_weight=scale.total,
-        filtered=[(each.name, *entries.reasons[each.line]) for each in entries.left_out],
-        is_resumed=bool(import_warnings(letters)),
-    )
-    return replace(preview, refusal=preview.refusal or _unit_refusal(client, letters, preview))
+        compare_languages(plan, stored_languages(codes), undo=choices.undo_corrections)
+    return plan
 
 
-def _weights(roll: Sequence[Voter]) -> dict[str, int]:
-    return {each.name: each.weight or 1 for each in roll if each.group != sample_members.GROUP}
+def _chosen_removals(plan: Plan, choices: ImportChoices) -> list[Voter]:
+    if choices.remove_absent:
+        return plan.absent
+    return list(plan.left_out) if choices.remove_left_out else []
+
+
+def _weights_by_login(roll: Sequence[Voter]) -> dict[str, int]:
+    return {voter.name: voter.weight or 1 for voter in roll if voter.group != sample_members.GROUP}
 
 
 def _settle_scale(
@@ -299,39 +392,55 @@ def _settle_scale(
     removed: Sequence[Voter],
 ) -> Scale:
     """Return the list's scale after the import. Shares that are still unclear become errors."""
-    if not (any(column.scale) or column.doubts or former.unit or former.whole):
+    has_shares = any(column.scale) or column.doubts or former.unit or former.whole
+    if not has_shares:
         return former.scale({})
-    weights = _weights(roll)
+    weights = _weights_by_login(roll)
     for voter in removed:
         weights.pop(voter.name, None)
-    given = [each for each in (*plan.known, *plan.new) if each.weight]
-    stored = {it.line: (weights[it.name], it.weight) for it in given if it.name in weights}
-    has_everybody = len(stored) == len(weights)
-    scale, doubts = column.settle(former.scale({}), stored, has_everybody=has_everybody)
+    with_weight = [entry for entry in (*plan.known, *plan.new) if entry.weight]
+    old_and_new = {
+        entry.line: (weights[entry.name], entry.weight)
+        for entry in with_weight
+        if entry.name in weights
+    }
+    has_everybody = len(old_and_new) == len(weights)
+    scale, doubts = column.settle(former.scale({}), old_and_new, has_everybody=has_everybody)
     plan.findings.extend(doubts)
-    weights.update((each.name, each.weight) for each in given)
+    weights.update((entry.name, entry.weight) for entry in with_weight)
     return scale._replace(total=sum(weights.values()))
 
 
-def _without_share(plan: Plan, unit: WeightUnit, *, changes_unit: bool) -> list[Finding]:
-    """Report members who would get the weight 1 of a unit, or keep a weight of another unit."""
-    wrong = {finding.line for finding in plan.wrong}
-    found = list[Finding]()
-    for entry in [*plan.new * bool(unit), *plan.known * changes_unit]:
-        if not entry.weight and entry.line not in wrong:
+def _report_missing_shares(plan: Plan, unit: WeightUnit, *, changes_unit: bool) -> None:
+    """Add an error for each member who needs a share, and has none in the file."""
+    entries = list[Entry]()
+    if unit:  # a new member would get the weight 1, which is the smallest share
+        entries += plan.new
+    if changes_unit:  # a known member would keep a weight of the former unit
+        entries += plan.known
+    wrong_lines = {finding.line for finding in plan.wrong}
+    errors = list[Finding]()
+    for entry in entries:
+        if not entry.weight and entry.line not in wrong_lines:
             name = entry.display_name
             text = f"{quoted(name)} has no share; fill it in, or add --map weight=COLUMN"
-            found.append(Finding(entry.line, Message(text, code="share-missing", name=name)))
-    lines = {finding.line for finding in found}
-    plan.findings[:] = (f for f in plan.findings if f.code != "cell-empty" or f.line not in lines)
-    return found
+            errors.append(Finding(entry.line, Message(text, code="share-missing", name=name)))
+
+    # The errors take the place of the notes that a default applies.
+    error_lines = {error.line for error in errors}
+    plan.findings[:] = [
+        finding
+        for finding in plan.findings
+        if finding.code != "cell-empty" or finding.line not in error_lines
+    ]
+    plan.findings.extend(errors)
 
 
-def _unit_refusal(client: Client, letters: CodeList | None, preview: Preview) -> LocalError | None:
+def _unit_refusal(client: Client, codes: CodeList | None, preview: Preview) -> LocalError | None:
     """Return why the list's unit cannot change, if it would."""
     if not preview.changes_unit:
         return None
-    if letters is None:
+    if codes is None:
         return LocalError("give --codes FILE.csv, with which the unit is kept; nothing was done")
     if others := [voter.display_name or voter.name for voter in preview.left_alone]:
         return local_error(
@@ -351,7 +460,7 @@ def _unit_refusal(client: Client, letters: CodeList | None, preview: Preview) ->
 
 def apply_import(  # noqa: PLR0913 - the officer's answers
     client: Client,
-    letters: CodeList | None,
+    codes: CodeList | None,
     preview: Preview,
     recoded: Sequence[Voter] = (),
     *,
@@ -362,7 +471,7 @@ def apply_import(  # noqa: PLR0913 - the officer's answers
 
     Args:
         client: with the registrar's profile.
-        letters: the code list that the preview was made with.
+        codes: the code list that the preview was made with.
         preview: what the officer has seen.
         recoded: the members who get a new code; see `Preview.recoded`.
         new_people: whether the officer confirms that no new name is a corrected one. With None,
@@ -370,132 +479,176 @@ def apply_import(  # noqa: PLR0913 - the officer's answers
         progress: called with the number of changes of the signed roll so far.
     """
     plan = preview.plan
-    updater = RollUpdater(client, letters, progress)
+    updater = RollUpdater(client, codes, progress)
     with updater.locked():
-        _check(client, letters, preview, new_people=new_people)
-        if letters is not None:
-            if preview.count > MAX_BATCH_CHANGES:
-                mark_import(letters, is_unfinished=True)
-            preview.settings.save(letters)
-            _note_exposed(letters, plan, recoded)
-            preview.shares._replace(is_changing=preview.changes_unit).save(letters)
-        with _replacing(client, letters, plan) as renewed:
+        _check_confirmed(client, preview, new_people=new_people)
+        _check_applicable(client, codes, preview)
+        if codes is not None:
+            _prepare_store(codes, preview, recoded)
+        with _replacing_election_codes(client, codes, plan) as renewed:
             changes = updater.apply(replace(plan, absent=list(preview.removed)), remove=True)
         new_codes = RollChanged(PutRollBatchOutcome.DONE, 0)
-        if letters is not None and recoded:  # also after a refusal: the addresses have changed
-            lasting = replace_lasting(client, letters, recoded, plan)
-            new_codes = lasting.lasting
-            renewed += (it for it in lasting if it.name and it.outcome != Replacement.REPLACED)
-        if letters is not None and plan.ended_corrections:
-            end_corrections(letters, plan.ended_corrections)
-        if letters is not None:
-            with changing_accounts(client, letters, plan.accounts) as unlinked:
-                _save_details(letters, plan, is_refused=changes.outcome != PutRollBatchOutcome.DONE)
-            renewed += unlinked
-            follow_roll(client, letters)  # everybody: an earlier attempt may have been killed
-            _settle_unit(client, letters, preview, changes)
-            if changes.outcome == PutRollBatchOutcome.DONE:
-                mark_import(letters, is_unfinished=False)
+        if codes is not None:
+            if recoded:  # also after a refusal: the addresses have changed
+                lasting = replace_lasting(client, codes, recoded, plan)
+                new_codes = lasting.lasting
+                renewed += _unreplaced_in_elections(lasting)
+            renewed += _finish_store(client, codes, preview, changes)
+
+    new_or_moved = [entry.name for entry in plan.new]
+    new_or_moved += [entry.name for _, entry in plan.changed]
     return Imported(
-        changes,
-        new_codes,
-        find_latecomers(client, (it.name for it in (*plan.new, *(e for _, e in plan.changed)))),
-        bool(plan.new or plan.renamed) and not client.get_roll_head().takes_details,
-        renewed,
+        changes=changes,
+        new_codes=new_codes,
+        latecomers=find_latecomers(client, new_or_moved),
+        needs_sync=bool(plan.new or plan.renamed) and not client.get_roll_head().takes_details,
+        renewed=renewed,
     )
 
 
-def _save_details(letters: CodeList, plan: Plan, *, is_refused: bool) -> None:
+def _prepare_store(codes: CodeList, preview: Preview, recoded: Sequence[Voter]) -> None:
+    """Store what a repeated import needs to know, before the first change (rule 3)."""
+    if preview.count > MAX_BATCH_CHANGES:
+        mark_import(codes, is_unfinished=True)
+    preview.settings.save(codes)
+    _note_exposed(codes, preview.plan, recoded)
+    preview.shares._replace(is_changing=preview.changes_unit).save(codes)
+
+
+def _unreplaced_in_elections(renewals: Renewals) -> list[Renewal]:
+    return [
+        renewal for renewal in renewals if renewal.name and renewal.outcome != Replacement.REPLACED
+    ]
+
+
+def _finish_store(
+    client: Client, codes: CodeList, preview: Preview, changes: RollChanged
+) -> Renewals:
+    """Store the rest after the roll has answered. Returns the codes replaced for new accounts."""
+    plan = preview.plan
+    is_done = changes.outcome == PutRollBatchOutcome.DONE
+    if plan.ended_corrections:
+        end_corrections(codes, plan.ended_corrections)
+    with changing_accounts(client, codes, plan.accounts) as renewals:
+        _save_details(codes, plan, is_refused=not is_done)
+    follow_roll(client, codes)  # for everybody: an earlier attempt may have been killed
+    if preview.changes_unit:
+        _settle_unit(client, codes, preview, changes)
+    if is_done:
+        mark_import(codes, is_unfinished=False)
+    return renewals
+
+
+def _save_details(codes: CodeList, plan: Plan, *, is_refused: bool) -> None:
     """Store the accounts and languages, except of new members who have not got onto the roll."""
-    refused = {e.name for e in plan.new if is_refused and letters.get(e.name) is None}
+    refused = set[str]()
+    if is_refused:
+        refused = {entry.name for entry in plan.new if codes.get(entry.name) is None}
     if logins := [login for login in plan.accounts if login not in refused]:
-        save_accounts(letters, ((login, Stored(plan.accounts[login])) for login in logins))
+        save_accounts(codes, ((login, Stored(plan.accounts[login])) for login in logins))
     if languages := {login: tag for login, tag in plan.languages.items() if login not in refused}:
-        save_languages(letters, languages)
+        save_languages(codes, languages)
 
 
-def _settle_unit(client: Client, letters: CodeList, preview: Preview, changes: RollChanged) -> None:
-    """Unmark the list if all its weights have the new unit, or all still have the former one."""
-    if preview.changes_unit and changes.outcome == PutRollBatchOutcome.DONE:
+def _settle_unit(client: Client, codes: CodeList, preview: Preview, changes: RollChanged) -> None:
+    """End a change of unit if all weights have the new unit, or all still have the former one."""
+    if changes.outcome == PutRollBatchOutcome.DONE:
         units.spread_unit(client, preview.shares.unit)
-        preview.shares.save(letters)
-    elif preview.changes_unit and not changes.done:
-        preview.former_shares.save(letters)
+        preview.shares.save(codes)
+    elif not changes.done:
+        preview.former_shares.save(codes)
 
 
-def _replacing(
-    client: Client, letters: CodeList | None, plan: Plan
+def _replacing_election_codes(
+    client: Client, codes: CodeList | None, plan: Plan
 ) -> AbstractContextManager[Renewals]:
     """Replace election codes after new addresses. Lasting ones are the officer's choice."""
-    if letters is None:
+    if codes is None:
         return nullcontext(Renewals())
-    moved = [new.name for old, new in plan.readdressed if leaves_address(old, new.email)]
-    return replacing_codes(client, letters, moved)
+    moved = [
+        entry.name for former, entry in plan.readdressed if leaves_address(former, entry.email)
+    ]
+    return replacing_codes(client, codes, moved)
 
 
 def _without_reread_names(plan: Plan) -> Plan:
     """Keep names that an earlier release read from another column. Changing them needs codes."""
-    renamed = [(old, entry) for old, entry in plan.renamed if old not in entry.aliases]
+    renamed = [(former, entry) for former, entry in plan.renamed if former not in entry.aliases]
     changed = {entry.name for _, entry in (*renamed, *plan.changed, *plan.rekeyed)}
-    return replace(plan, renamed=renamed, same=[e for e in plan.known if e.name not in changed])
+    same = [entry for entry in plan.known if entry.name not in changed]
+    return replace(plan, renamed=renamed, same=same)
 
 
 def _refusal(
-    removing: Plan, roll: Sequence[Voter], path: Path, choices: ImportChoices
+    plan: Plan, roll: Sequence[Voter], path: Path, choices: ImportChoices
 ) -> LocalError | None:
-    if removing.wrong:
-        return LocalError(f"{path}: {_count(removing.wrong, 'mistake')}; nothing was done")
+    """Return why a plan cannot be applied. Its `absent` voters are those to be removed."""
+    if plan.wrong:
+        return LocalError(f"{path}: {_count(plan.wrong, 'mistake')}; nothing was done")
+    if choices.allow_mass_removal:
+        return None
     try:
-        if not choices.allow_mass_removal:
-            removing.check_removals([v for v in roll if v.group != sample_members.GROUP])
+        plan.check_removals([voter for voter in roll if voter.group != sample_members.GROUP])
     except LocalError as error:
         return error.with_traceback(None)  # which would keep the roll in memory
     return None
 
 
-def _check(
-    client: Client, letters: CodeList | None, preview: Preview, *, new_people: bool | None
-) -> None:
+def _check_confirmed(client: Client, preview: Preview, *, new_people: bool | None) -> None:
+    """Raise the preview's refusal, or LocalError if somebody could get a second ballot."""
     plan = preview.plan
     if preview.refusal:
         raise preview.refusal
-    if not new_people:
-        if new_people is None and plan.needs_answer:
-            raise LocalError(_unanswered(plan))
-        is_unchecked = (plan.maybe_known or plan.doubts) and voting_groups(client) - preview.voting
-        if is_unchecked or (new_people is not None and preview.risks_second_ballot):
-            problem = "an election is under way; confirm that the new members are new people"
-            raise local_error(f"{problem} with --new-people", code="import-unconfirmed")
-    if letters is None and plan.new:
+    if new_people:
+        return
+    if new_people is None and plan.needs_answer:
+        raise LocalError(_describe_unanswered(plan))
+    has_uncertain_lines = plan.maybe_known or plan.doubts
+    # A vote that has begun since the preview was not considered in it.
+    has_new_vote = has_uncertain_lines and voting_groups(client) - preview.voting
+    has_declined = new_people is False and preview.risks_second_ballot
+    if has_new_vote or has_declined:
+        problem = "an election is under way; confirm that the new members are new people"
+        raise local_error(f"{problem} with --new-people", code="import-unconfirmed")
+
+
+def _check_applicable(client: Client, codes: CodeList | None, preview: Preview) -> None:
+    """Raise LocalError if the changes need a code list, or the preview is out of date."""
+    plan = preview.plan
+    if codes is None and plan.new:
         raise LocalError(
             f"{_count(plan.new, 'new voter')}: give --codes FILE.csv to save their codes; "
             "nothing was done"
         )
-    if letters is None and plan.renamed:
+    if codes is None and plan.renamed:
         raise LocalError(
             f"{_count(plan.renamed, 'corrected name')}: give --codes FILE.csv, which has the "
             "names for the letters; nothing was done"
         )
-    if letters is None and plan.languages:
+    if codes is None and plan.languages:
         raise LocalError("give --codes FILE.csv, with which languages are kept; nothing was done")
-    if refusal := _unit_refusal(client, letters, preview):
+    if refusal := _unit_refusal(client, codes, preview):
         raise refusal
-    is_outdated = share_settings(letters) != preview.former_shares
-    if letters is not None and (is_outdated or replaced_values(letters) != preview.replaced):
+    is_outdated = share_settings(codes) != preview.former_shares
+    if codes is not None and (is_outdated or replaced_values(codes) != preview.replaced):
         problem = "a member has been corrected since your list was checked; nothing was done"
         raise local_error(problem, code="import-outdated")
 
 
-def _unanswered(plan: Plan) -> str:
+def _describe_unanswered(plan: Plan) -> str:
+    """Name the lines that could give somebody a second ballot, and the ways to go on."""
     half_matches = plan.half_matches
-    entries = {it.line: it for it in (*(each.entry for each in half_matches), *plan.replacing)}
-    names = listing((each.display_name for each in entries.values()), 5)
+    entries = [match.entry for match in half_matches] + plan.replacing
+    by_line = {entry.line: entry for entry in entries}
+    names = listing((entry.display_name for entry in by_line.values()), _MAX_NAMES_SHOWN)
+    people = plan.missing + [match.person for match in half_matches]
+
     ways = "for the same person, first correct the voter with `quorate roll edit`"
-    if not all(each.voter for each in (*plan.missing, *(it.person for it in half_matches))):
+    if not all(person.voter for person in people):
         ways += " (after adding a removed one again under the former name)"
-    if plan.replacing or not all(each.is_assumed for each in half_matches):
+    if plan.replacing or not all(match.is_assumed for match in half_matches):
         ways += "; --new-people confirms that the new names are other people"
-    if any(each.is_assumed for each in half_matches):
+    if any(match.is_assumed for match in half_matches):
         ways += (
             "; with --new-people a known name stays that voter, so add a namesake with "
             "`quorate roll add --namesake`"
@@ -506,24 +659,27 @@ def _unanswered(plan: Plan) -> str:
     )
 
 
-def _note_exposed(letters: CodeList, plan: Plan, recoded: Sequence[Voter]) -> None:
+def _note_exposed(codes: CodeList, plan: Plan, recoded: Sequence[Voter]) -> None:
     """Store whose codes are to go. Once their addresses have changed, no plan would find them."""
-    name = letters.rows.name
+    name = codes.rows.name
     chosen = {voter.name for voter in recoded}
-    rows = ((name, each.name, each.public_key) for each in plan.exposed if each.name in chosen)
-    with letters.saving(), letters.store.transaction() as database:
+    rows = ((name, voter.name, voter.public_key) for voter in plan.exposed if voter.name in chosen)
+    with codes.saving(), codes.store.transaction() as database:
         database.execute("DELETE FROM exposed_codes WHERE list = ?", (name,))
         database.executemany("INSERT INTO exposed_codes VALUES (?, ?, ?)", rows)
 
 
-def _still_exposed(letters: CodeList, removing: Plan, roll: Sequence[Voter]) -> list[Voter]:
+def _still_exposed(codes: CodeList, plan: Plan, roll: Sequence[Voter]) -> list[Voter]:
     """Return the further voters who still have a code that the last import was to replace."""
     sql = "SELECT login, public_key FROM exposed_codes WHERE list = ?"
-    keys = dict(letters.store.query(sql, (letters.rows.name,)))
-    for voter in (*removing.exposed, *removing.absent):
-        keys.pop(voter.name, None)
-    return [voter for voter in roll if keys.get(voter.name) == voter.public_key] if keys else []
+    exposed_keys = dict(codes.store.query(sql, (codes.rows.name,)))
+    for voter in (*plan.exposed, *plan.absent):
+        exposed_keys.pop(voter.name, None)
+    if not exposed_keys:
+        return []
+    return [voter for voter in roll if exposed_keys.get(voter.name) == voter.public_key]
 
 
-def _count(items: Sequence[object], what: str) -> str:
-    return f"{len(items):,} {what}{'' if len(items) == 1 else 's'}"
+def _count(items: Sequence[object], noun: str) -> str:
+    ending = "" if len(items) == 1 else "s"
+    return f"{len(items):,} {noun}{ending}"

@@ -1,10 +1,12 @@
 """A first look at a member list: its sheets, columns and values, before anything is imported.
 
 It lets an officer map and filter the columns by choosing from what the file has.
+A member has *lapsed* if a cell suggests that they may not vote, and has *left* if it plainly says
+that they have resigned or died. `eligibility` has both tests.
 """
 
 from collections import Counter
-from collections.abc import Collection, Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
 from datetime import date
@@ -23,6 +25,7 @@ from quorate_office.roll.columns import (
     ACCOUNT,
     Columns,
     are_row_numbers,
+    column_titles,
     find_by_content,
     find_column,
     find_columns,
@@ -41,15 +44,17 @@ from quorate_office.roll.suggestions import suggest_columns
 
 SAMPLE_ROWS = 5
 MAX_VALUES = 12
-"""Of a column with more different values, only those of lapsed members are offered."""
+"""A filter offers at most so many values. Among more, it offers only those of lapsed members."""
 ENCODINGS = ("cp1252", "cp1250", "mac-roman", "cp1251", "cp1253", "cp1254")
-"""What spreadsheets write instead of Unicode, the commonest first."""
+"""The encodings that spreadsheets write instead of Unicode, the commonest first."""
 HOSTED_MAX_BYTES = 16 << 20
 HOSTED_LIMITS = TableLimits(
     lines=120_000, cells=1_200_000, unpacked_bytes=80 << 20, text_bytes=16 << 20
 )
 """A hosted desk's container has 1 GiB."""
 _LANGUAGE = Headings("<member_headings.language>")
+_MAX_DOUBTFUL_CELLS = 4
+_MAX_DOUBTFUL_CHARS = 40
 
 
 class Value(NamedTuple):
@@ -69,28 +74,34 @@ class Column(NamedTuple):
     values: Sequence[Value]
 
     @property
+    def has_lapsed(self) -> bool:
+        """Whether some of its values seem to mark lapsed members."""
+        return any(value.seems_lapsed for value in self.values)
+
+    @property
     def may_have_languages(self) -> bool:
-        """Whether its heading says so, or it names several."""
-        cells = (*self.sample, *(each.spellings[0] for each in self.values))
-        found = set(map(parse_language, cells)) - {""}
-        return bool(_LANGUAGE.search(self.title)) or len(found) > 1
+        """Whether its heading means "language", or its cells name several languages."""
+        cells = [*self.sample, *(value.spellings[0] for value in self.values)]
+        languages = {parse_language(cell) for cell in cells} - {""}
+        return bool(_LANGUAGE.search(self.title)) or len(languages) > 1
 
     def without(self, values: Iterable[Value]) -> list[Filter]:
         """Return the filters that leave out the rows with these values."""
-        return [
-            Filter(self.title, text, negated=True) for each in values for text in each.spellings
-        ]
+        filters = list[Filter]()
+        for value in values:
+            filters += [Filter(self.title, text, negated=True) for text in value.spellings]
+        return filters
 
 
 @dataclass(frozen=True, slots=True)
 class ListOverview:
-    """What one sheet of a member list holds.
+    """The columns and values of one sheet of a member list.
 
     Attributes:
         sheet: the sheet's name, or "" for CSV.
         sheets: the names of all sheets that are not empty.
         rows: the number of rows, without titles and totals.
-        columns: in the file's order.
+        columns: the columns that have a heading, in the file's order.
         fields: the headings that each field would be read from. It lacks unrecognised names.
         is_plain: it has no weights or accounts, and neither its sheet nor a column is a guess.
         may_have_weights: a column has weights, or looks as if it might.
@@ -107,24 +118,32 @@ class ListOverview:
     suggested: Mapping[str, Sequence[str]] = field(default_factory=dict[str, Sequence[str]])
 
     def left_out(self, filters: Iterable[Filter]) -> dict[Filter, tuple[int, int]]:
-        """Return the filters that leave out an offered value, with its column and place."""
-        places = {
-            (column.title, fold(text)): (at, place)
-            for at, column in enumerate(self.columns)
-            for place, value in enumerate(column.values)
-            for text in value.spellings
-        }
-        keys = {each: (each.column, fold(each.value)) for each in filters if each.negated}
-        return {each: places[key] for each, key in keys.items() if key in places}
+        """Return the filters that leave out an offered value, with its column's and own index."""
+        positions = dict[tuple[str, str], tuple[int, int]]()
+        for column_index, column in enumerate(self.columns):
+            for value_index, value in enumerate(column.values):
+                for text in value.spellings:
+                    positions[column.title, fold(text)] = (column_index, value_index)
+        offered = dict[Filter, tuple[int, int]]()
+        for condition in filters:
+            position = positions.get((condition.column, fold(condition.value)))
+            if condition.negated and position is not None:
+                offered[condition] = position
+        return offered
 
     def without_former(self) -> list[Filter]:
         """Return the filters that leave out those who have plainly left or died."""
-        return [f for it in self.columns for f in it.without(v for v in it.values if v.has_left)]
+        filters = list[Filter]()
+        for column in self.columns:
+            departed = [value for value in column.values if value.has_left]
+            filters += column.without(departed)
+        return filters
 
     def column_with(self, groups: Collection[str]) -> str:
         """Return the heading of a column that has several of these groups, or ""."""
         for column in self.columns:
-            if sum(value.spellings[0] in groups for value in column.values) > 1:
+            known_groups = [value for value in column.values if value.spellings[0] in groups]
+            if len(known_groups) > 1:
                 return column.title
         return ""
 
@@ -134,57 +153,72 @@ def inspect_member_list(
 ) -> ListOverview:
     """Return an overview of a sheet, by default the longest with names. Raises LocalError."""
     tables = parse_tables(data, path, encoding)
-    named = [table for table in tables if fold(table.sheet) == fold(sheet)]
-    lists = [table for table in tables if has_header(table.rows, {})]
-    table = max(named or lists or tables, key=lambda each: len(each.rows))
-    at, fields = _find_header(table, path)
-    header = table.rows[at]
-    rows = without_remarks(table.rows, at, fields, [])
+    chosen = [table for table in tables if fold(table.sheet) == fold(sheet)]
+    with_names = [table for table in tables if has_header(table.rows, {})]
+    table = max(chosen or with_names or tables, key=lambda table: len(table.rows))
+
+    header_index, fields = _find_header(table, path)
+    header = table.rows[header_index]
+    rows = without_remarks(table.rows, header_index, fields, [])
+    _add_guessed_fields(header, rows, fields, path)
+    suggested = suggest_columns(header, rows, fields)
+    likely_fields = fields | suggested
+    columns = _describe_columns(header, rows, likely_fields)
+
+    has_weights = "weight" in likely_fields or any(possible_weights(header, rows, fields))
+    needs_officer = (
+        len(with_names) != 1
+        or has_weights
+        or suggested
+        or any(is_guess(name, header.text(places)) for name, places in fields.items())
+        or unclear_addresses(header, rows, fields)
+        or any(_leaves_out_most(column, len(rows)) for column in columns)
+    )
+    return ListOverview(
+        sheet=table.sheet,
+        sheets=[other.sheet for other in tables if other.sheet],
+        rows=len(rows),
+        columns=columns,
+        fields=column_titles(header, fields),
+        is_plain=not needs_officer,
+        may_have_weights=has_weights or any(map(_has_whole_numbers, columns)),
+        suggested=column_titles(header, suggested),
+    )
+
+
+def _add_guessed_fields(header: Row, rows: Sequence[Row], fields: Columns, path: Path) -> None:
+    """Complete `fields` from the cells, as an import without options would."""
     fields |= find_by_content(header, rows, fields, {})
     fields |= find_shares(header, rows, fields, whole_too=False)
     if are_row_numbers(header, rows, fields.get("member number", ())):
         del fields["member number"]
     fields |= find_account_column(header, rows, fields, {}, path)
-    suggested = suggest_columns(header, rows, fields)
-    likely = fields | suggested
-    personal = {at for f in ("email", "member number", ACCOUNT) for at in likely.get(f, ())}
-    names = likely.get("name", ())
-    columns = [
-        Column(
-            title,
-            [row.text([place]) for row in rows[:SAMPLE_ROWS]],
-            ()
-            if place in personal
-            else _values(title, [row.text([place]) for row in rows], is_name=place in names),
-        )
-        for place, title in enumerate(header.cells)
-        if find_column(header, title) == place
-    ]
-    sheets = [each.sheet for each in tables if each.sheet]
-    has_weights = "weight" in likely or any(possible_weights(header, rows, fields))
-    is_unsure = (
-        len(lists) != 1
-        or has_weights
-        or suggested
-        or any(is_guess(name, header.text(places)) for name, places in fields.items())
-        or unclear_addresses(header, rows, fields)
-        or any(2 * sum(v.rows for v in it.values if v.has_left) > len(rows) for it in columns)
-    )
-    has_weights |= any(v.spellings[0].isdecimal() for it in columns for v in it.values)
-    return ListOverview(
-        table.sheet,
-        sheets,
-        len(rows),
-        columns,
-        _titles(header, fields),
-        is_plain=not is_unsure,
-        may_have_weights=has_weights,
-        suggested=_titles(header, suggested),
-    )
 
 
-def _titles(header: Row, fields: Columns) -> dict[str, list[str]]:
-    return {name: [header.cells[at] for at in places] for name, places in fields.items()}
+def _describe_columns(header: Row, rows: Sequence[Row], fields: Columns) -> list[Column]:
+    personal = set[int]()  # their cells identify one member each, so they are no filters
+    for name in ("email", "member number", ACCOUNT):
+        personal.update(fields.get(name, ()))
+    columns = list[Column]()
+    for place, title in enumerate(header.cells):
+        if find_column(header, title) != place:  # it has no heading, or repeats one
+            continue
+        sample = [row.text([place]) for row in rows[:SAMPLE_ROWS]]
+        values: Sequence[Value] = ()
+        if place not in personal:
+            cells = [row.text([place]) for row in rows]
+            values = _filter_values(title, cells, is_name=place in fields.get("name", ()))
+        columns.append(Column(title, sample, values))
+    return columns
+
+
+def _leaves_out_most(column: Column, rows: int) -> bool:
+    departed = sum(value.rows for value in column.values if value.has_left)
+    return 2 * departed > rows
+
+
+def _has_whole_numbers(column: Column) -> bool:
+    return any(value.spellings[0].isdecimal() for value in column.values)
 
 
 def exceeds_hosted_limits(data: bytes) -> bool:
@@ -199,15 +233,21 @@ def exceeds_hosted_limits(data: bytes) -> bool:
 
 
 def possible_readings(data: bytes, line: int) -> dict[str, str]:
-    """Return the different readings of the first doubtful cells, each with its encoding."""
+    """Return the different readings of the first non-ASCII cells, each with its encoding."""
     readings = dict[str, str]()
     for encoding in ENCODINGS:
         with suppress(LocalError):
             rows = parse_rows(data, Path(), encoding)
-            cells = (c for row in rows if row.line >= line for c in row.cells if not c.isascii())
-            if text := ", ".join(cell[:40] for cell in islice(cells, 4)):
-                readings.setdefault(text, encoding)
+            cells = islice(_non_ascii_cells(rows, line), _MAX_DOUBTFUL_CELLS)
+            if reading := ", ".join(cell[:_MAX_DOUBTFUL_CHARS] for cell in cells):
+                readings.setdefault(reading, encoding)
     return readings
+
+
+def _non_ascii_cells(rows: Iterable[Row], first_line: int) -> Iterator[str]:
+    for row in rows:
+        if row.line >= first_line:
+            yield from (cell for cell in row.cells if not cell.isascii())
 
 
 def _find_header(table: Table, path: Path) -> tuple[int, Columns]:
@@ -217,41 +257,61 @@ def _find_header(table: Table, path: Path) -> tuple[int, Columns]:
     try:
         return find_columns(table.rows, path, {})
     except LocalError:
-        at = guess_header(table.rows)
-    if at is None:
+        index = guess_header(table.rows)
+    if index is None:
         raise local_error(
             f"{path}: your list has no headings; add a first line that says what each column is, "
             "such as Name and E-mail",
             code="headings-missing",
         )
-    return at, {}
+    return index, {}
 
 
-def _values(title: str, cells: Sequence[str], *, is_name: bool) -> list[Value]:
-    """Return a column's values, the commonest first, if they sort the members into a few kinds."""
-    counts = Counter(cells)
-    are_letters = all(len(cell) <= 1 for cell in counts)
-    are_codes = are_letters and not set(map(comparable, counts)) <= {"yes", "no", ""}
-    kinds = dict[str, list[str]]()
-    for cell, _ in counts.most_common():
-        kinds.setdefault(fold(cell) if are_codes else comparable(cell), []).append(cell)
-    if len(kinds) <= 1:
-        return []
-    today = date.today()  # noqa: DTZ011 - the officer's own day
-    is_lapsed = lapsed_test(title, today)
-    has_left = former_test(title, today, is_name=is_name)
-    values = list[Value]()
-    for texts in kinds.values():
-        is_former = bool(has_left(cell := fold(texts[0])))
-        seems_lapsed = is_former or (not is_name and bool(is_lapsed(cell)))
-        values.append(Value(texts, sum(counts[text] for text in texts), seems_lapsed, is_former))
+def _filter_values(title: str, cells: Sequence[str], *, is_name: bool) -> list[Value]:
+    """Return the values by which a column can filter the members, the commonest first."""
+    values = _distinct_values(title, cells, is_name=is_name)
     if is_name or len(values) > MAX_VALUES:  # such as remarks, of which a few say "deceased"
-        lapsed = [value for value in values if value.seems_lapsed]
-        if len(lapsed) <= MAX_VALUES:
-            return lapsed
-        texts = [text for value in lapsed if value.has_left for text in value.spellings]
-        return [Value(texts, sum(counts[text] for text in texts), True, True)] if texts else []
+        return _lapsed_values(values)
     is_useful = any(
         value.seems_lapsed or (value.rows > 1 and value.spellings[0]) for value in values
     )
     return sorted(values, key=lambda value: -value.rows) if is_useful else []
+
+
+def _distinct_values(title: str, cells: Sequence[str], *, is_name: bool) -> list[Value]:
+    """Return a column's values, or none if all its cells mean the same."""
+    counts = Counter(cells)
+    # Among single letters that are categories, such as A, J and N, J and N are not yes and no.
+    are_letters = all(len(cell) <= 1 for cell in counts)
+    are_categories = are_letters and not set(map(comparable, counts)) <= {"yes", "no", ""}
+    meaning_of = fold if are_categories else comparable
+    by_meaning = dict[str, list[str]]()
+    for cell, _ in counts.most_common():
+        by_meaning.setdefault(meaning_of(cell), []).append(cell)
+    if len(by_meaning) <= 1:
+        return []
+
+    today = date.today()  # noqa: DTZ011 - the officer's own day
+    means_lapsed = lapsed_test(title, today)
+    means_left = former_test(title, today, is_name=is_name)
+    values = list[Value]()
+    for spellings in by_meaning.values():
+        folded = fold(spellings[0])
+        has_left = bool(means_left(folded))
+        seems_lapsed = has_left or (not is_name and bool(means_lapsed(folded)))
+        rows = sum(counts[spelling] for spelling in spellings)
+        values.append(Value(spellings, rows, seems_lapsed, has_left))
+    return values
+
+
+def _lapsed_values(values: Sequence[Value]) -> list[Value]:
+    """Return the values of lapsed members. Of too many, those who have left become one value."""
+    lapsed = [value for value in values if value.seems_lapsed]
+    if len(lapsed) <= MAX_VALUES:
+        return lapsed
+    departed = [value for value in lapsed if value.has_left]
+    if not departed:
+        return []
+    spellings = [spelling for value in departed for spelling in value.spellings]
+    rows = sum(value.rows for value in departed)
+    return [Value(spellings, rows, seems_lapsed=True, has_left=True)]

@@ -1,4 +1,8 @@
-"""Members who were added too late for an election that has fixed its voters, or moved since."""
+"""Finds where a change of the roll comes too late for an election that has fixed its voters.
+
+A sealed election, and one with an electorate, fixes its voters before it opens. A member who is
+added later cannot vote in it. A member who is removed or moved later keeps their ballot.
+"""
 
 from collections.abc import Iterable
 from contextlib import suppress
@@ -6,8 +10,10 @@ from typing import NamedTuple
 
 from quorate_client import Client, ElectionState, NotDone, NotFound
 from quorate_proto.v1.election_pb2 import Election
+from quorate_proto.v1.roll_pb2 import Voter
 
-_CURRENT = {ElectionState.ANNOUNCED, ElectionState.OPEN}
+CURRENT_STATES = frozenset({ElectionState.ANNOUNCED, ElectionState.OPEN})
+_PAGE_SIZE = 1000
 
 
 class Latecomers(NamedTuple):
@@ -22,39 +28,48 @@ def find_latecomers(client: Client, logins: Iterable[str]) -> list[Latecomers]:
 
     It is a warning after a change of the roll, so a cluster that stops answering is no error.
     """
-    asked = set(logins)
-    found = list[Latecomers]()
+    wanted = set(logins)
+    if not wanted:
+        return []
+    latecomers = list[Latecomers]()
     with suppress(NotDone, NotFound):
-        for election in client.list_elections(page_size=1000) if asked else ():
-            if not (election.sealed or election.electorate) or election.state not in _CURRENT:
+        for election in client.list_elections(page_size=_PAGE_SIZE):
+            has_fixed_voters = election.sealed or election.electorate
+            if not has_fixed_voters or election.state not in CURRENT_STATES:
                 continue
-            one = client.get_voter(*asked).number if len(asked) == 1 else 0
-            excluded = client.who_is_excluded(election.name, numbers=[one] if one else ())
-            if late := asked & excluded:
-                found.append(Latecomers(election, sorted(late)))
-    return found
+            # For one member, their number spares the nodes from listing everybody.
+            number = client.get_voter(*wanted).number if len(wanted) == 1 else 0
+            excluded = client.who_is_excluded(election.name, numbers=[number] if number else ())
+            if late := wanted & excluded:
+                latecomers.append(Latecomers(election, sorted(late)))
+    return latecomers
 
 
 def kept_ballots(client: Client, login: str, *, group: str | None = None) -> list[Election]:
-    """Return the current elections in which a member keeps a ballot, though not of their groups.
+    """Return the current elections of other groups in which a member keeps a ballot.
 
-    Their list of voters has the member, or the member has voted. `group` is the member's, by
-    default as on the roll. It is empty before a removal, and then only such lists count. As in
-    `find_latecomers`, a cluster that stops answering is no error.
+    A member keeps a ballot if the election's electorate has them, or if they have voted. `group` is
+    the member's, by default as on the roll. Pass "" before a removal: then only electorates count.
+    As in `find_latecomers`, a cluster that stops answering is no error.
     """
-    kept = list[Election]()
+    elections = list[Election]()
     with suppress(NotDone, NotFound):
         voter = client.get_voter(login)
         group = voter.group if group is None else group
-        for each in client.list_elections(page_size=1000):
-            if each.state not in _CURRENT or each.meeting or group in each.groups:
+        for election in client.list_elections(page_size=_PAGE_SIZE):
+            if election.state not in CURRENT_STATES or election.meeting or group in election.groups:
                 continue
-            if each.electorate:
-                has_ballot = any(client.list_entries(each.electorate, names=[login]))
-            elif group and not each.sealed:  # a sealed one has frozen the groups
-                numbers = [voter.number] if voter.number else []
-                has_ballot = login in (client.who_has_voted(each.name, numbers=numbers) or ())
-            else:
-                has_ballot = False
-            kept += [each] * has_ballot
-    return kept
+            if _has_ballot(client, election, login, voter, counts_cast=bool(group)):
+                elections.append(election)
+    return elections
+
+
+def _has_ballot(
+    client: Client, election: Election, login: str, voter: Voter, *, counts_cast: bool
+) -> bool:
+    if election.electorate:
+        return any(client.list_entries(election.electorate, names=[login]))
+    if not counts_cast or election.sealed:  # a sealed election has frozen the groups
+        return False
+    numbers = [voter.number] if voter.number else []
+    return login in (client.who_has_voted(election.name, numbers=numbers) or ())

@@ -22,13 +22,13 @@ def personal_link(site: str, letter: Letter, *, election: str = "", fingerprint:
         fingerprint: that of a sealed election. The link then leads to the booth, the only page
             that may see the code, and `election` is not needed.
     """
-    page = f"{site.rstrip('/')}/{PATH if fingerprint else ''}"
-    query = _encode(link="1" if letter.code else "", next="" if fingerprint else election)
-    personal = {"name": letter.name, "code": letter.code} if letter.code else {}
-    if fingerprint:
-        personal |= {"number": str(letter.number), "e": fingerprint.replace("-", "")}
-    fragment = _encode(**personal)
-    return f"{page}{query and '?'}{query}{fragment and '#'}{fragment}"
+    is_sealed = bool(fingerprint)
+    page = f"{site.rstrip('/')}/{PATH if is_sealed else ''}"
+    query = _encode(link="1" if letter.code else "", next="" if is_sealed else election)
+    fields = _credentials(letter)
+    if is_sealed:
+        fields |= {"number": str(letter.number), "e": fingerprint.replace("-", "")}
+    return _join(page, query, fragment=_encode(**fields))
 
 
 def meeting_link(site: str, letter: Letter, meeting: str, *, fingerprint: str = "") -> str:
@@ -37,20 +37,34 @@ def meeting_link(site: str, letter: Letter, meeting: str, *, fingerprint: str = 
     `fingerprint` is that of a meeting with secret votes. The phone checks each of them against it.
     """
     query = _encode(link="1" if letter.code else "", meeting=meeting)
-    personal = {"name": letter.name, "code": letter.code} if letter.code else {}
-    fragment = _encode(**personal, m=fingerprint.replace("-", ""))
-    return f"{site.rstrip('/')}/?{query}{fragment and '#'}{fragment}"
+    fragment = _encode(**_credentials(letter), m=fingerprint.replace("-", ""))
+    return _join(f"{site.rstrip('/')}/", query, fragment)
 
 
-def checking_link(result_url: str, code: str, e: bytes) -> str:
+def checking_link(result_url: str, code: str, election_hash: bytes) -> str:
     """Return the link to a sealed election's result that also checks a voter's stored ballot.
 
     It logs nobody in, and opens the ballot only in the browser that has it.
     """
-    name, key = derive_ballot_store(code, e)
-    fragment = _encode(e=to_base64(e), ballot=name.hex(), key=to_base64(key))
-    return f"{result_url}{'&' if '#' in result_url else '#'}{fragment}"
+    name, key = derive_ballot_store(code, election_hash)
+    fragment = _encode(e=to_base64(election_hash), ballot=name.hex(), key=to_base64(key))
+    separator = "&" if "#" in result_url else "#"
+    return f"{result_url}{separator}{fragment}"
+
+
+def _credentials(letter: Letter) -> dict[str, str]:
+    return {"name": letter.name, "code": letter.code} if letter.code else {}
+
+
+def _join(page: str, query: str, fragment: str) -> str:
+    url = page
+    if query:
+        url += f"?{query}"
+    if fragment:
+        url += f"#{fragment}"
+    return url
 
 
 def _encode(**fields: str) -> str:
+    """Return the fields that are not empty, encoded for a query or a fragment."""
     return urlencode({name: value for name, value in fields.items() if value}, quote_via=quote)

@@ -1,5 +1,6 @@
 """Decides which lines of a member list are people who already have a login id.
 
+The *people* are the voters on the roll, and the removed ones whom the code list still has.
 A line that is wrongly taken for a new person gives somebody a second ballot. A line that is matched
 with the wrong person sends a code to the wrong address. So:
 
@@ -19,15 +20,15 @@ Rule 6. In a whole list, any new name may be any missing person, however they ar
 from collections import Counter, defaultdict
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from collections.abc import Set as AbstractSet
-from functools import cached_property, partial
-from itertools import count, islice
+from functools import cached_property
+from itertools import count
 from typing import NamedTuple
 
 from quorate_common import sample_members
 from quorate_common.messages import Message
 from quorate_counting.display import quoted
 from quorate_office.roll.credentials import Letter
-from quorate_office.roll.csv_import import Entry, member_number_key, without_leading_zeros
+from quorate_office.roll.entries import Entry, member_number_key, without_leading_zeros
 from quorate_office.roll.findings import Finding, note
 from quorate_office.roll.similarity import (
     are_similar,
@@ -42,9 +43,9 @@ from quorate_proto.signing.folding import fold
 from quorate_proto.v1.roll_pb2 import Voter
 
 MAX_CANDIDATES = 5
-"""Of the people who share one value with a doubtful line."""
+"""The most people who are offered for sharing one value with a doubtful line."""
 MAX_COMPARED = 20
-"""Of the new lines that share one of the `variant_keys` with a person."""
+"""The most new lines that are compared with a person for sharing one of the `variant_keys`."""
 
 
 class Person(NamedTuple):
@@ -59,7 +60,12 @@ class Person(NamedTuple):
     """Whether the code list has them."""
     has_code: bool = False
     group: str = ""
-    """The present one, or the last of a removed voter."""
+    """Their present group, or the last one of a removed voter."""
+
+    @property
+    def is_unsigned(self) -> bool:
+        """Whether they were registered with only a key, and so are not on the signed roll."""
+        return self.voter is not None and not self.voter.number
 
 
 class HalfMatch(NamedTuple):
@@ -79,7 +85,7 @@ class Doubt(NamedTuple):
 
     @property
     def finding(self) -> Finding:
-        """What becomes of the line if nobody answers."""
+        """The warning or error that says what becomes of the line if nobody answers."""
         name = self.entry.name
         line = self.entry.line
         first = self.candidates[0]
@@ -96,7 +102,7 @@ class Doubt(NamedTuple):
                 other=first.login_id,
             )
             return Finding(line, message)
-        others = ", ".join(quoted(each.display_name) for each in self.candidates)
+        others = ", ".join(quoted(person.display_name) for person in self.candidates)
         return note(
             line,
             f"{quoted(name)} agrees in part with {others}, and is taken for "
@@ -127,19 +133,30 @@ def person_of(voter: Voter, letter: Letter | None) -> Person:
 
 
 def _listed(letter: Letter, name: str, voter: Voter | None) -> Person:
-    details = letter.name, name, letter.email, letter.member_number, voter
-    group = (voter or letter).group
-    return Person(*details, is_listed=True, has_code=bool(letter.code), group=group)
+    return Person(
+        login_id=letter.name,
+        display_name=name,
+        email=letter.email,
+        member_number=letter.member_number,
+        voter=voter,
+        is_listed=True,
+        has_code=bool(letter.code),
+        group=voter.group if voter else letter.group,
+    )
 
 
 def known_people(roll: Iterable[Voter], letters: Iterable[Letter]) -> list[Person]:
     """Return the voters, and then those who were removed or whose import was interrupted."""
-    people = {(each := person_of(voter, None)).login_id: each for voter in roll}
+    people = dict[str, Person]()
+    for voter in roll:
+        person = person_of(voter, None)
+        people[person.login_id] = person
     for letter in letters:
-        voter = people[letter.name].voter if letter.name in people else None
-        people[letter.name] = (
-            person_of(voter, letter) if voter else _listed(letter, letter.display_name, None)
-        )
+        known = people.get(letter.name)
+        if known and known.voter:
+            people[letter.name] = person_of(known.voter, letter)
+        else:
+            people[letter.name] = _listed(letter, letter.display_name, None)
     return list(people.values())
 
 
@@ -150,12 +167,16 @@ def find_renamed(new: Sequence[Entry], others: Sequence[Voter]) -> Iterator[Find
         new: voters in the file who are not on the roll.
         others: voters on the roll who are not in the file.
     """
-    written = {each: e for e in new if others for each in typo_variants(e.display_name)}
+    if not new or not others:
+        return
+    by_variant = dict[str, Entry]()
+    for new_entry in new:
+        by_variant.update(dict.fromkeys(typo_variants(new_entry.display_name), new_entry))
     reported = set[int]()
-    for voter in others if written else ():
+    for voter in others:
         former = voter.display_name or voter.name
-        close = (written[each] for each in typo_variants(former) if each in written)
-        entry = min(close, key=lambda each: each.line, default=None)  # a set has no order
+        close = [by_variant[variant] for variant in typo_variants(former) if variant in by_variant]
+        entry = min(close, key=lambda entry: entry.line, default=None)  # a set has no order
         if entry is not None and entry.line not in reported:
             reported.add(entry.line)
             message = Message(
@@ -172,20 +193,37 @@ def find_renamed(new: Sequence[Entry], others: Sequence[Voter]) -> Iterator[Find
 def whole_groups(listed: Counter[str], absent: Counter[str], new: Counter[str]) -> set[str]:
     """Return the groups of which a file is the whole list, given its numbers of people by group.
 
+    `listed` counts the voters in the file, `absent` those not in it, and `new` its new names.
+
     A file that names no voter has only latecomers. A group without a line has a list of its own,
     unless all its voters may be among the new names.
     """
+    groups = {*listed, *absent, *new}
+    whole = {group for group in groups if _is_whole(listed[group], absent[group], new[group])}
+    if _is_whole(listed.total(), absent.total(), new.total()):
+        for group in groups:
+            has_lines = listed[group] or new[group]
+            if has_lines or absent[group] <= new.total():
+                whole.add(group)
+    return whole
 
-    def is_whole(known: int, missing: int, added: int) -> bool:
-        return known > 0 and (known >= missing or 2 * (known + added) > known + missing)
 
-    has_all = is_whole(listed.total(), absent.total(), new.total())
-    return {
-        group
-        for group in {*listed, *absent, *new}
-        if is_whole(listed[group], absent[group], new[group])
-        or (has_all and (listed[group] or new[group] or absent[group] <= new.total()))
-    }
+def _is_whole(listed: int, absent: int, new: int) -> bool:
+    """Return whether a file names half of the voters, or has lines for more than half of them."""
+    if not listed:
+        return False
+    return listed >= absent or 2 * (listed + new) > listed + absent
+
+
+class _Kind(NamedTuple):
+    """All that rule 6 knows of a new or a missing person."""
+
+    has_number: bool
+    can_vote: bool
+
+    def may_be(self, other: "_Kind") -> bool:
+        are_told_apart = self.has_number and other.has_number
+        return not are_told_apart and (self.can_vote or other.can_vote)
 
 
 def interchangeable(
@@ -196,89 +234,115 @@ def interchangeable(
     With `voting`, one of the two must be in such a group.
     """
 
-    def kind(each: Entry | Person) -> tuple[bool, bool]:
-        return bool(each.member_number), voting is None or each.group in voting
+    def kind_of(person: Entry | Person) -> _Kind:
+        return _Kind(bool(person.member_number), voting is None or person.group in voting)
 
-    def fits(each: Entry | Person, others: set[tuple[bool, bool]]) -> bool:
-        has_number, can_vote = kind(each)
-        return any((can_vote or votes) and not (has_number and number) for number, votes in others)
+    def may_be_among(person: Entry | Person, kinds: set[_Kind]) -> bool:
+        kind = kind_of(person)
+        return any(kind.may_be(other) for other in kinds)
 
-    come = set(map(kind, new))
-    gone = set(map(kind, missing))
-    return [it for it in new if fits(it, gone)], [it for it in missing if fits(it, come)]
+    new_kinds = {kind_of(entry) for entry in new}
+    missing_kinds = {kind_of(person) for person in missing}
+    return (
+        [entry for entry in new if may_be_among(entry, missing_kinds)],
+        [person for person in missing if may_be_among(person, new_kinds)],
+    )
 
 
 def _variants(
     entries: Iterable[Entry], people: Iterable[Person], gone: AbstractSet[str]
 ) -> Iterator[HalfMatch]:
-    """Yield the lines that have a variant of a person's name. `gone` has login ids."""
-    named = defaultdict[str, list[Entry]](list)
-    are_numbered = True
+    """Yield the lines that have a variant of a person's name.
+
+    `gone` has the login ids of those whom the file lacks, for whom a looser likeness is enough.
+    """
+    by_key = defaultdict[str, list[Entry]](list)
+    all_have_numbers = True
     for entry in entries:
-        are_numbered &= bool(entry.member_number)
+        if not entry.member_number:
+            all_have_numbers = False
         for key in variant_keys(entry.display_name, is_query=False):
-            named[key].append(entry)
-    for person in people if named else ():
-        if are_numbered and person.member_number:
+            by_key[key].append(entry)
+    if not by_key:
+        return
+    for person in people:
+        if all_have_numbers and person.member_number:  # the numbers tell them apart
             continue
-        names = {person.display_name, person.login_id}
-        keys = (key for name in names for key in variant_keys(name, is_query=True) if key in named)
-        for entry in {it.line: it for key in keys for it in named[key][:MAX_COMPARED]}.values():
+        for entry in _lines_like(person, by_key):
             if _has_variant(entry, person, is_gone=person.login_id in gone):
                 yield HalfMatch(entry, person)
 
 
+def _lines_like(person: Person, by_key: Mapping[str, list[Entry]]) -> Iterable[Entry]:
+    """Return the entries that share one of the `variant_keys` with a person, each once."""
+    by_line = dict[int, Entry]()
+    for name in {person.display_name, person.login_id}:
+        for key in variant_keys(name, is_query=True):
+            if key in by_key:
+                by_line.update((entry.line, entry) for entry in by_key[key][:MAX_COMPARED])
+    return by_line.values()
+
+
 def _has_variant(entry: Entry, person: Person, *, is_gone: bool) -> bool:
-    """Member numbers tell any two people apart, and addresses those with different spellings."""
+    """Return whether a line's name may be another way to write a person's.
+
+    Two member numbers rule that out. Two different addresses rule out that it is a typo.
+    """
     if entry.member_number and person.member_number:
         return False
-    typos = not (entry.email and leaves_address(person.email, entry.email))
-    is_alike = look_alike if is_gone and typos else partial(is_variant, typos=typos)
+    has_other_address = bool(entry.email) and leaves_address(person.email, entry.email)
     names = {person.display_name, person.login_id}
-    return any(is_alike(entry.display_name, name) for name in names)
+    if is_gone and not has_other_address:
+        return any(look_alike(entry.display_name, name) for name in names)
+    return any(is_variant(entry.display_name, name, typos=not has_other_address) for name in names)
 
 
 def leaves_address(former: str, new: str) -> bool:
     """Return whether a change of address leaves earlier mail, with its code, in another mailbox."""
-    return former.lower() not in ("", new.lower())
+    return bool(former) and former.lower() != new.lower()
 
 
 def with_login_ids(
     entries: Sequence[Entry], found: Mapping[int, Person], people: Sequence[Person]
 ) -> Iterator[Entry]:
     """Yield the entries with their login ids. `found` has the known people by index."""
-    # A name on the unsigned roll is not avoided: `_conflict` reports it.
-    unsigned = {each.login_id for each in people if each.voter and not each.voter.number}
+    # A new line may take the name of an unmatched unsigned voter: the plan reports that conflict.
+    unsigned = {person.login_id for person in people if person.is_unsigned}
     unsigned.difference_update(person.login_id for person in found.values())
-    ids = LoginIds(
-        each.login_id
-        for each in (people if len(found) < len(entries) else ())
-        if each.login_id not in unsigned
-    )
-    for at, entry in enumerate(entries):
-        if (person := found.get(at)) is None:
-            yield entry.with_login_id(entry.name and ids.make(entry.name))
-            continue
-        # An export has login ids, and an older list may have nothing else. Neither undoes a
-        # correction.
-        is_bare = entry.number or not (entry.member_number or entry.email)
-        keeps = entry.name == tidy(person.display_name) or (
-            is_bare and entry.name == tidy(person.login_id)
-        )
-        name = person.display_name if keeps else entry.name
-        lost_zeros = entry.member_number == without_leading_zeros(person.member_number)
-        number = person.member_number if lost_zeros else entry.member_number
-        if (name, number) != (entry.name, entry.member_number):
-            entry = entry._replace(name=name, member_number=number)  # noqa: PLW2901
-        yield entry.with_login_id(person.login_id)
+    has_new_lines = len(found) < len(entries)
+    taken = (person.login_id for person in people if person.login_id not in unsigned)
+    login_ids = LoginIds(taken if has_new_lines else ())
+    for index, entry in enumerate(entries):
+        person = found.get(index)
+        if person is not None:
+            yield _as_known(entry, person)
+        elif entry.name:
+            yield entry.with_login_id(login_ids.make(entry.name))
+        else:
+            yield entry.with_login_id("")
+
+
+def _as_known(entry: Entry, person: Person) -> Entry:
+    """Return an entry under a person's login id, without differences that mean no change."""
+    # An export has login ids, and an older list may have nothing else. Neither undoes a correction.
+    is_export_or_bare = entry.number or not (entry.member_number or entry.email)
+    has_login_id = is_export_or_bare and entry.name == tidy(person.login_id)
+    keeps_name = entry.name == tidy(person.display_name) or has_login_id
+    name = person.display_name if keeps_name else entry.name
+    has_lost_zeros = entry.member_number == without_leading_zeros(person.member_number)
+    number = person.member_number if has_lost_zeros else entry.member_number
+    if name != entry.name or number != entry.member_number:
+        entry = entry._replace(name=name, member_number=number)
+    return entry.with_login_id(person.login_id)
 
 
 def is_listed_as(entry: Entry, person: Person) -> bool:
     """Return whether nothing tells somebody who is added by hand from a person."""
-    mine = _Traits(entry)
-    theirs = _Traits(person)
-    has_details = mine.number == theirs.number and bool(mine.number or mine.email == theirs.email)
-    return has_details and mine.loose_name == theirs.loose_name
+    new = _Traits(entry)
+    known = _Traits(person)
+    if new.loose_name != known.loose_name or new.number != known.number:
+        return False
+    return bool(new.number) or new.email == known.email
 
 
 def is_in_doubt(entry: Entry, person: Person, voting: Callable[[], AbstractSet[str]]) -> bool:
@@ -286,17 +350,20 @@ def is_in_doubt(entry: Entry, person: Person, voting: Callable[[], AbstractSet[s
 
     `voting` gives the groups that have something to vote on (rule 5).
     """
-    mine = _Traits(entry)
-    theirs = _Traits(person)
-    has_number = bool(mine.number) and mine.number == theirs.number
-    has_email = bool(mine.email) and mine.email == theirs.email
-    is_close = has_email and typo_variants(entry.name) & typo_variants(person.display_name)
-    agrees = bool(fold(mine.loose_name) == fold(theirs.loose_name) or has_number or is_close)
+    new = _Traits(entry)
+    known = _Traits(person)
+    same_name = fold(new.loose_name) == fold(known.loose_name)
+    same_number = bool(new.number) and new.number == known.number
+    same_email = bool(new.email) and new.email == known.email
+    is_typo = same_email and bool(typo_variants(entry.name) & typo_variants(person.display_name))
+    agrees = same_name or same_number or is_typo
     if person.voter and agrees:
         return True
-    is_relative = person.voter and not (mine.first_name and mine.first_name == theirs.first_name)
-    has_name = _has_variant(entry, person, is_gone=not person.voter)
-    is_half_match = agrees or has_name or (has_email and not is_relative)
+    # A voter at the same address with another first name is taken for a relative.
+    same_first_name = bool(new.first_name) and new.first_name == known.first_name
+    may_own_address = same_email and (same_first_name or not person.voter)
+    has_variant = _has_variant(entry, person, is_gone=not person.voter)
+    is_half_match = agrees or has_variant or may_own_address
     return is_half_match and not voting().isdisjoint((entry.group, person.group))
 
 
@@ -324,55 +391,68 @@ class _Traits:
     They are computed when needed: a long list would not fit in memory with all of them.
     """
 
-    __slots__ = ("_loose_name", "_of", "account")
+    __slots__ = ("_loose_name", "_source", "account")
 
-    def __init__(self, of: Entry | Person, account: str = "") -> None:
-        self._of = of
+    def __init__(self, source: Entry | Person, account: str = "") -> None:
+        self._source = source
         self._loose_name = ""
         self.account = account
 
     @property
     def roll_number(self) -> int:
-        if isinstance(self._of, Entry):
-            return self._of.number
-        return self._of.voter.number if self._of.voter else 0
+        if isinstance(self._source, Entry):
+            return self._source.number
+        return self._source.voter.number if self._source.voter else 0
 
     @property
     def number(self) -> str:
-        return member_number_key(self._of.member_number)
+        """The member number."""
+        return member_number_key(self._source.member_number)
 
     @property
     def email(self) -> str:
-        return self._of.email.lower()
+        return self._source.email.lower()
 
     @property
     def name(self) -> str:
-        return tidy(self._written)
+        return tidy(self._written_name)
 
     @property
     def loose_name(self) -> str:
-        self._loose_name = self._loose_name or name_key(self._written)
+        """The name as `name_key` reduces it, so that small differences in writing vanish."""
+        if not self._loose_name:
+            self._loose_name = name_key(self._written_name)
         return self._loose_name
 
     @property
     def first_name(self) -> str:
-        return first_name(self._written)
+        return first_name(self._written_name)
 
     @property
     def login_id(self) -> str:
-        return tidy(self._of.name if isinstance(self._of, Entry) else self._of.login_id)
+        """A person's login id. A line's name stands in for it, as in an export."""
+        if isinstance(self._source, Entry):
+            return tidy(self._source.name)
+        return tidy(self._source.login_id)
 
     @property
-    def _written(self) -> str:
-        return self._of.name if isinstance(self._of, Entry) else self._of.display_name
+    def _written_name(self) -> str:
+        if isinstance(self._source, Entry):
+            return self._source.name
+        return self._source.display_name
 
 
 _Check = Callable[[int, int], bool]
+"""Returns whether the line and the person with these indexes may be matched."""
 _Indexed = Iterable[tuple[int, _Traits]]
+_Index = dict[tuple[object, ...], list[int]]
+"""The indexes of the lines or people that have each combination of values."""
 
 
 class Matcher:
-    """Matches a list's lines with people. Lines and people are identified by their index.
+    """Matches a list's lines with people.
+
+    Inside this class, `line` is an index into `entries`, and `person` one into `people`.
 
     `answers` settles doubts: by line number, a candidate's login id, or "" for another person.
     `accounts` has the comparable accounts, of lines by line number and of people by login id.
@@ -390,150 +470,180 @@ class Matcher:
     ) -> None:
         self._entries = entries
         self._people = people
-        accounts = accounts or {}
-        self._accounts, self._answered = accounts, set[int]()
-        lines = ((at, _Traits(e)) for at, e in enumerate(entries) if people and e.name)
-        self.found: dict[int, Person] = {}
+        self._accounts = accounts or {}
+        self._confirmed_new = set[int]()
+        self._open_lines = dict[int, _Traits]()
+        self._open_people = dict[int, _Traits]()
+        self.found = dict[int, Person]()
         """The person of each line that has one."""
-        if not any(each.number for each in entries):  # most of a long list needs no more than this
-            pairs = self._pairs(lines, enumerate(map(_Traits, people)), ("number", "name"))
-            self.found = {line: people[at] for line, at in pairs}
-        taken = {each.login_id for each in self.found.values()}
-        self._left = {
-            at: _Traits(p, accounts.get(p.login_id, ""))
-            for at, p in enumerate(people)
-            if p.login_id not in taken
-        }
-        unmatched = (each for each in enumerate(entries) if each[0] not in self.found)
-        self._lines = {
-            at: _Traits(entry, accounts.get(entry.line, ""))
-            for at, entry in unmatched
-            if people and entry.name
-        }
-        self.unanswered: dict[int, Doubt] = {}
+        self.unanswered = dict[int, Doubt]()
+        """The doubts that the officer has not settled, by line."""
+        if not people:
+            return
+        if not any(entry.number for entry in entries):  # roll numbers would go first
+            self._match_unchanged()
+        self._collect_unmatched()
         self._match(are_accounts_guessed=are_accounts_guessed)
         self._settle(answers or {})
 
     @cached_property
-    def _on_roll(self) -> set[str]:
+    def _logins_on_roll(self) -> set[str]:
         return {person.login_id for person in self._people if person.voter}
 
+    def _match_unchanged(self) -> None:
+        """Match by number and name, keeping no traits. Most of a long list needs no more."""
+        lines = ((line, _Traits(entry)) for line, entry in enumerate(self._entries) if entry.name)
+        people = enumerate(map(_Traits, self._people))
+        for line, person in self._pairs(lines, people, ("number", "name")):
+            self.found[line] = self._people[person]
+
+    def _collect_unmatched(self) -> None:
+        matched = {person.login_id for person in self.found.values()}
+        for index, person in enumerate(self._people):
+            if person.login_id not in matched:
+                self._open_people[index] = _Traits(person, self._accounts.get(person.login_id, ""))
+        for line, entry in enumerate(self._entries):
+            if entry.name and line not in self.found:
+                self._open_lines[line] = _Traits(entry, self._accounts.get(entry.line, ""))
+
     def _match(self, *, are_accounts_guessed: bool) -> None:
+        """Match in rounds, from the surest evidence to the weakest."""
         self._pair(("roll_number",), self._has_no_other_login_id)
+
+        # The name, and one more value.
         self._pair(("number", "name"))
         self._pair(("email", "name"))
         self._pair(("number", "loose_name"))
         self._pair(("email", "loose_name"), self._numbers_agree)
         self._pair(("account", "loose_name"), self._numbers_agree)
+
+        # A changed name (rule 1). Each check looks at those who are unmatched when it is made.
         self._pair(("number", "email"), self._unless_names_disagree())
         names_allow = self._unless_names_disagree()
-        self._pair(("number",), lambda *at: names_allow(*at) and self._has_similar_name(*at))
+        self._pair(("number",), names_allow, self._has_similar_name)
         if not are_accounts_guessed:
-            self._pair(("account",), lambda *at: names_allow(*at) and self._is_respelled(*at))
-        names_allow = self._unless_line_is_another()
+            self._pair(("account",), names_allow, self._numbers_agree, self._has_similar_name)
+
+        # The name alone. Matching login ids can leave one of two namesakes, so "name" runs again.
+        details_allow = self._unless_line_is_another()
         for field in ("name", "login_id", "name", "loose_name"):
-            self._pair((field,), self._by_name(field, names_allow))
+            self._pair((field,), self._if_name_suffices(field), self._numbers_agree, details_allow)
         self._pair_aliases()
 
     def _pair_aliases(self) -> None:
         """Match those who are still named as an earlier release read their line."""
-        named = {each.name: at for at, each in self._left.items() if each.name == each.login_id}
+        never_renamed = {
+            traits.name: person
+            for person, traits in self._open_people.items()
+            if traits.name == traits.login_id
+        }
         uses = Counter(alias for entry in self._entries for alias in entry.aliases)
-        for line in list(self._lines):
+        for line in list(self._open_lines):
             for alias in self._entries[line].aliases:
-                if uses[alias] == 1 and alias in named and self._numbers_agree(line, named[alias]):
-                    self._join(line, named.pop(alias))
+                person = never_renamed.get(alias)
+                if person is not None and uses[alias] == 1 and self._numbers_agree(line, person):
+                    self._join(line, person)
+                    del never_renamed[alias]
                     break
 
-    def _join(self, line: int, at: int) -> None:
-        self.found[line] = self._people[at]
-        del self._lines[line], self._left[at]
+    def _join(self, line: int, person: int) -> None:
+        self.found[line] = self._people[person]
+        del self._open_lines[line]
+        del self._open_people[person]
 
-    def _pair(self, fields: Sequence[str], allows: _Check | None = None) -> None:
-        """Match those who alone share these values (rule 2)."""
-        if self._lines and self._left:
-            for line, at in self._pairs(self._lines.items(), self._left.items(), fields):
-                if allows is None or allows(line, at):
-                    self._join(line, at)
+    def _pair(self, fields: Sequence[str], *checks: _Check) -> None:
+        """Match those who alone share these values (rule 2), if all `checks` allow it."""
+        if not self._open_lines or not self._open_people:
+            return
+        pairs = self._pairs(self._open_lines.items(), self._open_people.items(), fields)
+        for line, person in pairs:
+            if all(check(line, person) for check in checks):
+                self._join(line, person)
 
     def _pairs(
         self, lines: _Indexed, people: _Indexed, fields: Sequence[str]
     ) -> Iterator[tuple[int, int]]:
         """Yield lines with the one voter who shares their values, or else the one former voter."""
-        line_of = _owners(_keys(lines, fields))
+        line_by_key = _sole_owners(_keys(lines, fields))
+        if not line_by_key:
+            return
+        # By line. None means that several people have its values.
         voters = dict[int, int | None]()
-        others = dict[int, int | None]()
-        for key, at in _keys(people, fields) if line_of else ():
-            if (line := line_of.get(key)) is not None:
-                owners = voters if self._people[at].voter else others
-                owners[line] = None if line in owners else at
-        del line_of
-        for line in sorted(voters | others if others else voters):
-            if (only := voters.get(line, others.get(line))) is not None:
-                yield line, only
+        former_voters = dict[int, int | None]()
+        for key, person in _keys(people, fields):
+            line = line_by_key.get(key)
+            if line is not None:
+                candidates = voters if self._people[person].voter else former_voters
+                candidates[line] = None if line in candidates else person
+        del line_by_key  # it is large, and this generator lives on
+        for line, former_voter in former_voters.items():
+            voters.setdefault(line, former_voter)
+        for line in sorted(voters):
+            only_person = voters[line]
+            if only_person is not None:
+                yield line, only_person
 
-    def _has_no_other_login_id(self, line: int, at: int) -> bool:
+    def _has_no_other_login_id(self, line: int, person: int) -> bool:
         name = self._entries[line].name
-        return name not in self._on_roll or name in self._people[at][:2]
+        known = self._people[person]
+        return name not in self._logins_on_roll or name in (known.login_id, known.display_name)
 
-    def _numbers_agree(self, line: int, at: int) -> bool:
-        one = self._lines[line].number
-        other = self._left[at].number
-        return not one or not other or one == other
+    def _numbers_agree(self, line: int, person: int) -> bool:
+        """Return whether the member numbers are equal, or one of the two has none."""
+        in_file = self._open_lines[line].number
+        known = self._open_people[person].number
+        return not in_file or not known or in_file == known
 
-    def _has_similar_name(self, line: int, at: int) -> bool:
-        return are_similar(self._entries[line].name, self._people[at].display_name)
+    def _has_similar_name(self, line: int, person: int) -> bool:
+        return are_similar(self._entries[line].name, self._people[person].display_name)
 
-    def _is_respelled(self, line: int, at: int) -> bool:
-        return self._numbers_agree(line, at) and self._has_similar_name(line, at)
+    def _open_voters(self) -> Iterator[_Traits]:
+        for person, traits in self._open_people.items():
+            if self._people[person].voter:
+                yield traits
 
     def _unless_names_disagree(self) -> _Check:
-        """Refuse a pair if the line has another voter's name, or another line has the person's."""
-        listed = {each.loose_name for each in self._lines.values()}
-        voters = {each.loose_name for at, each in self._left.items() if self._people[at].voter}
+        """Return a check that the line has no other voter's name, nor another line the person's."""
+        names_in_file = {traits.loose_name for traits in self._open_lines.values()}
+        names_on_roll = {traits.loose_name for traits in self._open_voters()}
 
-        def allows(line: int, at: int) -> bool:
-            new = self._lines[line].loose_name
-            former = self._left[at].loose_name
-            return new == former or (new not in voters and former not in listed)
+        def allows(line: int, person: int) -> bool:
+            new = self._open_lines[line].loose_name
+            former = self._open_people[person].loose_name
+            return new == former or (new not in names_on_roll and former not in names_in_file)
 
         return allows
 
     def _unless_line_is_another(self) -> _Check:
-        """Refuse a pair if the line has the number or address of a voter whom no line names."""
-        listed = {each.loose_name for each in self._lines.values()}
-        unnamed = {
-            value
-            for at, each in self._left.items()
-            if self._people[at].voter and each.loose_name not in listed
-            for value in (each.number, each.email)
-            if value
-        }
+        """Return a check that the line has no number or address of a voter whom no line names."""
+        names_in_file = {traits.loose_name for traits in self._open_lines.values()}
+        details_of_unnamed = set[str]()
+        for traits in self._open_voters():
+            if traits.loose_name not in names_in_file:
+                details_of_unnamed |= {traits.number, traits.email}
+        details_of_unnamed.discard("")
 
-        def allows(line: int, at: int) -> bool:
-            mine = self._lines[line]
-            theirs = self._left[at]
-            return unnamed.isdisjoint({mine.number, mine.email} - {theirs.number, theirs.email})
+        def allows(line: int, person: int) -> bool:
+            in_file = self._open_lines[line]
+            known = self._open_people[person]
+            new_details = {in_file.number, in_file.email} - {known.number, known.email}
+            return details_of_unnamed.isdisjoint(new_details)
 
         return allows
 
-    def _by_name(self, field: str, allows: _Check) -> _Check:
-        shared = {name for (name,), all_ in _index(self._left, ("name",)).items() if all_[1:]}
+    def _if_name_suffices(self, field: str) -> _Check:
+        """Return a check that this form of the name can identify the person by itself."""
+        by_name = _index(self._open_people, ("name",))
+        shared_names = {name for (name,), namesakes in by_name.items() if len(namesakes) > 1}
 
-        def check(line: int, at: int) -> bool:
-            voter = self._people[at].voter
-            if field == "loose_name" and voter and not voter.number:
-                return False  # a voter on the unsigned roll has no display name
-            if field == "login_id" and self._lines[line].name in shared:
-                return False
-            return self._numbers_agree(line, at) and allows(line, at)
+        def allows(line: int, person: int) -> bool:
+            if field == "loose_name":  # an unsigned voter has no display name to correct
+                return not self._people[person].is_unsigned
+            if field == "login_id":  # the first of several namesakes has the bare name as login id
+                return self._open_lines[line].name not in shared_names
+            return True
 
-        return check
-
-    def doubts(self) -> Iterator[tuple[int, Finding]]:
-        """Yield the lines with unanswered doubts, each with its warning or error (rule 3)."""
-        for line, doubt in self.unanswered.items():
-            yield line, doubt.finding
+        return allows
 
     def half_matches(
         self, identified: Sequence[Entry], voting: AbstractSet[str]
@@ -544,35 +654,46 @@ class Matcher:
             identified: the entries with their login ids and groups.
             voting: the groups that have something to vote on.
         """
-        found = [
-            HalfMatch(identified[line], each, doubt.assumed is not None)
-            for line, doubt in self.unanswered.items()
-            for each in ([doubt.assumed] if doubt.assumed else doubt.candidates)
-        ]
-        settled = self.found.keys() | self._answered
-        new = {line: identified[line] for line in self._lines if line not in settled}
-        found += (HalfMatch(new[line], each) for line, each in self._beside_listed(new.keys()))
-        listed = {each.login_id for each in self.found.values()}
-        people = [each for each in self._people if each.group != sample_members.GROUP]
-        # A file of latecomers lacks everybody, so there only the removed are gone.
-        is_late = not listed and len(self._entries) != len(self._on_roll)
-        gone = {each.login_id for each in people if not is_late or not each.voter} - listed
-        signed = (each for each in people if not each.voter or each.voter.number)
-        found += _variants(new.values(), signed, gone)
         by_line = dict[int, HalfMatch]()
-        for each in found:
-            if not voting.isdisjoint((each.entry.group, each.person.group)):
-                by_line.setdefault(each.entry.line, each)
+        for match in self._all_half_matches(identified):
+            if match.entry.group in voting or match.person.group in voting:
+                by_line.setdefault(match.entry.line, match)
         return [by_line[line] for line in sorted(by_line)]
 
-    def _beside_listed(self, new: AbstractSet[int]) -> Iterator[tuple[int, Person]]:
+    def _all_half_matches(self, identified: Sequence[Entry]) -> Iterator[HalfMatch]:
+        """Yield the doubts, then the new lines that repeat a detail, then variants of names."""
+        for line, doubt in self.unanswered.items():
+            if doubt.assumed:
+                yield HalfMatch(identified[line], doubt.assumed, is_assumed=True)
+            else:
+                yield from (HalfMatch(identified[line], person) for person in doubt.candidates)
+
+        settled = self.found.keys() | self._confirmed_new
+        new = {line: identified[line] for line in self._open_lines if line not in settled}
+        for line, person in self._repeating_matched(new.keys()):
+            yield HalfMatch(new[line], person)
+
+        matched = {person.login_id for person in self.found.values()}
+        people = [person for person in self._people if person.group != sample_members.GROUP]
+        # A file of latecomers lacks everybody, so there only the removed are gone.
+        has_only_latecomers = not matched and len(self._entries) != len(self._logins_on_roll)
+        if has_only_latecomers:
+            gone = {person.login_id for person in people if not person.voter}
+        else:
+            gone = {person.login_id for person in people} - matched
+        signed = (person for person in people if not person.is_unsigned)
+        yield from _variants(new.values(), signed, gone)
+
+    def _repeating_matched(self, new: AbstractSet[int]) -> Iterator[tuple[int, Person]]:
         """Yield the new lines that may repeat a person who has a line already."""
-        lines = {line: self._lines[line] for line in new}
+        lines = {line: self._open_lines[line] for line in new}
         for fields in (("number",), ("account",), ("loose_name",), ("email", "first_name")):
             index = _index(lines, fields)
-            for person in self.found.values() if index else ():
+            if not index:
+                continue
+            for person in self.found.values():
                 traits = _Traits(person, self._accounts.get(person.login_id, ""))
-                for line in index.pop(tuple(getattr(traits, field) for field in fields), ()):
+                for line in index.pop(_values(traits, fields), ()):
                     yield line, person
 
     def _settle(self, answers: Mapping[int, str]) -> None:
@@ -581,76 +702,102 @@ class Matcher:
         claims = Counter(answers.get(doubt.entry.line) for doubt in doubts.values())
         for line, doubt in doubts.items():
             answer = answers.get(doubt.entry.line)
-            chosen = next((each for each in doubt.candidates if each.login_id == answer), None)
-            if chosen and claims[answer] == 1:
-                self.found[line] = chosen
+            candidates = {person.login_id: person for person in doubt.candidates}
+            if answer in candidates and claims[answer] == 1:
+                self.found[line] = candidates[answer]
             elif answer == "":
-                self._answered.add(line)
+                self._confirmed_new.add(line)
+            elif doubt.assumed and not claims[doubt.assumed.login_id]:
+                self.unanswered[line] = doubt
+                self.found[line] = doubt.assumed
             else:
-                assumed = (
-                    None if doubt.assumed and claims[doubt.assumed.login_id] else doubt.assumed
-                )
-                self.unanswered[line] = doubt._replace(assumed=assumed)
-                if assumed:
-                    self.found[line] = assumed
+                self.unanswered[line] = doubt._replace(assumed=None)
 
     def _find_doubts(self) -> Iterator[tuple[int, Doubt]]:
         """Yield unmatched lines that share a value with somebody unmatched, namesakes first."""
-        voters = {at: each for at, each in self._left.items() if each.roll_number}
-        removed = {at: each for at, each in self._left.items() if not self._people[at].voter}
-        indexes = {"loose_name": _index(voters, ("loose_name",))}
-        for field in ("number", "email", "account"):
-            indexes[field] = _index(voters | removed, (field,))
-        sources = [*indexes.items(), ("loose_name", _index(removed, ("loose_name",)))]
-        assumed = {
-            line: self._people[found[0]]
-            for name, (line, *others) in _index(self._lines, ("loose_name",)).items()
-            if not others and len(found := indexes["loose_name"].get(name, [])) == 1
-            if not self._may_be_namesake(line, found[0])
-        }
-        for line, traits in self._lines.items():
-            candidates = {
-                at: self._people[at]
-                for field, index in sources
-                for at in islice(index.get((getattr(traits, field),), ()), MAX_CANDIDATES)
-            }
+        voters = dict[int, _Traits]()
+        removed = dict[int, _Traits]()
+        for person, traits in self._open_people.items():
+            if traits.roll_number:
+                voters[person] = traits
+            elif not self._people[person].voter:
+                removed[person] = traits
+        voters_by_name = _index(voters, ("loose_name",))
+        everybody = voters | removed
+        indexes = [
+            ("loose_name", voters_by_name),
+            ("number", _index(everybody, ("number",))),
+            ("email", _index(everybody, ("email",))),
+            ("account", _index(everybody, ("account",))),
+            ("loose_name", _index(removed, ("loose_name",))),
+        ]
+
+        assumed = self._assume_by_name(voters_by_name)
+        for line, traits in self._open_lines.items():
+            candidates = list[int]()
+            for field, index in indexes:
+                candidates += index.get(_values(traits, (field,)), [])[:MAX_CANDIDATES]
             if candidates:
-                yield line, Doubt(self._entries[line], [*candidates.values()], assumed.get(line))
+                people = [self._people[person] for person in dict.fromkeys(candidates)]
+                yield line, Doubt(self._entries[line], people, assumed.get(line))
 
-    def _may_be_namesake(self, line: int, at: int) -> bool:
-        """Another number is a renumbering, except with another address or among latecomers."""
-        mine = self._lines[line].email
-        theirs = self._left[at].email
-        is_partial = 2 * len(self._entries) <= len(self._on_roll)
-        has_moved = bool(mine and theirs) and mine != theirs
-        return not self._numbers_agree(line, at) and (is_partial or has_moved)
+    def _assume_by_name(self, voters_by_name: _Index) -> dict[int, Person]:
+        """Return the voter of each line whose name no other line and no other voter has."""
+        assumed = dict[int, Person]()
+        for name, lines in _index(self._open_lines, ("loose_name",)).items():
+            voters = voters_by_name.get(name, [])
+            if len(lines) == len(voters) == 1 and not self._may_be_namesake(lines[0], voters[0]):
+                assumed[lines[0]] = self._people[voters[0]]
+        return assumed
+
+    def _may_be_namesake(self, line: int, person: int) -> bool:
+        """Return whether a line with a voter's name and another number may be another person.
+
+        The new number is taken for a renumbering, unless the address differs too, or the file has
+        at most half as many lines as the roll has voters.
+        """
+        if self._numbers_agree(line, person):
+            return False
+        new_email = self._open_lines[line].email
+        known_email = self._open_people[person].email
+        has_other_address = bool(new_email and known_email) and new_email != known_email
+        is_partial_list = 2 * len(self._entries) <= len(self._logins_on_roll)
+        return is_partial_list or has_other_address
 
 
-def _keys(traits: _Indexed, fields: Sequence[str]) -> Iterator[tuple[str, int]]:
-    """Yield those who have all of these fields, after one text for their values."""
-    for at, each in traits:
+def _keys(indexed: _Indexed, fields: Sequence[str]) -> Iterator[tuple[str, int]]:
+    """Yield a key and the index of everybody who has all of these fields.
+
+    The key is one string, which needs less memory than a tuple of them.
+    """
+    for index, traits in indexed:
         key = ""
         for field in fields:
-            if not (value := getattr(each, field)):
+            value = getattr(traits, field)
+            if not value:
                 break
             key += repr(value)
         else:
-            yield key, at
+            yield key, index
 
 
-def _owners(keys: Iterable[tuple[str, int]]) -> dict[str, int | None]:
-    """Return who has each key, or None if several have it."""
+def _sole_owners(keys: Iterable[tuple[str, int]]) -> dict[str, int | None]:
+    """Return the index that has each key, or None if several have it."""
     owners = dict[str, int | None]()
-    for key, at in keys:
-        owners[key] = None if key in owners else at
+    for key, index in keys:
+        owners[key] = None if key in owners else index
     return owners
 
 
-def _index(
-    traits: dict[int, _Traits], fields: Sequence[str]
-) -> dict[tuple[object, ...], list[int]]:
-    index = defaultdict[tuple[object, ...], list[int]](list)
-    for at, each in traits.items():
-        if all(values := tuple(getattr(each, field) for field in fields)):
-            index[values].append(at)
-    return index
+def _values(traits: _Traits, fields: Sequence[str]) -> tuple[object, ...]:
+    return tuple(getattr(traits, field) for field in fields)
+
+
+def _index(traits_by_index: Mapping[int, _Traits], fields: Sequence[str]) -> _Index:
+    """Group those who have all of these fields by their values."""
+    groups = defaultdict[tuple[object, ...], list[int]](list)
+    for index, traits in traits_by_index.items():
+        values = _values(traits, fields)
+        if all(values):
+            groups[values].append(index)
+    return groups

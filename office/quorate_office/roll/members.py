@@ -2,7 +2,7 @@
 
 A member is a voter on the roll together with their details in the registrar's code list. The
 functions that change one raise `MemberError` for a wrong value and `RollRefused` if the cluster
-refuses. Nothing is changed then.
+refuses. Nothing is changed then. `letters` is the released name of the parameter for the code list.
 """
 
 import re
@@ -37,16 +37,11 @@ from quorate_office.roll.apply import RollUpdater, open_elections, voting_groups
 from quorate_office.roll.cards import leave_meetings
 from quorate_office.roll.corrections import record_corrections
 from quorate_office.roll.credentials import CodeList, Letter
-from quorate_office.roll.csv_import import (
-    MAX_WEIGHT,
-    Entry,
-    is_email,
-    text_problem,
-)
 from quorate_office.roll.directory import Directory
 from quorate_office.roll.directory import Member as Member  # noqa: PLC0414
 from quorate_office.roll.electorates.announced import open_electorates
 from quorate_office.roll.electorates.upkeep import Renewals, follow_roll, replacing_codes
+from quorate_office.roll.entries import Entry, is_email, text_problem
 from quorate_office.roll.matching import (
     Matcher,
     Person,
@@ -57,7 +52,7 @@ from quorate_office.roll.matching import (
 )
 from quorate_office.roll.plan import DEFAULT_GROUP, Plan
 from quorate_office.roll.roll_copy import search_text
-from quorate_office.roll.shares.reading import read_share
+from quorate_office.roll.shares.reading import MAX_WEIGHT, read_share
 from quorate_office.roll.shares.units import settled_unit
 from quorate_office.roll.similarity import look_alike
 from quorate_office.roll.stored_codes import Intent
@@ -68,7 +63,7 @@ from quorate_proto.signing.folding import fold
 from quorate_proto.signing.roll import Change, Remove
 from quorate_proto.v1.roll_pb2 import Voter
 
-_UNPIN = "DELETE FROM sign_in_pins WHERE login = ?"
+_WHOLE_WEIGHT_OR_EMPTY = re.compile("([+-]?[0-9]{1,16})?")
 
 
 class Changes(TypedDict, total=False):
@@ -103,6 +98,11 @@ class MemberError(LocalError):
     def __init__(self, message: str, field: str) -> None:
         super().__init__(message)
         self.field = field
+
+    @property
+    def asks_about_namesake(self) -> bool:
+        """Whether the officer can overrule it, by confirming that this is another person."""
+        return str(getattr(self.args[0], "code", "")).startswith("namesake")
 
 
 class RollRefused(QuorateError):  # noqa: N818 - an outcome's name
@@ -181,37 +181,39 @@ def search_members(members: Iterable[Member], text: str = "", *, group: str = ""
     """Return those who have every word of `text` in a name, number or address, in any case."""
     words = fold(text).split()
 
-    def matches(each: Member) -> bool:
-        known = search_text(each.display_name, each.login_id, each.email, each.member_number)
-        return all(word in known or word.replace("-", "") == str(each.number) for word in words)
+    def has_all_words(member: Member) -> bool:
+        text = search_text(member.display_name, member.login_id, member.email, member.member_number)
+        return all(word in text or word.replace("-", "") == str(member.number) for word in words)
 
-    return [each for each in members if group in ("", each.group) and (not words or matches(each))]
+    in_group = [member for member in members if group in ("", member.group)]
+    return [member for member in in_group if has_all_words(member)] if words else in_group
 
 
 def count_by_group(members: Iterable[Member]) -> dict[str, int]:
     """Return the size of each group, in the order of their names."""
-    return dict(sorted(Counter(each.group for each in members).items()))
+    sizes = Counter(member.group for member in members)
+    return dict(sorted(sizes.items()))
 
 
 def read_weight(
-    client: Client, letters: CodeList | None, text: str, *, page_mark: str = "", login: str = ""
+    client: Client, codes: CodeList | None, text: str, *, page_mark: str = "", login: str = ""
 ) -> int:
     """Return a typed share as a weight in the list's scale. Without a unit, an empty one is 1.
 
-    `page_mark` is as in `read_share`. The share that a form shows for the member `login` stays.
-    Raises MemberError, and LocalError while the unit is changing.
+    `page_mark` is as in `read_share`. If `text` is the share that a form shows for the member
+    `login`, their weight stays. Raises MemberError, and LocalError while the unit is changing.
     """
-    unit = settled_unit(letters)
+    unit = settled_unit(codes)
     text = text.strip()
-    if not unit and re.fullmatch("([+-]?[0-9]{1,16})?", text):
-        return int(text or 1)  # its range is checked with the member
+    if not unit and _WHOLE_WEIGHT_OR_EMPTY.fullmatch(text):
+        return int(text or 1)  # `_check_values` checks its range
     if not text:
         problem = Message("the members have shares, so this one needs a share", code="share-empty")
         raise MemberError(problem, "weight")
-    directory = Directory(client, letters)
-    known = directory.get(login) if login else None
-    if known and text == unit.format(known.weight, page_mark or "."):
-        return known.weight
+    directory = Directory(client, codes)
+    member = directory.get(login) if login else None
+    if member and text == unit.format(member.weight, page_mark or "."):
+        return member.weight
     try:
         return read_share(text, list_scale(directory), page_mark=page_mark)
     except LocalError as error:
@@ -237,33 +239,46 @@ def add_member(  # noqa: PLR0913 - a member has that many properties
     left out while the roll has only the default group. `weight` is whole; see `read_weight`.
     """
     settled_unit(letters)
-    name = tidy(name)
-    group = tidy(group)
-    email = email.strip()
-    number = tidy(member_number)
-    _check(name, email, number, group or None, weight)
-    _check_no_samples(group)
-    with intents.changing(client, letters):
-        directory = Directory(client, letters)
-        if not group and directory.counts().by_group.keys() - {DEFAULT_GROUP, sample_members.GROUP}:
-            text = f"{quoted(name)} is new, and has no group"
-            raise MemberError(Message(text, code="group-missing", name=name), "group")
-        entry = Entry(0, name, group or DEFAULT_GROUP, weight, member_number=number, email=email)
-        people = directory.similar(name, email, number)
-        members, removed = directory.near(name)
-        for other in [it.display_name for it in members] + [it.display_name for it in removed]:
-            if look_alike(name, other):
-                people += (it for it in directory.similar(other) if it not in people)
-        people = [_with_group(person, letters) for person in people]
-        former = _former_self(entry, people)
+    entry = checked_entry(
+        name, group=group, weight=weight, email=email, member_number=member_number
+    )
+    return add_entry(client, letters, entry, namesake=namesake)
+
+
+def checked_entry(name: str, *, group: str, weight: int, email: str, member_number: str) -> Entry:
+    """Return a new member's values, tidied. Raises MemberError. It needs no cluster."""
+    entry = Entry(
+        line=0,
+        name=tidy(name),
+        group=tidy(group),
+        weight=weight,
+        member_number=tidy(member_number),
+        email=email.strip(),
+    )
+    _check_values(entry.name, entry.email, entry.member_number, entry.group or None, weight)
+    _check_no_samples(entry.group)
+    return entry
+
+
+def add_entry(client: Client, codes: CodeList, entry: Entry, *, namesake: bool) -> Member:
+    """Like `add_member`, for the result of `checked_entry`."""
+    with intents.changing(client, codes):
+        directory = Directory(client, codes)
+        if not entry.group:
+            if set(directory.counts().real_groups) - {DEFAULT_GROUP}:
+                text = f"{quoted(entry.name)} is new, and has no group"
+                raise MemberError(Message(text, code="group-missing", name=entry.name), "group")
+            entry = entry._replace(group=DEFAULT_GROUP)
+        people = _similar_people(directory, entry)
+        former_self = _former_self(entry, people)
         if not namesake:
-            suspects = [person for person in people if person.voter or not former]
+            # A member who returns is none of the other removed ones.
+            suspects = [person for person in people if person.voter or not former_self]
             _check_is_another(client, entry, suspects)
-        login = former.login_id if former else directory.unused_login_id(name)
-        entry = entry.with_login_id(login)
-        _require_done(RollUpdater(client, letters).apply(Plan(new=[entry])))
-        follow_roll(client, letters, [login])
-    return get_member(client, letters, login)
+        login = former_self.login_id if former_self else directory.unused_login_id(entry.name)
+        _require_done(RollUpdater(client, codes).apply(Plan(new=[entry.with_login_id(login)])))
+        follow_roll(client, codes, [login])
+    return get_member(client, codes, login)
 
 
 def edit_member(  # noqa: PLR0913 - a member has that many properties
@@ -292,130 +307,177 @@ def edit_member(  # noqa: PLR0913 - a member has that many properties
         weight = before.weight if weight is None else weight
         if weight != before.weight:
             settled_unit(letters)
-        _check(name, email, number, None if group == before.group else group, weight)
+        _check_values(name, email, number, None if group == before.group else group, weight)
         if group != before.group:
             _check_no_samples(group, before.group)
-        if not voter.number:
-            raise RollRefused(RollChanged(PutRollBatchOutcome.NUMBER_UNKNOWN, 0))
-        if letters.get(voter.name) is None and (email or number):
-            message = Message(
-                f"{quoted(name)} is not in this codes file, so it cannot keep their details; "
-                "use the file of their import, or give them a new code first",
-                code="member-unlisted",
-                name=name,
-            )
-            raise MemberError(message, "email" if email else "member_number")
-        edited = list[Letter]()
-        if letter := letters.get(voter.name):
-            shown_as = "" if name == voter.name else name
-            details = letter._replace(shown_as=shown_as, email=email, member_number=number)
-            edited.append(details._replace(group=group, weight=weight))
-        is_in_step = all(each.number == voter.number for each in edited)
-        with letters.saving() as rows:
-            rows.intend(Intent.EDIT, edited if is_in_step else ())
-            if letter:
-                record_corrections(rows, letter, edited[0])
-        if (group, weight) != (before.group, before.weight):
-            change = RollChange(Change(voter.number, group, weight), voter.name)
-            if (result := client.change_roll([change])).outcome != PutRollBatchOutcome.DONE:
-                intents.withdraw(letters, edited)
-                raise RollRefused(result)
-        letters.restore(edited)
-        RollUpdater(client, letters).publish([voter], names={voter.name: name})
-        intents.forget(letters, edited)
-        if (group, weight) != (before.group, before.weight):
-            follow_roll(client, letters, ())
+        after = before._replace(
+            display_name=name, email=email, member_number=number, group=group, weight=weight
+        )
+        _check_can_store(letters, after)
+        _save_edit(client, letters, voter, after)
     return get_member(client, letters, voter.name)
+
+
+def _check_can_store(codes: CodeList, member: Member) -> None:
+    """Refuse an edit of somebody who is not on the signed roll, or whose details have no place."""
+    if not member.number:
+        raise RollRefused(RollChanged(PutRollBatchOutcome.NUMBER_UNKNOWN, 0))
+    if codes.get(member.login_id) is None and (member.email or member.member_number):
+        name = member.display_name
+        message = Message(
+            f"{quoted(name)} is not in this codes file, so it cannot keep their details; "
+            "use the file of their import, or give them a new code first",
+            code="member-unlisted",
+            name=name,
+        )
+        raise MemberError(message, "email" if member.email else "member_number")
+
+
+def _save_edit(client: Client, codes: CodeList, voter: Voter, after: Member) -> None:
+    """Give a voter new values, in the order that `intents` describes. Raises RollRefused."""
+    old_letter = codes.get(voter.name)
+    new_letters = [] if old_letter is None else [_edited_letter(old_letter, after)]
+    with codes.saving() as rows:
+        # An intent is matched with the roll by its number, which an outdated entry does not have.
+        intended = [letter for letter in new_letters if letter.number == voter.number]
+        rows.intend(Intent.EDIT, intended)
+        if old_letter is not None:
+            record_corrections(rows, old_letter, new_letters[0])
+
+    changes_roll = after.group != voter.group or after.weight != (voter.weight or 1)
+    if changes_roll:
+        change = RollChange(Change(voter.number, after.group, after.weight), voter.name)
+        result = client.change_roll([change])
+        if result.outcome != PutRollBatchOutcome.DONE:
+            intents.withdraw(codes, new_letters)
+            raise RollRefused(result)
+
+    codes.restore(new_letters)
+    RollUpdater(client, codes).publish([voter], names={voter.name: after.display_name})
+    intents.forget(codes, new_letters)
+    if changes_roll:
+        follow_roll(client, codes, logins=())
+
+
+def _edited_letter(letter: Letter, member: Member) -> Letter:
+    return letter._replace(
+        shown_as="" if member.display_name == member.login_id else member.display_name,
+        email=member.email,
+        member_number=member.member_number,
+        group=member.group,
+        weight=member.weight,
+    )
 
 
 def correct_member(
     client: Client,
-    letters: CodeList,
+    codes: CodeList,
     login: str,
     *,
     keeps_codes: bool = False,
     lasting_too: bool = False,
     **changes: Unpack[Changes],
 ) -> Edited:
-    """Like `edit_member`, with its warnings.
+    """Like `edit_member`, and also deal with the codes that went to a former address.
 
     Unless it `keeps_codes`, a corrected address replaces the member's codes in open electorates.
     A lasting code that none of them uses is replaced only with `lasting_too`.
     """
-    with intents.changing(client, letters):
-        before = get_member(client, letters, login)
+    with intents.changing(client, codes):
+        before = get_member(client, codes, login)
         email = changes.get("email")
-        has_left = email is not None and leaves_address(before.email, email.strip())
-        logins = [before.login_id] if has_left and not keeps_codes else []
-        among = open_electorates(client, letters) if logins else []
-        is_lasting = (lasting_too and before.has_code) or any(
-            each.kind == LASTING_CODES and any(each.entries(logins)) for each in among
+        has_moved = email is not None and leaves_address(before.email, email.strip())
+        logins = [before.login_id] if has_moved and not keeps_codes else []
+        electorates = open_electorates(client, codes) if logins else []
+        replaces_lasting = (lasting_too and before.has_code) or any(
+            electorate.kind == LASTING_CODES and any(electorate.entries(logins))
+            for electorate in electorates
         )
-        lasting = logins * is_lasting
-        with replacing_codes(client, letters, logins, lasting_too=lasting, among=among) as done:
-            member = edit_member(client, letters, login, **changes)
-        done[:] = (each for each in done if each.login == member.login_id)
-        if done:
-            member = get_member(client, letters, member.login_id)
+        with replacing_codes(
+            client, codes, logins, lasting_too=logins if replaces_lasting else (), among=electorates
+        ) as renewals:
+            member = edit_member(client, codes, login, **changes)
+        _keep_only(renewals, member.login_id)
+        if renewals:
+            member = get_member(client, codes, member.login_id)
+    has_same_code = member.key_pairs == before.key_pairs
+    moved_between = set() if member.group == before.group else {before.group, member.group}
     return Edited(
-        member,
-        before.has_code and has_left and member.key_pairs == before.key_pairs,
-        [*open_elections(client, {before.group} ^ {member.group})],
-        done,
+        member=member,
+        is_code_exposed=before.has_code and has_moved and has_same_code,
+        elections=list(open_elections(client, moved_between)),
+        renewed=renewals,
     )
+
+
+def _keep_only(renewals: Renewals, login: str) -> None:
+    """Drop other members from a report. A replacement also finishes interrupted ones of theirs."""
+    renewals[:] = [renewal for renewal in renewals if renewal.login == login]
 
 
 @contextmanager
 def changing_accounts(
-    client: Client, letters: CodeList, accounts: Mapping[str, str], *, by_hand: bool = False
+    client: Client, codes: CodeList, accounts: Mapping[str, str], *, by_hand: bool = False
 ) -> Generator[Renewals]:
-    """Around a block that saves these members' accounts: shut out whoever signed in with another.
+    """Wrap a block that saves new `accounts`, by login id, and then shut out the former ones.
 
-    A link that an officer has chosen gives way only to a change `by_hand`.
+    A former account loses its pin, which links it to the member, and the codes that it could have
+    fetched are replaced. A pin that an officer has chosen gives way only to a change `by_hand`.
     """
+    with intents.changing(client, codes):
+        outdated = _outdated_pins(codes, accounts, by_hand=by_hand)
+        lasting = {login for login, got_lasting in outdated.items() if got_lasting}
+        with replacing_codes(client, codes, outdated, lasting_too=lasting) as renewals:
+            yield renewals
+            sql = "DELETE FROM sign_in_pins WHERE login = ?"
+            for login in outdated:
+                retrying(partial(codes.store.query, sql, (login,)))
+
+
+def _outdated_pins(
+    codes: CodeList, accounts: Mapping[str, str], *, by_hand: bool
+) -> dict[str, bool]:
+    """Return the members whose pin is for another account, and whether it got a lasting code."""
+    outdated = dict[str, bool]()
+    if not accounts:
+        return outdated
     sql = "SELECT login, account, listed, got_lasting FROM sign_in_pins"
-    with intents.changing(client, letters):
-        former = (
-            {
-                login: got_lasting
-                for login, account, listed, got_lasting in letters.store.query(sql)
-                if login in accounts
-                if by_hand or listed is not None
-                if account_key(accounts[login])
-                not in map(account_key, (account.partition("\n")[0], account_of(letters, login)))
-            }
-            if accounts
-            else {}
-        )
-        lasting = {login for login, got_lasting in former.items() if got_lasting}
-        with replacing_codes(client, letters, former, lasting_too=lasting) as done:
-            yield done
-            for login in former:
-                retrying(partial(letters.store.query, _UNPIN, (login,)))
+    for login, pinned, listed, got_lasting in codes.store.query(sql):
+        is_officers_choice = listed is None
+        if login not in accounts or (is_officers_choice and not by_hand):
+            continue
+        pinned_account = pinned.partition("\n")[0]  # a second line has the person's name
+        unchanged = {account_key(pinned_account), account_key(account_of(codes, login))}
+        if account_key(accounts[login]) not in unchanged:
+            outdated[login] = bool(got_lasting)
+    return outdated
 
 
-def check_account(client: Client, letters: CodeList, login: str, account: str) -> None:
+def check_account(client: Client, codes: CodeList, login: str, account: str) -> None:
     """Raise MemberError unless a member may get this account. A new member's `login` is ""."""
-    if account in ("", account_of(letters, login)):
+    if not account or account == account_of(codes, login):
         return
     if not is_account(account):
         text = f"enter a user name, an address or an id, of at most {MAX_ACCOUNT_CHARS} characters"
         message = Message(text, code="member-account-invalid", most=MAX_ACCOUNT_CHARS)
         raise MemberError(message, "account")
-    others = [each for each in logins_with(letters, account) if each != login]
-    for other in filter(None, map(Directory(client, letters).get, others)):
-        text = f"{quoted(other.display_name)} has this account already"
-        message = Message(text, code="member-account-taken", other=other.display_name)
-        raise MemberError(message, "account")
+    other_logins = [other for other in logins_with(codes, account) if other != login]
+    directory = Directory(client, codes)
+    for other_login in other_logins:
+        if owner := directory.get(other_login):  # a former member's account is free
+            text = f"{quoted(owner.display_name)} has this account already"
+            message = Message(text, code="member-account-taken", other=owner.display_name)
+            raise MemberError(message, "account")
 
 
 def remove_member(client: Client, login: str) -> None:
     """Take a member off the roll. Their ballots still count. Raises NotFound."""
-    _require_done(remove_members(client, [login])[1])
+    _, result = remove_members(client, [login])
+    _require_done(result)
 
 
 def find_for_removal(client: Client, login: str) -> Voter:
-    """Return a voter. If they are gone, finish what a killed removal left, and raise NotFound."""
+    """Return a voter. If they are gone, finish an interrupted removal, and raise NotFound."""
     try:
         return client.get_voter(login)
     except NotFound:
@@ -424,7 +486,7 @@ def find_for_removal(client: Client, login: str) -> Voter:
 
 
 def remove_members(client: Client, names: Iterable[str]) -> tuple[list[str], RollChanged]:
-    """Like `remove_member`, for nobody unless all are found. Returns login ids and the outcome."""
+    """Remove several members, or nobody if one is unknown. Returns login ids and the outcome."""
     voters = dict[str, Voter]()
     for name in names:
         try:
@@ -445,21 +507,24 @@ def reissue_code(client: Client, letters: CodeList, login: str, *, replaces: int
     """
     with intents.changing(client, letters):
         voter = client.get_voter(login)
-        logins = [voter.name] if replaces in {0, voter.key_pairs} else []
-        with replacing_codes(client, letters, logins, lasting_too=logins) as done:
-            pass
-        if not logins or voter.own_keys or not voter.number:  # this says why, and replaces nothing
-            done.lasting = RollUpdater(client, letters).reissue(voter.name, replaces=replaces)
-    done[:] = (each for each in done if each.login == voter.name)
-    if not any(each.name for each in done):
-        if done.error:
-            raise done.error
-        _require_done(done.lasting)
-    return Reissued(done, letters.get(voter.name))
+        is_repeated = replaces not in {0, voter.key_pairs}
+        logins = [] if is_repeated else [voter.name]
+        with replacing_codes(client, letters, logins, lasting_too=logins) as renewals:
+            pass  # no details change
+        if is_repeated or voter.own_keys or not voter.number:
+            # In these cases `reissue` replaces nothing, and its outcome says why.
+            renewals.lasting = RollUpdater(client, letters).reissue(voter.name, replaces=replaces)
+    _keep_only(renewals, voter.name)
+    concerns_elections = any(renewal.name for renewal in renewals)
+    if not concerns_elections:
+        if renewals.error:
+            raise renewals.error
+        _require_done(renewals.lasting)
+    return Reissued(renewals, letters.get(voter.name))
 
 
-def _member(voter: Voter, letters: CodeList | None) -> Member:
-    letter = None if letters is None else letters.get(voter.name)
+def _member(voter: Voter, codes: CodeList | None) -> Member:
+    letter = None if codes is None else codes.get(voter.name)
     person = person_of(voter, letter)
     has_code = letter is not None and letter.number == voter.number and bool(letter.code)
     return Member(
@@ -481,7 +546,7 @@ def _require_done(result: RollChanged) -> None:
         raise RollRefused(result)
 
 
-def _check(name: str, email: str, number: str, group: str | None, weight: int) -> None:
+def _check_values(name: str, email: str, number: str, group: str | None, weight: int) -> None:
     """Raise MemberError for the first wrong value. `group` is None if it needs no check."""
     if not name:
         raise MemberError(Message("the name is missing", code="name-missing"), "name")
@@ -509,19 +574,32 @@ def _check(name: str, email: str, number: str, group: str | None, weight: int) -
 
 
 def _check_no_samples(*groups: str) -> None:
-    """Keep sample members out of real elections, and real ones from ending with the practice."""
+    """Keep sample members out of real elections, and real members out of the practice's group."""
     if sample_members.GROUP in groups:
         text = "nobody can join or leave the group of the practice's sample members"
         raise MemberError(Message(text, code="practice-group"), "group")
 
 
-def _with_group(person: Person, letters: CodeList) -> Person:
-    return person._replace(group=(person.voter or letters[person.login_id]).group)
+def _similar_people(directory: Directory, entry: Entry) -> list[Person]:
+    """Return the present and former members who share a detail with the entry, or look like it."""
+    people = directory.similar(entry.name, entry.email, entry.member_number)
+    members, former_members = directory.near(entry.name)
+    near_names = [member.display_name for member in members]
+    near_names += [letter.display_name for letter in former_members]
+    for name in near_names:
+        if look_alike(entry.name, name):
+            people += [person for person in directory.similar(name) if person not in people]
+    return [_with_group(person, directory.codes) for person in people]
+
+
+def _with_group(person: Person, codes: CodeList) -> Person:
+    group = person.voter.group if person.voter else codes[person.login_id].group
+    return person._replace(group=group)
 
 
 def _former_self(entry: Entry, people: Sequence[Person]) -> Person | None:
     """Return the removed member who returns. Raises MemberError if the entry is a voter."""
-    if any(each.voter and is_listed_as(entry, each) for each in people):
+    if any(person.voter and is_listed_as(entry, person) for person in people):
         text = (
             f"{quoted(entry.name)} is already a member; another member of that name needs another "
             "member number or e-mail address"
@@ -534,7 +612,8 @@ def _former_self(entry: Entry, people: Sequence[Person]) -> Person | None:
 def _check_is_another(client: Client, entry: Entry, people: Sequence[Person]) -> None:
     """Raise MemberError if the entry may be one of these people, who would get a second ballot."""
     voting = cache(partial(voting_groups, client))
-    for person in sorted(people, key=lambda person: not person.voter):
+    voters_first = sorted(people, key=lambda person: not person.voter)
+    for person in voters_first:
         if is_in_doubt(entry, person, voting):
             raise MemberError(_namesake_question(person), "name")
 

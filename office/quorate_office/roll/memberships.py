@@ -1,6 +1,12 @@
-"""Finds people whom a member list has once for each of their memberships, or their flats."""
+"""Finds people whom a member list has once for each of their memberships, or their flats.
 
+Some programs export a *contact id* beside the member number. It is the same on all lines of one
+person, and differs between namesakes.
+"""
+
+from collections import defaultdict
 from collections.abc import Sequence
+from typing import NamedTuple
 
 from quorate_common.messages import Message
 from quorate_counting.display import quoted
@@ -10,50 +16,79 @@ from quorate_office.roll.columns import Columns
 from quorate_office.roll.findings import Finding, note
 from quorate_proto.signing.confusables import tidy
 
-_PERSONAL = tuple(map(heading_key, in_order("import.person")))
-"""Headings of values that all of a person's memberships share, and that namesakes do not."""
-_MAX_NAMESAKES = 100
+_CONTACT_HEADINGS = tuple(map(heading_key, in_order("import.person")))
+_MAX_COMPARED = 100
+"""A row is compared with at most so many namesakes, and so many rows of each."""
+
+
+class _OwnerTest(NamedTuple):
+    """The columns that tell whether two rows with one name are one owner's."""
+
+    contact: Sequence[int]
+    number: Sequence[int]
+    email: Sequence[int]
+    has_namesakes: bool
+
+    def are_one(self, row: Row, other: Row) -> bool:
+        """Return whether nothing would let the two rows pass for two people's."""
+        contacts = _distinct_values(row, other, self.contact)
+        numbers = _distinct_values(row, other, self.number)
+        addresses = _distinct_values(row, other, self.email)
+        if len(contacts) == 1 and all(contacts):
+            return True
+        if not all(numbers):
+            return len(addresses) == 1 or not all(addresses)
+        if len(numbers) == 1:
+            return True
+        # The numbers may be those of two flats, if the address is the same.
+        has_one_address = len(addresses) == 1 and all(addresses)
+        return has_one_address and not self.has_namesakes and not all(contacts)
+
+    def fits(self, row: Row, owner: Sequence[Row]) -> bool:
+        """Return whether a row agrees with an owner's first row, and with their latest ones."""
+        return self.are_one(row, owner[0]) and all(
+            self.are_one(row, other) for other in owner[-_MAX_COMPARED:]
+        )
+
+
+def _distinct_values(row: Row, other: Row, places: Sequence[int]) -> set[str]:
+    """Return the one or two values that two rows have in a column. An empty cell gives ""."""
+    return {fold(row.text(places)).lstrip("0"), fold(other.text(places)).lstrip("0")}
 
 
 def rows_by_owner(
     header: Row, rows: Sequence[Row], columns: Columns, *, has_namesakes: bool
 ) -> tuple[list[list[Row]], list[Finding]]:
-    """Return the rows in groups whose weights can be added up, and why others cannot be.
-
-    One owner's rows have one name, and nothing that would let them pass for two people's.
-    """
-    contact = _contact_column(header)
-    email = columns.get("email", ())
-    number = columns.get("member number", ())
+    """Return the rows in groups whose weights can be added up, and why others cannot be."""
+    test = _OwnerTest(
+        contact=_contact_column(header),
+        number=columns.get("member number", ()),
+        email=columns.get("email", ()),
+        has_namesakes=has_namesakes,
+    )
     weight = columns.get("weight", ())
-    alike = [at for name, its in columns.items() if name.endswith(("group", "key")) for at in its]
+    must_agree = list[int]()
+    for field, places in columns.items():
+        if field.endswith(("group", "key")):
+            must_agree += places
 
-    def are_one(row: Row, other: Row) -> bool:
-        ids, numbers, addresses = (
-            {fold(each.text(places)).lstrip("0") for each in (row, other)}
-            for places in (contact, number, email)
-        )
-        if len(ids) == 1 and all(ids):
-            return True
-        if all(numbers):
-            is_shared = len(addresses) == 1 and all(addresses) and not has_namesakes
-            return len(numbers) == 1 or (is_shared and not all(ids))
-        return len(addresses) == 1 or not all(addresses)
-
-    by_name = dict[str, list[list[Row]]]()
     owners = list[list[Row]]()
+    owners_by_name = defaultdict[str, list[list[Row]]](list)
     findings = list[Finding]()
     for row in rows:
-        known = by_name.setdefault(name, []) if (name := tidy(row.text(columns["name"]))) else []
-        same = [each for each in known[:_MAX_NAMESAKES] if are_one(row, each[0])]
-        same = [each for each in same if all(are_one(row, it) for it in each[-_MAX_NAMESAKES:])]
-        if len(same) != 1:  # with several, the line is reported as a duplicate
-            known.append([row])
-            owners.append(known[-1])
+        name = tidy(row.text(columns["name"]))
+        namesakes = owners_by_name[name] if name else []
+        fitting = [owner for owner in namesakes[:_MAX_COMPARED] if test.fits(row, owner)]
+        if len(fitting) != 1:  # with several, the line is later reported as a duplicate
+            new_owner = [row]
+            namesakes.append(new_owner)
+            owners.append(new_owner)
             continue
-        first = same[0][0]
-        if row.text(alike) == first.text(alike) and row.text(weight) and first.text(weight):
-            same[0].append(row)
+        [owner] = fitting
+        first = owner[0]
+        have_weights = row.text(weight) and first.text(weight)
+        if have_weights and row.text(must_agree) == first.text(must_agree):
+            owner.append(row)
             continue
         text = (
             f"{quoted(name)} is also on line {first.line}; to add them up, give both lines a "
@@ -65,8 +100,9 @@ def rows_by_owner(
 
 
 def _contact_column(header: Row) -> list[int]:
-    keys = list(map(heading_key, header.cells))
-    return [keys.index(key) for key in _PERSONAL if key in keys][:1]
+    """Return the column of contact ids as a list of one, or an empty list."""
+    keys = [heading_key(title) for title in header.cells]
+    return [keys.index(key) for key in _CONTACT_HEADINGS if key in keys][:1]
 
 
 def one_row_each(
@@ -77,20 +113,25 @@ def one_row_each(
     Rows with one name and one contact id are one person. With only the name and the address to go
     by, they may be parent and child. That is an error unless the officer says `has_namesakes`.
     """
-    personal = _contact_column(header)
+    contact_column = _contact_column(header)
     email = columns.get("email", ())
     number = columns.get("member number", ())
     group = columns.get("group", ())
-    seen = dict[tuple[str, str], Row]()
-    kept = list[Row]()
+    first_rows = dict[tuple[str, str], Row]()
+    members = list[Row]()
     findings = list[Finding]()
     for row in rows:
         name = row.text(columns["name"])
-        contact = row.text(personal)
-        mark = contact or (row.text(email) if row.text(number) and not has_namesakes else "")
-        first = seen.setdefault((fold(name), fold(mark)), row) if name and mark else row
+        contact = row.text(contact_column)
+        identity = contact
+        if not contact and row.text(number) and not has_namesakes:
+            identity = row.text(email)
+        first = row
+        if name and identity:
+            first = first_rows.setdefault((fold(name), fold(identity)), row)
+
         if first is row or (not contact and row.text(number) == first.text(number)):
-            kept.append(row)  # a line that is simply repeated is reported with other duplicates
+            members.append(row)  # a line that is simply repeated is reported with other duplicates
         elif contact and row.text(group) == first.text(group) and "weight" not in columns:
             message = Message(
                 f"{quoted(name)} has another membership on line {first.line}, and gets one ballot; "
@@ -111,4 +152,4 @@ def one_row_each(
                 line=first.line,
             )
             findings.append(Finding(row.line, message))
-    return kept, findings
+    return members, findings

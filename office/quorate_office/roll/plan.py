@@ -25,7 +25,7 @@ from quorate_office.roll.corrections import (
     with_corrections,
 )
 from quorate_office.roll.credentials import Letter
-from quorate_office.roll.csv_import import Entries, Entry, without_leading_zeros
+from quorate_office.roll.entries import Entries, Entry, without_leading_zeros
 from quorate_office.roll.findings import Finding, note
 from quorate_office.roll.matching import (
     Doubt,
@@ -49,7 +49,10 @@ DEFAULT_GROUP = "members"
 
 @dataclass(frozen=True, slots=True)
 class Plan:
-    """The difference between a file and the roll. Each entry's `name` is a login id."""
+    """The difference between a file and the roll. Each entry's `name` is a login id.
+
+    A list of pairs has the former state first, and then the file's entry.
+    """
 
     new: list[Entry] = field(default_factory=list[Entry])
     changed: list[tuple[Voter, Entry]] = field(default_factory=list[tuple[Voter, Entry]])
@@ -58,18 +61,18 @@ class Plan:
     """Voters with new keys of their own."""
     same: list[Entry] = field(default_factory=list[Entry])
     absent: list[Voter] = field(default_factory=list[Voter])
-    """On the signed roll, and not in the file."""
+    """Voters who are on the signed roll, and not in the file."""
     findings: list[Finding] = field(default_factory=list[Finding])
     columns: Mapping[str, Sequence[str]] = field(default_factory=dict[str, Sequence[str]])
     """The headings that each field was read from."""
     emails: dict[str, str] = field(default_factory=dict[str, str])
     """The addresses in the file by login id, for the code list."""
     renamed: list[tuple[str, Entry]] = field(default_factory=list[tuple[str, Entry]])
-    """Voters with a new display name, after the former one."""
+    """Voters with a new display name."""
     readdressed: list[tuple[str, Entry]] = field(default_factory=list[tuple[str, Entry]])
-    """Voters in the code list with a new address, after the former one."""
+    """Voters in the code list with a new address."""
     renumbered: list[tuple[str, Entry]] = field(default_factory=list[tuple[str, Entry]])
-    """Voters in the code list with a new member number, after the former one."""
+    """Voters in the code list with a new member number."""
     maybe_known: list[Entry] = field(default_factory=list[Entry])
     """New voters who may be absent ones under a corrected name, and would get a second ballot."""
     known: list[Entry] = field(default_factory=list[Entry])
@@ -87,7 +90,7 @@ class Plan:
     accounts: dict[str, str] = field(default_factory=dict[str, str])
     """The accounts to store, by login id."""
     other_account: list[tuple[str, Entry]] = field(default_factory=list[tuple[str, Entry]])
-    """Those of `known` with a new account, after the former one."""
+    """Known voters with a new account."""
     half_matches: list[HalfMatch] = field(default_factory=list[HalfMatch])
     """Lines that need the officer's answer, because an election or a meeting is unfinished."""
     replacing: list[Entry] = field(default_factory=list[Entry])
@@ -97,7 +100,7 @@ class Plan:
     languages: dict[str, str] = field(default_factory=dict[str, str])
     """The languages to store, by login id."""
     other_language: list[tuple[str, Entry]] = field(default_factory=list[tuple[str, Entry]])
-    """Those of `known` with a new language, after the former one."""
+    """Known voters with a new language."""
 
     @property
     def needs_answer(self) -> bool:
@@ -106,14 +109,24 @@ class Plan:
 
     def count(self, *, remove: bool) -> int:
         """Return the number of changes. With `remove`, the absent voters are among them."""
-        signed = len(self.new) + len(self.changed) + len(self.rekeyed) + len(self.absent) * remove
-        return signed + self.corrections
+        removals = len(self.absent) if remove else 0
+        return len(self.new) + self.updates + removals
+
+    @property
+    def updates(self) -> int:
+        """The number of changes of voters who stay on the roll, signed or not."""
+        return len(self.changed) + len(self.rekeyed) + self.corrections
 
     @property
     def corrections(self) -> int:
         """The number of changes that are not signed, and so are possible during a freeze."""
-        kinds = self.renamed, self.readdressed, self.renumbered, self.other_account
-        return sum(map(len, kinds)) + len(self.other_language)
+        return (
+            len(self.renamed)
+            + len(self.readdressed)
+            + len(self.renumbered)
+            + len(self.other_account)
+            + len(self.other_language)
+        )
 
     @property
     def wrong(self) -> list[Finding]:
@@ -129,8 +142,11 @@ class Plan:
     @property
     def moved(self) -> set[str]:
         """The groups that voters leave or join."""
-        changed = ((voter.group, entry.group) for voter, entry in self.changed if entry.group)
-        return {group for before, now in changed if before != now for group in (before, now)}
+        groups = set[str]()
+        for voter, entry in self.changed:
+            if entry.group and entry.group != voter.group:
+                groups |= {voter.group, entry.group}
+        return groups
 
     def check_removals(self, roll: Sequence[Voter]) -> None:
         """Raise LocalError if most voters would be removed, as by a truncated file.
@@ -177,10 +193,10 @@ def compare(  # noqa: PLR0913 - the officer's choices
         group: the default group of new voters. Without it, a list that has no groups joins
             `DEFAULT_GROUP`, unless the roll has others.
         only_new: whether a voter who is already on the roll is an error.
-        answers: to the plan's `doubts`, by line: a login id, or "" for another person.
+        answers: the answers to the plan's `doubts`, by line: a login id, or "" for another person.
         replaced: the values that were corrected by hand.
         undo_corrections: whether the file brings such values back.
-        accounts: from `comparable_accounts`.
+        accounts: the result of `comparable_accounts`.
         voting: the groups of the unfinished elections and meetings.
         is_whole: whether the officer says that the file has everybody.
         find_leavers: gives the login ids of those who were removed during these votes.
@@ -188,57 +204,65 @@ def compare(  # noqa: PLR0913 - the officer's choices
     if group != sample_members.GROUP:  # no list of real members has the samples
         roll = [voter for voter in roll if voter.group != sample_members.GROUP]
     plan = Plan(findings=list(entries.findings), columns=entries.columns)
-    has_groups = "group" in entries.columns or any(entry.group for entry in entries.voters)
-    uses_default = not group and not has_groups and all(v.group == DEFAULT_GROUP for v in roll)
-    group = DEFAULT_GROUP if uses_default else group
+    uses_default = not group and _has_only_default_group(entries, roll)
+    if uses_default:
+        group = DEFAULT_GROUP
+
+    # 1. Find out who is who, and give every line its login id and its group.
     people = known_people(roll, _sharing_texts(letters, entries.voters))
     replaced = replaced or {}
     matcher = _match(entries, people, replaced, answers, accounts)
-    doubts = dict(matcher.doubts())
-    known = {person.login_id: person.voter for person in people if person.voter}
-    owners = _key_owners(roll) if any(entry.keys for entry in entries.voters) else {}
     plan.doubts.extend(matcher.unanswered.values())
-    plan.findings.extend(doubts.values())
+    plan.findings.extend(doubt.finding for doubt in plan.doubts)
     identified = with_login_ids(entries.voters, matcher.found, people)
     voters = list(_with_groups(identified, roll, tidy(group)))
-    for at, person in matcher.found.items() if replaced else ():
-        found = compare_corrections(entries.voters[at], voters[at], person, replaced)
-        voters[at] = _note_corrections(plan, voters[at], *found, undo=undo_corrections)
-    skeletons = _skeletons(known) if any(entry.name not in known for entry in voters) else {}
-    for at, entry in enumerate(voters):
-        voter = known.get(entry.name)
-        if at in doubts and doubts[at].wrong:
+    _keep_corrections(plan, entries.voters, voters, matcher.found, replaced, undo=undo_corrections)
+
+    # 2. Sort the lines into errors, new voters and known ones.
+    on_roll = _RollIndex(people, voters)
+    for index, entry in enumerate(voters):
+        doubt = matcher.unanswered.get(index)
+        if doubt and doubt.finding.wrong:
             continue
-        plan.findings.extend(
-            _empty_cells(entries.voters[at], entries.columns, matcher.found.get(at), group)
-        )
-        if conflict := _conflict(entry, voter, skeletons, owners, only_new=only_new):
+        person = matcher.found.get(index)
+        plan.findings.extend(_empty_cells(entries.voters[index], entries.columns, person, group))
+        if conflict := on_roll.conflict(entry, only_new=only_new):
             plan.findings.append(Finding(entry.line, conflict))
-        elif voter is None or not voter.number:
-            plan.new.append(entry)
+        elif voter := on_roll.signed_voter(entry.name):
+            _add_known(plan, matcher.found[index], voter, entry)
         else:
-            plan.known.append(entry)
-            is_corrected = _compare_details(plan, matcher.found[at], entry)
-            if not _compare_signed(plan, voter, entry) and not is_corrected:
-                plan.same.append(entry)
+            plan.new.append(entry)
     if uses_default and plan.new:
         text = f"the list has no groups, so new voters join {quoted(group)}; see --group"
         plan.findings.append(note(0, Message(text, code="group-default", group=group)))
     plan.emails.update((entry.name, entry.email) for entry in voters if entry.email)
-    others = _not_in_file(known, voters)
-    plan.absent.extend(voter for voter in others if voter.number)
+
+    # 3. Find the voters whom the file lacks.
+    not_in_file = on_roll.take_all_except(voters)
+    plan.absent.extend(voter for voter in not_in_file if voter.number)
     plan.left_out.extend(_left_out(entries.left_out, plan.absent, people, replaced))
-    near_misses = list(find_renamed(plan.new, others))
+
+    # 4. Find the new names that may be voters already, who would get a second ballot.
+    near_misses = list(find_renamed(plan.new, not_in_file))
     plan.findings.extend(near_misses)
-    plan.half_matches.extend(matcher.half_matches(voters, voting) if voting else ())
-    unsure = {finding.line for finding in near_misses}
-    unsure.update(each.entry.line for each in plan.half_matches)
+    if voting:
+        plan.half_matches.extend(matcher.half_matches(voters, voting))
+    unsure_lines = {finding.line for finding in near_misses}
+    unsure_lines.update(match.entry.line for match in plan.half_matches)
     if plan.new and people:
-        unsure |= _add_replacing(plan, people, voting, find_leavers, is_whole=is_whole)
-    plan.maybe_known.extend(entry for entry in plan.new if entry.line in unsure)
+        unsure_lines |= _add_replacing(plan, people, voting, find_leavers, is_whole=is_whole)
+    plan.maybe_known.extend(entry for entry in plan.new if entry.line in unsure_lines)
+
     plan.findings.extend(_similar_groups(voters, roll))
     plan.findings.sort(key=lambda finding: finding.line)
     return plan
+
+
+def _has_only_default_group(entries: Entries, roll: Sequence[Voter]) -> bool:
+    """Return whether the file has no groups, and the roll has none but the default."""
+    if "group" in entries.columns or any(entry.group for entry in entries.voters):
+        return False
+    return all(voter.group == DEFAULT_GROUP for voter in roll)
 
 
 def _add_replacing(
@@ -249,26 +273,51 @@ def _add_replacing(
     *,
     is_whole: bool,
 ) -> set[int]:
-    """Apply rule 6 of `matching`. Returns the lines that it concerns, also if nobody can vote."""
-    named = {each.name for each in plan.left_out} | {it.name for it in (*plan.known, *plan.new)}
-    signed = [each for each in people if each.voter and each.voter.number]
-    absent = Counter({each.group: 0 for each in people})  # a group may have lost its last voter
-    absent.update(each.group for each in signed if each.login_id not in named)
-    groups = whole_groups(
-        Counter(each.group for each in signed if each.login_id in named),
-        absent,
-        Counter(entry.group for entry in plan.new),
-    )
-    unsigned = {each.login_id for each in people if each.voter and not each.voter.number}
+    """Fill in `plan.replacing` and `plan.missing`, by rule 6 of `matching`.
+
+    Returns the new lines that may be a missing person, even if neither of the two can vote now.
+    """
+    in_file = {voter.name for voter in plan.left_out}
+    in_file.update(entry.name for entry in (*plan.known, *plan.new))
+    covered_groups = _covered_groups(plan, people, in_file)
+
+    unsigned = {person.login_id for person in people if person.is_unsigned}
     new = [entry for entry in plan.new if entry.name not in unsigned]
-    named |= unsigned
-    gone = [it for it in people if it.login_id not in named and (is_whole or it.group in groups)]
-    missing = [each for each in gone if each.voter]
-    removed = [it for it in gone if not it.voter and it.group in voting - {sample_members.GROUP}]
-    leavers = find_leavers() if any(interchangeable(new, removed)) else frozenset[str]()
-    missing += (each for each in removed if each.login_id in leavers)
+    missing = list[Person]()
+    removed = list[Person]()
+    for person in people:
+        if person.login_id in in_file or person.login_id in unsigned:
+            continue
+        if not is_whole and person.group not in covered_groups:
+            continue
+        if person.voter:
+            missing.append(person)
+        elif person.group in voting and person.group != sample_members.GROUP:
+            removed.append(person)
+
+    # `find_leavers` reads the roll's whole log, so it is called only if its answer matters.
+    maybe_returning, _ = interchangeable(new, removed)
+    if maybe_returning:
+        leavers = find_leavers()
+        missing += [person for person in removed if person.login_id in leavers]
+
     plan.replacing[:], plan.missing[:] = interchangeable(new, missing, voting)
-    return {entry.line for entry in interchangeable(new, missing)[0]}
+    maybe_missing, _ = interchangeable(new, missing)
+    return {entry.line for entry in maybe_missing}
+
+
+def _covered_groups(plan: Plan, people: Sequence[Person], in_file: AbstractSet[str]) -> set[str]:
+    """Return the groups of which the file seems to be the whole list."""
+    listed = Counter[str]()
+    absent = Counter({person.group: 0 for person in people})  # a group may have lost its last voter
+    for person in people:
+        if not person.voter or person.is_unsigned:
+            continue
+        if person.login_id in in_file:
+            listed[person.group] += 1
+        else:
+            absent[person.group] += 1
+    return whole_groups(listed, absent, Counter(entry.group for entry in plan.new))
 
 
 def compare_accounts(
@@ -278,10 +327,11 @@ def compare_accounts(
     known = {entry.name for entry in plan.known}
     entries = [entry for entry in (*plan.known, *plan.new) if entry.line in listed]
     for entry in entries:
-        account, (before, replaced) = listed[entry.line], stored.get(entry.name, Stored())
+        account = listed[entry.line]
+        before, replaced_by_hand = stored.get(entry.name, Stored())
         if account_key(account) == account_key(before):
             continue
-        if account_key(account) == account_key(replaced):
+        if account_key(account) == account_key(replaced_by_hand):
             plan.by_hand.append(
                 Correction(entry.name, entry.display_name, ACCOUNT, before, account)
             )
@@ -290,37 +340,49 @@ def compare_accounts(
         plan.accounts[entry.name] = account
         if entry.name in known:
             plan.other_account.append((before, entry))
-    plan.same[:] = (entry for entry in plan.same if entry.name not in plan.accounts)
-    after = {login: each.account for login, each in stored.items()} | plan.accounts
-    members = known.union((it.name for it in plan.new), (it.name for it in plan.absent))
-    plan.findings.extend(check_shared(after, {e.name: e.line for e in entries}, members))
+    plan.same[:] = [entry for entry in plan.same if entry.name not in plan.accounts]
+
+    accounts_after = {login: account for login, (account, _) in stored.items()} | plan.accounts
+    lines = {entry.name: entry.line for entry in entries}
+    members = known | {entry.name for entry in plan.new} | {voter.name for voter in plan.absent}
+    plan.findings.extend(check_shared(accounts_after, lines, members))
     plan.findings.sort(key=lambda finding: finding.line)
 
 
 def compare_languages(plan: Plan, stored: Mapping[str, tuple[str, str]], *, undo: bool) -> None:
     """Add the file's languages to a plan, by the rules of `languages`."""
-    plan.languages.update((e.name, e.language) for e in plan.new if e.language or e.name in stored)
-    for it in plan.known:
-        before, listed = stored.get(it.name, ("", ""))
-        if before != it.language == listed:
-            plan.by_hand.append(Correction(it.name, it.display_name, "language", before, listed))
-        if before != it.language and (undo or it.language != listed):
-            plan.languages[it.name] = it.language
-            plan.other_language.append((before, it))
-    plan.same[:] = (entry for entry in plan.same if entry.name not in plan.languages)
+    for entry in plan.new:
+        if entry.language or entry.name in stored:  # a former member may have one to clear
+            plan.languages[entry.name] = entry.language
+    for entry in plan.known:
+        before, last_listed = stored.get(entry.name, ("", ""))
+        if entry.language == before:
+            continue
+        was_corrected_by_hand = entry.language == last_listed
+        if was_corrected_by_hand:
+            plan.by_hand.append(
+                Correction(entry.name, entry.display_name, "language", before, last_listed)
+            )
+        if undo or not was_corrected_by_hand:
+            plan.languages[entry.name] = entry.language
+            plan.other_language.append((before, entry))
+    plan.same[:] = [entry for entry in plan.same if entry.name not in plan.languages]
 
 
 def _sharing_texts(letters: Iterable[Letter], entries: Sequence[Entry]) -> Iterator[Letter]:
-    """Yield letters that use the entries' equal strings. That saves a tenth of the memory."""
+    """Yield the letters, with the entries' string objects in place of their own equal ones.
+
+    That saves a tenth of the memory.
+    """
     by_name = {entry.name: entry for entry in entries}
-    for each in letters:
-        entry = by_name.get(each.name)
-        if entry and (entry.email, entry.member_number) == (each.email, each.member_number):
-            yield each._replace(
+    for letter in letters:
+        entry = by_name.get(letter.name)
+        if entry and entry.email == letter.email and entry.member_number == letter.member_number:
+            yield letter._replace(
                 name=entry.name, email=entry.email, member_number=entry.member_number
             )
         else:
-            yield each
+            yield letter
 
 
 def _match(
@@ -334,20 +396,38 @@ def _match(
     listed = list(as_listed(people, entries.voters, replaced))
     is_guess = ACCOUNT in entries.guessed
     matcher = Matcher(entries.voters, listed, answers, accounts, are_accounts_guessed=is_guess)
-    corrected = {each.login_id: each for each in people if each.login_id in replaced}
-    for at, person in matcher.found.items() if corrected else ():
-        matcher.found[at] = corrected.get(person.login_id, person)
+    # The matcher has seen some people with their former values. Put back the corrected ones.
+    corrected = {person.login_id: person for person in people if person.login_id in replaced}
+    if corrected:
+        for index, person in matcher.found.items():
+            matcher.found[index] = corrected.get(person.login_id, person)
     return matcher
 
 
-def _note_corrections(
-    plan: Plan, entry: Entry, by_hand: list[Correction], ended: list[str], *, undo: bool
-) -> Entry:
-    """Add a voter's corrections by hand to the plan, and return the entry to import."""
-    plan.by_hand.extend(by_hand)
-    undone = [each.field for each in by_hand if undo]
-    plan.ended_corrections.extend((entry.name, name) for name in ended + undone)
-    return entry if undo else with_corrections(entry, by_hand)
+def _keep_corrections(  # noqa: PLR0913 - each line before and after it was identified
+    plan: Plan,
+    lines: Sequence[Entry],
+    entries: list[Entry],
+    people: Mapping[int, Person],
+    replaced: Replaced,
+    *,
+    undo: bool,
+) -> None:
+    """Add the corrections by hand to the plan, and put their values into `entries` unless `undo`.
+
+    `lines` are the same entries as the file has them, and `people` are by index.
+    """
+    if not replaced:
+        return
+    for index, person in people.items():
+        entry = entries[index]
+        by_hand, ended = compare_corrections(lines[index], entry, person, replaced)
+        plan.by_hand.extend(by_hand)
+        if undo:
+            ended += [correction.field for correction in by_hand]
+        else:
+            entries[index] = with_corrections(entry, by_hand)
+        plan.ended_corrections.extend((entry.name, field_name) for field_name in ended)
 
 
 def _left_out(
@@ -356,94 +436,134 @@ def _left_out(
     people: Sequence[Person],
     replaced: Replaced,
 ) -> list[Voter]:
-    """Return the absent voters who are on these lines beyond doubt."""
-    logins = {voter.name for voter in absent if lines}
-    among = [each for each in people if each.login_id in logins]
-    matcher = _match(Entries(list(lines), []), among, replaced)
-    found = (each for at, each in sorted(matcher.found.items()) if at not in matcher.unanswered)
-    return [each.voter for each in found if each.voter]
+    """Return the absent voters who are, beyond doubt, on the lines that a filter leaves out."""
+    if not lines:
+        return []
+    absent_logins = {voter.name for voter in absent}
+    absent_people = [person for person in people if person.login_id in absent_logins]
+    matcher = _match(Entries(list(lines), []), absent_people, replaced)
+    return [
+        person.voter
+        for index, person in sorted(matcher.found.items())
+        if person.voter and index not in matcher.unanswered
+    ]
 
 
 def _empty_cells(
     entry: Entry, columns: Mapping[str, Sequence[str]], person: Person | None, group: str
 ) -> Iterator[Finding]:
     """Report each empty cell for which a default or the voter's present value is used."""
-    voter = person.voter if person and person.voter and person.voter.number else None
-    for name in entry.empty if entry.name else ():
-        used = {
-            "weight": str(voter.weight) if voter else "1",
-            "group": voter.group if voter else group,
-            "email": person.email if person else "",
-            "member number": person.member_number if person else "",
-        }[name]
-        if used:
-            column = " ".join(columns.get(name, (name,)))
+    if not entry.name or not entry.empty:
+        return
+    voter = person.voter if person and not person.is_unsigned else None
+    fallbacks = {
+        "weight": str(voter.weight) if voter else "1",
+        "group": voter.group if voter else group,
+        "email": person.email if person else "",
+        "member number": person.member_number if person else "",
+    }
+    for field_name in entry.empty:
+        if fallback := fallbacks[field_name]:
+            column = " ".join(columns.get(field_name, (field_name,)))
             message = Message(
                 f"{quoted(entry.name)} has nothing under {quoted(column)}, so "
-                f"{quoted(used)} applies",
+                f"{quoted(fallback)} applies",
                 code="cell-empty",
                 name=entry.name,
                 column=column,
-                value=used,
+                value=fallback,
             )
             yield note(entry.line, message)
 
 
-def _with_groups(entries: Iterable[Entry], roll: Sequence[Voter], group: str) -> Iterator[Entry]:
+def _with_groups(
+    entries: Iterable[Entry], roll: Sequence[Voter], default_group: str
+) -> Iterator[Entry]:
     """Yield the entries with default groups, and with groups spelled as on the roll."""
-    signed = cache(lambda: {voter.name for voter in roll if voter.number})  # rarely needed
-    groups = {voter.group for voter in roll}
-    spelt = {tidy(group): group for group in groups} | {group: group for group in groups}
+
+    @cache
+    def signed_logins() -> set[str]:  # most files name every group, and never need this
+        return {voter.name for voter in roll if voter.number}
+
+    roll_groups = {voter.group for voter in roll}
+    spellings = {tidy(group): group for group in roll_groups}
+    spellings |= {group: group for group in roll_groups}
     for entry in entries:
-        named = entry.group or ("" if entry.name in signed() else group)
-        named = spelt.get(named) or spelt.get(without_leading_zeros(named), named)
-        yield entry if named == entry.group else entry._replace(group=named)
+        group = entry.group
+        if not group and entry.name not in signed_logins():  # a known voter keeps their group
+            group = default_group
+        group = spellings.get(group) or spellings.get(without_leading_zeros(group), group)
+        yield entry if group == entry.group else entry._replace(group=group)
 
 
 def _similar_groups(entries: Sequence[Entry], roll: Sequence[Voter]) -> Iterator[Finding]:
     """Report new groups that look like a typo for another. Their voters would have no vote."""
-    known = dict.fromkeys(voter.group for voter in roll)
+    roll_groups = dict.fromkeys(voter.group for voter in roll)
     sizes = Counter(entry.group for entry in entries if entry.group)
-    lines = {entry.group: entry.line for entry in reversed(entries)}
-    usual = dict[str, str]()
-    for group in (*known, *(group for group, _ in sizes.most_common())):
+    largest_first = [group for group, _ in sizes.most_common()]
+    first_lines = {entry.group: entry.line for entry in reversed(entries)}
+    usual_spellings = dict[str, str]()
+    for group in (*roll_groups, *largest_first):
         normalized = unicodedata.normalize("NFKC", visual_form(group)).casefold().rstrip(".,;: ")
-        other = usual.setdefault(normalized, group)
-        if other != group and group not in known:
+        usual = usual_spellings.setdefault(normalized, group)
+        if usual != group and group not in roll_groups:
             message = Message(
-                f"the groups {quoted(group)} and {quoted(other)} are nearly the same; an "
+                f"the groups {quoted(group)} and {quoted(usual)} are nearly the same; an "
                 "election for one does not include the other",
                 code="groups-similar",
                 one=group,
-                other=other,
+                other=usual,
             )
-            yield Finding(lines[group], message, wrong=False)
+            yield note(first_lines[group], message)
 
 
-def _conflict(
-    entry: Entry,
-    voter: Voter | None,
-    skeletons: dict[str, str],
-    owners: dict[bytes, str],
-    *,
-    only_new: bool,
-) -> str:
-    """Return why an entry cannot be applied; empty if it can."""
-    if not entry.name:
-        return ""
-    owner = next(
-        (owners[k] for k in entry.keys or () if owners.get(k, entry.name) != entry.name), ""
-    )
-    if owner:
-        return Message(
-            f"a key of {quoted(entry.name)} belongs to {quoted(owner)}, who is on the "
-            "roll; if they are one person, correct the name with `quorate roll edit`",
-            code="key-taken",
-            name=entry.name,
-            other=owner,
-        )
-    if voter is None:
-        twin = skeletons.get(visual_form(entry.name))
+class _RollIndex:
+    """The voters on the roll by login id, to tell whether a file's entries can be applied."""
+
+    def __init__(self, people: Iterable[Person], entries: Sequence[Entry]) -> None:
+        self._voters = {person.login_id: person.voter for person in people if person.voter}
+        # The other two indexes are large, and are made only if some entry needs them.
+        self._logins_by_look = dict[str, str]()
+        if any(entry.name not in self._voters for entry in entries):
+            self._logins_by_look = {visual_form(login): login for login in self._voters}
+        self._key_owners = dict[bytes, str]()
+        if any(entry.keys for entry in entries):
+            for login, voter in self._voters.items():
+                keys = (voter.public_key, voter.ballot_key)
+                self._key_owners.update((key, login) for key in keys if key)
+
+    def signed_voter(self, login: str) -> Voter | None:
+        """Return the voter with this login id, if they are on the signed roll."""
+        voter = self._voters.get(login)
+        return voter if voter and voter.number else None
+
+    def take_all_except(self, entries: Iterable[Entry]) -> list[Voter]:
+        """Return the voters who have none of these entries. This uses up the index."""
+        for entry in entries:
+            self._voters.pop(entry.name, None)
+        return list(self._voters.values())
+
+    def conflict(self, entry: Entry, *, only_new: bool) -> Message | None:
+        """Return why an entry cannot be applied, if so."""
+        if not entry.name:  # reading the file has reported that
+            return None
+        for key in entry.keys or ():
+            owner = self._key_owners.get(key, entry.name)
+            if owner != entry.name:
+                return Message(
+                    f"a key of {quoted(entry.name)} belongs to {quoted(owner)}, who is on the "
+                    "roll; if they are one person, correct the name with `quorate roll edit`",
+                    code="key-taken",
+                    name=entry.name,
+                    other=owner,
+                )
+        voter = self._voters.get(entry.name)
+        if voter is None:
+            return self._conflict_of_new(entry)
+        return _conflict_with_voter(entry, voter, only_new=only_new)
+
+    def _conflict_of_new(self, entry: Entry) -> Message | None:
+        twin = self._logins_by_look.get(visual_form(entry.name))
         if twin is not None:
             return Message(
                 f"{entry.name!a} looks the same as {twin!a}, who is on the roll",
@@ -451,15 +571,16 @@ def _conflict(
                 name=ascii(entry.name),
                 other=ascii(twin),
             )
-        return (
-            ""
-            if entry.group
-            else Message(
+        if not entry.group:
+            return Message(
                 f"{quoted(entry.name)} is new, and has no group; see --group",
                 code="group-missing",
                 name=entry.name,
             )
-        )
+        return None
+
+
+def _conflict_with_voter(entry: Entry, voter: Voter, *, only_new: bool) -> Message | None:
     if only_new:
         return Message(
             f"{quoted(entry.name)} is on the roll already ({voter.group})",
@@ -475,7 +596,8 @@ def _conflict(
             number=voter.number,
         )
     if voter.number:
-        return ""
+        return None
+    # A voter who was registered with only a key joins the signed roll if the file has that key.
     if entry.keys is None or entry.keys[0] != voter.public_key:
         return Message(
             f"{quoted(entry.name)} was registered by `quorate voter register` with "
@@ -484,63 +606,55 @@ def _conflict(
             code="registered-with-other-key",
             name=entry.name,
         )
-    return (
-        ""
-        if entry.group
-        else Message(
+    if not entry.group:
+        return Message(
             f"{quoted(entry.name)} has no group; see --group", code="group-missing", name=entry.name
         )
-    )
+    return None
 
 
-def _compare_details(plan: Plan, person: Person, entry: Entry) -> bool:
-    """Add a voter's corrections to the plan. Returns whether there are any."""
-    before = plan.corrections
+def _add_known(plan: Plan, person: Person, voter: Voter, entry: Entry) -> None:
+    """Add a voter who is in the file and on the signed roll, with any changes."""
+    plan.known.append(entry)
+    updates_before = plan.updates
+    _compare_details(plan, person, entry)
+    _compare_signed(plan, voter, entry)
+    if plan.updates == updates_before:
+        plan.same.append(entry)
+
+
+def _compare_details(plan: Plan, person: Person, entry: Entry) -> None:
+    """Add a voter's new name, address and member number to the plan."""
     if entry.display_name != person.display_name:
         plan.renamed.append((person.display_name, entry))
         if entry.number and not are_similar(entry.display_name, person.display_name):
             plan.findings.append(assumed_same(entry, person))
-    if person.is_listed and entry.email not in ("", person.email):
+    if not person.is_listed:  # only the code list can keep the other two
+        return
+    if entry.email and entry.email != person.email:
         plan.readdressed.append((person.email, entry))
         voter = person.voter
         has_code = person.has_code and not entry.keys
         if voter and has_code and not voter.own_keys and leaves_address(person.email, entry.email):
             plan.exposed.append(voter)
-    if person.is_listed and entry.member_number not in ("", person.member_number):
+    if entry.member_number and entry.member_number != person.member_number:
         plan.renumbered.append((person.member_number, entry))
-    return plan.corrections > before
 
 
-def _compare_signed(plan: Plan, voter: Voter, entry: Entry) -> bool:
-    """Add a voter's changes on the signed roll to the plan. Returns whether there are any."""
-    same = True
-    if (entry.group or voter.group, entry.weight or voter.weight) != (voter.group, voter.weight):
+def _compare_signed(plan: Plan, voter: Voter, entry: Entry) -> None:
+    """Add a voter's new group, weight and keys to the plan. The signed roll has those."""
+    has_new_group = entry.group and entry.group != voter.group
+    has_new_weight = entry.weight and entry.weight != voter.weight
+    if has_new_group or has_new_weight:
         plan.changed.append((voter, entry))
-        same = False
-    if entry.keys is not None and entry.keys != (voter.public_key, voter.ballot_key):
-        if voter.own_keys:
-            message = Message(
-                f"{quoted(entry.name)} has replaced these keys and keeps the new ones",
-                code="keeps-own-keys",
-                name=entry.name,
-            )
-            plan.findings.append(Finding(entry.line, message, wrong=False))
-        else:
-            plan.rekeyed.append((voter, entry))
-            same = False
-    return not same
-
-
-def _not_in_file(roll: dict[str, Voter], entries: Iterable[Entry]) -> list[Voter]:
-    """Take the entries' voters out of the roll, and return the rest."""
-    for entry in entries:
-        roll.pop(entry.name, None)
-    return list(roll.values())
-
-
-def _skeletons(logins: Iterable[str]) -> dict[str, str]:
-    return {visual_form(login): login for login in logins}
-
-
-def _key_owners(roll: Iterable[Voter]) -> dict[bytes, str]:
-    return {key: each.name for each in roll for key in (each.public_key, each.ballot_key) if key}
+    if entry.keys is None or entry.keys == (voter.public_key, voter.ballot_key):
+        return
+    if voter.own_keys:
+        message = Message(
+            f"{quoted(entry.name)} has replaced these keys and keeps the new ones",
+            code="keeps-own-keys",
+            name=entry.name,
+        )
+        plan.findings.append(note(entry.line, message))
+    else:
+        plan.rekeyed.append((voter, entry))

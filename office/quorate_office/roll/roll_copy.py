@@ -5,6 +5,9 @@ Rule 1. The copy follows the roll's log from the last row that it saw, and reads
 Rule 2. The log lacks some changes: display names, voters outside the signed roll, and a restore.
         So if the nodes' checksum then differs from the copy's, the whole roll is listed.
 Rule 3. It needs no lock. A row that a slower process has put back fails the next comparison.
+
+The copy is the table `members`, which joins each voter with their entry in the code list. A member
+is *stale* if their row must be written again, such as after a change of that entry.
 """
 
 import json
@@ -19,7 +22,7 @@ from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
 from quorate_client import Client
 from quorate_office.roll.codes_file import Letter
-from quorate_office.roll.csv_import import member_number_key
+from quorate_office.roll.entries import member_number_key
 from quorate_office.roll.stored_codes import ENTRY, StoredCodes
 from quorate_proto.signing.codes import check_of_lookup, derive_lookup, derive_seeds
 from quorate_proto.signing.confusables import visual_form
@@ -34,14 +37,16 @@ _MAX_FOLLOWED_ROWS = 50  # each may have 500 changes, and all are read at once
 _ATTEMPTS = 3
 _INDEXED_AT_ONCE = 10_000  # a transaction rewrites most pages of each index, however few its rows
 _CACHE_KIB = 16_000
+_MEMBER_COLUMNS = 17
+_INSERT_MEMBER = f"INSERT INTO members VALUES ({', '.join('?' * _MEMBER_COLUMNS)})"  # noqa: S608
 _KEYS_VERSION = b"2"
 """Stored behind the cluster's id, so that a copy whose keys were folded otherwise is made again."""
 _LISTING = Lock()
-"""Only saves work: a desk's pages and jobs would each list the same long import."""
+"""This lock only saves work: a desk's pages and jobs would each list the same long import."""
 
 
 class CodeState(StrEnum):
-    """What the code list has of a person."""
+    """Whether the code list has a working code for a person."""
 
     VALID = auto()
     REPLACED = auto()
@@ -78,9 +83,9 @@ def code_state(voter: Voter | None, letter: Letter | None, cluster: bytes) -> Co
 
 
 def in_pages(items: Iterable[T], size: int = PAGE_SIZE) -> Iterator[list[T]]:
-    """Yield lists of items, by default as long as one call to the cluster takes."""
-    left = iter(items)
-    while page := list(islice(left, size)):
+    """Yield the items in lists of `size`. By default that is what one call to the cluster takes."""
+    remaining = iter(items)
+    while page := list(islice(remaining, size)):
         yield page
 
 
@@ -97,15 +102,16 @@ def search_text(name: str, login: str, email: str, member_number: str) -> str:
 
 def trait_hashes(name: str, email: str, member_number: str, login: str) -> list[int | None]:
     """Return the index keys by which one person may be recognised as another."""
-    keys = fold(name), email.lower(), member_number_key(member_number), visual_form(login)
-    return [
-        int.from_bytes(blake2b(key.encode(), digest_size=5).digest()) if key else None
-        for key in keys
-    ]
+    keys = (fold(name), email.lower(), member_number_key(member_number), visual_form(login))
+    return [_short_hash(key) if key else None for key in keys]
+
+
+def _short_hash(text: str) -> int:
+    return int.from_bytes(blake2b(text.encode(), digest_size=5).digest())
 
 
 def mark_stale(codes: StoredCodes, numbers: Iterable[int]) -> None:
-    """Note changes of voters that the roll's log does not have."""
+    """Mark voters as stale, after a change that the roll's log does not have."""
     with codes.store.transaction(sync=False) as database:
         database.executemany(
             """INSERT OR IGNORE INTO stale_members (list, login)
@@ -115,42 +121,58 @@ def mark_stale(codes: StoredCodes, numbers: Iterable[int]) -> None:
 
 
 class RollCopy:
-    """The copy that belongs to one code list."""
+    """The copy of the roll that belongs to one code list. `head` is the roll's latest state."""
 
     def __init__(self, client: Client, codes: StoredCodes, head: GetRollHeadResponse) -> None:
         self._client = client
         self._codes = codes
         self._head = head
-        self._store, self._list = codes.store, codes.name
+        self._store = codes.store
+        self._list = codes.name
 
     def catch_up(self) -> None:
-        """Apply rules 1 and 2."""
-        for _ in range(_ATTEMPTS):
-            if not (known := self._followed()):
-                with self._store.transaction(sync=False):
-                    if not self._followed():  # or somebody else is filling the copy, or reading it
-                        self._empty()
-                break
-            behind = self._head.rows - known[0][0]
-            if not self._head.HasField("checksum") or behind > _MAX_FOLLOWED_ROWS:
-                break
-            self._follow(known[0][0] if behind > 0 else None)
-            if self._has_checksum():
-                return
-            before = self._head
-            self._head = self._client.get_roll_head()
-            if before == self._head:
-                break
-        self._list_all()
+        """Bring the copy up to date: by the roll's log if that is enough, or else by listing it."""
+        if not self._follow_log():
+            self._list_all()
 
     def rebuild(self) -> None:
         """Make the copy again from nothing."""
         self._empty()
         self._list_all()
 
-    def _followed(self) -> list[tuple[int]]:
+    def _follow_log(self) -> bool:
+        """Apply rule 1. Returns whether the copy then has the nodes' checksum."""
+        for _ in range(_ATTEMPTS):
+            rows_seen = self._rows_seen()
+            if rows_seen is None:
+                with self._store.transaction(sync=False):
+                    # Somebody else may have begun to fill the copy, or be reading it.
+                    if self._rows_seen() is None:
+                        self._empty()
+                return False
+            rows_behind = self._head.rows - rows_seen
+            if not self._head.HasField("checksum") or rows_behind > _MAX_FOLLOWED_ROWS:
+                return False
+            self._update_changed(after=rows_seen if rows_behind > 0 else None)
+            if self._has_checksum():
+                return True
+            # Another attempt helps only if the roll has changed meanwhile.
+            former_head = self._head
+            self._head = self._client.get_roll_head()
+            if former_head == self._head:
+                return False
+        return False
+
+    def _rows_seen(self) -> int | None:
+        """Return how many rows of the log the copy has seen. None if it is not this cluster's."""
         sql = "SELECT log_rows FROM roll_heads WHERE list = ? AND cluster = ?"
-        return self._store.query(sql, (self._list, self._head.cluster + _KEYS_VERSION))
+        rows = self._store.query(sql, (self._list, self._head.cluster + _KEYS_VERSION))
+        return int(rows[0][0]) if rows else None
+
+    def _set_rows_seen(self, rows: int) -> None:
+        with self._store.transaction(sync=False) as database:
+            values = (self._list, self._head.cluster + _KEYS_VERSION, rows)
+            database.execute("REPLACE INTO roll_heads VALUES (?, ?, ?)", values)
 
     def _has_checksum(self) -> bool:
         sql = "SELECT coalesce(sum(checksum), 0) FROM member_counts WHERE list = ?"
@@ -159,92 +181,110 @@ class RollCopy:
 
     def _empty(self) -> None:
         with self._store.transaction(sync=False) as database:
-            for table in ("members", "member_counts"):
-                database.execute(f"DELETE FROM {table} WHERE list = ?", (self._list,))  # noqa: S608
+            database.execute("DELETE FROM members WHERE list = ?", (self._list,))
+            database.execute("DELETE FROM member_counts WHERE list = ?", (self._list,))
+            # Listing the roll would not bring back former members, whom only the code list has.
             sql = """INSERT OR IGNORE INTO stale_members (list, login)
                 SELECT list, login FROM codes WHERE list = ?"""
             database.execute(sql, (self._list,))
-            self._set_rows(0)
+            self._set_rows_seen(0)
 
-    def _follow(self, after: int | None) -> None:
+    def _update_changed(self, *, after: int | None) -> None:
+        """Read the stale voters again, and those whom the log names `after` so many rows."""
         sql = """SELECT number FROM stale_members CROSS JOIN members USING (list, login)
             WHERE list = ? AND number"""
         numbers = {number for (number,) in self._store.query(sql, (self._list,))}
-        for row in map(json.loads, () if after is None else self._client.get_roll_log(after=after)):
-            numbers.update(act["number"] for act in row.get("acts", [row]))
+        if after is not None:
+            for row in map(json.loads, self._client.get_roll_log(after=after)):
+                changes = row.get("acts", [row])  # a row is a batch, or a single change
+                numbers.update(change["number"] for change in changes)
         for page in in_pages(numbers):
             sql = """SELECT login FROM json_each(?) CROSS JOIN members ON number = value
                 WHERE +list = ? AND voter IS NOT NULL"""
             copied = self._store.query(sql, (json.dumps(page), self._list))
-            found = {each.name: each for each in voters_by_number(self._client, page)}
-            self._index({login: None for (login,) in copied} | found)
-        self._index_stale()
+            # A copied voter whom the cluster does not return was removed.
+            voters: dict[str, Voter | None] = {login: None for (login,) in copied}
+            voters.update((voter.name, voter) for voter in voters_by_number(self._client, page))
+            self._write_rows(voters)
+        self._rewrite_stale()
         if after is not None:
-            self._set_rows(self._head.rows)
+            self._set_rows_seen(self._head.rows)
 
     def _list_all(self) -> None:
         self._store.query(f"PRAGMA cache_size = -{_CACHE_KIB}")
         with _LISTING:
             if not self._has_checksum():  # or another thread has listed it meanwhile
                 self._copy_voters()
-            self._index_stale()
-            self._set_rows(self._head.rows)
+            self._rewrite_stale()
+            self._set_rows_seen(self._head.rows)
 
     def _copy_voters(self) -> None:
         sql = "SELECT login FROM members WHERE list = ? AND voter IS NOT NULL"
-        unseen = {login for (login,) in self._store.query(sql, (self._list,))}
+        removed = {login for (login,) in self._store.query(sql, (self._list,))}
         for page in in_pages(self._client.list_voters(page_size=PAGE_SIZE), _INDEXED_AT_ONCE):
-            copied = self._copied([each.name for each in page])
-            unseen.difference_update(copied)
-            self._index({each.name: each for each in page if each != copied[each.name]})
-        for logins in in_pages(unseen):
-            self._index(dict.fromkeys(logins))
+            copied = self._copied_voters([voter.name for voter in page])
+            removed.difference_update(copied)
+            self._write_rows({voter.name: voter for voter in page if voter != copied[voter.name]})
+        for logins in in_pages(removed):
+            self._write_rows(dict.fromkeys(logins))
 
-    def _index_stale(self) -> None:
+    def _rewrite_stale(self) -> None:
         sql = "SELECT login FROM stale_members WHERE list = ? LIMIT ?"
         while stale := self._store.query(sql, (self._list, PAGE_SIZE)):
             with self._store.transaction(sync=False):
-                self._index(self._copied([login for (login,) in stale]))
+                self._write_rows(self._copied_voters([login for (login,) in stale]))
 
-    def _copied(self, logins: list[str]) -> dict[str, Voter | None]:
+    def _copied_voters(self, logins: list[str]) -> dict[str, Voter | None]:
+        """Return the voter that the copy has for each login id, or None."""
         sql = """SELECT login, voter FROM json_each(?) CROSS JOIN members ON login = value
             WHERE list = ? AND voter IS NOT NULL"""
         rows = self._store.query(sql, (json.dumps(logins), self._list))
         return dict.fromkeys(logins) | {login: Voter.FromString(voter) for login, voter in rows}
 
-    def _index(self, voters: Mapping[str, Voter | None]) -> None:
-        """Write the rows of some people, by login id. None: they are not on the roll."""
+    def _write_rows(self, voters: Mapping[str, Voter | None]) -> None:
+        """Write the rows of some people, by login id. None means that they are not on the roll."""
         if not voters:
             return
         with self._store.transaction(sync=False) as database:
-            keys = [(each, self._list) for each in voters]
-            chosen = (json.dumps([*voters]), self._list)
-            sql = "SELECT {} FROM json_each(?) CROSS JOIN {} ON login = value WHERE list = ?"
-            listed = database.execute(sql.format(ENTRY, "codes"), chosen)
-            letters = {each.name: each for each in map(Letter._make, listed)}
+            sql = f"""SELECT {ENTRY} FROM json_each(?) CROSS JOIN codes ON login = value
+                WHERE list = ?"""  # noqa: S608
+            entries = database.execute(sql, (json.dumps(list(voters)), self._list))
+            letters = {letter.name: letter for letter in map(Letter._make, entries)}
+            keys = [(login, self._list) for login in voters]
             database.executemany("DELETE FROM members WHERE login = ? AND list = ?", keys)
             database.executemany("DELETE FROM stale_members WHERE login = ? AND list = ?", keys)
             rows = (self._row(voter, letters.get(login)) for login, voter in voters.items())
-            database.executemany(f"INSERT INTO members VALUES (?{', ?' * 16})", filter(None, rows))  # noqa: S608
+            database.executemany(_INSERT_MEMBER, (row for row in rows if row is not None))
 
-    def _row(self, voter: Voter | None, letter: Letter | None) -> tuple[object, ...]:
-        if (who := voter or letter) is None:
-            return ()
-        email, number = (letter.email, letter.member_number) if letter else ("", "")
-        name = (letter and letter.shown_as) or (voter and voter.display_name) or who.name
+    def _row(self, voter: Voter | None, letter: Letter | None) -> tuple[object, ...] | None:
+        """Return a person's row of `members`. None if neither the roll nor the list has them."""
+        person = voter or letter
+        if person is None:
+            return None
+        email = letter.email if letter else ""
+        member_number = letter.member_number if letter else ""
+        display_name = letter.shown_as if letter else ""
+        if not display_name and voter:
+            display_name = voter.display_name
+        display_name = display_name or person.name
+        # The separator sorts before every letter, so "Ann Zed" comes before "Anna Bell".
+        sort_key = "\x01".join(map(fold, display_name.split()))
         return (
-            *(self._list, who.name, who.number, who.group, who.weight or 1, name, email, number),
+            self._list,
+            person.name,
+            person.number,
+            person.group,
+            person.weight or 1,
+            display_name,
+            email,
+            member_number,
             code_state(voter, letter, self._head.cluster),
-            *((voter.SerializeToString(), _checksum_term(voter)) if voter else (None, 0)),
-            "\x01".join(map(fold, name.split())),
-            search_text(name, who.name, email, number),
-            *trait_hashes(name, email, number, who.name),
+            voter.SerializeToString() if voter else None,
+            _checksum_term(voter) if voter else 0,
+            sort_key,
+            search_text(display_name, person.name, email, member_number),
+            *trait_hashes(display_name, email, member_number, person.name),
         )
-
-    def _set_rows(self, rows: int) -> None:
-        with self._store.transaction(sync=False) as database:
-            values = self._list, self._head.cluster + _KEYS_VERSION, rows
-            database.execute("REPLACE INTO roll_heads VALUES (?, ?, ?)", values)
 
 
 def _checksum_term(voter: Voter) -> int:

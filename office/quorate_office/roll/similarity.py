@@ -1,4 +1,11 @@
-"""Tells another spelling of a name from the name of another person."""
+"""Tells another spelling of a name from the name of another person.
+
+There are three tests, for three purposes:
+
+- `are_similar` confirms a match that a member number or an account has suggested.
+- `is_variant` needs no other evidence, so it also avoids the names of relatives.
+- `look_alike` is the loosest. It only decides whether to ask the officer.
+"""
 
 import re
 from difflib import SequenceMatcher
@@ -9,14 +16,15 @@ from quorate_counting.vocabulary import in_order
 from quorate_proto.signing.folding import fold
 
 MIN_RESEMBLANCE = 0.75
-"""Of a corrected spelling, by difflib's ratio. Jon and John have 0.86, Jon and Jan 0.67."""
+"""The least difflib ratio of a corrected spelling. Jon and John have 0.86, Jon and Jan 0.67."""
 MIN_TYPO_CHECK_LENGTH = 8
 """In a shorter name, a typo cannot be distinguished from a different name."""
 UMLAUTS = {"ä": "ae", "ö": "oe", "ü": "ue", "Ä": "ae", "Ö": "oe", "Ü": "ue", "ß": "ss"}
 UMLAUTS |= {"ø": "oe", "Ø": "oe"}
 NAMESAKE_SUFFIX = re.compile(r" \([^()]*\)$")
+"""An addition that makes a name unique, as in `Ann Lee (2)`."""
 _MIN_SHORT_FORM = 3  # Rob for Robert
-_GENERATIONS = frozenset(in_order("import.generations"))
+_GENERATIONS = frozenset(in_order("import.generations"))  # such as Jr and Sr
 _MIN_FIRST_NAME_LENGTH = 5  # in a shorter one, another letter makes another person: Tim and Tom
 _MAX_WORDS = 4
 _PREFIX_CHARS = 3
@@ -32,7 +40,8 @@ def are_similar(one: str, other: str) -> bool:
     if "".join(_words(one)) == "".join(_words(other)):
         return True
     fewer, more = sorted((_words(one), _words(other)), key=len)
-    if _differ_in_generation(fewer, more) or len(fewer) <= 1 < len(more):
+    is_single_word = len(fewer) <= 1 < len(more)
+    if is_single_word or _differ_in_generation(fewer, more):
         return False
     for word in fewer:
         closest = max(more, key=partial(_resemblance, word))
@@ -60,29 +69,44 @@ def is_variant(one: str, other: str, *, typos: bool = True) -> bool:
         fewer, more = sorted(spellings, key=len)
         if not fewer or _differ_in_generation(fewer, more):
             return False
-        left = [word for word in fewer if word not in more]
-        if not left or "".join(fewer) == "".join(more):
+        unmatched = [word for word in fewer if word not in more]
+        if not unmatched or "".join(fewer) == "".join(more):
             return True
-        for word in set(more).difference(fewer) if len(left) == 1 < len(fewer) else ():
-            ends = (fewer[0], more[0]), (fewer[-1], more[-1])
-            if len(fewer) < len(more) and (left[0], word) not in ends:
-                continue  # John Smith is not Mary J. Smith
-            short, long = sorted((left[0], word), key=len)
-            is_shortened = long.startswith(short) and len(long) - len(short) > 1
-            is_first = left[0] == fewer[0] or word == more[0]
-            if is_shortened and (is_first or len(short) == 1):
-                return True
-            if typos and _is_misspelt(short, long, is_first_name=is_first):
-                return True
+        has_one_other_word = len(unmatched) == 1 and len(fewer) > 1
+        if has_one_other_word and _has_counterpart(unmatched[0], fewer, more, typos=typos):
+            return True
+    return False
+
+
+def _has_counterpart(word: str, fewer: list[str], more: list[str], *, typos: bool) -> bool:
+    """Return whether a word of the name `fewer` is in the name `more`, shortened or misspelt."""
+    for other in set(more).difference(fewer):
+        are_both_first = word == fewer[0] and other == more[0]
+        are_both_last = word == fewer[-1] and other == more[-1]
+        if len(fewer) < len(more) and not (are_both_first or are_both_last):
+            continue  # John Smith is not Mary J. Smith
+        short, long = sorted((word, other), key=len)
+        is_shortened = long.startswith(short) and len(long) - len(short) > 1
+        is_first_name = word == fewer[0] or other == more[0]
+        is_initial = len(short) == 1
+        if is_shortened and (is_first_name or is_initial):
+            return True
+        if typos and _is_misspelt(short, long, is_first_name=is_first_name):
+            return True
     return False
 
 
 def _is_misspelt(short: str, long: str, *, is_first_name: bool) -> bool:
+    """Return whether two words differ by one letter that does not make another first name."""
     if len(long) < _MIN_SHORT_FORM or _shortened(short).isdisjoint(_shortened(long)):
         return False
-    is_feminine = long == f"{short}a" or (short[:-1] == long[:-1] and "a" in short[-1] + long[-1])
-    is_another = len(short) == len(long) < _MIN_FIRST_NAME_LENGTH and set(short) != set(long)
-    return not (is_first_name and (is_feminine or is_another))
+    if not is_first_name:
+        return True
+    adds_final_a = long == f"{short}a"  # Paul and Paula
+    swaps_final_a = short[:-1] == long[:-1] and "a" in (short[-1], long[-1])  # Mario and Maria
+    are_short = len(short) == len(long) < _MIN_FIRST_NAME_LENGTH
+    is_other_short_name = are_short and set(short) != set(long)  # Tim and Tom, unlike Jon and Jno
+    return not (adds_final_a or swaps_final_a or is_other_short_name)
 
 
 def variant_keys(name: str, *, is_query: bool) -> set[str]:
@@ -90,7 +114,11 @@ def variant_keys(name: str, *, is_query: bool) -> set[str]:
     keys = set[str]()
     for words in _spellings(name):
         keys.add("".join(words))
-        keys.update(f"{word} {(len(words) == 1) == is_query}" for word in words)  # Ann, Ann Lee
+        # This flag makes a one-word name meet longer ones, as Ann meets Ann Lee. Two longer names
+        # do not meet for sharing one word.
+        flag = (len(words) == 1) == is_query
+        keys.update(f"{word} {flag}" for word in words)
+        # One word with the initial of another, such as "lee a.", survives most variants.
         keys.update(f"{word} {other[0]}." for word, other in permutations(words[:_MAX_WORDS], 2))
     numbers = " ".join(_numbers(name))
     return {key + numbers for key in keys} | typo_variants(name)
@@ -98,20 +126,30 @@ def variant_keys(name: str, *, is_query: bool) -> set[str]:
 
 def variant_searches(name: str) -> list[str]:
     """Return texts for which a search of the members finds the names that look like this one."""
-    words = [word for word in _words(name) if word[1:] and word not in _TITLES][:_MAX_WORDS]
-    starts = " ".join(word[:_PREFIX_CHARS] for word in words)
-    return [" ".join(words), starts, f"{words[0][:2]} {words[-1]}", *words] if words else []
+    words = [word for word in _words(name) if len(word) > 1 and word not in _TITLES][:_MAX_WORDS]
+    if not words:
+        return []
+    prefixes = " ".join(word[:_PREFIX_CHARS] for word in words)
+    short_first_and_last = f"{words[0][:2]} {words[-1]}"
+    return [" ".join(words), prefixes, short_first_and_last, *words]
 
 
 def may_be_relatives(one: str, other: str) -> bool:
     """Return whether names differ as within a family: Tim and Tom, Paul and Paula, or by `Jr`."""
-    mine = _words(one)
-    theirs = _words(other)
-    return _differ_in_generation(mine, theirs) or not any(
-        first[-1] == word[-1] and _resemblance(first, word) >= MIN_RESEMBLANCE
-        for name, words in ((mine, theirs), (theirs, mine))
-        for first in name[:1]
-        for word in words
+    one_words = _words(one)
+    other_words = _words(other)
+    if _differ_in_generation(one_words, other_words):
+        return True
+    return not (_has_first_name(one_words, other_words) or _has_first_name(other_words, one_words))
+
+
+def _has_first_name(name: list[str], other: list[str]) -> bool:
+    """Return whether `other` has a word that resembles the first name, and ends like it."""
+    if not name:
+        return False
+    first = name[0]
+    return any(
+        first[-1] == word[-1] and _resemblance(first, word) >= MIN_RESEMBLANCE for word in other
     )
 
 
@@ -133,6 +171,7 @@ def typo_variants(name: str) -> set[str]:
 
 
 def _shortened(text: str) -> set[str]:
+    """Return a text, and each text that lacks one of its letters."""
     return {text, *(text[:place] + text[place + 1 :] for place in range(len(text)))}
 
 
@@ -144,15 +183,19 @@ def spell_out(name: str) -> str:
 def first_name(name: str) -> str:
     """Return the first of several words, as it is compared. A name with digits has none."""
     words = _words(name)
-    return words[0] if words[1:] and not any(map(str.isdecimal, "".join(words))) else ""
+    has_digits = any(map(str.isdecimal, "".join(words)))
+    return words[0] if len(words) > 1 and not has_digits else ""
 
 
 def _spellings(name: str) -> tuple[list[str], list[str]]:
     """Return a name's words without titles and apostrophes: with ü as u, and as ue."""
     name = re.sub("['\u2019]", "", name)
     words = [word for word in _words(name) if word not in _TITLES]
-    spelt = name.translate(_SPELT_OUT)
-    return words, words if spelt == name else _spellings(spelt)[0]
+    spelt_out = name.translate(_SPELT_OUT)
+    if spelt_out == name:
+        return words, words
+    spelt_out_words, _ = _spellings(spelt_out)
+    return words, spelt_out_words
 
 
 def _numbers(name: str) -> list[str]:
@@ -162,7 +205,8 @@ def _numbers(name: str) -> list[str]:
 def _words(name: str) -> list[str]:
     """Return a name's words without case and accents, beginning with the first name."""
     last, _, first = NAMESAKE_SUFFIX.sub("", name).partition(",")
-    return list(filter(None, map(fold, re.split(r"[\s.,-]+", f"{first} {last}"))))
+    words = [fold(word) for word in re.split(r"[\s.,-]+", f"{first} {last}")]
+    return [word for word in words if word]
 
 
 def _differ_in_generation(one: list[str], other: list[str]) -> bool:
@@ -175,6 +219,7 @@ def _is_short_form(one: str, other: str) -> bool:
 
 
 def _resemblance(one: str, other: str) -> float:
+    """Return how alike two words are, from 0 to 1. Numbers are either equal or different."""
     if any(map(str.isdecimal, one + other)):
-        return float(one.lstrip("0") == other.lstrip("0"))
+        return 1.0 if one.lstrip("0") == other.lstrip("0") else 0.0
     return SequenceMatcher(None, one, other).ratio()

@@ -1,5 +1,7 @@
 """A code list's rows in the store, kept in step with its file.
 
+Officers may edit, replace or delete the file. To *take it up* is to store such changes.
+
 Rule 1. The store is changed first, and then the file is replaced, atomically and with mode 0600.
 Rule 2. A file that somebody else has changed or deleted is taken up, except over rows that it has
         yet to get. A code that it lacks becomes an intent, and so returns if the roll accepts it.
@@ -30,8 +32,11 @@ REWRITTEN = (
     "warning: %s: %s earlier voters' rows were deleted, and are written again from office.sqlite; "
     "the file does not have only new voters, so take care to send no letter twice"
 )
+"""The log message for rows that return to the file. It takes the path, and how many they are."""
 ENTRY = "number, login, group_name, weight, code, salt, email, shown_as, member_number"
 """The columns of a `Letter`."""
+_ENTRY_VALUES = ", ".join("?" for _ in ALL_COLUMNS)
+_EXCLUDED_ENTRY = ", ".join(f"excluded.{column}" for column in ENTRY.split(", "))
 NOT_SENT = -1
 """The `seq` of an intent for which no batch is under way."""
 _ALWAYS_READ_BYTES = 256 << 10  # a quick edit may leave a file's size and times as they were
@@ -52,37 +57,50 @@ class Intent(StrEnum):
 
 
 class _Status(NamedTuple):
+    """How far a list's file has followed the store."""
+
     revision: int = 0
+    """The number of changes of the list."""
     written: int = 0
+    """The last revision that the file has got."""
     stamp: str = ""
+    """The file's size, inode and times, as last seen. It is empty for a missing file."""
     hash: bytes = b""
+    """The hash of the file's content, as last seen."""
+
+    def has_same_file(self, other: "_Status") -> bool:
+        return (self.written, self.stamp, self.hash) == (other.written, other.stamp, other.hash)
 
 
 class StoredCodes:
     """One list in a store. Everything here raises LocalError."""
 
     def __init__(self, store: Store, path: Path) -> None:
-        self.store, self.path, self.name = store, path, path.name
+        self.store = store
+        self.path = path
+        self.name = path.name
 
     @property
     def status(self) -> _Status:
         """The list's revision, and what is known of its file."""
         sql = "SELECT revision, written, stamp, hash FROM code_lists WHERE list = ?"
-        return _Status(*next(iter(self.store.query(sql, (self.name,))), ()))
+        rows = self.store.query(sql, (self.name,))
+        return _Status(*rows[0]) if rows else _Status()
 
     def __iter__(self) -> Iterator[Letter]:
         """Iterate in the order of the file."""
         sql = f"SELECT rowid, {ENTRY} FROM codes WHERE rowid > ? AND +list = ? ORDER BY 1 LIMIT ?"
-        after = 0
-        while rows := self.store.query(sql, (after, self.name, _PAGE_ROWS)):
-            for _, number, login, group, *rest in rows:
+        last_row_id = 0
+        while rows := self.store.query(sql, (last_row_id, self.name, _PAGE_ROWS)):
+            for row_id, number, login, group, *rest in rows:
+                last_row_id = row_id
                 yield Letter(number, login, sys.intern(group), *rest)
-            after = rows[-1][0]
 
     def get(self, login: str) -> Letter | None:
         """Return a voter's entry."""
         sql = f"SELECT {ENTRY} FROM codes WHERE login = ? AND list = ?"
-        return next(map(Letter._make, self.store.query(sql, (login, self.name))), None)
+        rows = self.store.query(sql, (login, self.name))
+        return Letter(*rows[0]) if rows else None
 
     def in_group(self, group: str) -> list[str]:
         """Return the login ids of a group's entries."""
@@ -104,31 +122,33 @@ class StoredCodes:
         with self.store.transaction() as database:
             status = self.status
             self._put(database, letters, drop, status.revision + 1)
-            self._set(status._replace(revision=status.revision + 1))
+            self._set_status(status._replace(revision=status.revision + 1))
 
     def intend(self, kind: Intent, letters: Iterable[Letter], *, may_arrive: bool = True) -> None:
         """Store intents. Without `may_arrive`, no batch is under way for them."""
-        columns = f"list, kind, seq, {ENTRY}"
         seq = None if may_arrive else NOT_SENT
+        sql = f"REPLACE INTO intents (list, kind, seq, {ENTRY}) VALUES (?, ?, ?, {_ENTRY_VALUES})"
         with self.store.transaction() as database:
-            database.executemany(
-                f"REPLACE INTO intents ({columns}) VALUES (?, ?, ?{', ?' * len(ALL_COLUMNS)})",
-                ((self.name, kind, seq, *letter) for letter in letters),
-            )
+            database.executemany(sql, ((self.name, kind, seq, *letter) for letter in letters))
 
     def offer(self, letters: Iterable[Letter]) -> None:
         """Let the codes of a discarded list return if the roll accepts them, as by rule 2."""
         with self.store.transaction():
-            sql = "SELECT number FROM erased_numbers WHERE list = ?"
-            banned = {number for (number,) in self.store.query(sql, (self.name,))}
-            other = [it for it in letters if it.number not in banned and self.get(it.name) != it]
-            self.intend(Intent.CODE, other, may_arrive=False)
+            erased = self._erased_numbers()
+            differing = [
+                letter
+                for letter in letters
+                if letter.number not in erased and self.get(letter.name) != letter
+            ]
+            self.intend(Intent.CODE, differing, may_arrive=False)
 
     def erase(self, login: str, *, keeps_number: bool) -> None:
-        """Replace a person's entry by its number, and delete their intents."""
+        """Delete a person's entry and intents, and remember their numbers for rule 3.
+
+        With `keeps_number`, the file keeps a row that has only the entry's number.
+        """
         with self.store.transaction() as database:
-            for table in ("intents", "codes"):
-                is_listed = keeps_number and table == "codes"
+            for table, is_listed in (("intents", False), ("codes", keeps_number)):
                 database.execute(
                     f"""REPLACE INTO erased_numbers SELECT list, number, {is_listed}
                     FROM {table} WHERE login = ? AND list = ?""",
@@ -138,101 +158,136 @@ class StoredCodes:
             self.change((), [login])
 
     def content(self) -> bytes:
-        """Return the list as a file."""
+        """Return the list as a file. It ends with the last optional column that anybody uses."""
         with self.store.reading() as database:
-            [used] = database.execute(
+            [optional_columns] = database.execute(
                 """SELECT max(email != ''), max(shown_as != ''), max(member_number != '')
                 FROM codes WHERE +list = ?""",
                 (self.name,),
             )
-            width = len(COLUMNS) + max((at for at, has in enumerate(used, 1) if has), default=0)
+            used = [count for count, is_used in enumerate(optional_columns, 1) if is_used]
+            width = len(COLUMNS) + max(used, default=0)
             sql = "SELECT number FROM erased_numbers WHERE list = ? AND is_listed ORDER BY rowid"
             erased = [number for (number,) in self.store.query(sql, (self.name,))]
             return format_codes(self, erased, width)
 
     def write(self) -> None:
         """Give the file the changes that it lacks. The file of an empty list is deleted."""
-        while (before := self.status).written < before.revision:
-            with self.store.reading():
-                before = self.status
-                content = self.content() if self.has_rows() else b""
-            with writing(self.path), AtomicFile(self.path) as new:
-                new.file.write(content)
-                new.file.flush()
-                with self.store.transaction(sync=False):
-                    if self.store.is_on_disk:
-                        self.take_up()
-                    if (now := self.status)[1:] != before[1:]:  # the file is no longer the same
-                        continue
-                    if content:
-                        new.commit()
-                    elif self.path.is_file():
-                        self.path.unlink()
-                    new.discard_others()  # a writer who is still alive will begin again
-                    self._set(_Status(now.revision, before.revision, self._stamp(), _hash(content)))
-                    return
+        while True:
+            status = self.status
+            if status.written >= status.revision or self._try_writing():
+                return
+
+    def _try_writing(self) -> bool:
+        """Replace the file. Returns False if somebody else has changed it meanwhile."""
+        # Making the content is slow, so other writers are kept out only for the last step.
+        with self.store.reading():
+            before = self.status
+            content = self.content() if self.has_rows() else b""
+        with writing(self.path), AtomicFile(self.path) as new:
+            new.file.write(content)
+            new.file.flush()
+            with self.store.transaction(sync=False):
+                if self.store.is_on_disk:
+                    self.take_up()
+                latest = self.status
+                if not latest.has_same_file(before):
+                    return False
+                if content:
+                    new.commit()
+                elif self.path.is_file():
+                    self.path.unlink()
+                new.discard_others()  # a writer who is still alive will begin again
+                self._set_status(
+                    _Status(latest.revision, before.revision, self._stamp(), _hash(content))
+                )
+                return True
 
     def take_up(self) -> None:
-        """Apply rules 2 and 3."""
-        status = self.status
-        stamp = self._stamp()
-        if stamp == status.stamp and (not stamp or int(stamp.split()[0]) > _ALWAYS_READ_BYTES):
-            return
-        if stamp == status.stamp and _hash(self._read()) == status.hash:
+        """Read other people's changes of the file into the store, by rules 2 to 4."""
+        if self._is_file_unchanged():
             return
         with self.store.transaction() as database:
             status = self.status
             stamp = self._stamp()
             content = self._read()
-            if not stamp and self.store.is_shared and self.name == OWN_LIST:
+            if not stamp and self.store.is_shared and self.name == OWN_LIST:  # rule 4
                 if status.stamp and self.has_rows():
                     log.warning(REWRITTEN, self.path, "the")
                 status = status._replace(revision=status.revision + 1)
             elif _hash(content) != status.hash:
-                is_whole = self._merge(database, *parse_codes(content, self.path), status.written)
-                is_written = is_whole and status.written == status.revision
+                letters, erased = parse_codes(content, self.path)
+                is_taken_as_is = self._merge(database, letters, erased, status.written)
+                is_file_complete = is_taken_as_is and status.written == status.revision
                 revision = status.revision + 1
-                status = _Status(revision, revision if is_written else status.written)
-            self._set(status._replace(stamp=stamp, hash=_hash(content)))
+                status = _Status(revision, revision if is_file_complete else status.written)
+            self._set_status(status._replace(stamp=stamp, hash=_hash(content)))
+
+    def _is_file_unchanged(self) -> bool:
+        status = self.status
+        stamp = self._stamp()
+        if stamp != status.stamp:
+            return False
+        if not stamp:
+            return True
+        size = int(stamp.split()[0])
+        return size > _ALWAYS_READ_BYTES or _hash(self._read()) == status.hash
 
     def _merge(
         self,
         database: sqlite3.Connection,
         letters: dict[str, Letter],
-        erased: list[int],
+        erased_in_file: list[int],
         written: int,
     ) -> bool:
-        """Take up a file's rows. Returns whether rule 3 has left them as they are."""
+        """Take up a file's rows, and use up `letters`. Returns whether rule 3 has changed none.
+
+        `written` is the last revision that the file had got.
+        """
         sql = "REPLACE INTO erased_numbers VALUES (?, ?, 1)"
-        database.executemany(sql, ((self.name, number) for number in erased))
-        sql = "SELECT number FROM erased_numbers WHERE list = ?"
-        banned = {number for (number,) in database.execute(sql, (self.name,))}
-        revived = [each.name for each in letters.values() if each.number in banned]
-        for login in revived:
+        database.executemany(sql, ((self.name, number) for number in erased_in_file))
+        erased = self._erased_numbers()
+        is_outdated = self._remove_outdated(database, letters, erased)
+
+        displaced = list[Letter]()
+        dropped = list[str]()
+        sql = f"SELECT revision, {ENTRY} FROM codes WHERE +list = ?"
+        for revision, *values in database.execute(sql, (self.name,)):
+            stored = Letter(*values)
+            in_file = letters.get(stored.name)
+            is_erased = stored.number in erased
+            is_newer_than_file = revision > written
+            if not is_erased and (in_file == stored or is_newer_than_file):
+                letters.pop(stored.name, None)
+                continue
+            if in_file is None:
+                dropped.append(stored.name)
+            has_code = in_file and in_file.number == stored.number and in_file.code == stored.code
+            if not has_code and not is_erased:
+                displaced.append(stored)
+        self.intend(Intent.CODE, displaced, may_arrive=False)
+        self._put(database, letters.values(), dropped, revision=0)
+        return not is_outdated
+
+    def _remove_outdated(
+        self, database: sqlite3.Connection, letters: dict[str, Letter], erased: set[int]
+    ) -> bool:
+        """Apply rule 3 to a file's `letters`. Returns whether that has changed any."""
+        erased_logins = [letter.name for letter in letters.values() if letter.number in erased]
+        for login in erased_logins:
             del letters[login]
+        has_former_address = False
         sql = """SELECT login, former, email FROM corrections JOIN codes USING (list, login)
             WHERE list = ? AND field = 'email' AND former != email"""
         for login, former, email in database.execute(sql, (self.name,)):
             if login in letters and letters[login].email == former:
                 letters[login] = letters[login]._replace(email=email)
-                revived.append(login)
-        displaced = list[Letter]()
-        dropped = list[str]()
-        sql = f"SELECT revision, {ENTRY} FROM codes WHERE +list = ?"
-        for revision, *row in database.execute(sql, (self.name,)):
-            ours = Letter(*row)
-            theirs = letters.get(ours.name)
-            if ours.number not in banned and (theirs == ours or revision > written):
-                letters.pop(ours.name, None)
-                continue
-            if theirs is None:
-                dropped.append(ours.name)
-            is_kept = theirs and (theirs.number, theirs.code) == (ours.number, ours.code)
-            if not is_kept and ours.number not in banned:
-                displaced.append(ours)
-        self.intend(Intent.CODE, displaced, may_arrive=False)
-        self._put(database, letters.values(), dropped, 0)
-        return not revived
+                has_former_address = True
+        return bool(erased_logins) or has_former_address
+
+    def _erased_numbers(self) -> set[int]:
+        sql = "SELECT number FROM erased_numbers WHERE list = ?"
+        return {number for (number,) in self.store.query(sql, (self.name,))}
 
     def _put(
         self,
@@ -243,14 +298,15 @@ class StoredCodes:
     ) -> None:
         sql = "DELETE FROM codes WHERE login = ? AND list = ?"
         database.executemany(sql, ((login, self.name) for login in drop))
-        values = f"(?1, {', '.join(f'?{at + 3}' for at in range(len(ALL_COLUMNS)))})"
+        # Unlike REPLACE, an update keeps the row id, and so the entry's place in the file.
         database.executemany(
-            f"""INSERT INTO codes (list, revision, {ENTRY}) VALUES (?2, {values[1:]}
-            ON CONFLICT (login, list) DO UPDATE SET (revision, {ENTRY}) = {values}""",
-            ((revision, self.name, *letter) for letter in letters),
+            f"""INSERT INTO codes (list, revision, {ENTRY}) VALUES (?, ?, {_ENTRY_VALUES})
+            ON CONFLICT (login, list) DO UPDATE
+            SET (revision, {ENTRY}) = (excluded.revision, {_EXCLUDED_ENTRY})""",
+            ((self.name, revision, *letter) for letter in letters),
         )
 
-    def _set(self, status: _Status) -> None:
+    def _set_status(self, status: _Status) -> None:
         self.store.query("REPLACE INTO code_lists VALUES (?, ?, ?, ?, ?)", (self.name, *status))
 
     def _read(self) -> bytes:
@@ -258,13 +314,13 @@ class StoredCodes:
 
     def _stamp(self) -> str:
         try:
-            found = self.path.stat()
+            stat = self.path.stat()
         except (FileNotFoundError, NotADirectoryError):
             return ""
         except OSError as error:
             raise read_error(self.path, error) from error
-        return f"{found.st_size} {found.st_ino} {found.st_mtime_ns} {found.st_ctime_ns}"
+        return f"{stat.st_size} {stat.st_ino} {stat.st_mtime_ns} {stat.st_ctime_ns}"
 
 
 def _hash(content: bytes) -> bytes:
-    return content and sha256(content).digest()
+    return sha256(content).digest() if content else b""

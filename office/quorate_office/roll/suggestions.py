@@ -1,4 +1,4 @@
-"""Columns of a member list whose headings we know, but which an import does not read unasked.
+"""Suggests columns whose headings are known, but which an import does not read unasked.
 
 Reading them would change what a script imports. So the desk proposes them, and the command names
 the option that reads them.
@@ -10,7 +10,7 @@ from shlex import quote
 from quorate_common.messages import Message
 from quorate_counting.formats.table import Row, fold, heading_key
 from quorate_counting.vocabulary import Headings
-from quorate_office.roll.columns import ACCOUNT, Columns, are_numbers
+from quorate_office.roll.columns import ACCOUNT, Columns, are_numbers, holds_for_most, used_places
 from quorate_office.roll.findings import Finding, note
 from quorate_office.roll.shares.notation import is_share
 
@@ -27,57 +27,59 @@ def _are_words(cells: Cells) -> bool:
 
 
 def _are_addresses(cells: Cells) -> bool:
-    return 2 * sum("@" in cell for cell in cells) > len(cells)
+    return holds_for_most(lambda cell: "@" in cell, cells)
 
 
 def _are_shares(cells: Cells) -> bool:
-    return 2 * sum(map(is_share, cells)) > len(cells)
+    return holds_for_most(is_share, cells)
 
 
 def _mostly_differ(cells: Cells) -> bool:
     return 2 * len(set(cells)) > len(cells)
 
 
+def _are_anything(_cells: Cells) -> bool:
+    return True
+
+
 _OTHER_FIELDS: dict[str, tuple[Headings, Callable[[Cells], bool]]] = {
-    "member number": (
-        Headings("<member_headings.member_number>"),
-        _mostly_differ,
-    ),
+    "member number": (Headings("<member_headings.member_number>"), _mostly_differ),
     "email": (Headings("<member_headings.email>|<import.email>"), _are_addresses),
     "weight": (Headings("<member_headings.weight>|<import.weight>"), _are_shares),
-    "group": (Headings("<member_headings.group>"), bool),
+    "group": (Headings("<member_headings.group>"), _are_anything),
     ACCOUNT: (Headings("<member_headings.account>"), _mostly_differ),
 }
-"""Each field's headings, and what its cells must be like."""
+"""Each field's headings, and the test that its cells must pass."""
 
 
 def suggest_columns(header: Row, rows: Sequence[Row], columns: Columns) -> Columns:
     """Return columns for the fields that `columns` lacks, and for the name if it has only half."""
-    used = {place for places in columns.values() for place in places}
+    used = used_places(columns)
     sample = rows[:_SAMPLE_ROWS]
 
-    def find(headings: Headings, fits: Callable[[Cells], bool]) -> list[int]:
+    def take_column(headings: Headings, fits: Callable[[Cells], bool]) -> list[int]:
         for place, title in enumerate(header.cells):
             if place in used or not heading_key(title) or title not in headings:
                 continue
-            cells = [cell for row in sample if (cell := row.text([place]))]
-            if cells and fits(cells):
+            cells = [row.text([place]) for row in sample]
+            filled = [cell for cell in cells if cell]
+            if filled and fits(filled):
                 used.add(place)
                 return [place]
         return []
 
-    found = Columns()
-    name = columns.get("name") or find(_NAME, _are_words)
+    suggested = Columns()
+    name = columns.get("name") or take_column(_NAME, _are_words)
     if len(name) <= 1:
-        first = find(_FIRST_NAME, _are_words)
-        last = find(_LAST_NAME, _are_words)
+        first = take_column(_FIRST_NAME, _are_words)
+        last = take_column(_LAST_NAME, _are_words)
         name = _whole_name(header, sample, name, first, last)
     if name and name != columns.get("name"):
-        found["name"] = name
+        suggested["name"] = name
     for field, (headings, fits) in _OTHER_FIELDS.items():
-        if field not in columns and (places := find(headings, fits)):
-            found[field] = places
-    return found
+        if field not in columns and (places := take_column(headings, fits)):
+            suggested[field] = places
+    return suggested
 
 
 def _whole_name(
@@ -85,13 +87,14 @@ def _whole_name(
 ) -> list[int]:
     """Return the columns that form the name. "Nombre" or "Naam" may be all of it, or a half."""
     if first and last:
-        is_half = name and header.text(name) in _FIRST_NAME
-        return first + last if is_half or not name else name
+        if not name or header.text(name) in _FIRST_NAME:
+            return first + last
+        return name
     half = first or last
     if not name or not half:
         return name
-    contained = sum(fold(row.text(half)) in fold(row.text(name)) for row in rows)
-    if 2 * contained > len(rows):
+    with_whole_name = [row for row in rows if fold(row.text(half)) in fold(row.text(name))]
+    if 2 * len(with_whole_name) > len(rows):
         return name
     return first + name if first else name + last
 

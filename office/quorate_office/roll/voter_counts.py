@@ -15,10 +15,16 @@ from quorate_office.roll.shares.units import share_settings
 
 
 def count_voters(client: Client, folder: Path | None = None) -> VoterCounts:
-    """Count the signed roll's voters. Without a folder that has a code list, this reads it all."""
-    with suppress(LocalError):  # a damaged code list is no reason to hold up an election
-        if folder is not None and (codes := open_codes(folder / CODES_FILE)).exists:
-            return Directory(client, codes).count_signed()
+    """Count the signed roll's voters, by group and weight.
+
+    The folder's code list has a copy of the roll, which is quick to count. Without one, this
+    replays the roll's whole log.
+    """
+    if folder is not None:
+        with suppress(LocalError):  # a damaged code list is no reason to hold up an election
+            codes = open_codes(folder / CODES_FILE)
+            if codes.exists:
+                return Directory(client, codes).count_signed()
     return Counter(replay_roll(client.get_roll_log()).values())
 
 

@@ -1,6 +1,9 @@
 """The electorate of an announced election or a meeting: its codes, and its changes.
 
 Every change is safe to repeat, and raises LocalError if the cluster refuses it.
+
+An entry is a `Voter` whose `group` gives its kind: a member, a guest, or a member with own keys. An
+entry without a salt was erased.
 """
 
 from collections.abc import Collection, Iterable, Iterator, Mapping
@@ -53,8 +56,18 @@ from quorate_record.meetings import card_name
 
 _DONE = PutRollBatchOutcome.DONE
 _LOOKED_UP_SINGLY = 20  # more voters are read from the copy of the roll
-_in_step = dict[bytes, tuple[bytes, bytes, Collection[str]]]()
-"""By meeting, the heads and groups of its last complete `sync`. A door calls that every second."""
+
+
+class _SyncState(NamedTuple):
+    """Everything that a meeting's `sync` depends on."""
+
+    roll_root: bytes
+    electorate_root: bytes
+    groups: Collection[str]
+
+
+_in_step = dict[bytes, _SyncState]()
+"""The state of each meeting's last complete `sync`. The check-in page calls that every second."""
 
 
 class Replaced(StrEnum):
@@ -68,10 +81,11 @@ class Replaced(StrEnum):
 
 
 class Synced(NamedTuple):
-    """The login ids that `sync` has added, and of those whose entries could not follow the roll."""
+    """The result of `sync`, as login ids."""
 
     added: list[str]
     waiting: list[str]
+    """The members whose entries could not follow the roll yet."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -79,8 +93,8 @@ class Electorate:
     """An electorate, as the officers of one folder have it.
 
     Attributes:
-        name: of its election or meeting.
-        weights: those that a new entry may have, or None for any.
+        name: the name of its election or meeting.
+        weights: the weights that a new entry may have, or None for any.
     """
 
     client: Client = field(repr=False, compare=False)
@@ -109,13 +123,13 @@ class Electorate:
         if election.sealed:
             sealed = client.get_sealed_election(name, e=election.sealed).definition
             kind = sealed.codes
-            sees = sealed.officers_see_voters
+            officers_see_voters = sealed.officers_see_voters
             by_heads = not needs_weights(sealed.questions)
-            weights = {each.weight for each in sealed.classes}
+            weights = {weight_class.weight for weight_class in sealed.classes}
         else:
             plain = client.get_election_details(name).definition
             kind = plain.codes or LASTING_CODES
-            sees = plain.officers_see_voters
+            officers_see_voters = plain.officers_see_voters
             by_heads = False
         groups = tuple(election.groups)
         is_sealed = bool(election.sealed)
@@ -125,7 +139,7 @@ class Electorate:
             id=election.electorate,
             name=election.name,
             rules=Rules(groups=groups, kind=kind, is_sealed=is_sealed, by_heads=by_heads),
-            officers_see_voters=sees,
+            officers_see_voters=officers_see_voters,
             weights=weights,
         )
 
@@ -150,19 +164,22 @@ class Electorate:
 
     @property
     def is_meeting(self) -> bool:
-        """Whether it is a meeting's."""
+        """Whether it belongs to a meeting."""
         return self.rules.is_meeting
 
     @property
     def kind(self) -> str:
-        """Which codes it has: "election" or "lasting"."""
+        """The kind of its codes: "election" or "lasting"."""
         return self.rules.kind
 
     # ------------------------------------------------------------------ reading
 
     def entries(self, only: Iterable[str] | None = None) -> Iterator[Voter]:
         """Yield the entries by login id, or `only` those of these login ids. It needs no secret."""
-        for names in [None] if only is None else in_pages(sorted(set(only))):
+        if only is None:
+            yield from self.client.list_entries(self.id, names=None)
+            return
+        for names in in_pages(sorted(set(only))):
             yield from self.client.list_entries(self.id, names=names)
 
     def guests(self) -> list[Voter]:
@@ -176,7 +193,7 @@ class Electorate:
         raise NotFound(f"{quoted(login)} is not among the voters of {self.name}")
 
     def has_derived_code(self, entry: Voter) -> bool:
-        """Return whether an entry's code is valid here alone."""
+        """Return whether an entry's code comes from the secret, and so works only here."""
         return entry.group == GUEST or (self.kind == ELECTION_CODES and entry.group != OWN_KEYS)
 
     def letters(self, only: Iterable[str] | None = None) -> list[Letter]:
@@ -184,43 +201,45 @@ class Electorate:
 
         The code is empty for own keys, and for a lasting code that the list lacks.
         """
-        secret = self._secret()
-        found = list[Letter]()
+        secret = self._secret_if_needed()
         cluster = b"" if self.kind == ELECTION_CODES else self.client.get_roll_head().cluster
+        letters = list[Letter]()
         for entry in self.entries(only):
             if not entry.salt:  # erased
                 continue
-            listed = self.codes.get(entry.name)
-            letter = listed or Letter(0, entry.name, "", 1, "", "", shown_as=entry.display_name)
+            listed = self.codes.get(entry.name) or _blank_letter(entry)
             if entry.group == OWN_KEYS:
                 code = ""
             elif self.has_derived_code(entry):
+                # Among lasting codes, only a guest needs the secret.
                 code = current_code(secret or self._require_secret(), entry)
             else:
-                code = letter.code if _is_code_of(entry, letter, cluster) else ""
-            salt = entry.salt.hex()
-            weight = entry.weight or 1
-            found.append(letter._replace(number=entry.number, weight=weight, code=code, salt=salt))
-        return found
+                code = listed.code if _is_code_of(entry, listed, cluster) else ""
+            letter = listed._replace(
+                number=entry.number, weight=entry.weight or 1, code=code, salt=entry.salt.hex()
+            )
+            letters.append(letter)
+        return letters
 
     def missing(self) -> list[Member]:
         """Return the members of its groups who have no entry, by display name."""
         directory = Directory(self.client, self.codes)
         if self.is_meeting:
-            entered = [each.number for each in self.entries()]
+            entered = [entry.number for entry in self.entries()]
             return directory.search(groups=self.rules.groups, without_numbers=entered).members
-        found = filter(None, map(directory.get, self.client.who_is_excluded(self.name)))
-        return sorted(found, key=lambda each: (each.display_name.casefold(), each.login_id))
+        excluded = [directory.get(login) for login in self.client.who_is_excluded(self.name)]
+        members = [member for member in excluded if member is not None]
+        return sorted(members, key=lambda member: (member.display_name.casefold(), member.login_id))
 
     def voted(self, vote: str = "") -> frozenset[str] | None:
-        """Return the login ids of those who have voted, in a meeting in this `vote`.
+        """Return the login ids of those who have voted. In a meeting, `vote` names the vote.
 
         Returns None if the ballots are sealed, and officers do not see who has voted.
         """
         name = vote or self.name
         if not self.officers_see_voters and self.client.get_election(name).sealed:
             return None
-        return frozenset(each.name for each in self.client.list_entries(self.id, voted_in=name))
+        return frozenset(entry.name for entry in self.client.list_entries(self.id, voted_in=name))
 
     def read_token(self) -> bytes:
         """Return the token for auditors' links. It is empty if anybody could always read."""
@@ -234,14 +253,15 @@ class Electorate:
         Raises NotFound for somebody who is not on the roll.
         """
         wanted = set(logins)
-        wanted -= {each.name for each in self.entries(wanted)}
+        wanted -= {entry.name for entry in self.entries(wanted)}
         candidates = [self._candidate(self.client.get_voter(login)) for login in sorted(wanted)]
-        for voter, _, _ in candidates:
-            self.check_admission(voter)
+        for candidate in candidates:
+            self.check_admission(candidate.voter)
         if not candidates:
             return []
-        back = self._bring_back(candidates)
-        result = self._add([each for each in candidates if each.voter.name not in back])
+        returned = self._bring_back(candidates)
+        result = self._add(_except(candidates, returned))
+        # After a refusal, another officer may have added them meanwhile.
         if result.outcome == _DONE or len(list(self.entries(wanted))) == len(wanted):
             return sorted(wanted)
         if self.is_meeting and result.outcome == PutRollBatchOutcome.NUMBER_TAKEN:
@@ -283,7 +303,7 @@ class Electorate:
     def replace_code(self, login: str, *, replaces: int = 0) -> Replaced:
         """Give an entry its next election code, as one step of `replacing_codes`. Raises NotFound.
 
-        With `replaces`, the entry's `key_pairs` as last seen, a repeat changes nothing.
+        `replaces` is the entry's `key_pairs` as last seen. With it, a repeat changes nothing.
         """
         entry = self.entry(login)
         if entry.group == OWN_KEYS:
@@ -292,9 +312,8 @@ class Electorate:
             return Replaced.REPLACED
         if not self.has_derived_code(entry):
             raise ValueError("a lasting code is replaced on the roll")
-        outcome = self._next_code(
-            entry, self._require_secret(), self.client.get_roll_head().cluster
-        )
+        secret = self._require_secret()
+        outcome = self._next_code(entry, secret, self.client.get_roll_head().cluster)
         if outcome == Replaced.REPLACED:
             with suppress(LocalError):  # it is done, and only a restore needs the note
                 self.codes.store.query(NOTE_MISDIRECTED, (self.id, login, entry.key_pairs))
@@ -309,15 +328,17 @@ class Electorate:
         append_secret(self.codes, self.id)
         secret = self._require_secret()
         cluster = self.client.get_roll_head().cluster
-        voted = (not self.is_meeting and self.voted()) or ()
+        # A meeting's codes are needed for further votes, so there everybody gets a new one.
+        voted = None if self.is_meeting else self.voted()
         for guest in self.guests():
             self._next_code(guest, secret, cluster)
-        return [
-            entry.name
-            for entry in list(self.entries())
-            if self.has_derived_code(entry) and entry.salt and entry.name not in voted
-            if self._next_code(entry, secret, cluster) == Replaced.REPLACED
-        ]
+        replaced = list[str]()
+        for entry in list(self.entries()):
+            if not self.has_derived_code(entry) or not entry.salt or entry.name in (voted or ()):
+                continue
+            if self._next_code(entry, secret, cluster) == Replaced.REPLACED:
+                replaced.append(entry.name)
+        return replaced
 
     def follow_keys(self, only: Iterable[str] | None = None) -> list[str]:
         """Give entries with lasting codes the keys of the codes that the roll has now.
@@ -326,18 +347,19 @@ class Electorate:
         """
         if self.kind == ELECTION_CODES:
             return []
-        entries = {each.name: each for each in self.entries(only) if each.group != OWN_KEYS}
-        return [
-            voter.name
-            for voter, code, _ in self._on_roll(entries)
-            if voter.number and not voter.own_keys  # they were told to keep their code
-            if voter.public_key != entries[voter.name].public_key
-            if self._rekey(entries[voter.name], (voter.public_key, voter.ballot_key), code)
-            == Replaced.HAS_VOTED
-        ]
+        entries = {entry.name: entry for entry in self.entries(only) if entry.group != OWN_KEYS}
+        have_voted = list[str]()
+        for voter, code, _ in self._on_roll(entries):
+            entry = entries[voter.name]
+            # A voter who has made their own keys since was told to keep their code for this vote.
+            if not voter.number or voter.own_keys or voter.public_key == entry.public_key:
+                continue
+            if self._rekey(entry, (voter.public_key, voter.ballot_key), code) == Replaced.HAS_VOTED:
+                have_voted.append(voter.name)
+        return have_voted
 
     def dispute(self, login: str, vote: str = "") -> ActionResult:
-        """Record that a member disowns their ballot, in a meeting that of this `vote`."""
+        """Record that a member disowns their ballot. In a meeting, `vote` names the vote."""
         return self.client.record_dispute(vote or self.name, self.entry(login).number)
 
     def sync(self) -> Synced:
@@ -345,27 +367,42 @@ class Electorate:
 
         During a secret vote, removals and new weights wait for the next call.
         """
-        roll = self.client.get_roll_head().root
-        seen = roll, self.client.get_roll_head(electorate=self.id).root, self.rules.groups
-        if _in_step.get(self.id) == seen:
+        state = _SyncState(
+            roll_root=self.client.get_roll_head().root,
+            electorate_root=self.client.get_roll_head(electorate=self.id).root,
+            groups=self.rules.groups,
+        )
+        if _in_step.get(self.id) == state:
             return Synced([], [])
-        wanted = {it.voter.number: it for it in self.rules.candidates(self.client, self.codes)}
-        entries = {each.number: each for each in self.entries()}
+        candidates = self.rules.candidates(self.client, self.codes)
+        wanted = {candidate.voter.number: candidate for candidate in candidates}
+        entries = {entry.number: entry for entry in self.entries()}
+        new = [wanted[number] for number in sorted(wanted) if number not in entries]
+
         waiting = self._change_or_remove(entries, wanted)
-        new = [each for number, each in sorted(wanted.items()) if number not in entries]
         added = self._bring_back(new)
         waiting += self.follow_keys()
-        settled = {*waiting, *added}
-        new = [each for each in new if each.voter.name not in settled]
-        while new:
-            result = self._add(new)
-            added += [each.voter.name for each in new[: result.done]]
-            new = new[result.done :]
-            refused = result.refused
-            waiting += [refused.name] if refused else [each.voter.name for each in new]
-            new = [each for each in new if refused and each.voter.name != refused.name]
+        additions = self._add_all_possible(_except(new, [*waiting, *added]))
+        added += additions.added
+        waiting += additions.waiting
         if not waiting:
-            _in_step[self.id] = seen
+            _in_step[self.id] = state
+        return Synced(added, waiting)
+
+    def _add_all_possible(self, candidates: list[Candidate]) -> Synced:
+        """Add entries. One that the cluster refuses does not hold up the others."""
+        added = list[str]()
+        waiting = list[str]()
+        remaining = candidates
+        while remaining:
+            result = self._add(remaining)
+            added += [candidate.voter.name for candidate in remaining[: result.done]]
+            remaining = remaining[result.done :]
+            if result.refused is None:
+                waiting += [candidate.voter.name for candidate in remaining]
+                break
+            waiting.append(result.refused.name)
+            remaining = _except(remaining, [result.refused.name])
         return Synced(added, waiting)
 
     def _change_or_remove(
@@ -376,31 +413,37 @@ class Electorate:
         for number, entry in sorted(entries.items()):
             if number not in wanted:
                 changes.append(RollChange(Remove(number), entry.name))
-            elif (weight := wanted[number].voter.weight or 1) != (entry.weight or 1):
+                continue
+            weight = wanted[number].voter.weight or 1
+            if weight != (entry.weight or 1):
                 changes.append(RollChange(Change(number, entry.group, weight), entry.name))
-        if not changes:
-            return []
-        done = self.client.change_electorate(self.id, [(each, None) for each in changes]).done
-        if gone := {each.act.number for each in changes[:done] if isinstance(each.act, Remove)}:
-            end_proxies_in(self.client, self.name, gone)
-        return [each.name for each in changes[done:]]
+        applied = self._submit(changes)
+        removed = {change.act.number for change in applied if isinstance(change.act, Remove)}
+        if removed:
+            end_proxies_in(self.client, self.name, removed)
+        return [change.name for change in changes[len(applied) :]]
 
     def _bring_back(self, candidates: list[Candidate]) -> list[str]:
         """Restore the entries of those who had left a meeting's groups, and return who is back."""
-        if not (self.is_meeting and candidates):
+        if not self.is_meeting or not candidates:
             return []
-        former = added_voters(self.client.get_roll_log(electorate=self.id))
-        changes = [
-            RollChange(Change(it.number, former[it.number][0], it.weight or 1), it.name)
-            for it, _, _ in candidates
-            if it.number in former
-        ]
+        ever_added = added_voters(self.client.get_roll_log(electorate=self.id))
+        changes = list[RollChange]()
+        for voter, _, _ in candidates:
+            if voter.number in ever_added:
+                group = ever_added[voter.number][0]
+                change = Change(voter.number, group, voter.weight or 1)
+                changes.append(RollChange(change, voter.name))
+        return [change.name for change in self._submit(changes)]
+
+    def _submit(self, changes: list[RollChange]) -> list[RollChange]:
+        """Submit changes that have no details, and return those before the first refusal."""
         if not changes:
             return []
-        done = self.client.change_electorate(self.id, [(each, None) for each in changes]).done
-        return [each.name for each in changes[:done]]
+        result = self.client.change_electorate(self.id, [(change, None) for change in changes])
+        return changes[: result.done]
 
-    def _secret(self) -> bytes:
+    def _secret_if_needed(self) -> bytes:
         return self._require_secret() if self.kind == ELECTION_CODES else b""
 
     def _require_secret(self) -> bytes:
@@ -413,17 +456,21 @@ class Electorate:
 
     def _on_roll(self, logins: Collection[str]) -> list[Candidate]:
         if len(logins) > _LOOKED_UP_SINGLY:
-            everybody = Directory(self.client, self.codes).entries()
-            return [Candidate.of(*each) for each in everybody if each[0].name in logins]
-        found = list[Candidate]()
+            return [
+                Candidate.of(voter, letter, state)
+                for voter, letter, state in Directory(self.client, self.codes).entries()
+                if voter.name in logins
+            ]
+        candidates = list[Candidate]()
         for login in logins:
             with suppress(NotFound):
-                found.append(self._candidate(self.client.get_voter(login)))
-        return [each for each in found if each.voter.name in logins]
+                candidates.append(self._candidate(self.client.get_voter(login)))
+        # `get_voter` also finds other spellings of a name.
+        return [candidate for candidate in candidates if candidate.voter.name in logins]
 
     def _add(self, candidates: list[Candidate]) -> RollChanged:
         cluster = self.client.get_roll_head().cluster
-        additions = self.rules.additions(candidates, self._secret(), cluster)
+        additions = self.rules.additions(candidates, self._secret_if_needed(), cluster)
         return self.client.change_electorate(self.id, additions)
 
     def _next_code(self, entry: Voter, secret: bytes, cluster: bytes) -> Replaced:
@@ -439,19 +486,28 @@ class Electorate:
         result = self.client.change_electorate(self.id, [(change, details), *cards])
         if result.outcome == PutRollBatchOutcome.HAS_CAST:
             return Replaced.HAS_VOTED
-        if result.outcome != _DONE and self.entry(entry.name).public_key != keys[0]:
-            raise refusal(result)  # and no other officer has done the same meanwhile
+        login_key, _ = keys
+        # A refusal does not matter if another officer has made the same change meanwhile.
+        if result.outcome != _DONE and self.entry(entry.name).public_key != login_key:
+            raise refusal(result)
         return Replaced.REPLACED
+
+    def _card_versions(self, holder: int) -> dict[int, int]:
+        """Return the key version of each voting card that a holder of proxies has, by number."""
+        proxies = self.client.get_meeting(self.name, numbers=True).proxies
+        versions = {proxy.card: 1 for proxy in proxies if proxy.holder == holder}
+        if not versions:
+            return versions
+        for row in self.client.get_roll_log(electorate=self.id):
+            for written in FieldReader(from_json(row)).array("acts"):
+                change = parse_change(to_json(written))
+                if isinstance(change, Reissue) and change.number in versions:
+                    versions[change.number] = change.version
+        return versions
 
     def _card_renewals(self, holder: int, code: str) -> list[EntryChange]:
         """Return the changes that let a holder's voting cards follow their new code."""
-        proxies = self.client.get_meeting(self.name, numbers=True).proxies
-        versions = {each.card: 1 for each in proxies if each.holder == holder}
-        for row in self.client.get_roll_log(electorate=self.id) if versions else ():
-            for written in FieldReader(from_json(row)).array("acts"):
-                act = parse_change(to_json(written))
-                if isinstance(act, Reissue) and act.number in versions:
-                    versions[act.number] = act.version
+        versions = self._card_versions(holder)
         cluster = self.client.get_roll_head().cluster
         changes = list[EntryChange]()
         for card, version in versions.items():
@@ -464,16 +520,29 @@ class Electorate:
 
 def open_electorates(client: Client, codes: CodeList) -> list[Electorate]:
     """Return the electorates of the elections and meetings that are announced and not over."""
-    names = [each.name for each in client.list_electorates() if each.name]
-    return [found for name in names if (found := Electorate.of(client, codes, name))]
+    names = [listed.name for listed in client.list_electorates() if listed.name]
+    electorates = [Electorate.of(client, codes, name) for name in names]
+    return [electorate for electorate in electorates if electorate is not None]
 
 
 def guests_of(client: Client, electorate_id: bytes) -> list[Voter]:
     """Return the guests of a meeting's electorate, without the erased ones."""
     with suppress(NotFound):
-        listed = client.list_entries(electorate_id, guests=True)
-        return [each for each in listed if each.group == GUEST and each.salt]
+        entries = client.list_entries(electorate_id, guests=True)
+        return [entry for entry in entries if entry.group == GUEST and entry.salt]
     return []
+
+
+def _except(candidates: Iterable[Candidate], logins: Iterable[str]) -> list[Candidate]:
+    excluded = set(logins)
+    return [candidate for candidate in candidates if candidate.voter.name not in excluded]
+
+
+def _blank_letter(entry: Voter) -> Letter:
+    """Return a letter for somebody whom the code list lacks."""
+    return Letter(
+        number=0, name=entry.name, group="", weight=1, code="", salt="", shown_as=entry.display_name
+    )
 
 
 def _is_code_of(entry: Voter, letter: Letter, cluster: bytes) -> bool:

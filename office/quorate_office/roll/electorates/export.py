@@ -1,4 +1,4 @@
-"""What officers hand on: an electorate's codes, its list for auditors, and the link to read it."""
+"""Exports an electorate: its codes for a mail merge, its list for auditors, and its result link."""
 
 import csv
 import io
@@ -14,31 +14,33 @@ from quorate_proto.v1.roll_pb2 import Voter
 
 
 def format_codes(letters: Iterable[Letter], unit: WeightUnit) -> bytes:
-    """Return a CSV file for a mail merge. Erasure knows it, and it passes for no code list."""
-    rows = (
-        (
-            each.name,
-            each.display_name,
-            each.email,
-            format_roll_number(each.number),
-            str(each.weight),
-            each.code and format_code(each.code),
-            each.salt,
-        )
-        for each in letters
-    )
-    return _format(
-        ("name", "display_name", "email", "number", "weight", "code", "salt"), rows, unit
-    )
+    """Return a CSV file for a mail merge.
+
+    Erasure recognises the file by its columns. Their order keeps it from passing for a code list.
+    """
+    header = ("name", "display_name", "email", "number", "weight", "code", "salt")
+    rows = [
+        [
+            letter.name,
+            letter.display_name,
+            letter.email,
+            format_roll_number(letter.number),
+            str(letter.weight),
+            format_code(letter.code) if letter.code else "",
+            letter.salt,
+        ]
+        for letter in letters
+    ]
+    return _format_csv(header, rows, unit)
 
 
 def format_for_auditors(entries: Iterable[Voter], unit: WeightUnit) -> bytes:
     """Return the CSV file that `quorate audit --roll` compares with a record's electorate."""
-    rows = (
-        (format_roll_number(each.number), each.name, each.salt.hex(), str(each.weight or 1))
-        for each in entries
-    )
-    return _format(("number", "name", "salt", "weight"), rows, unit)
+    rows = [
+        [format_roll_number(entry.number), entry.name, entry.salt.hex(), str(entry.weight or 1)]
+        for entry in entries
+    ]
+    return _format_csv(("number", "name", "salt", "weight"), rows, unit)
 
 
 def read_link(site: str, name: str, read_token: bytes) -> str:
@@ -47,13 +49,14 @@ def read_link(site: str, name: str, read_token: bytes) -> str:
     return f"{site.rstrip('/')}/result?name={quote(name, safe='')}{fragment}"
 
 
-def _format(header: Sequence[str], rows: Iterable[Sequence[str]], unit: WeightUnit) -> bytes:
-    """Return a CSV file. Its last column is `share`, if the weights stand for shares."""
-    content = io.StringIO()
-    table = [[*row] for row in rows]
-    at = header.index("weight")
-    if unit and any(row[at] != "1" for row in table):  # in a vote by heads, all are 1
+def _format_csv(header: Sequence[str], rows: list[list[str]], unit: WeightUnit) -> bytes:
+    """Return a CSV file. It gets a last column `share` if the weights stand for shares."""
+    weight_column = header.index("weight")
+    if unit and any(row[weight_column] != "1" for row in rows):  # in a vote by heads, all are 1
         header = [*header, "share"]
-        table = [[*row, unit.format(int(row[at]))] for row in table]
-    csv.writer(content).writerows([header, *map(escape_formulas, table)])
+        rows = [[*row, unit.format(int(row[weight_column]))] for row in rows]
+    content = io.StringIO()
+    writer = csv.writer(content)
+    writer.writerow(header)
+    writer.writerows(map(escape_formulas, rows))
     return content.getvalue().encode("utf-8-sig")  # Excel looks for the byte order mark

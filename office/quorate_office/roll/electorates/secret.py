@@ -1,4 +1,4 @@
-"""An electorate's secret in the store, and what is derived from it. All here raises LocalError.
+"""Stores an electorate's secret, and derives its codes and read token. It raises LocalError.
 
 Rule 1. The secret is stored before anything derived from it is sent, and is never replaced.
 Rule 2. A code also depends on its entry's salt and key version, which only the cluster has. So a
@@ -29,7 +29,7 @@ def make_secret(codes: CodeList, electorate_id: bytes, *, draft: str = "") -> by
     """Return an electorate's secret, which is made if there is none."""
 
     def make() -> None:
-        row = electorate_id, token_bytes(SECRET_BYTES), draft
+        row = (electorate_id, token_bytes(SECRET_BYTES), draft)
         with codes.saving():
             codes.store.query("INSERT OR IGNORE INTO electorates VALUES (?, ?, ?)", row)
 
@@ -48,7 +48,8 @@ def require_secret(codes: CodeList, electorate_id: bytes, name: str = "this elec
     """Return an electorate's secret. Another desk of a shared folder may have just made it."""
     if find_secret(codes, electorate_id) is None and codes.store.is_shared:
         codes.store.catch_up()
-    if (secret := find_secret(codes, electorate_id)) is None:
+    secret = find_secret(codes, electorate_id)
+    if secret is None:
         folder = codes.path.absolute().parent
         text = (
             f"the folder {folder} lacks the codes of {name}; use the desk at which it was "
@@ -59,7 +60,7 @@ def require_secret(codes: CodeList, electorate_id: bytes, name: str = "this elec
 
 
 def append_secret(codes: CodeList, electorate_id: bytes) -> None:
-    """Apply rule 3."""
+    """Add a secret that no former officer has, from which all new codes come (rule 3)."""
 
     def append() -> None:
         with codes.store.transaction() as database:
@@ -76,14 +77,14 @@ def stored_ids(codes: CodeList) -> dict[bytes, str]:
 
 
 def note_announced(codes: CodeList, electorate_id: bytes) -> None:
-    """Part a secret from its draft, whose name may be used again."""
+    """Unlink a secret from its draft, whose name may be used again."""
     sql = "UPDATE electorates SET draft = '' WHERE id = ?"
     retrying(lambda: codes.store.query(sql, (electorate_id,)))
 
 
 def delete_secrets(codes: CodeList, ids: Iterable[bytes]) -> None:
     """Delete these electorates' secrets, and the notes of their replaced codes."""
-    rows = [(each,) for each in stored_ids(codes).keys() & set(ids)]
+    rows = [(electorate_id,) for electorate_id in stored_ids(codes).keys() & set(ids)]
 
     def delete() -> None:
         with codes.store.transaction() as database:
@@ -96,22 +97,27 @@ def delete_secrets(codes: CodeList, ids: Iterable[bytes]) -> None:
 
 def derive_code(secret: bytes, salt: bytes, version: int) -> str:
     """Return a new code for an entry's key pair. The first has the `version` 1."""
-    return make_code(_derive(secret[-SECRET_BYTES:], _CODE + salt + u64(version), RANDOM_BYTES))
+    latest_secret = secret[-SECRET_BYTES:]
+    return make_code(_derive(latest_secret, _CODE + salt + u64(version), RANDOM_BYTES))
 
 
 def current_code(secret: bytes, entry: Voter) -> str:
-    """Return an entry's code, or "" if it comes from a secret that this folder lacks."""
+    """Return an entry's code, or "" if it comes from a secret that this folder lacks.
+
+    The entry's `code_check` tells which of the appended secrets it comes from. Without a check, the
+    latest is taken.
+    """
     for end in range(len(secret), 0, -SECRET_BYTES):
         code = derive_code(secret[:end], entry.salt, entry.key_pairs)
-        if entry.code_check in {b"", check_of_lookup(derive_lookup(code))}:
+        if not entry.code_check or entry.code_check == check_of_lookup(derive_lookup(code)):
             return code
     return ""
 
 
 def read_token_of(codes: CodeList, electorate_id: bytes) -> bytes:
     """Return the read token whose hash a sealed definition has, if it is for members only."""
-    first = require_secret(codes, electorate_id)[:SECRET_BYTES]
-    return _derive(first, _READ_TOKEN, READ_TOKEN_BYTES)
+    first_secret = require_secret(codes, electorate_id)[:SECRET_BYTES]
+    return _derive(first_secret, _READ_TOKEN, READ_TOKEN_BYTES)
 
 
 def _derive(secret: bytes, info: bytes, length: int) -> bytes:

@@ -3,6 +3,9 @@
 Rule 1. `replacing_codes` is the one workflow for a code that somebody else may have. It reports
         each code that it could not replace. Only trying tells that, so no preview shows who voted.
 Rule 2. A change of a member is made first, and is never refused or undone because of an electorate.
+
+A code is *misdirected* if it went to an address or an account that is not the member's. Before such
+a code is replaced, a *note* of it is stored, so that the next call can finish after a kill.
 """
 
 import logging
@@ -35,13 +38,21 @@ from quorate_proto.v1.roll_pb2 import Voter
 log = logging.getLogger(__name__)
 LOCK_WAIT_S = 10.0
 _PAGE_SIZE = 1000
-_NOTED = "SELECT electorate, login, key_pairs FROM misdirected"
+
+
+class _Note(NamedTuple):
+    """A row of `misdirected`: an entry's codes up to the version `key_pairs` must not work."""
+
+    electorate_id: bytes
+    login: str
+    key_pairs: int
 
 
 class Renewal(NamedTuple):
-    """What became of a member's code in one election or meeting, or without a `name` on the roll.
+    """The outcome of replacing one code of a member.
 
-    `outcome` is None if it could not be replaced, and `problem` then says why.
+    `name` is that of the election or meeting, and is empty for the lasting code on the roll.
+    `outcome` is None if the code could not be replaced, and `problem` then says why.
     """
 
     name: str
@@ -51,18 +62,18 @@ class Renewal(NamedTuple):
 
 
 class Renewals(list[Renewal]):
-    """What a replacement has done.
+    """The outcomes of replacing codes.
 
     Attributes:
         lasting: the roll's answer to the new lasting codes.
-        error: why they did not reach the roll, if so.
+        error: why they did not reach the roll, if they did not.
     """
 
     lasting = RollChanged(PutRollBatchOutcome.DONE, 0)
     error: NotDone | None = None
 
     def merge(self, other: "Renewals") -> None:
-        """Add what a further replacement has done."""
+        """Add the outcomes of a further replacement. The first failure stays."""
         self.extend(other)
         self.error = self.error or other.error
         if self.lasting.outcome == PutRollBatchOutcome.DONE:
@@ -70,12 +81,12 @@ class Renewals(list[Renewal]):
 
     def names(self, outcome: Replaced) -> list[str]:
         """Return the elections and meetings in which replacing a code had this outcome."""
-        return [each.name for each in self if each.name and each.outcome == outcome]
+        return [renewal.name for renewal in self if renewal.name and renewal.outcome == outcome]
 
     @property
     def logins(self) -> set[str]:
         """The members who have a new code."""
-        return {each.login for each in self if each.outcome == Replaced.REPLACED}
+        return {renewal.login for renewal in self if renewal.outcome == Replaced.REPLACED}
 
 
 class Misdirected(NamedTuple):
@@ -88,15 +99,15 @@ class Misdirected(NamedTuple):
 
 def follow_roll(client: Client, codes: CodeList, logins: Collection[str] | None = None) -> None:
     """Bring meetings in step with the roll, and give these members' lasting entries their keys."""
-    for each in _open(client, codes):
+    for electorate in _electorates_if_reachable(client, codes):
+        name = electorate.name
         try:
-            each.follow_keys(logins)
-            if each.is_meeting and (waiting := each.sync().waiting):
-                log.warning(
-                    "changes of members that %s does not have yet: %d", each.name, len(waiting)
-                )
+            electorate.follow_keys(logins)
+            waiting = electorate.sync().waiting if electorate.is_meeting else []
+            if waiting:
+                log.warning("changes of members that %s does not have yet: %d", name, len(waiting))
         except QuorateError as error:
-            log.warning("the voters of %s do not follow this change yet: %s", each.name, error)
+            log.warning("the voters of %s do not follow this change yet: %s", name, error)
 
 
 @contextmanager
@@ -116,30 +127,36 @@ def replacing_codes(
     Args:
         client: with the registrar's profile.
         codes: the code list.
-        logins: the members whose election codes go.
-        lasting_too: those of them whose lasting code goes as well, wherever it is valid.
-        among: the electorates whose election codes go, if not all that are open.
+        logins: the members whose election codes are replaced.
+        lasting_too: those of them whose lasting code is replaced as well, wherever it is valid.
+        among: the electorates in which to replace codes, if not all that are open.
     """
     if among is None:
         among = open_electorates(client, codes) if logins else ()
-    noted = [
-        (each.id, entry.name, entry.key_pairs)
-        for each in among
-        for entry in each.entries(logins)
-        if each.has_derived_code(entry) or entry.name in lasting_too
+    notes = [
+        _Note(electorate.id, entry.name, entry.key_pairs)
+        for electorate in among
+        for entry in electorate.entries(logins)
+        if electorate.has_derived_code(entry) or entry.name in lasting_too
     ]
     voters = list(_with_lasting_code(client, lasting_too))
-    if noted:
+    if notes:
         with codes.saving(), codes.store.transaction() as database:
-            database.executemany(NOTE_MISDIRECTED, noted)
-    before = {login: codes.get(login) for _, login, _ in noted}
-    done = Renewals()
+            database.executemany(NOTE_MISDIRECTED, notes)
+    letters_before = {note.login: codes.get(note.login) for note in notes}
+    renewals = Renewals()
     try:
-        yield done
+        yield renewals
     except QuorateError:
-        _forget(codes, [row for row in noted if _has_address(codes, row[1], before[row[1]])])
+        # The block has failed. Where it has changed no address, the code may stay.
+        needless = [
+            note
+            for note in notes
+            if _has_same_address(codes, note.login, letters_before[note.login])
+        ]
+        _delete_notes(codes, needless)
         raise
-    _finish(client, codes, voters, done)
+    _replace_noted(client, codes, voters, renewals)
 
 
 def replace_lasting(
@@ -150,36 +167,39 @@ def replace_lasting(
     This is the part of `replacing_codes` for codes that are lost or old, and not misdirected. One
     that was replaced since `voters` were read stays. `plan` has details that the list may lack.
     """
-    done = Renewals()
-    logins = {each.name for each in voters}
-    done.lasting = RollUpdater(client, codes).replace_after(plan or Plan(), voters)
-    if done.lasting.outcome != PutRollBatchOutcome.DONE:
-        problem = message_of(refusal(done.lasting))
-        left = sorted(voters, key=lambda each: each.number)[done.lasting.done :]
-        done += [Renewal("", each.name, None, problem) for each in left]
-        logins -= {each.name for each in left}
-    done += [Renewal("", login, Replaced.REPLACED) for login in sorted(logins)]
-    for each in open_electorates(client, codes):
-        done += _follow(each, logins)
-    return done
+    result = RollUpdater(client, codes).replace_after(plan or Plan(), voters)
+    renewals = Renewals()
+    renewals.lasting = result
+    replaced = {voter.name for voter in voters}
+    if result.outcome != PutRollBatchOutcome.DONE:
+        problem = message_of(refusal(result))
+        # The roll got the changes in the order of the voters' numbers.
+        for voter in sorted(voters, key=lambda voter: voter.number)[result.done :]:
+            renewals.append(Renewal("", voter.name, None, problem))
+            replaced.discard(voter.name)
+    renewals += [Renewal("", login, Replaced.REPLACED) for login in sorted(replaced)]
+    for electorate in open_electorates(client, codes):
+        renewals += _pass_on_lasting(electorate, replaced)
+    return renewals
 
 
 def find_misdirected(
     client: Client, codes: CodeList, among: Collection[Electorate] | None = None
 ) -> list[Misdirected]:
     """Return the noted codes that work: after a kill, or again since a restore of the nodes."""
-    noted = defaultdict[bytes, dict[str, int]](dict)
-    for electorate_id, login, key_pairs in codes.store.query(_NOTED):
-        noted[electorate_id][login] = key_pairs
+    noted_versions = defaultdict[bytes, dict[str, int]](dict)
+    for note in _read_notes(codes):
+        noted_versions[note.electorate_id][note.login] = note.key_pairs
     if among is None:
-        among = open_electorates(client, codes) if noted else ()
-    return [
-        Misdirected(each, entry.name, versions)
-        for each in among
-        for entry in each.entries(noted[each.id])
-        if entry.group != OWN_KEYS
-        if (versions := range(entry.key_pairs, noted[each.id][entry.name] + 1))
-    ]
+        among = open_electorates(client, codes) if noted_versions else ()
+    misdirected = list[Misdirected]()
+    for electorate in among:
+        last_versions = noted_versions[electorate.id]
+        for entry in electorate.entries(last_versions):
+            versions = range(entry.key_pairs, last_versions[entry.name] + 1)
+            if versions and entry.group != OWN_KEYS:
+                misdirected.append(Misdirected(electorate, entry.name, versions))
+    return misdirected
 
 
 def replace_misdirected(
@@ -192,49 +212,77 @@ def replace_misdirected(
     """
     if not find_misdirected(client, codes, among):
         return
+    renewals = Renewals()
     with codes.locked(timeout_s=LOCK_WAIT_S):
-        _finish(client, codes, [], done := Renewals())
-    if done.error:
-        raise done.error
-    for each in done:
-        if each.outcome != Replaced.REPLACED:
-            log.warning(
-                "a misdirected code of %s has voted, or still works", each.name or "the roll"
-            )
+        _replace_noted(client, codes, [], renewals)
+    if renewals.error:
+        raise renewals.error
+    for renewal in renewals:
+        if renewal.outcome != Replaced.REPLACED:
+            place = renewal.name or "the roll"
+            log.warning("a misdirected code of %s has voted, or still works", place)
 
 
-def _finish(client: Client, codes: CodeList, voters: list[Voter], done: Renewals) -> None:
-    """Replace the noted codes, and the lasting ones of `voters`.
-
-    The notes of election codes stay, for after a restore.
-    """
-    rows = codes.store.query(_NOTED)
-    electorates = open_electorates(client, codes) if rows else []
-    lasting = {each.name: each for each in voters}
-    for due in find_misdirected(client, codes, electorates):
-        entry = due.electorate.entry(due.login)
-        if due.electorate.has_derived_code(entry):
-            done += _renew(due)
-        elif due.login not in lasting:  # the call that noted it was killed, or they have left
-            if not (found := list(_with_lasting_code(client, [due.login]))):
-                done.append(Renewal(due.electorate.name, due.login, None, _left_roll(due.login)))
-            elif found[0].public_key == entry.public_key:
-                lasting[due.login] = found[0]
-            else:
-                done += _follow(due.electorate, [due.login])
+def _replace_noted(
+    client: Client, codes: CodeList, voters: list[Voter], renewals: Renewals
+) -> None:
+    """Replace all noted codes, and the lasting ones of `voters`. The outcomes go to `renewals`."""
+    notes = _read_notes(codes)
+    electorates = open_electorates(client, codes) if notes else []
+    need_lasting = {voter.name: voter for voter in voters}
+    for misdirected in find_misdirected(client, codes, electorates):
+        electorate, login, _ = misdirected
+        entry = electorate.entry(login)
+        if electorate.has_derived_code(entry):
+            renewals.append(_replace_election_code(misdirected))
+            continue
+        if login in need_lasting:
+            continue
+        # The call that noted this lasting code was killed, or the member has left since.
+        voter = next(_with_lasting_code(client, [login]), None)
+        if voter is None:
+            renewals.append(Renewal(electorate.name, login, None, _left_roll(login)))
+        elif voter.public_key == entry.public_key:
+            need_lasting[login] = voter
+        else:  # the roll has the new code already
+            renewals += _pass_on_lasting(electorate, [login])
     try:
-        if lasting:
-            done.merge(replace_lasting(client, codes, lasting.values()))
+        if need_lasting:
+            renewals.merge(replace_lasting(client, codes, need_lasting.values()))
     except NotDone as error:
-        done.error = error
-        done += [Renewal("", login, None, message_of(error)) for login in lasting]
+        renewals.error = error
+        renewals += [Renewal("", login, None, message_of(error)) for login in need_lasting]
         return
-    failed = {(each.name, each.login) for each in done if each.outcome != Replaced.REPLACED}
-    kept = {each.id: each.name for each in electorates if each.kind == ELECTION_CODES}
-    _forget(codes, [it for it in rows if it[0] not in kept or (kept[it[0]], it[1]) in failed])
+    _delete_notes(codes, _spent_notes(notes, electorates, renewals))
+
+
+def _spent_notes(
+    notes: Iterable[_Note], electorates: Iterable[Electorate], renewals: Renewals
+) -> list[_Note]:
+    """Return the notes to delete.
+
+    The note of a replaced election code stays while its electorate is open: a restore of the nodes
+    would make the code work again. A failure is reported only once.
+    """
+    names = {
+        electorate.id: electorate.name
+        for electorate in electorates
+        if electorate.kind == ELECTION_CODES
+    }
+    failed = {
+        (renewal.name, renewal.login)
+        for renewal in renewals
+        if renewal.outcome != Replaced.REPLACED
+    }
+    return [
+        note
+        for note in notes
+        if note.electorate_id not in names or (names[note.electorate_id], note.login) in failed
+    ]
 
 
 def _with_lasting_code(client: Client, logins: Iterable[str]) -> Iterator[Voter]:
+    """Yield those of these members who are on the signed roll, and log in with a code."""
     for login in logins:
         with suppress(NotFound):
             voter = client.get_voter(login)
@@ -242,13 +290,14 @@ def _with_lasting_code(client: Client, logins: Iterable[str]) -> Iterator[Voter]
                 yield voter
 
 
-def _has_address(codes: CodeList, login: str, former: Letter | None) -> bool:
-    return (now := codes.get(login)) is None or former is None or now.email == former.email
+def _has_same_address(codes: CodeList, login: str, former: Letter | None) -> bool:
+    current = codes.get(login)
+    return current is None or former is None or current.email == former.email
 
 
-def _renew(due: Misdirected) -> list[Renewal]:
-    """Replace one election code."""
-    electorate, login, versions = due
+def _replace_election_code(misdirected: Misdirected) -> Renewal:
+    """Replace an entry's code until it is past all noted versions."""
+    electorate, login, versions = misdirected
     outcome = Replaced.REPLACED
     try:
         for version in versions:
@@ -256,15 +305,15 @@ def _renew(due: Misdirected) -> list[Renewal]:
             if outcome != Replaced.REPLACED:
                 break
     except (LocalError, NotFound) as error:
-        return [Renewal(electorate.name, login, None, message_of(error))]
-    return [_renewal(electorate, login, outcome)]
+        return Renewal(electorate.name, login, None, message_of(error))
+    return _renewal(electorate, login, outcome)
 
 
-def _follow(electorate: Electorate, logins: Collection[str]) -> list[Renewal]:
+def _pass_on_lasting(electorate: Electorate, logins: Collection[str]) -> list[Renewal]:
     """Give an electorate these members' new lasting codes, if it uses them."""
     if electorate.kind == ELECTION_CODES:
         return []
-    entered = [each.name for each in electorate.entries(logins) if each.group != OWN_KEYS]
+    entered = [entry.name for entry in electorate.entries(logins) if entry.group != OWN_KEYS]
     try:
         voted = set(electorate.follow_keys(entered))
     except (LocalError, NotFound) as error:
@@ -276,7 +325,8 @@ def _follow(electorate: Electorate, logins: Collection[str]) -> list[Renewal]:
 
 
 def _renewal(electorate: Electorate, login: str, outcome: Replaced) -> Renewal:
-    if outcome == Replaced.HAS_VOTED and electorate.is_meeting:  # it could cast the next vote too
+    # In a meeting, a code that has voted could cast the next vote too. So that is a failure.
+    if outcome == Replaced.HAS_VOTED and electorate.is_meeting:
         name = electorate.entry(login).display_name or login
         return Renewal(electorate.name, login, None, _used_in_open_vote(name))
     return Renewal(electorate.name, login, outcome)
@@ -296,14 +346,20 @@ def _used_in_open_vote(name: str) -> str:
     )
 
 
-def _forget(codes: CodeList, rows: Collection[tuple[bytes, str, int]]) -> None:
-    if rows:
+def _read_notes(codes: CodeList) -> list[_Note]:
+    rows = codes.store.query("SELECT electorate, login, key_pairs FROM misdirected")
+    return [_Note(*row) for row in rows]
+
+
+def _delete_notes(codes: CodeList, notes: Collection[_Note]) -> None:
+    if notes:
         with codes.store.transaction() as database:
             sql = "DELETE FROM misdirected WHERE electorate = ? AND login = ? AND key_pairs = ?"
-            database.executemany(sql, rows)
+            database.executemany(sql, notes)
 
 
-def _open(client: Client, codes: CodeList) -> list[Electorate]:
+def _electorates_if_reachable(client: Client, codes: CodeList) -> list[Electorate]:
+    """Return the open electorates. By rule 2, a failure is only logged."""
     try:
         return open_electorates(client, codes)
     except QuorateError as error:
@@ -321,8 +377,8 @@ def drop_unannounced(client: Client, codes: CodeList) -> None:
 def spent_electorates(client: Client) -> set[bytes]:
     """Return the electorates of the elections and meetings whose ballots are all deleted."""
     elections = client.list_elections(page_size=_PAGE_SIZE)
-    in_use = {each.electorate for each in elections if not each.HasField("delete_time")}
-    return {each.electorate for each in elections} - in_use
+    in_use = {election.electorate for election in elections if not election.HasField("delete_time")}
+    return {election.electorate for election in elections} - in_use
 
 
 def delete_spent_secrets(client: Client, codes: CodeList) -> None:

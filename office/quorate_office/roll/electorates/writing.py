@@ -9,6 +9,7 @@ Rule 2. An attempt drops what an earlier one has left, and begins again. The clu
 from collections import Counter
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass
+from operator import itemgetter
 from secrets import randbelow, token_bytes
 from typing import NamedTuple
 
@@ -44,7 +45,7 @@ EntryChange = tuple[RollChange, VoterDetails | None]
 
 
 class Candidate(NamedTuple):
-    """A voter of the roll, with their lasting code if the list has it."""
+    """A voter of the roll who is to get an entry, with their lasting code if the list has it."""
 
     voter: Voter
     code: str
@@ -52,14 +53,15 @@ class Candidate(NamedTuple):
 
     @classmethod
     def of(cls, voter: Voter, letter: Letter | None, state: CodeState) -> "Candidate":
-        """Combine what `Directory.entries` yields."""
+        """Make a candidate from one item of `Directory.entries`."""
         code = letter.code if letter and state == CodeState.VALID else ""
-        return cls(voter, code, state == CodeState.NOT_NEEDED and bool(voter.number))
+        has_own_keys = state == CodeState.NOT_NEEDED and bool(voter.number)
+        return cls(voter, code, has_own_keys)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Rules:
-    """Who gets an entry, and which.
+    """The rules for who gets an entry, and with which weight and keys.
 
     Attributes:
         kind: "election" or "lasting", as a definition's `codes`.
@@ -73,57 +75,74 @@ class Rules:
     by_heads: bool = False
 
     def takes(self, voter: Voter) -> bool:
-        """Return whether a voter gets an entry. Those off the signed roll have no ballot key."""
-        needs_number = self.is_meeting or (self.is_sealed and self.kind != ELECTION_CODES)
-        return voter.group in self.groups and bool(voter.number or not needs_number)
+        """Return whether a voter gets an entry."""
+        if voter.group not in self.groups:
+            return False
+        # A voter outside the signed roll has no number for a meeting, and no ballot key.
+        needs_signed_roll = self.is_meeting or (self.is_sealed and self.kind != ELECTION_CODES)
+        return bool(voter.number) or not needs_signed_roll
 
     def weight_of(self, voter: Voter) -> int:
         """Return the weight of a voter's entry."""
-        return 1 if self.by_heads else voter.weight or 1
+        return 1 if self.by_heads else (voter.weight or 1)
 
     def candidates(self, client: Client, codes: CodeList) -> list[Candidate]:
         """Return everybody who gets an entry now."""
-        entries = Directory(client, codes).entries(self.groups)
-        return [Candidate.of(*each) for each in entries if self.takes(each[0])]
+        return [
+            Candidate.of(voter, letter, state)
+            for voter, letter, state in Directory(client, codes).entries(self.groups)
+            if self.takes(voter)
+        ]
 
     def additions(
         self, candidates: Sequence[Candidate], secret: bytes, cluster: bytes
     ) -> Iterator[EntryChange]:
-        """Yield the changes that add these voters, by number."""
-        numbers = [each.voter.number for each in candidates] if self.is_meeting else []
-        numbered = zip(numbers or _draw_numbers(len(candidates)), candidates, strict=True)
-        for number, (voter, lasting_code, has_own_keys) in sorted(numbered, key=lambda it: it[0]):
-            salt = token_bytes(SALT_BYTES)
-            kind = MEMBER
-            code = lasting_code
-            if self.kind == ELECTION_CODES and not has_own_keys:
-                code = derive_code(secret, salt, 1)
-                keys = public_keys(voter.name, code, cluster)
-            else:
-                kind = MEMBER if voter.number and not has_own_keys else OWN_KEYS
-                keys = voter.public_key, voter.ballot_key or _unusable_key()
-            name = hash_name(voter.name, number, salt)
-            details = VoterDetails(
-                number=number,
-                display_name=voter.display_name,
-                code_lookup=derive_lookup(code) if code else b"",
-                key_pairs=1,
-                salt=salt,
-            )
-            add = Add(number, kind, self.weight_of(voter), *keys, name)
-            yield RollChange(add, voter.name), details
+        """Yield the changes that add these voters, in the order of their entries' numbers."""
+        if self.is_meeting:  # its entries keep the roll's numbers
+            numbers = [candidate.voter.number for candidate in candidates]
+        else:
+            numbers = _draw_numbers(len(candidates))
+        for number, candidate in sorted(zip(numbers, candidates, strict=True), key=itemgetter(0)):
+            yield self._addition(number, candidate, secret, cluster)
+
+    def _addition(
+        self, number: int, candidate: Candidate, secret: bytes, cluster: bytes
+    ) -> EntryChange:
+        voter = candidate.voter
+        salt = token_bytes(SALT_BYTES)
+        if self.kind == ELECTION_CODES and not candidate.has_own_keys:
+            group = MEMBER
+            code = derive_code(secret, salt, version=1)
+            keys = public_keys(voter.name, code, cluster)
+        else:
+            group = MEMBER if voter.number and not candidate.has_own_keys else OWN_KEYS
+            code = candidate.code
+            keys = (voter.public_key, voter.ballot_key or _unusable_key())
+        add = Add(number, group, self.weight_of(voter), *keys, hash_name(voter.name, number, salt))
+        details = VoterDetails(
+            number=number,
+            display_name=voter.display_name,
+            code_lookup=derive_lookup(code) if code else b"",
+            key_pairs=1,
+            salt=salt,
+        )
+        return RollChange(add, voter.name), details
 
 
 def public_keys(login: str, code: str, cluster: bytes) -> tuple[bytes, bytes]:
     """Return the public keys of a code that was derived here, and so needs no checking."""
-    keys = map(Ed25519PrivateKey.from_private_bytes, derive_seeds(code, cluster, login))
-    login_key, ballot_key = (each.public_key().public_bytes_raw() for each in keys)
-    return login_key, ballot_key
+    login_seed, ballot_seed = derive_seeds(code, cluster, login)
+    return _public_key(login_seed), _public_key(ballot_seed)
+
+
+def _public_key(seed: bytes) -> bytes:
+    return Ed25519PrivateKey.from_private_bytes(seed).public_key().public_bytes_raw()
 
 
 def count(candidates: Iterable[Candidate]) -> Counter[tuple[str, int]]:
     """Count voters by their group and their weight on the roll."""
-    return Counter((each.voter.group, each.voter.weight or 1) for each in candidates)
+    voters = (candidate.voter for candidate in candidates)
+    return Counter((voter.group, voter.weight or 1) for voter in voters)
 
 
 def create(  # noqa: PLR0913 - an electorate's rules
@@ -163,17 +182,20 @@ def write(  # noqa: PLR0913, PLR0917 - as `create`
     if not _has_electorates(client):
         raise NotDone(NEEDS_FORMAT_6)
     head = client.get_roll_head(electorate=electorate_id)
-    if not head.rows or client.drop_electorate(electorate_id).outcome == ActionOutcome.DONE:
-        report = progress or (lambda _done, _total: None)
-        report(0, len(candidates))
-        changes = rules.additions(candidates, make_secret(codes, electorate_id), head.cluster)
-        result = client.change_electorate(
-            electorate_id, changes, progress=lambda done: report(done, len(candidates))
-        )
-        if result.outcome != PutRollBatchOutcome.DONE:
-            client.drop_electorate(electorate_id)
-            raise refusal(result)
-        head = client.get_roll_head(electorate=electorate_id)
+    if head.rows and client.drop_electorate(electorate_id).outcome != ActionOutcome.DONE:
+        return Head(head.rows, head.root)  # it is announced (rule 2)
+
+    def report(written: int) -> None:
+        if progress is not None:
+            progress(written, len(candidates))
+
+    report(0)
+    changes = rules.additions(candidates, make_secret(codes, electorate_id), head.cluster)
+    result = client.change_electorate(electorate_id, changes, progress=report)
+    if result.outcome != PutRollBatchOutcome.DONE:
+        client.drop_electorate(electorate_id)
+        raise refusal(result)
+    head = client.get_roll_head(electorate=electorate_id)
     return Head(head.rows, head.root)
 
 

@@ -1,7 +1,7 @@
 """Reads the column of weights in a member list: whole numbers, or shares of a unit."""
 
 import re
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from functools import cached_property
 from typing import NamedTuple
 
@@ -23,6 +23,7 @@ from quorate_office.roll.shares.reading import (
 
 _MAX_DIGITS = 15
 _ZERO_DECIMALS = re.compile("(?<=[0-9])[.,]0{4,}$")
+"""Four zeros or more after a mark are decimals. Three could be thousands."""
 
 
 class ColumnScale(NamedTuple):
@@ -44,17 +45,21 @@ class ColumnScale(NamedTuple):
         reading of them.
         """
 
-        def repeats(lines: Mapping[int, object]) -> bool:
-            pairs = [stored[line] for line in lines if line in stored]
-            return 2 * sum(old == new for old, new in pairs) > len(pairs)
+        def repeats_most(lines: Iterable[int]) -> bool:
+            known = [stored[line] for line in lines if line in stored]
+            unchanged = [old for old, new in known if old == new]
+            return 2 * len(unchanged) > len(known)
 
-        own = self.scale
-        is_same = repeats(stored)
-        if own.unit != former.unit or (has_everybody and not is_same):
-            return own._replace(mark=own.mark or former.mark), []
-        mark = (own.mark if is_same else "") or former.mark or own.mark
-        scale = Scale(own.unit, mark, former.whole or own.whole * is_same)
-        return scale, [] if repeats(self.doubts) else list(self.doubts.values())
+        in_file = self.scale
+        is_confirmed = repeats_most(stored)
+        if in_file.unit != former.unit or (has_everybody and not is_confirmed):
+            return in_file._replace(mark=in_file.mark or former.mark), []
+        if is_confirmed:
+            scale = Scale(in_file.unit, in_file.mark or former.mark, former.whole or in_file.whole)
+        else:
+            scale = Scale(in_file.unit, former.mark or in_file.mark, former.whole)
+        doubts = [] if repeats_most(self.doubts) else list(self.doubts.values())
+        return scale, doubts
 
 
 class Weights:
@@ -63,7 +68,7 @@ class Weights:
     Args:
         rows: the members, with every line of each.
         places: the column.
-        unit: that of the shares.
+        unit: the unit of the shares.
         picks_unit: whether to take another unit if a share does not fit.
         decimal_mark: as in `ShareColumn`.
         meaning: as in `ShareColumn.weight`.
@@ -88,17 +93,19 @@ class Weights:
         self._rows = rows
         self._places = places
         self._decimal_mark = decimal_mark
-        self._meaning, self._find_scale, self._doubts = meaning, find_scale, dict[int, Finding]()
-        self.unit, self._are_shares = (
-            unit,
-            bool(places and (unit or decimal_mark)) and not are_whole,
-        )
+        self._meaning = meaning
+        self._find_scale = find_scale
         self._is_export = is_export
+        self._doubts = dict[int, Finding]()
+        self.unit = unit
+        self._are_shares = bool(places) and bool(unit or decimal_mark) and not are_whole
         if picks_unit and places and (unit or any(map(self._has_share, rows))):
             self._are_shares = True
-            self.unit = unit if self._column.fits(unit, meaning) else self._column.fitting_unit()
+            if not self._column.fits(unit, meaning):
+                self.unit = self._column.fitting_unit()
         if self._are_shares:
-            _ = self._column  # it asks the cluster, whose refusal is no mistake in a cell
+            # Making the column asks the cluster. Later, its error would pass for a cell's mistake.
+            _ = self._column
 
     @cached_property
     def _column(self) -> ShareColumn:
@@ -109,46 +116,56 @@ class Weights:
     def scale(self) -> ColumnScale:
         """The scale of the rows that were read."""
         scale = self._column.scale(self.unit) if self._are_shares else Scale(self.unit)
-        scale = scale._replace(mark="") if self._is_export else scale
-        return ColumnScale(scale._replace(whole=0) if self._meaning else scale, self._doubts)
+        if self._is_export:
+            scale = scale._replace(mark="")
+        if self._meaning:  # the file was not read in the whole that it shows
+            scale = scale._replace(whole=0)
+        return ColumnScale(scale, self._doubts)
 
     def _has_share(self, row: Row) -> bool:
         cell = row.text(self._places)
         return bool(cell) and _whole_number(cell) is None and is_share(cell)
 
-    def of(self, row: Row, findings: list[Finding]) -> int:
-        """Return a row's weight; 0 if it has none, or a wrong one, which is reported."""
+    def weight_of(self, row: Row, findings: list[Finding]) -> int:
+        """Return a row's weight. It is 0 if the row has none, or a wrong one, which is reported."""
+        cell = row.text(self._places)
+        if not cell:
+            return 0
         try:
-            return self._read(cell, row.line) if (cell := row.text(self._places)) else 0
+            return self._read_share(cell, row.line) if self._are_shares else self._read_whole(cell)
         except LocalError as error:
             findings.append(Finding(row.line, message_of(error)))
             return 0
 
     def sum_of(self, name: str, rows: Sequence[Row], findings: list[Finding]) -> int:
         """Return the weight of an owner's rows together, and report the sum."""
-        weights = [self.of(row, findings) for row in rows]
+        weights = [self.weight_of(row, findings) for row in rows]
         if len(rows) == 1 or not all(weights):
             return weights[0]
-        total = as_message(sum(weights), self.unit)
-        lines = ", ".join(str(it.line) for it in rows)
-        if sum(weights) > MAX_WEIGHT:
-            findings.append(Finding(rows[0].line, message_of(too_large(total, self.unit))))
+        weight = sum(weights)
+        share = as_message(weight, self.unit)
+        if weight > MAX_WEIGHT:
+            findings.append(Finding(rows[0].line, message_of(too_large(share, self.unit))))
             return 0
-        text = f"the lines {lines} of {quoted(name)} are added up to {total}"
-        message = Message(text, code="weights-summed", name=name, text=lines, value=total)
+        lines = ", ".join(str(row.line) for row in rows)
+        text = f"the lines {lines} of {quoted(name)} are added up to {share}"
+        message = Message(text, code="weights-summed", name=name, text=lines, value=share)
         findings.append(note(rows[0].line, message))
-        return sum(weights)
+        return weight
 
-    def _read(self, cell: str, line: int) -> int:
-        if self._are_shares:
-            try:
-                return self._column.weight(cell, self.unit, meaning=self._meaning)
-            except LocalError as error:
-                if error.args[0].code != UNCLEAR:
-                    raise
-                self._doubts[line] = Finding(line, message_of(error))
-                return self._column.weight(cell, self.unit, meaning=0)
-        if 0 < (weight := _whole_number(cell) or 0) <= MAX_WEIGHT:
+    def _read_share(self, cell: str, line: int) -> int:
+        try:
+            return self._column.weight(cell, self.unit, meaning=self._meaning)
+        except LocalError as error:
+            if error.args[0].code != UNCLEAR:
+                raise
+            # The stored weights may still settle it: see `ColumnScale.settle`.
+            self._doubts[line] = Finding(line, message_of(error))
+            return self._column.weight(cell, self.unit, meaning=0)
+
+    def _read_whole(self, cell: str) -> int:
+        weight = _whole_number(cell)
+        if weight is not None and 0 < weight <= MAX_WEIGHT:
             return weight
         raise local_error(
             f"the weight {cell!r} is not a whole number from 1 to {MAX_WEIGHT:,}{self._hint(cell)}",
@@ -158,28 +175,30 @@ class Weights:
         )
 
     def _hint(self, cell: str) -> str:
-        """Name the option with which a cell could be read."""
+        """Return the end of an error that names the options with which a cell could be read."""
+        unit = self._fitting_unit
         try:
-            self._column.weight(cell, self._fitting, meaning=0)
+            self._column.weight(cell, unit, meaning=0)
         except LocalError as error:
             if getattr(error.args[0], "code", "") != "share-ambiguous":
                 return ""
             mark = "," if "," in cell else "."
+            other_mark = "." if mark == "," else ","
             return (
                 "; if it has decimals, add --weight-unit 0.001 "
-                f"--decimal-mark {mark} and if it has thousands, add "
-                f"--decimal-mark {'.' if mark == ',' else ','}"
+                f"--decimal-mark {mark} and if it has thousands, add --decimal-mark {other_mark}"
             )
-        return f"; for shares, add --weight-unit {self._fitting.text}" if self._fitting else ""
+        return f"; for shares, add --weight-unit {unit.text}" if unit else ""
 
     @cached_property
-    def _fitting(self) -> WeightUnit:
+    def _fitting_unit(self) -> WeightUnit:
         return self._column.fitting_unit()
 
 
 def _whole_number(cell: str) -> int | None:
-    digits = (
-        cell if cell.isascii() and cell.isdecimal() else plain_digits(_ZERO_DECIMALS.sub("", cell))
-    )
-    is_number = digits.isascii() and digits.isdecimal() and len(digits) <= _MAX_DIGITS
-    return int(digits) if is_number else None
+    digits = cell if _is_digits(cell) else plain_digits(_ZERO_DECIMALS.sub("", cell))
+    return int(digits) if _is_digits(digits) and len(digits) <= _MAX_DIGITS else None
+
+
+def _is_digits(text: str) -> bool:
+    return text.isascii() and text.isdecimal()

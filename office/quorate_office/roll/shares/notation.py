@@ -1,4 +1,4 @@
-"""The ways to write one share: `125,50`, `85/1000`, `1 1/2`, `12,5 %`, or a number cell."""
+"""Parses the ways to write one share: `125,50`, `85/1000`, `1 1/2`, `12,5 %`, or a number cell."""
 
 import re
 from fractions import Fraction
@@ -10,17 +10,20 @@ from quorate_counting.formats.table import fold, plain_digits
 MAX_CHARS = 60
 PARTS_OF_A_WHOLE = 100
 """From this denominator on, fractions are parts of one property, so none is above 1."""
-_CELL_DIGITS = 14
+_CELL_DIGITS = 14  # a number cell that agrees with a fraction in so many digits is that fraction
 _MAX_CELL_DENOMINATOR = 1_000_000
 _SIGNS = {"%": 100, "\N{PER MILLE SIGN}": 1000}
 _SPACE = re.compile("(?<=[0-9])[ '\N{RIGHT SINGLE QUOTATION MARK}](?=[0-9]{3}(?![0-9]))")
+"""A space or an apostrophe that sets off thousands."""
 _BEFORE_SMALL_FRACTION = re.compile("(?<=[0-9])(?=[¼-¾⅐-⅞¹²³⁴-⁹])")  # or `1½` would fold to 11/2
 _MIXED = re.compile("([0-9]+)[ -]([0-9]+) ?/ ?([0-9]+)")
 _EXPONENT = re.compile(r"[0-9](?:[.,][0-9]+)?e-[0-9]{1,2}")
+_GROUPED_DIGITS = re.compile("[1-9][0-9]{0,2}([.,][0-9]{3})+")
 _NUMBER = {
-    mark: re.compile(rf"([0-9]*|[1-9][0-9]{{0,2}}(?:[{other}][0-9]{{3}})+)(?:[{mark}]([0-9]+))?")
-    for mark, other in (".,", ",.")
+    ".": re.compile(r"([0-9]*|[1-9][0-9]{0,2}(?:[,][0-9]{3})+)(?:[.]([0-9]+))?"),
+    ",": re.compile(r"([0-9]*|[1-9][0-9]{0,2}(?:[.][0-9]{3})+)(?:[,]([0-9]+))?"),
 }
+"""A number's whole part and its decimals, by decimal mark. The other mark may set off thousands."""
 
 
 class Written(NamedTuple):
@@ -28,8 +31,8 @@ class Written(NamedTuple):
 
     Attributes:
         value: the number before the sign.
-        decimals: as many as are written, in a fraction's numerator too.
-        denominator: as written; 0 if it is no fraction.
+        decimals: the number of decimals that are written, in a fraction's numerator too.
+        denominator: the denominator as written, or 0 if it is no fraction.
         sign: 100 for a percentage, 1000 for per mille, and else 1.
         is_cell: it is a workbook's number.
     """
@@ -62,14 +65,22 @@ class Written(NamedTuple):
 
 
 def read_written(text: str) -> dict[str, Written]:
-    """Return what a text says with each decimal mark with which it is a share."""
+    """Return a text's reading with each decimal mark. It is empty if the text is no share.
+
+    `1,5` has a reading only for ",". `15` has the same for both marks, and `1,250` two different.
+    """
     if isinstance(text, NumberCell):
-        return dict.fromkeys(".,", cell) if (cell := _read_cell(text)) else {}
-    found = {mark: written for mark in ".," if (written := _read(text, mark))}
-    above, slash, below = text.partition("/")
-    if not found and slash and re.fullmatch("[1-9][0-9]{0,2}([.,][0-9]{3})+", below.strip()):
-        return read_written(f"{above}/{_digits(below)}")  # grouped with the decimal mark
-    return found
+        written = _read_cell(text)
+        return {} if written is None else {".": written, ",": written}
+    readings = dict[str, Written]()
+    for mark in ".,":
+        if written := _read(text, mark):
+            readings[mark] = written
+    numerator, slash, denominator = text.partition("/")
+    if not readings and slash and _GROUPED_DIGITS.fullmatch(denominator.strip()):
+        # As in `12,5/10,000`, whose denominator is grouped with the decimal mark.
+        return read_written(f"{numerator}/{_digits(denominator)}")
+    return readings
 
 
 def is_share(text: str) -> bool:
@@ -79,38 +90,63 @@ def is_share(text: str) -> bool:
 
 def _read_cell(cell: NumberCell) -> Written | None:
     """Return a number cell. One that uses all its digits, as a third does, is that fraction."""
-    if (written := _read(cell, ".")) is None:
+    written = _read(cell, ".")
+    if written is None:
         return None
     value = written.value
     denominator = 0
-    near = value.limit_denominator(_MAX_CELL_DENOMINATOR)
-    if near != value and abs(near - value) * 10**_CELL_DIGITS < value:
-        value = near
-        denominator = near.denominator
+    nearest = value.limit_denominator(_MAX_CELL_DENOMINATOR)
+    if nearest != value and abs(nearest - value) * 10**_CELL_DIGITS < value:
+        value = nearest
+        denominator = nearest.denominator
     sign = _SIGNS["%"] if isinstance(cell, PercentCell) else 1
     return Written(value * sign, written.decimals, denominator, sign, is_cell=True)
 
 
 def _read(text: str, mark: str) -> Written | None:
-    text = _SPACE.sub("", fold(_BEFORE_SMALL_FRACTION.sub(" ", text[: MAX_CHARS + 1])))
+    """Return a text's reading with one decimal mark, or None if it has none."""
+    text = _BEFORE_SMALL_FRACTION.sub(" ", text[: MAX_CHARS + 1])
+    text = _SPACE.sub("", fold(text))
     if len(text) > MAX_CHARS:
         return None
     if _EXPONENT.fullmatch(text):
-        return Written(Fraction(text.replace(",", "."))) if mark in text + "." else None
+        if mark == "," and "," not in text:
+            return None
+        return Written(Fraction(text.replace(",", ".")))
+
     sign = _SIGNS.get(text[-1:], 1)
-    text = (text[:-1] if sign > 1 else text).replace("\N{FRACTION SLASH}", "/").strip()
+    if sign > 1:
+        text = text[:-1]
+    text = text.replace("\N{FRACTION SLASH}", "/").strip()
     if mixed := _MIXED.fullmatch(text):
-        whole, parts, of = map(int, mixed.groups())
-        return Written(whole + Fraction(parts, of), 0, of, sign) if parts < of else None
-    above, slash, below = (each.strip() for each in text.partition("/"))
-    found = _NUMBER[mark].fullmatch(plain_digits(above) if "e+" in above else above)
-    base = _NUMBER[mark].fullmatch(below if slash else "1")
-    if not (found and found[0] and base) or base[2] or not (of := _digits(base[1])):
+        whole, numerator, denominator = map(int, mixed.groups())
+        if numerator >= denominator:
+            return None
+        return Written(whole + Fraction(numerator, denominator), denominator=denominator, sign=sign)
+    return _read_number_or_fraction(text, mark, sign)
+
+
+def _read_number_or_fraction(text: str, mark: str, sign: int) -> Written | None:
+    above, slash, below = text.partition("/")
+    above = above.strip()
+    number = _NUMBER[mark].fullmatch(plain_digits(above) if "e+" in above else above)
+    denominator = _read_denominator(below.strip(), mark) if slash else 1
+    if not number or not number[0] or not denominator:
         return None
-    decimals = found[2] or ""
-    value = Fraction(_digits(found[1] + decimals), 10 ** len(decimals) * of)
-    return Written(value, len(decimals), of if slash else 0, sign)
+    whole_part, decimals = number.groups(default="")
+    value = Fraction(_digits(whole_part + decimals), 10 ** len(decimals) * denominator)
+    return Written(value, len(decimals), denominator if slash else 0, sign)
+
+
+def _read_denominator(text: str, mark: str) -> int:
+    """Return a whole number, or 0 for anything else."""
+    number = _NUMBER[mark].fullmatch(text)
+    if not number:
+        return 0
+    whole_part, decimals = number.groups(default="")
+    return 0 if decimals else _digits(whole_part)
 
 
 def _digits(text: str) -> int:
+    """Return the number that a text's digits form, whatever marks stand between them."""
     return int(re.sub("[.,]", "", text) or 0)

@@ -1,4 +1,4 @@
-"""The unit of the member list's weights, and its way into drafts and meetings.
+"""Stores the unit of the member list's weights, and passes it on to drafts and meetings.
 
 Rule 1. All weights of a list have one unit, which the store keeps with the rest of its scale.
 Rule 2. An import that changes the unit marks the list before it changes any weight, and unmarks it
@@ -12,7 +12,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import replace
 from typing import NamedTuple
 
-from quorate_client import ActionOutcome, Client, ElectionState, Meeting, MeetingState
+from quorate_client import ActionOutcome, ActionResult, Client, ElectionState, Meeting, MeetingState
 from quorate_client.errors import LocalError, local_error
 from quorate_common.messages import Message
 from quorate_counting.answer_words import misplaced
@@ -34,9 +34,14 @@ class UnitError(LocalError):
 
 
 class ShareSettings(NamedTuple):
-    """A list's unit, whether imports add up an owner's lines, and the mark of rule 2.
+    """The stored settings of a list's shares.
 
-    `decimal_mark` and `whole` are those of `Scale`. Earlier releases stored neither.
+    Attributes:
+        unit: the share that the weight 1 stands for.
+        sums: whether imports add up an owner's lines.
+        is_changing: the mark of rule 2.
+        decimal_mark: as in `Scale`. Earlier releases did not store it.
+        whole: likewise.
     """
 
     unit: WeightUnit = WeightUnit()
@@ -50,65 +55,67 @@ class ShareSettings(NamedTuple):
         total = sum(weight * members for weight, members in holders.items())
         return Scale(self.unit, self.decimal_mark, self.whole, total, max(holders, default=0))
 
-    def save(self, letters: CodeList) -> None:
-        """Keep them with the list."""
-        if self != share_settings(letters):
-            row = (letters.rows.name, self.unit.text, int(self.sums), int(self.is_changing))
-            with letters.saving(), letters.store.transaction() as database:
-                database.execute("REPLACE INTO share_settings VALUES (?, ?, ?, ?)", row)
-                scale = (letters.rows.name, self.decimal_mark, self.whole)
-                database.execute("REPLACE INTO share_scales VALUES (?, ?, ?)", scale)
+    def save(self, codes: CodeList) -> None:
+        """Store the settings with the list."""
+        if self == share_settings(codes):
+            return
+        settings = (codes.rows.name, self.unit.text, int(self.sums), int(self.is_changing))
+        scale = (codes.rows.name, self.decimal_mark, self.whole)
+        with codes.saving(), codes.store.transaction() as database:
+            database.execute("REPLACE INTO share_settings VALUES (?, ?, ?, ?)", settings)
+            database.execute("REPLACE INTO share_scales VALUES (?, ?, ?)", scale)
 
 
-def share_settings(letters: CodeList | None) -> ShareSettings:
-    """Return what the store has for a list, or the defaults."""
-    return _stored(letters) or ShareSettings()
+def share_settings(codes: CodeList | None) -> ShareSettings:
+    """Return a list's stored settings, or the defaults."""
+    return _stored(codes) or ShareSettings()
 
 
-def _stored(letters: CodeList | None) -> ShareSettings | None:
+def _stored(codes: CodeList | None) -> ShareSettings | None:
+    if codes is None:
+        return None
     sql = """SELECT unit, sums, is_changing, mark, whole
         FROM share_settings LEFT JOIN share_scales USING (list) WHERE list = ?"""
-    for unit, sums, is_changing, mark, whole in (
-        () if letters is None else letters.store.query(sql, (letters.rows.name,))
-    ):
-        return ShareSettings(
-            WeightUnit(unit), bool(sums), bool(is_changing), mark or "", whole or 0
-        )
-    return None
+    rows = codes.store.query(sql, (codes.rows.name,))
+    if not rows:
+        return None
+    unit, sums, is_changing, mark, whole = rows[0]
+    return ShareSettings(WeightUnit(unit), bool(sums), bool(is_changing), mark or "", whole or 0)
 
 
-def weight_unit(letters: CodeList | None) -> WeightUnit:
+def weight_unit(codes: CodeList | None) -> WeightUnit:
     """Return the unit in which to show a list's weights. It is false for whole weights."""
-    return share_settings(letters).unit
+    return share_settings(codes).unit
 
 
-def settled_unit(letters: CodeList | None) -> WeightUnit:
+def settled_unit(codes: CodeList | None) -> WeightUnit:
     """Return the unit, to store a share or to count by. Raises LocalError (rule 2)."""
-    if (settings := share_settings(letters)).is_changing:
+    settings = share_settings(codes)
+    if settings.is_changing:
         raise _unfinished()
     return settings.unit
 
 
-def with_unit(definition: Definition, letters: CodeList | None) -> Definition:
-    """Return the definition as rule 3 has it. Raises LocalError."""
+def with_unit(definition: Definition, codes: CodeList | None) -> Definition:
+    """Return the definition with the list's unit, by rule 3. Raises LocalError."""
     if not definition.uses_weights:
         return replace(definition, weight_unit="")
-    if _stored(letters):
-        definition = replace(definition, weight_unit=settled_unit(letters).text)
+    if _stored(codes):
+        definition = replace(definition, weight_unit=settled_unit(codes).text)
     if "." in definition.weight_unit and _has_fixed_weight(definition):
         raise _fixed_weight_error()
     return definition
 
 
-def with_unit_of(letters: CodeList | None, terms: MeetingTerms) -> MeetingTerms:
+def with_unit_of(codes: CodeList | None, terms: MeetingTerms) -> MeetingTerms:
     """Return a meeting's terms with the list's unit, as in rule 3. Raises LocalError."""
-    if not _stored(letters):
+    if not _stored(codes):
         return terms
-    return replace(terms, weight_unit=settled_unit(letters).text)
+    return replace(terms, weight_unit=settled_unit(codes).text)
 
 
 def check_rules(terms: MeetingTerms, drafts: Iterable[VoteDraft]) -> None:
-    """Raise LocalError for a rule that could be taken for shares as well as for weights."""
+    """Raise LocalError for a quorum whose number could mean shares as well as weights."""
     if "." in terms.weight_unit and _has_fixed_weights(terms, drafts):
         raise _fixed_weight_error()
 
@@ -122,16 +129,16 @@ def _fixed_weight_error() -> UnitError:
 
 
 def _is_fixed(quorum: Quorum | None) -> bool:
+    """Return whether a quorum is a number of weights, whose meaning depends on the unit."""
     return quorum is not None and quorum.by != "heads" and not quorum.threshold.denominator
 
 
 def _has_fixed_weight(definition: Definition) -> bool:
-    """Return whether a quorum names a number of weights, whose meaning depends on the unit."""
-    return any(_is_fixed(each.quorum) for each in definition.questions)
+    return any(_is_fixed(question.quorum) for question in definition.questions)
 
 
 def _has_fixed_weights(terms: MeetingTerms, drafts: Iterable[VoteDraft]) -> bool:
-    definitions = (each.definition(terms, 0) for each in drafts)
+    definitions = (draft.definition(terms, 0) for draft in drafts)
     return _is_fixed(terms.quorum) or any(map(_has_fixed_weight, definitions))
 
 
@@ -144,7 +151,11 @@ def check_unit_can_change(client: Client) -> None:
             code="weight-unit-in-use",
             names=listing(names),
         )
-    names = [each.name for each, it in _weighted_drafts(client) if _has_fixed_weight(it)]
+    names = [
+        draft.name
+        for draft, definition in _weighted_drafts(client)
+        if _has_fixed_weight(definition)
+    ]
     for meeting in _planned_meetings(client):
         if _has_fixed_weights(meeting.terms, (vote.draft for vote in meeting.votes)):
             names.append(meeting.name)
@@ -158,42 +169,48 @@ def check_unit_can_change(client: Client) -> None:
 
 
 def _counting_by_unit(client: Client) -> Iterator[str]:
-    yield from (each.name for each in client.list_meetings() if each.state == MeetingState.OPEN)
-    for each in client.list_elections(page_size=_PAGE_SIZE):
-        is_running = each.state in {ElectionState.ANNOUNCED, ElectionState.OPEN}
-        if (is_running or each.paper.awaited) and not each.meeting:
-            details = client.get_election_details(each.name, as_officer=True)
-            yield from [each.name] * details.definition.uses_weights
+    """Yield the names of the open meetings, and of the unfinished elections that use weights."""
+    for meeting in client.list_meetings():
+        if meeting.state == MeetingState.OPEN:
+            yield meeting.name
+    for election in client.list_elections(page_size=_PAGE_SIZE):
+        is_current = election.state in {ElectionState.ANNOUNCED, ElectionState.OPEN}
+        if (is_current or election.paper.awaited) and not election.meeting:
+            details = client.get_election_details(election.name, as_officer=True)
+            if details.definition.uses_weights:
+                yield election.name
 
 
 def _weighted_drafts(client: Client) -> Iterator[tuple[Draft, Definition]]:
     for listed in client.list_drafts(page_size=_PAGE_SIZE):
         draft = client.get_draft(listed.name)
-        if (definition := Definition.from_json(from_json(draft.definition))).uses_weights:
+        definition = Definition.from_json(from_json(draft.definition))
+        if definition.uses_weights:
             yield draft, definition
 
 
 def _planned_meetings(client: Client) -> list[Meeting]:
-    planned = (each for each in client.list_meetings() if each.state == MeetingState.PLANNED)
-    return [client.get_meeting(each.name) for each in planned]
+    return [
+        client.get_meeting(summary.name)
+        for summary in client.list_meetings()
+        if summary.state == MeetingState.PLANNED
+    ]
 
 
 def spread_unit(client: Client, unit: WeightUnit) -> None:
     """Give the drafts and the planned meetings a new unit. Raises LocalError; then repeat it."""
-    acts = [
-        client.put_draft(it.name, replace(old, weight_unit=unit.text), replaces=it.definition_hash)
-        for it, old in _weighted_drafts(client)
-        if old.weight_unit != unit.text
-        if not any(map(misplaced, old.questions))  # it gets the unit when it is corrected
-    ]
-    acts += (
-        client.put_meeting(
-            it.name, replace(it.terms, weight_unit=unit.text), replaces=it.terms.digest
-        )
-        for it in _planned_meetings(client)
-        if it.terms.weight_unit != unit.text
-    )
-    if any(each.outcome != ActionOutcome.DONE for each in acts):
+    results = list[ActionResult]()
+    for draft, definition in _weighted_drafts(client):
+        # A draft with a misplaced answer gets the unit when it is corrected.
+        if definition.weight_unit == unit.text or any(map(misplaced, definition.questions)):
+            continue
+        changed = replace(definition, weight_unit=unit.text)
+        results.append(client.put_draft(draft.name, changed, replaces=draft.definition_hash))
+    for meeting in _planned_meetings(client):
+        if meeting.terms.weight_unit != unit.text:
+            terms = replace(meeting.terms, weight_unit=unit.text)
+            results.append(client.put_meeting(meeting.name, terms, replaces=meeting.terms.digest))
+    if any(result.outcome != ActionOutcome.DONE for result in results):
         raise _unfinished()
 
 
