@@ -47,7 +47,7 @@ _MAX_SUGGESTED = 3
 
 
 class RemnantKind(StrEnum):
-    """Where something of an erased person stays. The first eight are those of `Mention`."""
+    """A place where something of an erased person stays. The first eight are those of `Mention`."""
 
     ELECTION = "election"
     DRAFT = "draft"
@@ -98,7 +98,7 @@ class Remnant(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class Erasure:
-    """What erasing a person does, or has done.
+    """The plan of erasing a person, or its result.
 
     Attributes:
         login_id: the person's login id.
@@ -108,7 +108,7 @@ class Erasure:
         created: the number of their elections, which go to the officers.
         files: the files from which they are removed.
         obstacles: why they cannot be erased yet.
-        remains: what stays.
+        remains: the things that stay.
     """
 
     login_id: str
@@ -141,10 +141,10 @@ class ErasureIncomplete(QuorateError):  # noqa: N818 - an outcome's name
 
 
 class _Survey(NamedTuple):
-    """What the nodes and the files have of a person."""
+    """Everything that the nodes and the files have of a person."""
 
     nodes: PlanErasureResponse
-    own: OwnFiles
+    own_files: OwnFiles
     traces: Traces
 
 
@@ -161,8 +161,10 @@ class Eraser:
         self, client: Client, folders: Sequence[Path], code_lists: Sequence[Path] = ()
     ) -> None:
         self._client = client
-        self._folders = list(dict.fromkeys(each.resolve() for each in folders))
-        self._code_lists = [it.parent.resolve() / it.name for it in code_lists if it.exists()]
+        self._folders = list(dict.fromkeys(folder.resolve() for folder in folders))
+        self._code_lists = [
+            path.parent.resolve() / path.name for path in code_lists if path.exists()
+        ]
 
     def find(self, name: str, *, unattended: bool = False) -> str:
         """Return the login id of the person who has `name` as login id, or else as display name.
@@ -170,30 +172,39 @@ class Eraser:
         If nobody will check the plan (`unattended`), a login id that is also another person's
         display name raises ErasureRefused: a repeated command would erase that person too.
         """
-        roll = self._client.list_voters(page_size=_PAGE_SIZE)
-        people = [(each.name, each.display_name) for each in roll]
-        people += [(each.name, each.display_name) for each in all_guests(self._client)]
-        people += read_people(self._read_heads(), self._code_lists, _marks(roll))
+        people = self._all_people()
         logins = {login for login, _ in people}
         tidied = tidy(name)
-        named = {login for login, shown in people if shown and tidy(shown) == tidied}
-        others = sorted(each for each in named if not _is_namesake(each, name))
+        with_that_name = {
+            login for login, display_name in people if display_name and tidy(display_name) == tidied
+        }
+        candidates = sorted(login for login in with_that_name if not _is_namesake(login, name))
         for login in dict.fromkeys((name, tidied)):
-            if login in logins or self._client.plan_erasure(login).known:
-                if unattended and (other := next((it for it in others if it != login), "")):
-                    raise ErasureRefused(
-                        f"{quoted(login)} is a login id, and also the name of {quoted(other)}; "
-                        "leave out --yes, and check the plan"
-                    )
-                return login
-        if len(named) == 1 and others:
-            return others[0]
+            if login not in logins and not self._client.plan_erasure(login).known:
+                continue
+            others = [other for other in candidates if other != login]
+            if unattended and others:
+                raise ErasureRefused(
+                    f"{quoted(login)} is a login id, and also the name of {quoted(others[0])}; "
+                    "leave out --yes, and check the plan"
+                )
+            return login
+        if len(with_that_name) == 1 and candidates:
+            return candidates[0]
         raise NotFound(_not_found(name, people))
+
+    def _all_people(self) -> list[tuple[str, str]]:
+        """Return the login id and the display name of voters, guests, and those in the files."""
+        roll = self._client.list_voters(page_size=_PAGE_SIZE)
+        people = [(voter.name, voter.display_name) for voter in roll]
+        people += [(guest.name, guest.display_name) for guest in all_guests(self._client)]
+        people += read_people(self._read_heads(), self._code_lists, _marks(roll))
+        return people
 
     def plan(self, login: str) -> Erasure:
         """Return what `erase` would do. Nothing changes."""
         survey = self._survey(login)
-        return _describe(survey, self._in_files(survey, skip=survey.own.files))
+        return _describe(survey, self._remnants_in_files(survey, skip=survey.own_files.files))
 
     def erase(self, login: str, *, wait_s: float | None = TIMEOUT_S) -> Erasure:
         """Erase a person, and wait up to `wait_s` for the nodes to clean their disks.
@@ -205,31 +216,31 @@ class Eraser:
                 locks.enter_context(lock_code_list(path))
             survey = self._survey(login)
             self._erase(survey)
-        erasure = _describe(survey, self._in_files(survey))
+        erasure = _describe(survey, self._remnants_in_files(survey))
         return erasure if wait_s is None else self.wait_for_nodes(erasure, wait_s)
 
     def _erase(self, survey: _Survey) -> None:
-        nodes = survey.nodes
-        own = survey.own
-        login = survey.traces.login
+        nodes, own_files, traces = survey
+        login = traces.login
         _require_no_obstacles(nodes)
-        with _no_sending(own.senders), _changing(login):
-            for folder in {*self._folders, *(each.parent for each in self._code_lists)}:
-                forget_holder(self._client, folder, nodes.number, survey.traces.names)
+        with _no_sending(own_files.senders), _incomplete_on_error(login):
+            for folder in {*self._folders, *(path.parent for path in self._code_lists)}:
+                forget_holder(self._client, folder, nodes.number, traces.names)
             if nodes.registered and nodes.number:
                 remove_member(self._client, login)
+                # They may have voted since the survey. From now on they cannot (rule 2).
                 _require_no_obstacles(self._client.plan_erasure(login))
-            leave_meetings(self._client, [login])  # if their removal could not
-            own.erase()
+            leave_meetings(self._client, [login])  # in case their removal has failed to
+            own_files.erase()
             if nodes.known:
                 self._erase_on_nodes(login)
 
     def wait_for_nodes(self, erasure: Erasure, wait_s: float = TIMEOUT_S) -> Erasure:
         """Wait for the nodes to clean their disks, and add those that have not to `remains`."""
-        with _changing(erasure.login_id):
-            behind = wait_for_purge(self._client, wait_s)
-        waiting = [Remnant(RemnantKind.NODE, name) for name in behind]
-        return replace(erasure, remains=[*waiting, *erasure.remains])
+        with _incomplete_on_error(erasure.login_id):
+            unfinished = wait_for_purge(self._client, wait_s)
+        remnants = [Remnant(RemnantKind.NODE, node) for node in unfinished]
+        return replace(erasure, remains=[*remnants, *erasure.remains])
 
     def _erase_on_nodes(self, login: str) -> None:
         result = self._client.erase_voter(login)
@@ -241,51 +252,63 @@ class Eraser:
     def _read_heads(self) -> dict[Path, bytes]:
         for path in self._code_lists:
             open_codes(path)  # takes it up, and refuses a file that is none
-        return read_heads(self._folders, self._code_lists)[0]
+        heads, _ = read_heads(self._folders, self._code_lists)
+        return heads
 
-    def _survey(self, typed: str) -> _Survey:
+    def _survey(self, typed_login: str) -> _Survey:
         heads = self._read_heads()
         roll = self._client.list_voters(page_size=_PAGE_SIZE)
-        login = typed
-        nodes = self._client.plan_erasure(typed)
-        if not nodes.known and (tidied := tidy(typed)) != typed:
-            login = tidied
-            nodes = self._client.plan_erasure(tidied)
-        traces = Traces(login, {login: None})
+        login = typed_login
+        nodes = self._client.plan_erasure(login)
+        if not nodes.known and tidy(login) != login:
+            login = tidy(login)
+            nodes = self._client.plan_erasure(login)
+
+        traces = Traces(login, names={login: None})
         traces.note(nodes.display_name, number=nodes.number)
         elections = self._client.list_elections(page_size=_PAGE_SIZE)
-        electorates = {each.electorate for each in elections if each.electorate}
+        electorates = {election.electorate for election in elections if election.electorate}
         for electorate in electorates:  # its letters and tables have numbers of their own
             for entry in self._client.list_entries(electorate, names=[login]):
                 traces.note(number=entry.number)
-        marks = _marks([nodes, *roll]) | traces.numbers
-        has_records = any(each.sealed for each in elections)
-        own = OwnFiles(heads, self._code_lists, marks, traces, keeps_number=has_records)
-        if not nodes.known and not own.files and not own.databases:
-            raise NotFound(_not_found(typed, ()))
-        others = [n for n in traces.names if n != login and len(n.encode()) <= MAX_NAME_BYTES]
-        if others:
-            nodes = self._client.plan_erasure(login, spellings=others[:MAX_SPELLINGS])
-        return _Survey(nodes, own, traces)
 
-    def _in_files(self, survey: _Survey, skip: Collection[Path] = ()) -> list[Remnant]:
+        marks = _marks([nodes, *roll]) | traces.numbers
+        has_sealed = any(election.sealed for election in elections)
+        own_files = OwnFiles(heads, self._code_lists, marks, traces, keeps_number=has_sealed)
+        if not nodes.known and not own_files.files and not own_files.databases:
+            raise NotFound(_not_found(typed_login, ()))
+
+        # The files may know further spellings, for which the nodes must search their texts too.
+        spellings = [
+            name for name in traces.names if name != login and len(name.encode()) <= MAX_NAME_BYTES
+        ]
+        if spellings:
+            nodes = self._client.plan_erasure(login, spellings=spellings[:MAX_SPELLINGS])
+        return _Survey(nodes, own_files, traces)
+
+    def _remnants_in_files(self, survey: _Survey, skip: Collection[Path] = ()) -> list[Remnant]:
         heads, unread = read_heads(self._folders, self._code_lists)
         searched = {path: head for path, head in heads.items() if path not in skip}
-        found = search_files(searched, survey.traces)
-        return [
-            *(Remnant(_FINDINGS[finding], str(path)) for path, finding in found),
-            *(Remnant(RemnantKind.UNSEARCHED, str(path)) for path in unread),
+        remnants = [
+            Remnant(_FINDINGS[finding], str(path))
+            for path, finding in search_files(searched, survey.traces)
         ]
+        return remnants + [Remnant(RemnantKind.UNSEARCHED, str(path)) for path in unread]
 
 
 def _marks(people: Sequence[Voter | PlanErasureResponse]) -> set[int | str]:
-    return {mark for each in people for mark in (each.number, each.public_key.hex())}
+    """Return the numbers and login keys by which this cluster's files are recognised."""
+    marks = set[int | str]()
+    for person in people:
+        marks.add(person.number)
+        marks.add(person.public_key.hex())
+    return marks
 
 
 def _is_namesake(login: str, name: str) -> bool:
     """Return whether a login id is that name with a serial number (rule 5)."""
-    first = without_serial(login)
-    return first != login and name_key(first) == name_key(name)
+    bare_name = without_serial(login)
+    return bare_name != login and name_key(bare_name) == name_key(name)
 
 
 def _require_no_obstacles(nodes: PlanErasureResponse) -> None:
@@ -300,12 +323,12 @@ def _no_sending(folders: Collection[Path]) -> Generator[None]:
         has_lease = False  # there is one for all copies of a shared folder
         for folder in sorted(folders):
             locks.enter_context(only_sender(folder, is_leased=has_lease))
-            has_lease |= is_shared(folder)
+            has_lease = has_lease or is_shared(folder)
         yield
 
 
 @contextmanager
-def _changing(login: str) -> Generator[None]:
+def _incomplete_on_error(login: str) -> Generator[None]:
     try:
         yield
     except (LocalError, NotDone, Unknown) as error:
@@ -313,51 +336,59 @@ def _changing(login: str) -> Generator[None]:
 
 
 def _describe(survey: _Survey, in_files: Sequence[Remnant]) -> Erasure:
-    nodes, own, traces = survey
+    nodes, own_files, traces = survey
+    other_names = [name for name in traces.names if name != traces.login]
+    name_in_files = other_names[0] if other_names else traces.login
     return Erasure(
         login_id=traces.login,
-        display_name=nodes.display_name or [*traces.names][:2][-1],
+        display_name=nodes.display_name or name_in_files,
         on_nodes=nodes.known,
         is_member=nodes.registered,
         created=nodes.created,
-        files=[*own.files, *own.databases],
+        files=[*own_files.files, *own_files.databases],
         obstacles=list(nodes.obstacles),
-        remains=[*_mentioned(nodes.mentions), *in_files, *_counted(survey)],
+        remains=[*_remnants_on_nodes(nodes.mentions), *in_files, *_other_remnants(survey)],
     )
 
 
-def _mentioned(mentions: Sequence[Mention]) -> Iterator[Remnant]:
-    for each in mentions:
-        place = Mention.Place.Name(each.place).removeprefix("PLACE_")
-        yield Remnant(RemnantKind[place], each.name)
+def _remnants_on_nodes(mentions: Sequence[Mention]) -> Iterator[Remnant]:
+    for mention in mentions:
+        place = Mention.Place.Name(mention.place).removeprefix("PLACE_")
+        yield Remnant(RemnantKind[place], mention.name)
     if len(mentions) >= MAX_LISTED:
         yield Remnant(RemnantKind.MORE, amount=len(mentions))
 
 
-def _counted(survey: _Survey) -> Iterator[Remnant]:
-    """Yield what is beyond the reach of this machine, and what stays without a name."""
-    nodes, own, traces = survey
+def _other_remnants(survey: _Survey) -> list[Remnant]:
+    """Return the things that are beyond this machine's reach, and those that have no name."""
+    nodes, own_files, traces = survey
+    lacks_code_list = bool(nodes.number) and not own_files.has_code_list
+    has_other_desks = any(map(is_shared, own_files.senders))
+    was_on_signed_roll = bool(traces.numbers)
     amounts = {
-        RemnantKind.CODE_LIST: int(bool(nodes.number) and not own.has_code_list),
-        RemnantKind.OTHER_DESKS: int(any(map(is_shared, own.senders))),
-        RemnantKind.MEMBER_LIST: int(bool(traces.numbers)),
+        RemnantKind.CODE_LIST: 1 if lacks_code_list else 0,
+        RemnantKind.OTHER_DESKS: 1 if has_other_desks else 0,
+        RemnantKind.MEMBER_LIST: 1 if was_on_signed_roll else 0,
         RemnantKind.BACKUPS: 1,
         RemnantKind.MAILS: len(traces.mails),
         RemnantKind.LETTERS: traces.letters,
         RemnantKind.BALLOTS: nodes.ballots,
         RemnantKind.ATTENDANCE: nodes.meetings,
-        RemnantKind.ROLL_LOG: int(bool(traces.numbers)),
+        RemnantKind.ROLL_LOG: 1 if was_on_signed_roll else 0,
         RemnantKind.HASHED_ROWS: nodes.hashed_rows,
     }
-    return (Remnant(kind, amount=amount) for kind, amount in amounts.items() if amount)
+    return [Remnant(kind, amount=amount) for kind, amount in amounts.items() if amount]
 
 
 def _not_found(typed: str, people: Sequence[tuple[str, str]]) -> str:
-    """Suggest the login ids of those people whose login id or display name is similar."""
+    """Return the error's text, which suggests people with a similar login id or display name."""
     key = name_key(typed)
-    similar = dict.fromkeys(names[0] for names in people if key in map(name_key, names))
+    similar = [
+        login for login, display_name in people if key in (name_key(login), name_key(display_name))
+    ]
     problem = f"neither the nodes nor your files have the login id {quoted(typed)}"
     if not similar:
         return f"{problem}: it is erased already, or spelled otherwise; see `quorate roll list`"
-    others = " or ".join(map(quoted, list(similar)[:_MAX_SUGGESTED]))
+    suggested = list(dict.fromkeys(similar))[:_MAX_SUGGESTED]
+    others = " or ".join(map(quoted, suggested))
     return f"{problem}; if you mean the member with the login id {others}, give that"

@@ -24,16 +24,19 @@ MAX_FILES = 20_000
 MAX_FILE_BYTES = 64 << 20
 _TABLES = frozenset({".csv", ".tsv", ".xlsx", ".xls", ".ods"})
 _PACKED = frozenset({".pdf", ".doc", ".docx", ".odt", ".zip", ".gz", ".tgz", ".7z", ".tar"})
+"""Kinds of files whose text a search of their bytes would not find."""
 _DATABASES = {name + end for name in (STORE_FILE, QUEUE_FILE) for end in ("", "-wal", "-shm")}
 _SQLITE = b"SQLite format 3"
 _UTF_16 = (codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)
 
 
 class Finding(Enum):
-    """What a search says about a file."""
+    """The result of searching one file."""
 
     MENTION = auto()
+    """The file's name or content has the person."""
     STORED = auto()
+    """A document or a table inside a store has the person."""
     BACKUP = auto()
     UNSEARCHED = auto()
 
@@ -41,11 +44,17 @@ class Finding(Enum):
 def read_heads(
     folders: Iterable[Path], files: Sequence[Path]
 ) -> tuple[dict[Path, bytes], list[Path]]:
-    """Return the start of some files, their stores and all in some folders, and the unread."""
+    """Return the first bytes of each file by path, and the paths that could not be read.
+
+    It covers `files`, the stores beside them, and everything in `folders`.
+    """
     heads = dict[Path, bytes]()
     unread = list[Path]()
-    stores = [path for each in files if (path := each.with_name(STORE_FILE)).exists()]
-    for path in (*files, *stores, *(path for folder in folders for path in _walk(folder, unread))):
+    stores = [file.with_name(STORE_FILE) for file in files]
+    paths = [*files, *(store for store in stores if store.exists())]
+    for folder in folders:
+        paths += _walk(folder, unread)
+    for path in paths:
         try:
             # Closing any descriptor of a database or a lock would drop this process's lock on it.
             is_locked = path.name in _DATABASES or path.suffix == ".lock"
@@ -67,10 +76,11 @@ def _walk(folder: Path, unread: list[Path]) -> Iterator[Path]:
     level = [folder]
     count = 0
     for _ in range(MAX_DEPTH + 1):
-        below = list[Path]()
-        for each in level:
-            entries = _entries(each, unread)
-            if (count := count + len(entries)) > MAX_FILES:
+        next_level = list[Path]()
+        for parent in level:
+            entries = _list_folder(parent, unread)
+            count += len(entries)
+            if count > MAX_FILES:
                 unread.append(folder)
                 return
             for entry in entries:
@@ -78,13 +88,17 @@ def _walk(folder: Path, unread: list[Path]) -> Iterator[Path]:
                 if entry.is_file(follow_symlinks=False):
                     yield Path(entry.path)
                 elif entry.is_dir(follow_symlinks=False) and not is_hidden:
-                    below.append(Path(entry.path))
-        level = below
+                    next_level.append(Path(entry.path))
+        level = next_level
     unread += level
 
 
-def _entries(folder: Path, unread: list[Path]) -> list[os.DirEntry[str]]:
-    """List a folder. A node cleans its own, but nothing cleans those that were set aside."""
+def _list_folder(folder: Path, unread: list[Path]) -> list[os.DirEntry[str]]:
+    """Return the entries of a folder that are to be searched.
+
+    A node cleans its own folder. Nothing cleans the node folders that a cluster has set aside, so
+    those are reported as `unread`.
+    """
     try:
         entries = sorted(os.scandir(folder), key=lambda entry: entry.name)
     except OSError:
@@ -92,9 +106,11 @@ def _entries(folder: Path, unread: list[Path]) -> list[os.DirEntry[str]]:
         return []
     names = {entry.name for entry in entries}
     if "cluster.toml" in names:
-        old = [each for each in entries if each.name == "former" or ".before-" in each.name]
-        unread.extend(Path(each.path) for each in old)
-        return [each for each in entries if each not in old]
+        set_aside = [
+            entry for entry in entries if entry.name == "former" or ".before-" in entry.name
+        ]
+        unread.extend(Path(entry.path) for entry in set_aside)
+        return [entry for entry in entries if entry not in set_aside]
     return [] if "node.toml" in names else entries
 
 
@@ -104,7 +120,8 @@ def search_files(heads: dict[Path, bytes], traces: Traces) -> Iterator[tuple[Pat
     for path, head in heads.items():
         try:
             if path.name == STORE_FILE:
-                yield from dict(_search_store(path.parent, search)).items()
+                once_each = dict(_search_store(path.parent, search))
+                yield from once_each.items()
             elif finding := _search_file(path, head, search):
                 yield path, finding
         except LocalError:

@@ -1,8 +1,11 @@
 """Finds and removes a person in the files that Quorate writes on the officer's machine.
 
 These are the store and what was written from it: code lists, exports of the roll, letters, their
-tables for a mail merge and kept mail. These are recognised by their content, so copies and renamed
+tables for a mail merge, and kept mail. They are recognised by their content, so copies and renamed
 files are found too. The mail queue of an earlier release is cleaned with its folder's store.
+
+A *mark* is a roll number or a login key, which shows that a table belongs to this cluster. A *home*
+is a folder with such a table or store.
 
 Rule 1. A table is changed only if it has a number or a key of this cluster's roll. Another
         organisation's list may have the same name for somebody else. Letters that Quorate has put
@@ -45,15 +48,20 @@ _LETTER_END = b"</article>"
 _UNFINISHED = re.compile(r"\..+\.[0-9a-f]{12}\.tmp")  # as `AtomicFile` names them
 _LETTERS_FOLDER = re.compile(r"letters-\d{8}-\d{6}")  # as `write_new_folder` names them
 _HANDED_OVER = frozenset({State.SENDING, State.UNKNOWN, State.SENT, State.BOUNCED})
+"""The states of a mail that may have left this machine."""
+_HEADER_SEPARATORS = re.compile(r'["\t,;\ufeff\r]+')
+
+_Step = Callable[[], None]
+"""Removes the person from one file."""
 
 
 @dataclass(slots=True)
 class Traces:
-    """What identifies one person in files, and what the files say was sent to them."""
+    """The values that identify one person in files, and what the files say was sent to them."""
 
     login: str
     names: dict[str, None] = field(default_factory=dict[str, None])
-    """Every spelling: an ordered set."""
+    """Every spelling of their name, as an ordered set. The login id comes first."""
     addresses: set[str] = field(default_factory=set[str])
     numbers: set[int] = field(default_factory=set[int])
     """Their numbers on the signed roll, and in electorates."""
@@ -62,7 +70,7 @@ class Traces:
     """The tokens of the mails that were handed over."""
 
     def note(self, name: str = "", address: str = "", number: int = 0) -> None:
-        """Add what is given."""
+        """Add the values that are given."""
         if name:
             self.names[name] = None
         if address:
@@ -71,9 +79,10 @@ class Traces:
             self.numbers.add(number)
 
     def note_row(self, row: Mapping[str, Any]) -> None:
-        """Add what one of their rows in a database has."""
+        """Add the values of one of their rows in a database, whichever table it is from."""
         name = row.get("shown_as") or row.get("display_name") or row.get("name", "")
-        self.note(name, row.get("email") or row.get("address", ""), row.get("number", 0))
+        address = row.get("email") or row.get("address", "")
+        self.note(name, address, row.get("number", 0))
         if "token" in row and row.get("state") in _HANDED_OVER:
             self.mails.add(row["token"])
 
@@ -87,8 +96,10 @@ class _Table:
     rows: list[list[str]]
 
     def cell(self, row: Sequence[str], column: str) -> str:
-        at = self.header.index(column) if column in self.header else len(row)
-        return row[at] if at < len(row) else ""
+        if column not in self.header:
+            return ""
+        place = self.header.index(column)
+        return row[place] if place < len(row) else ""
 
     def number(self, row: Sequence[str]) -> int:
         digits = (self.cell(row, "number") or self.cell(row, "roll number")).replace("-", "")
@@ -96,10 +107,13 @@ class _Table:
 
     def marks(self) -> set[int | str]:
         """Return the numbers and keys that show whose roll this is."""
-        found = ((self.number(row), self.cell(row, "login key")) for row in self.rows)
-        return set(filter(None, chain.from_iterable(found)))
+        marks = set[int | str]()
+        for row in self.rows:
+            marks.add(self.number(row))
+            marks.add(self.cell(row, "login key"))
+        return marks - {0, ""}
 
-    def has(self, row: Sequence[str], login: str) -> bool:
+    def is_row_of(self, row: Sequence[str], login: str) -> bool:
         return self.cell(row, "name") == unicodedata.normalize("NFC", login.strip())
 
     @property
@@ -107,12 +121,12 @@ class _Table:
         return tuple(self.header[: len(COLUMNS)]) == COLUMNS
 
     def remove(self, login: str, *, keeps_number: bool) -> None:
-        text = io.StringIO()
-        kept = [row for row in self.rows if not self.has(row, login)]
+        rows = [row for row in self.rows if not self.is_row_of(row, login)]
         if keeps_number and self.is_code_list:
             blanks = [""] * (len(self.header) - 1)
-            kept += ([row[0], *blanks] for row in self.rows if self.has(row, login))
-        csv.writer(text).writerows(map(escape_formulas, (self.header, *kept)))
+            rows += [[row[0], *blanks] for row in self.rows if self.is_row_of(row, login)]
+        text = io.StringIO()
+        csv.writer(text).writerows(map(escape_formulas, (self.header, *rows)))
         write_file(self.path, text.getvalue().encode("utf-8-sig"), mode=None)
 
 
@@ -139,43 +153,50 @@ class OwnFiles:
         self._traces = traces
         tables = _own_tables(heads, code_lists, marks)
         stores = _own_stores(heads, code_lists, marks, tables)
-        self.has_code_list = any(t.is_code_list for t in tables) or any(s.lists for s in stores)
-        homes = {path.parent for path in (*code_lists, *(each.path for each in tables))}
-        homes |= {each.folder for each in stores}
-        queues = [path for home in sorted(homes) if (path := home / RELEASED_QUEUE) in heads]
-        self.senders = {path.parent.parent for path in queues} | {each.folder for each in stores}
+        self.has_code_list = bool(stores) or any(table.is_code_list for table in tables)
+        store_folders = {store.folder for store in stores}
+        homes = {path.parent for path in code_lists} | {table.path.parent for table in tables}
+        homes |= store_folders
+        queues = [home / RELEASED_QUEUE for home in sorted(homes) if home / RELEASED_QUEUE in heads]
+        self.senders = {queue.parent.parent for queue in queues} | store_folders
         """The folders from which mail may be sent."""
-        listing = [each for each in tables if self._read_table(each)]
-        rows = {path: self._read_queue(path) for path in queues}
-        rows |= {each.path: each.rows_of(traces.login) for each in stores}
-        for row in chain.from_iterable(rows.values()):
-            traces.note_row(row)
-        steps = {
-            path: step for path, head in heads.items() if (step := self._step(path, head, homes))
-        }
-        self.files = [*dict.fromkeys((*steps, *(each.path for each in listing)))]
-        """Those that have the person, but for the databases."""
-        self.databases = [path for path, found in rows.items() if found]
+
+        # Tables and databases are read first: their numbers and addresses identify the other files.
+        their_tables = [table for table in tables if self._read_table(table)]
+        self.databases = self._read_databases(queues, stores)
         """The stores and queues that have the person. The others may still have deleted rows."""
-        covered = set(steps).union(*(each.files for each in stores))
-        self._steps: list[Callable[[], None]] = [
-            *steps.values(),
-            *(partial(self._clean_queue, path) for path in queues),
-            *(
-                partial(table.remove, traces.login, keeps_number=keeps_number)
-                for table in sorted(listing, key=lambda each: each.path in code_lists)
-                if table.path not in covered
-            ),
-            *(partial(each.erase, traces.login, keeps_number=keeps_number) for each in stores),
-        ]
+        file_steps = dict[Path, _Step]()
+        for path, head in heads.items():
+            if step := self._step_for(path, head, homes):
+                file_steps[path] = step
+        self.files = list(dict.fromkeys([*file_steps, *(table.path for table in their_tables)]))
+        """The files that have the person, except the databases."""
+
+        cleaned_otherwise = set(file_steps)
+        for store in stores:
+            cleaned_otherwise |= store.files
+        named_lists_last = sorted(their_tables, key=lambda table: table.path in code_lists)
+        self._file_steps = list(file_steps.values())
+        self._queues = queues
+        self._tables = [table for table in named_lists_last if table.path not in cleaned_otherwise]
+        self._stores = stores
+        self._keeps_number = keeps_number
 
     def erase(self) -> None:
-        """Remove the person."""
-        for step in self._steps:
+        """Remove the person, in the order of rule 2."""
+        login = self._traces.login
+        for step in self._file_steps:
             step()
+        for path in self._queues:
+            with open_queue(path.parent) as queue:
+                queue.erase(login)
+        for table in self._tables:
+            table.remove(login, keeps_number=self._keeps_number)
+        for store in self._stores:
+            store.erase(login, keeps_number=self._keeps_number)
 
-    def _step(self, path: Path, head: bytes, homes: set[Path]) -> Callable[[], None] | None:
-        """Return what removes the person from a file that is no table, if it has them."""
+    def _step_for(self, path: Path, head: bytes, homes: set[Path]) -> _Step | None:
+        """Return the step that removes the person from a file that is no table, if it has them."""
         if _UNFINISHED.fullmatch(path.name) and self._is_their_leftover(path, homes):
             return partial(_delete, path)
         if _LETTER_START in head and self._count_letters(path):
@@ -185,23 +206,29 @@ class OwnFiles:
         return None
 
     def _read_table(self, table: _Table) -> bool:
-        rows = [row for row in table.rows if table.has(row, self._traces.login)]
+        """Note the person's traces in a table. Returns whether it has them."""
+        rows = [row for row in table.rows if table.is_row_of(row, self._traces.login)]
         for row in rows:
             name = table.cell(row, "display_name")
             address = table.cell(row, "email")
             self._traces.note(name, address, table.number(row))
         return bool(rows)
 
-    def _read_queue(self, path: Path) -> list[dict[str, Any]]:
-        with open_queue(path.parent) as queue:
-            return [each._asdict() for each in queue.deliveries_to(self._traces.login)]
-
-    def _clean_queue(self, path: Path) -> None:
-        with open_queue(path.parent) as queue:
-            queue.erase(self._traces.login)
+    def _read_databases(self, queues: Iterable[Path], stores: Iterable[StoredPeople]) -> list[Path]:
+        """Note the person's traces in queues and stores. Returns those that have them."""
+        login = self._traces.login
+        rows_by_path = dict[Path, list[dict[str, Any]]]()
+        for path in queues:
+            with open_queue(path.parent) as queue:
+                rows_by_path[path] = [delivery._asdict() for delivery in queue.deliveries_to(login)]
+        for store in stores:
+            rows_by_path[store.path] = store.rows_of(login)
+        for row in chain.from_iterable(rows_by_path.values()):
+            self._traces.note_row(row)
+        return [path for path, rows in rows_by_path.items() if rows]
 
     def _is_their_leftover(self, path: Path, homes: Collection[Path]) -> bool:
-        """A killed writer leaves a temporary file, which may end anywhere."""
+        """Return whether a killed writer's temporary file, which may end anywhere, has them."""
         if path.parent not in homes and path.parent.parent not in homes:
             return False
         search = NameSearch((*self._traces.names, *self._traces.addresses))
@@ -214,23 +241,31 @@ class OwnFiles:
         return address.lower() in self._traces.addresses
 
     def _count_letters(self, path: Path) -> int:
-        count = sum(map(self._is_their_letter, _parts_of_page(path)))
+        count = sum(1 for part in _parts_of_page(path) if self._is_their_letter(part))
         self._traces.letters += count
         return count
 
     def _is_their_letter(self, part: bytes) -> bool:
-        """A letter has its voter's number, at least in a comment. A name may be a namesake's."""
-        numbers = (str(each).encode() for each in self._traces.numbers if each >= FIRST_NUMBER)
-        return part.startswith(_LETTER_START) and any(each in part for each in numbers)
+        """Recognise a letter by its voter's number, since the name may be a namesake's.
+
+        Every letter has the number, at least in a comment.
+        """
+        if not part.startswith(_LETTER_START):
+            return False
+        numbers = [number for number in self._traces.numbers if number >= FIRST_NUMBER]
+        return any(str(number).encode() in part for number in numbers)
 
     def _remove_letters(self, path: Path) -> None:
+        """Rewrite a page of letters without theirs. A page with no other letter is deleted."""
         with writing(path), AtomicFile(path, mode=None) as page:
-            has_others = False
+            has_other_letters = False
             for part in _parts_of_page(path):
-                if not self._is_their_letter(part):
-                    page.file.write(part)
-                    has_others |= part.startswith(_LETTER_START)
-            if has_others:
+                if self._is_their_letter(part):
+                    continue
+                page.file.write(part)
+                if part.startswith(_LETTER_START):
+                    has_other_letters = True
+            if has_other_letters:
                 page.commit()
             else:
                 path.unlink()
@@ -256,37 +291,50 @@ def _own_stores(
     tables: Sequence[_Table],
 ) -> list[StoredPeople]:
     """Return the stores that have a list of this cluster, or lie beside one (rule 1)."""
-    own = [*code_lists, *(each.path for each in tables)]
-    stores = (
-        StoredPeople(path.parent, [each.name for each in own if each.parent == path.parent], marks)
-        for path in heads
-        if path.name == STORE_FILE
-    )
-    return [each for each in stores if each.lists]
+    own_paths = [*code_lists, *(table.path for table in tables)]
+    stores = list[StoredPeople]()
+    for folder in [path.parent for path in heads if path.name == STORE_FILE]:
+        lists = [path.name for path in own_paths if path.parent == folder]
+        store = StoredPeople(folder, lists, marks)
+        if store.lists:
+            stores.append(store)
+    return stores
 
 
 def _own_tables(
     heads: dict[Path, bytes], code_lists: Collection[Path], marks: set[int | str]
 ) -> list[_Table]:
-    """Return the tables of this cluster (rule 1). One may prove the next."""
-    left = list(_read_tables(heads, code_lists))
-    own = list[_Table]()
-    known = set(marks)
+    """Return the tables of this cluster (rule 1). The marks of one may prove the next."""
     homes = {path.parent for path in code_lists}
-    printed = (it for it in heads if _LETTERS_FOLDER.match(it.parent.name))
-    certain = {*code_lists, *(it for it in printed if it.parent.parent in homes)}
-    while found := [t for t in left if t.path in certain or not known.isdisjoint(t.marks())]:
-        own += found
-        known.update(*(each.marks() for each in found))
-        left = [each for each in left if not any(each is other for other in found)]
-    return own
+    beside_named_list = [
+        path
+        for path in heads
+        if _LETTERS_FOLDER.match(path.parent.name) and path.parent.parent in homes
+    ]
+    certain = {*code_lists, *beside_named_list}
+    known_marks = set(marks)
+    unproven = list(_read_tables(heads, code_lists))
+    own_tables = list[_Table]()
+    while True:
+        proven = [
+            table
+            for table in unproven
+            if table.path in certain or not known_marks.isdisjoint(table.marks())
+        ]
+        if not proven:
+            return own_tables
+        own_tables += proven
+        for table in proven:
+            known_marks |= table.marks()
+        proven_paths = {table.path for table in proven}
+        unproven = [table for table in unproven if table.path not in proven_paths]
 
 
 def _read_tables(heads: dict[Path, bytes], code_lists: Collection[Path]) -> Iterator[_Table]:
+    """Yield the named code lists, and the files whose first line has the columns of a table."""
     for path, head in heads.items():
-        titles = set(
-            re.split(r'["\t,;\ufeff\r]+', head.partition(b"\n")[0].decode(errors="replace"))
-        )
+        first_line = head.partition(b"\n")[0].decode(errors="replace")
+        titles = set(_HEADER_SEPARATORS.split(first_line))
         if path in code_lists or titles >= _CODE_COLUMNS or titles >= _EXPORT_COLUMNS:
             try:
                 rows = [row.cells for row in read_rows(path, marked=False)]
@@ -303,12 +351,15 @@ def _parts_of_page(path: Path) -> Iterator[bytes]:
     try:
         with path.open("rb") as lines:
             for line in lines:
-                yield b"".join(_letter(line, lines)) if line.startswith(_LETTER_START) else line
+                if line.startswith(_LETTER_START):
+                    yield b"".join(_lines_of_letter(line, lines))
+                else:
+                    yield line
     except OSError as error:
         raise read_error(path, error) from error
 
 
-def _letter(first: bytes, lines: Iterable[bytes]) -> Iterator[bytes]:
+def _lines_of_letter(first: bytes, lines: Iterable[bytes]) -> Iterator[bytes]:
     for line in chain([first], lines):
         yield line
         if _LETTER_END in line:

@@ -1,4 +1,4 @@
-"""The desk's jobs for its code list: write the file, and finish what a crash has left open."""
+"""The desk's two jobs for its code list: write the file, and keep the copy of the roll current."""
 
 import time
 from collections.abc import Callable
@@ -21,58 +21,73 @@ CATCH_UP_EVERY_S = 30.0
 
 def schedule(runner: Runner, path: Path, connect: Callable[[], Client]) -> None:
     """Start both jobs. The file is also written when the runner is closed."""
-
-    def catch_up() -> bool:
-        if (letters := CodeList(path, live=True, background=True)).store.is_on_disk:
-            try:
-                with letters.locked(timeout_s=0):
-                    pass
-            except LocalError as error:
-                if getattr(error.args[0], "code", "") == "code-list-busy":
-                    return False  # or an import's members would be copied twice
-                raise
-            with connect() as client:
-                Directory(client, letters)
-        return True
-
-    seen = 0
-    due_at = 0.0
-
-    def catch_up_if_due() -> None:
-        """A shared desk shows its copy without a majority, so that follows each change soon."""
-        nonlocal seen, due_at
-        is_shared = sharing.is_shared(path.parent)
-        revision = (
-            CodeList(path, live=True, background=True).rows.status.revision if is_shared else 0
-        )
-        if (revision != seen or time.monotonic() >= due_at) and not (
-            is_shared and sharing.is_leased_elsewhere(path.parent, "codes")
-        ):
-            due_at = time.monotonic() + CATCH_UP_EVERY_S
-            seen = revision if catch_up() else seen
-
     runner.start("codes file", lambda stop: _write_file(path, stop))
-    runner.every("copy of the roll", POLL_INTERVAL_S, catch_up_if_due)
+    runner.every("copy of the roll", POLL_INTERVAL_S, _RollFollower(path, connect).poll)
+
+
+class _RollFollower:
+    """Updates the store's copy of the roll, and finishes the changes that a crash has left open."""
+
+    def __init__(self, path: Path, connect: Callable[[], Client]) -> None:
+        self._path = path
+        self._connect = connect
+        self._followed_revision = 0
+        self._due_at = 0.0
+
+    def poll(self) -> None:
+        """Catch up, if that is due."""
+        folder = self._path.parent
+        is_shared = sharing.is_shared(folder)
+        # A shared desk shows its copy while it has no majority, so that follows each change soon.
+        revision = self._open_codes().rows.status.revision if is_shared else 0
+        if revision == self._followed_revision and time.monotonic() < self._due_at:
+            return
+        if is_shared and sharing.is_leased_elsewhere(folder, "codes"):
+            return
+        self._due_at = time.monotonic() + CATCH_UP_EVERY_S
+        codes = self._open_codes()
+        if codes.store.is_on_disk:
+            if _is_busy(codes):  # an import's members would be copied twice
+                return
+            with self._connect() as client:
+                Directory(client, codes)  # making one settles intents, and catches up
+        self._followed_revision = revision
+
+    def _open_codes(self) -> CodeList:
+        return CodeList(self._path, live=True, background=True)
+
+
+def _is_busy(codes: CodeList) -> bool:
+    try:
+        with codes.locked(timeout_s=0):
+            return False
+    except LocalError as error:
+        if getattr(error.args[0], "code", "") == "code-list-busy":
+            return True
+        raise
 
 
 def _write_file(path: Path, stop: Event) -> None:
-    seen = 0
-    polls = 0
+    """Write the file after each pause between changes, and a last time when `stop` is set."""
+    last_revision = 0
+    polls_unwritten = 0
     warnings = once_a_minute(__name__)
-    letters: CodeList | None = None
-    while True:
-        is_last = stop.wait(POLL_INTERVAL_S)
+    codes: CodeList | None = None
+    is_stopping = False
+    while not is_stopping:
+        is_stopping = stop.wait(POLL_INTERVAL_S)
         try:
-            if letters is None or not letters.store.is_on_disk:
-                letters = CodeList(path, live=True) if (path.parent / STORE_FILE).exists() else None
-            if letters is not None:
-                status = letters.rows.status
-                polls = polls + 1 if status.written < status.revision else 0
-                if is_last or status.revision == seen or polls >= MAX_POLLS_UNWRITTEN:
-                    letters.flush()
-                seen = status.revision
+            if codes is None or not codes.store.is_on_disk:
+                has_store = (path.parent / STORE_FILE).exists()
+                codes = CodeList(path, live=True) if has_store else None
+            if codes is None:
+                continue
+            status = codes.rows.status
+            polls_unwritten = polls_unwritten + 1 if status.written < status.revision else 0
+            has_paused = status.revision == last_revision
+            if is_stopping or has_paused or polls_unwritten >= MAX_POLLS_UNWRITTEN:
+                codes.flush()
+            last_revision = status.revision
         except QuorateError as error:
-            letters = None
+            codes = None
             warnings.warning(f"codes file: {error}")
-        if is_last:
-            return

@@ -1,4 +1,4 @@
-"""Runs an import as a job.
+"""Runs the import of a member list in the background, while the desk shows its progress.
 
 The uploaded list is never stored. So after a restart, the officer imports it again to go on.
 """
@@ -40,15 +40,15 @@ class ImportJob:
         """Begin `work`, which gets the function to report its progress to."""
 
         def run(stop: Event) -> None:
-            def count(done: int) -> None:
+            def note_progress(done: int) -> None:
                 self.done = done
                 if stop.is_set():
                     raise NotDone("the desk is stopping")
 
             try:
-                self.outcome = work(count)
+                self.outcome = work(note_progress)
                 if self.outcome.changes.outcome == PutRollBatchOutcome.DONE:
-                    self.done = self.total
+                    self.done = self.total  # progress counts only the signed changes
             except QuorateError as error:
                 log.warning("the import failed: %s", error)
                 self.error = error.with_traceback(None)  # which would keep the list in memory
