@@ -1,43 +1,56 @@
-"""Desk views that erase a member or a former one."""
+"""Desk views that erase the name of a member or a former one."""
 
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass
+from functools import partial
 from pathlib import Path
 
 from starlette.responses import Response
 
 from quorate_client import Client, NotFound
 from quorate_office.erasure import Eraser, Erasure, ErasureIncomplete, ErasureRefused
+from quorate_office.roll.credentials import Letter
 from quorate_office.roll.members import RollRefused
 from quorate_web.desk.fields import FieldError
-from quorate_web.desk.paging import paginate
+from quorate_web.desk.paging import TablePage, paginate
 from quorate_web.desk.refusals import describe_error, roll_error
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
 from quorate_web.desk.state import DeskSite
 from quorate_web.server.i18n import lazy
+from quorate_web.server.page import Page
 
-_UNKNOWN = FieldError(
+_UNKNOWN_NAME = FieldError(
     "name", lazy("Nobody has this name. Check its spelling. It may be erased already.")
 )
 
 
-def _eraser(desk: DeskSite, client: Client) -> Eraser:
-    return Eraser(client, [desk.folder], [desk.codes_file])
+@dataclass(frozen=True, kw_only=True)
+class FormerMembersPage(Page):
+    """The removed members who are still in the code list, and a search for others."""
+
+    template = "desk/members/former.html"
+
+    page: TablePage[Letter]
+    typed_name: str
+    errors: Sequence[FieldError]
+
+
+@dataclass(frozen=True, kw_only=True)
+class ErasurePage(Page):
+    """The plan of an erasure, or its result."""
+
+    template = "desk/members/erase.html"
+
+    erasure: Erasure
+    is_done: bool
+    short_path: Callable[[Path | str], str]
+    """Returns a file's path relative to the desk's folder, if the file is in it."""
 
 
 @desk_page
 async def former(ctx: DeskContext) -> Response:
     """List the removed members who are still in the code list."""
-    return await _former(ctx)
-
-
-async def _former(ctx: DeskContext, *errors: FieldError, typed: str = "") -> Response:
-    letters = await ctx.desk.members(lambda directory: directory.former())
-    return ctx.render_desk(
-        "members/former.html",
-        404 if errors else 200,
-        errors=errors,
-        page=paginate(ctx, letters),
-        typed=typed,
-    )
+    return await _show_former(ctx)
 
 
 @desk_page
@@ -48,15 +61,7 @@ async def ask(ctx: DeskContext) -> Response:
         login = await ctx.desk.run(lambda client: _eraser(ctx.desk, client).find(name))
     except NotFound:
         login = name
-    return await _ask(ctx, login)
-
-
-async def _ask(ctx: DeskContext, login: str) -> Response:
-    try:
-        plan = await ctx.desk.run(lambda client: _eraser(ctx.desk, client).plan(login))
-    except NotFound:
-        return await _former(ctx, _UNKNOWN, typed=login)
-    return _render(ctx, plan, done=False)
+    return await _show_plan(ctx, login)
 
 
 @desk_page
@@ -65,11 +70,11 @@ async def erase(ctx: DeskContext) -> Response:
     desk = ctx.desk
     login = ctx.form.value("name")
     if not confirmed(ctx):
-        return await _ask(ctx, login)
+        return await _show_plan(ctx, login)
     try:
         erasure = await desk.run(lambda client: _eraser(desk, client).erase(login))
     except (ErasureRefused, NotFound):
-        return await _ask(ctx, login)
+        return await _show_plan(ctx, login)  # The plan names the obstacle.
     except RollRefused as refusal:
         return ctx.show_message(*roll_error(refusal.result), status=409)
     except ErasureIncomplete as error:
@@ -81,13 +86,33 @@ async def erase(ctx: DeskContext) -> Response:
             again=ctx.filled,
         )
     desk.state.forget_people()
-    return _render(ctx, erasure, done=True)
+    return _render_erasure(ctx, erasure, is_done=True)
 
 
-def _render(ctx: DeskContext, erasure: Erasure, *, done: bool) -> Response:
-    folder = ctx.desk.folder.resolve()
+def _eraser(desk: DeskSite, client: Client) -> Eraser:
+    return Eraser(client, [desk.folder], [desk.codes_file])
 
-    def short(path: Path | str) -> str:
-        return str(Path(path).relative_to(folder) if folder in Path(path).parents else path)
 
-    return ctx.render_desk("members/erase.html", done=done, erasure=erasure, short=short)
+async def _show_former(ctx: DeskContext, *errors: FieldError, typed_name: str = "") -> Response:
+    letters = await ctx.desk.members(lambda directory: directory.former())
+    page = FormerMembersPage(page=paginate(ctx, letters), typed_name=typed_name, errors=errors)
+    return ctx.render_page(page, 404 if errors else 200)
+
+
+async def _show_plan(ctx: DeskContext, login: str) -> Response:
+    try:
+        plan = await ctx.desk.run(lambda client: _eraser(ctx.desk, client).plan(login))
+    except NotFound:
+        return await _show_former(ctx, _UNKNOWN_NAME, typed_name=login)
+    return _render_erasure(ctx, plan, is_done=False)
+
+
+def _render_erasure(ctx: DeskContext, erasure: Erasure, *, is_done: bool) -> Response:
+    short_path = partial(_relative_path, ctx.desk.folder.resolve())
+    return ctx.render_page(ErasurePage(erasure=erasure, is_done=is_done, short_path=short_path))
+
+
+def _relative_path(folder: Path, path: Path | str) -> str:
+    if folder in Path(path).parents:
+        return str(Path(path).relative_to(folder))
+    return str(path)

@@ -1,42 +1,78 @@
 """Desk views of one member: add, edit, remove, and make a new code."""
 
 import re
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass
+from datetime import UTC, datetime
 from functools import partial
-from typing import Any, TypeVar
 
 from starlette.responses import Response
 
 from quorate_client import Client
-from quorate_office import sign_in
-from quorate_office.elections import practice
+from quorate_office.registrar import changes
+from quorate_office.registrar.changes import Editor, MemberInput, SavedMember
+from quorate_office.registrar.overview import MemberOverview, member_overview, new_member_overview
 from quorate_office.roll import members
-from quorate_office.roll.accounts import account_of, has_accounts, set_account
-from quorate_office.roll.credentials import CodeList
-from quorate_office.roll.electorates.upkeep import Renewals
-from quorate_office.roll.languages import has_languages, language_of, set_language
-from quorate_office.roll.latecomers import find_latecomers, kept_ballots
 from quorate_office.roll.members import Member, MemberError, RollRefused
-from quorate_office.roll.plan import DEFAULT_GROUP
-from quorate_office.roll.shares.units import weight_unit
-from quorate_office.roll.voter_counts import list_scale
 from quorate_proto.v1.election_pb2 import Election
-from quorate_web.desk.fields import FieldError, FormError
+from quorate_web.desk.fields import FieldError
 from quorate_web.desk.mail.mail_state import uses_lasting_codes
 from quorate_web.desk.mail.new_codes import once, report_on_member
-from quorate_web.desk.members.roll import frozen_until
-from quorate_web.desk.paging import current_elections
 from quorate_web.desk.refusals import describe_error, roll_error
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
-from quorate_web.desk.sign_in.attempts import link_to, record_link, time_of
-from quorate_web.desk.weights import typed_weight
+from quorate_web.desk.weights import decimal_mark
+from quorate_web.server.form import Form, FormFields
 from quorate_web.server.page import Page
 from quorate_web.server.request import redirect
 
-T = TypeVar("T")
-
 _NUMBER = re.compile("[0-9]{1,9}")
+
+
+@dataclass(frozen=True, kw_only=True)
+class MemberForm:
+    """The submitted form of a new or an existing member."""
+
+    login: str
+    """The login id of the member to change. It is empty for a new member."""
+    typed: MemberInput
+    is_namesake: bool
+    """The officer confirms that a new member is not the existing one with a similar name."""
+    replaces_code: bool
+    """A new address is to replace the member's codes."""
+    attempt_id: str
+    """The refused sign-in for which a new member is added, if any."""
+
+
+@dataclass(frozen=True, kw_only=True)
+class LastChange:
+    """The change that has just been made. The redirect after it puts this into the query."""
+
+    outcome: str
+    """Such as "added", "saved" or "reissued". It is empty if nothing was changed."""
+    is_mailed: bool
+    """Whether a new code is being sent by e-mail."""
+    affected_elections: Sequence[str]
+    """The open elections in which a new group gives or takes a vote."""
+    renewed_in: Sequence[str]
+    """The elections for which the member has a new code."""
+    used_in: Sequence[str]
+    """The elections in which the old code had already voted."""
+
+
+@dataclass(frozen=True, kw_only=True)
+class MemberPage(Page):
+    """The page of an existing member, or the form for a new one."""
+
+    template = "desk/members/voter.html"
+
+    overview: MemberOverview
+    last_change: LastChange
+    has_sign_in: bool
+    has_lasting_codes: bool
+    linked_at: datetime | None
+    """When the member's sign-in account was linked to them."""
+    filled: FormFields
+    errors: Sequence[FieldError]
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -50,197 +86,182 @@ class RemovedPage(Page):
     """The elections in which the member's ballot still counts."""
 
 
-async def _with_codes(ctx: DeskContext, work: Callable[[Client, CodeList], T]) -> T:
-    return await ctx.desk.run(lambda client: work(client, ctx.desk.codes()))
-
-
-async def _get(ctx: DeskContext, login: str) -> Member:
-    return await _with_codes(ctx, lambda client, codes: members.get_member(client, codes, login))
-
-
-async def _kept_votes(ctx: DeskContext, login: str, group: str = "") -> list[Election]:
-    """Return where a member keeps a ballot in this group, or else after a removal."""
-    return await ctx.desk.run(lambda client: kept_ballots(client, login, group=group))
-
-
-async def _form(
-    ctx: DeskContext, member: Member | None, *errors: FieldError, asks_namesake: bool = False
-) -> Response:
-    """Show a member's page, or with None the form for a new one."""
-    logins = [member.login_id] if member else []
-    attempt_id = ctx.form.value("attempt") or ctx.query("attempt")
-    counts, uses_accounts, late, unit, account, pin, attempt = await ctx.desk.members(
-        lambda it: (
-            it.counts(),
-            has_accounts(it.codes),
-            find_latecomers(it.client, logins),
-            weight_unit(it.codes),
-            account_of(it.codes, member.login_id) if member else "",
-            member and sign_in.pin_of(it.codes, member.login_id),
-            sign_in.get_attempt(it.codes, attempt_id) if attempt_id and not member else None,
-        )
+def parse_member_form(form: Form, page_mark: str) -> MemberForm:
+    """Read a member's form. `page_mark` is the decimal mark of the officer's language."""
+    login = form.value("name")
+    language = form.value("spoken") if "spoken" in form else None
+    if not login and not language:
+        language = None  # A former member who returns keeps their language.
+    typed = MemberInput(
+        name=form.text("display_name"),
+        email=form.text("email"),
+        member_number=form.text("member_number"),
+        group=form.text("group"),
+        weight=form.value("weight"),
+        language=language,
+        account=form.text("account") if "account" in form else None,
+        page_mark=page_mark,
     )
-    uses_languages, spoken = await _with_codes(
-        ctx, lambda _, codes: (has_languages(codes), member and language_of(codes, member.login_id))
-    )
-    groups = {name: n for name, n in counts.by_group.items() if name != practice.GROUP}
-    missed = {each.election.name for each in late}
-    elections = [each for each in await current_elections(ctx) if each.name not in missed]
-    return ctx.render_desk(
-        "members/voter.html",
-        422 if ctx.filled else 200,
-        account=account,
-        affected=ctx.query("affected").splitlines(),
-        asks_namesake=asks_namesake,
-        attempt=attempt,
-        elections=[e for e in elections if member and member.group in e.groups],
-        errors=errors,
-        filled=ctx.filled,
-        frozen_until=await frozen_until(ctx),
-        groups=list(groups),
-        has_accounts=uses_accounts or bool(ctx.desk.organisation.sign_in),
-        has_languages=uses_languages,
-        has_lasting_codes=member and await uses_lasting_codes(ctx),
-        has_weights=counts.is_weighted or bool(unit),
-        is_mailed=bool(ctx.query("mailed")),
-        kept_in=await _kept_votes(ctx, member.login_id) if member else [],
-        kept_outside=await _kept_votes(ctx, member.login_id, member.group) if member else [],
-        latecomers=late,
-        linked_at=pin and time_of(pin.at),
-        member=member,
-        outcome=ctx.query("done"),
-        pin=pin,
-        renewed_in=ctx.query("renewed").splitlines(),
-        used_in=ctx.query("used").splitlines(),
-        scale=await ctx.desk.members(list_scale)
-        if member and (unit or member.weight > 1)
-        else None,
-        spoken=spoken or "",
-        unit=unit.text,
-        usual_group=max(groups, key=groups.__getitem__, default=DEFAULT_GROUP),
+    return MemberForm(
+        login=login,
+        typed=typed,
+        is_namesake=form.is_set("namesake"),
+        replaces_code=form.is_set("replace-code"),
+        attempt_id=form.value("attempt"),
     )
 
 
 @desk_page
 async def show(ctx: DeskContext) -> Response:
     """Show one member."""
-    return await _form(ctx, await _get(ctx, ctx.query("name")))
+    return await _show_member(ctx, ctx.query("name"))
 
 
 @desk_page
 async def new(ctx: DeskContext) -> Response:
     """Show the form for a new member."""
-    return await _form(ctx, None)
+    return await _show_new_member(ctx)
+
+
+async def _show_member(ctx: DeskContext, login: str, *errors: FieldError) -> Response:
+    desk = ctx.desk
+    overview = await desk.run(
+        lambda client: member_overview(client, desk.codes(), desk.folder, login)
+    )
+    return await _render(ctx, overview, errors)
+
+
+async def _show_new_member(ctx: DeskContext, *errors: FieldError) -> Response:
+    desk = ctx.desk
+    attempt_id = ctx.form.value("attempt") or ctx.query("attempt")
+    overview = await desk.run(
+        lambda client: new_member_overview(client, desk.codes(), desk.folder, attempt_id)
+    )
+    return await _render(ctx, overview, errors)
+
+
+async def _render(
+    ctx: DeskContext, overview: MemberOverview, errors: Sequence[FieldError]
+) -> Response:
+    details = overview.details
+    pin = details.pin if details else None
+    page = MemberPage(
+        overview=overview,
+        last_change=_read_last_change(ctx),
+        has_sign_in=bool(ctx.desk.organisation.sign_in),
+        has_lasting_codes=details is not None and await uses_lasting_codes(ctx),
+        linked_at=datetime.fromtimestamp(pin.at, UTC) if pin else None,
+        filled=ctx.filled,
+        errors=errors,
+    )
+    return ctx.render_page(page, 422 if ctx.filled else 200)
+
+
+def _read_last_change(ctx: DeskContext) -> LastChange:
+    return LastChange(
+        outcome=ctx.query("done"),
+        is_mailed=bool(ctx.query("mailed")),
+        affected_elections=ctx.query("affected").splitlines(),
+        renewed_in=ctx.query("renewed").splitlines(),
+        used_in=ctx.query("used").splitlines(),
+    )
 
 
 @desk_page
 async def save(ctx: DeskContext) -> Response:
-    """Add a member, or edit the one whose login id is `name`."""
-    login = ctx.form.value("name")
+    """Add a member, or change an existing one."""
+    form = parse_member_form(ctx.form, decimal_mark(ctx))
+    editor = Editor(officer=ctx.officer, has_sign_in=bool(ctx.desk.organisation.sign_in))
+
+    def create(client: Client) -> SavedMember:
+        return changes.create_member(
+            client,
+            ctx.desk.codes(),
+            form.typed,
+            is_namesake=form.is_namesake,
+            attempt_id=form.attempt_id,
+            editor=editor,
+        )
+
+    def update(client: Client) -> SavedMember:
+        return changes.update_member(
+            client,
+            ctx.desk.codes(),
+            form.login,
+            form.typed,
+            keeps_codes=not form.replaces_code,
+            lasting_too=True,
+            editor=editor,
+        )
+
     try:
-        edited = await _with_codes(ctx, lambda client, letters: _save(ctx, client, letters))
+        saved = await ctx.desk.run(update if form.login else create)
     except RollRefused as refusal:
         return ctx.show_message(*roll_error(refusal.result), status=409)
-    except FormError as failure:
-        errors = failure.errors
-        is_namesake = False
-    except MemberError as failure:
-        field = "display_name" if failure.field == "name" else failure.field
-        is_namesake = getattr(failure.args[0], "code", "").startswith("namesake")
-        errors = (FieldError("namesake" if is_namesake else field, describe_error(failure)),)
+    except MemberError as error:
+        if form.login:
+            return await _show_member(ctx, form.login, _field_error(error))
+        return await _show_new_member(ctx, _field_error(error))
+    return await _report_saved(ctx, form, saved)
+
+
+def _field_error(error: MemberError) -> FieldError:
+    """Return an error at the form field that can fix it."""
+    if error.asks_about_namesake:
+        field = "namesake"
+    elif error.field == "name":
+        field = "display_name"  # The form's field `name` has the login id.
     else:
-        login = edited.member.login_id
-        affected = "\n".join(edited.elections)
-        is_new = not ctx.form.value("name")
-        spoken = ctx.form.value("spoken")
-        if spoken or ("spoken" in ctx.filled and not is_new):  # a returning member keeps theirs
-            await _with_codes(ctx, lambda _, codes: set_language(codes, login, spoken))
-        unlinked = await _save_account(ctx, edited.member)
-        if is_new and (attempt := ctx.form.value("attempt")):
-            return await link_to(ctx, attempt, edited.member)
-        if edited.renewed:
-            return await report_on_member(
-                ctx, login, edited.renewed, "readdressed", affected=affected
-            )
-        if unlinked:
-            return await report_on_member(ctx, login, unlinked, "unlinked", affected=affected)
-        return redirect(
-            "/voter", name=login, done="added" if is_new else "saved", affected=affected
+        field = error.field
+    return FieldError(field, describe_error(error))
+
+
+async def _report_saved(ctx: DeskContext, form: MemberForm, saved: SavedMember) -> Response:
+    """Go to the member's page, after mailing any codes that were replaced."""
+    login = saved.member.login_id
+    is_new = not form.login
+    affected = "\n".join(saved.affected_elections)
+    if is_new and form.attempt_id:
+        return await report_on_member(ctx, login, saved.account_renewals, "linked")
+    if saved.address_renewals:
+        return await report_on_member(
+            ctx, login, saved.address_renewals, "readdressed", affected=affected
         )
-    known = await _get(ctx, login) if login else None
-    return await _form(ctx, known, *errors, asks_namesake=is_namesake)
-
-
-async def _save_account(ctx: DeskContext, member: Member) -> Renewals:
-    """Store a changed account. The former one loses its link to the member, and their codes."""
-    account = ctx.form.text("account")
-    login = member.login_id
-    former = await _with_codes(ctx, lambda _, codes: account_of(codes, login))
-    if "account" not in ctx.filled or account == former:
-        return Renewals()
-    if ctx.desk.organisation.sign_in:
-        await record_link(ctx, member)
-
-    def change(client: Client, codes: CodeList) -> Renewals:
-        with members.changing_accounts(client, codes, {login: account}, by_hand=True) as done:
-            set_account(codes, login, account)
-        return done
-
-    return await _with_codes(ctx, change)
-
-
-def _save(ctx: DeskContext, client: Client, letters: CodeList) -> members.Edited:
-    name, email, number, account, group = (
-        ctx.form.text(field)
-        for field in ("display_name", "email", "member_number", "account", "group")
-    )
-    members.check_account(client, letters, ctx.form.value("name"), account)
-    weight = typed_weight(ctx, client, ctx.form.value("name"))
-    details: dict[str, Any] = {
-        "email": email,
-        "member_number": number,
-        "group": group,
-        "weight": weight,
-    }
-    if login := ctx.form.value("name"):
-        details["keeps_codes"] = not ctx.form.value("replace-code")
-        return members.correct_member(
-            client, letters, login, lasting_too=True, display_name=name, **details
+    if saved.account_renewals:
+        return await report_on_member(
+            ctx, login, saved.account_renewals, "unlinked", affected=affected
         )
-    namesake = ctx.form.is_set("namesake")
-    added = members.add_member(client, letters, name, namesake=namesake, **details)
-    return members.Edited(added, is_code_exposed=False, elections=[], renewed=Renewals())
+    return redirect("/voter", name=login, done="added" if is_new else "saved", affected=affected)
 
 
 @desk_page
 async def reissue(ctx: DeskContext) -> Response:
-    """Replace every unused code of a member. Submitting the form again makes no others."""
+    """Replace every unused code of a member. Submitting the form again makes no further codes."""
     login = ctx.form.value("name")
-    seen = ctx.form.value("replaces")
-    replaces = int(seen) if _NUMBER.fullmatch(seen) else 0
-    work = partial(members.reissue_code, login=login, replaces=replaces)
+    version = ctx.form.value("replaces")
+    replaces = int(version) if _NUMBER.fullmatch(version) else 0
+    reissue_code = partial(members.reissue_code, login=login, replaces=replaces)
     try:
-        done = await once(ctx, work)
-        if (
-            replaces and done.lasting.done
-        ):  # refused if the list lacks the code that the member has by now
-            await _with_codes(ctx, work)
+        renewals = await once(ctx, reissue_code)
+        if replaces and renewals.lasting.done:
+            # The report may be that of an earlier click. Repeating the call replaces nothing, and
+            # is refused if the code list lacks the code that the member has by now.
+            await ctx.desk.run(lambda client: reissue_code(client, ctx.desk.codes()))
     except RollRefused as refusal:
         return ctx.show_message(*roll_error(refusal.result), status=409)
-    return await report_on_member(ctx, login, done, "reissued")
+    return await report_on_member(ctx, login, renewals, "reissued")
 
 
 @desk_page
 async def remove(ctx: DeskContext) -> Response:
-    """Remove a member from the signed roll."""
+    """Remove a member from the signed roll, if the officer has confirmed it."""
+    desk = ctx.desk
     login = ctx.form.value("name")
-    await ctx.desk.run(lambda client: members.find_for_removal(client, login))
-    member = await _get(ctx, login)
     if not confirmed(ctx):
-        return await _form(ctx, member)
-    kept = await _kept_votes(ctx, member.login_id)
+        await desk.run(lambda client: members.find_for_removal(client, login))
+        return await _show_member(ctx, login)
     try:
-        await ctx.desk.run(lambda client: members.remove_member(client, member.login_id))
+        removed = await desk.run(lambda client: changes.remove_member(client, desk.codes(), login))
     except RollRefused as refusal:
         return ctx.show_message(*roll_error(refusal.result), status=409)
-    return ctx.render_page(RemovedPage(member=member, kept_in=kept))
+    return ctx.render_page(RemovedPage(member=removed.member, kept_in=removed.kept_in))

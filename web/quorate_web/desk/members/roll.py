@@ -1,109 +1,125 @@
 """Desk views of the whole roll: the list of members, and its export."""
 
 import asyncio
+from collections.abc import Sequence
+from dataclasses import dataclass
 from datetime import datetime
-from functools import partial
-from typing import NamedTuple
 
 from starlette.concurrency import run_in_threadpool
 from starlette.responses import Response
 
-from quorate_office.elections import practice
-from quorate_office.roll.accounts import account_of, exported_accounts
-from quorate_office.roll.csv_table import roll_as_csv
-from quorate_office.roll.directory import Counts, Directory
-from quorate_office.roll.languages import language_of, own_languages
-from quorate_office.roll.members import Member
-from quorate_office.roll.shares.units import settled_unit, weight_unit
+from quorate_office.registrar import overview
+from quorate_office.roll.directory import Directory, Found, Member
 from quorate_office.roll.unfinished_import import import_warnings
-from quorate_office.sealed.freezes import planned_ends
+from quorate_proto.v1.office_pb2 import RollFreeze
 from quorate_web.desk.elections.freezes import orphaned_freezes
-from quorate_web.desk.paging import (
-    CURRENT,
-    PAGE_SIZE,
-    TablePage,
-    fetch_page,
-)
+from quorate_web.desk.fields import FieldError
+from quorate_web.desk.paging import TablePage, fetch_page
 from quorate_web.desk.request import DeskContext, desk_page, offline_page
-from quorate_web.desk.sign_in.offer import count_attempts
+from quorate_web.desk.sign_in.offer import Waiting, count_attempts
+from quorate_web.server.i18n import Text
 from quorate_web.server.i18n.errors import error_text
+from quorate_web.server.page import Page
 
 
-class _Listing(NamedTuple):
-    """A page of members. If they have shares of a `unit`, `total` is that of their group."""
+@dataclass(frozen=True, kw_only=True)
+class MemberSearch:
+    """The members that the officer asks for. Empty values match everybody."""
 
-    accounts: dict[str, str]
-    counts: Counts
+    text: str
+    group: str
+    without_email: bool
+
+
+@dataclass(frozen=True, kw_only=True)
+class Listing:
+    """One page of the members who match a search."""
+
     page: TablePage[Member]
-    unit: str
-    total: int
-    spoken: dict[str, str]
+    summary: overview.ListSummary
+
+
+@dataclass(frozen=True, kw_only=True)
+class MemberListPage(Page):
+    """The list of members. Without a cluster it has only the listing."""
+
+    template = "desk/members/list.html"
+
+    listing: Listing
+    attempts: Waiting | None = None
+    """The sign-ins that an officer should look at."""
+    freezes: Sequence[RollFreeze] = ()
+    """The freezes of the roll that no election's page can end."""
+    frozen_until: datetime | None = None
+    warnings: Sequence[Text] = ()
+
+
+@dataclass(frozen=True, kw_only=True)
+class UploadPage(Page):
+    """The form that asks for a member list."""
+
+    template = "desk/members/upload.html"
+
+    errors: Sequence[FieldError] = ()
+    samples: Sequence[Member] = ()
+    """The sample members of the practice election, while there are no real ones."""
 
 
 async def frozen_until(ctx: DeskContext) -> datetime | None:
     """Return the end of the last sealed election that freezes the roll, if there is one."""
-    elections = [each async for each in ctx.client.list_elections(page_size=PAGE_SIZE)]
-    ends = [
-        e.end_time.ToDatetime()
-        for e in elections
-        if e.sealed and not e.electorate and e.state in CURRENT
-    ]
-    announced = {each.name for each in elections}
-    if planned := await asyncio.to_thread(planned_ends, ctx.desk.folder, announced):
-        now = await ctx.client.cluster_clock()
-        ends += [end.replace(tzinfo=None) for end in planned if end > now]
-    return max(ends, default=None)
+    return await ctx.desk.run(lambda client: overview.frozen_until(client, ctx.desk.folder))
 
 
 @offline_page
 async def roll(ctx: DeskContext) -> Response:
     """Show the members who match the query, or ask for a list if there are none yet."""
-    wanted = ctx.query("q").strip()
-    group = ctx.query("group")
-
-    def read(directory: Directory) -> _Listing:
-        search = partial(
-            directory.search, wanted, group=group, without_email=ctx.query("email") == "none"
-        )
-        page = fetch_page(ctx, lambda at, most: search(offset=at, limit=most))
-        unit = weight_unit(directory.codes).text
-        weights = directory.count_signed().items() if unit else ()
-        total = sum(
-            weight * n for (of, weight), n in weights if of != practice.GROUP and group in {"", of}
-        )
-        accounts = {it.login_id: account_of(directory.codes, it.login_id) for it in page.rows}
-        spoken = {it.login_id: language_of(directory.codes, it.login_id) for it in page.rows}
-        return _Listing(accounts, directory.counts(), page, unit, total, spoken)
-
+    search = MemberSearch(
+        text=ctx.query("q").strip(),
+        group=ctx.query("group"),
+        without_email=ctx.query("email") == "none",
+    )
     if ctx.is_unreachable:
+        listing = await run_in_threadpool(_read_offline_listing, ctx, search)
+        return ctx.render_page(MemberListPage(listing=listing))
 
-        def read_copy() -> _Listing:
-            with ctx.desk.connect() as client:
-                return read(Directory.offline(client, ctx.desk.codes()))
-
-        copied = (await run_in_threadpool(read_copy))._asdict()
-        return ctx.render_desk("members/list.html", freezes=[], frozen_until=None, **copied)
-    found = await ctx.desk.members(read)
-    if not (wanted or group) and found.counts.by_group.keys() <= {practice.GROUP}:
-        return ctx.render_desk("members/upload.html", samples=found.page.rows)
+    listing = await ctx.desk.members(lambda directory: _read_listing(ctx, directory, search))
+    if not (search.text or search.group or listing.summary.counts.real_groups):
+        return ctx.render_page(UploadPage(samples=listing.page.rows))
     warnings = await asyncio.to_thread(lambda: import_warnings(ctx.desk.codes()))
-    return ctx.render_desk(
-        "members/list.html",
+    page = MemberListPage(
+        listing=listing,
         attempts=await count_attempts(ctx),
         freezes=await orphaned_freezes(ctx),
         frozen_until=await frozen_until(ctx),
-        warnings=list(map(error_text, warnings)),
-        **found._asdict(),
+        warnings=[error_text(warning) for warning in warnings],
     )
+    return ctx.render_page(page)
+
+
+def _read_listing(ctx: DeskContext, directory: Directory, search: MemberSearch) -> Listing:
+    def fetch(offset: int, limit: int) -> Found:
+        return directory.search(
+            search.text,
+            group=search.group,
+            without_email=search.without_email,
+            offset=offset,
+            limit=limit,
+        )
+
+    page = fetch_page(ctx, fetch)
+    return Listing(page=page, summary=overview.summarize_list(directory, page.rows, search.group))
+
+
+def _read_offline_listing(ctx: DeskContext, search: MemberSearch) -> Listing:
+    """Read the members from the store's copy of the roll, without asking the cluster."""
+    with ctx.desk.connect() as client:
+        return _read_listing(ctx, Directory.offline(client, ctx.desk.codes()), search)
 
 
 @desk_page
 async def export(ctx: DeskContext) -> Response:
     """Download the roll as CSV, without codes."""
-    everybody = [each async for each in ctx.client.list_voters(page_size=PAGE_SIZE)]
-    unit = await asyncio.to_thread(lambda: settled_unit(ctx.desk.codes()))
-    accounts = await asyncio.to_thread(lambda: exported_accounts(ctx.desk.codes()))
-    own = await asyncio.to_thread(lambda: own_languages(ctx.desk.codes()))
-    written = roll_as_csv(everybody, unit, accounts, own).encode("utf-8-sig")  # the mark, for Excel
+    text = await ctx.desk.run(lambda client: overview.export_members(client, ctx.desk.codes()))
+    content = text.encode("utf-8-sig")  # Excel recognises UTF-8 only by its byte order mark.
     headers = {"Content-Disposition": 'attachment; filename="member-list.csv"'}
-    return Response(written, media_type="text/csv", headers=headers)
+    return Response(content, media_type="text/csv", headers=headers)

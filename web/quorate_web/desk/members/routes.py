@@ -2,7 +2,7 @@
 
 from starlette.routing import Route
 
-from quorate_web.desk.members import erasure, member, roll, roll_import
+from quorate_web.desk.members import erasure, import_progress, member, roll, roll_import
 
 _POST = ["POST"]
 ROUTES = [
@@ -13,8 +13,8 @@ ROUTES = [
     Route("/roll/look", roll_import.first_look),
     Route("/roll/look", roll_import.preview_import, methods=_POST),
     Route("/roll/begin", roll_import.start_import, methods=_POST),
-    Route("/roll/progress", roll_import.progress),
-    Route("/roll/progress/now", roll_import.progress_now),
+    Route("/roll/progress", import_progress.progress),
+    Route("/roll/progress/now", import_progress.progress_now),
     Route("/roll.csv", roll.export),
     Route("/voter", member.show),
     Route("/voter/new", member.new),
