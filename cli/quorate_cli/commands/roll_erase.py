@@ -21,7 +21,7 @@ from quorate_cli.output.outcomes import CommandInterrupted, Rejected, outcome_me
 from quorate_client import LocalError
 from quorate_client.api.erasure import describe_obstacles
 from quorate_counting.display import quoted
-from quorate_office.erasure import Eraser, ErasureRefused
+from quorate_office.erasure import Eraser, Erasure, ErasureRefused
 from quorate_office.roll.credentials import CODES_FILE
 from quorate_office.roll.members import RollRefused
 
@@ -85,23 +85,34 @@ def erase(  # noqa: PLR0913 - one for each option
             prompts.confirm("Erase this person? It cannot be undone.", yes=False)
         with _erasing(login):
             erasure = eraser.erase(login, wait_s=None)
-        try:
-            erasure = eraser.wait_for_nodes(erasure)
-        except KeyboardInterrupt:  # a repeated command could no longer list what remains
-            console.print_preview(*erasure_lines(erasure, done=True), as_json=settings.json)
-            done = "the person is erased, and the nodes clean their disks by themselves"
-            raise CommandInterrupted(f"interrupted; {done}") from None
+        erasure = _wait_for_nodes(eraser, erasure, settings)
     lines = list(erasure_lines(erasure, done=True))
     console.print_result(erasure_json(erasure, done=True), *lines, as_json=settings.json)
 
 
+def _wait_for_nodes(eraser: Eraser, erasure: Erasure, settings: Settings) -> Erasure:
+    """Wait for the nodes to clean their disks. After Ctrl-C, still print what remains."""
+    try:
+        return eraser.wait_for_nodes(erasure)
+    except KeyboardInterrupt:  # a repeated command could no longer list it
+        console.print_preview(*erasure_lines(erasure, done=True), as_json=settings.json)
+        state = "the person is erased, and the nodes clean their disks by themselves"
+        raise CommandInterrupted(f"interrupted; {state}") from None
+
+
 def _folders(settings: Settings, codes: Path | None, folder: Path | None) -> list[Path]:
     """Return the named folders or this one, and the one that `quorate start` keeps its files in."""
-    folders = [each for each in (folder, codes and codes.parent) if each] or [Path()]
+    folders = list[Path]()
+    if folder is not None:
+        folders.append(folder)
+    if codes is not None:
+        folders.append(codes.parent)
+    if not folders:
+        folders.append(Path())
     with suppress(LocalError):  # with --endpoints, the cluster has no folder
-        beside = folder_of(settings.folder()).resolve().parent
-        if (beside / CODES_FILE).is_file():
-            folders.append(beside)
+        above_cluster = folder_of(settings.folder()).resolve().parent
+        if (above_cluster / CODES_FILE).is_file():
+            folders.append(above_cluster)
     return folders
 
 
@@ -114,8 +125,8 @@ def _erasing(login: str) -> Generator[None]:
         raise rejected("VOTER_IN_ELECTION", str(error)) from error
     except RollRefused as error:
         outcome = str(error.result.outcome)
-        words = outcome_message(outcome, error.result.refused_because, of_voter=True)
-        raise Rejected(outcome, words) from error
+        reason = outcome_message(outcome, error.result.refused_because, of_voter=True)
+        raise Rejected(outcome, reason) from error
     except KeyboardInterrupt:
         finish = f"to finish, repeat the command with the login id {quoted(login)}"
         raise CommandInterrupted(f"interrupted; {finish}") from None

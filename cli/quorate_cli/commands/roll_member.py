@@ -1,6 +1,6 @@
 """`quorate roll add`, `edit` and `list`: single members."""
 
-from collections.abc import Generator
+from collections.abc import Generator, Sequence
 from contextlib import contextmanager, suppress
 from pathlib import Path
 from typing import Annotated
@@ -20,13 +20,14 @@ from quorate_cli.output.roll import (
     latecomers_warning,
     part_note,
 )
-from quorate_client import LocalError
+from quorate_client import Client, LocalError
 from quorate_counting.shares import WeightUnit
 from quorate_office.i18n import LANGUAGES
+from quorate_office.registrar.changes import MemberInput, create_member, update_member
 from quorate_office.roll import members
 from quorate_office.roll.credentials import CodeList, open_codes
 from quorate_office.roll.directory import Directory
-from quorate_office.roll.languages import language_of, own_languages, parse_language, set_language
+from quorate_office.roll.languages import language_of, own_languages, parse_language
 from quorate_office.roll.latecomers import find_latecomers
 from quorate_office.roll.shares.notation import is_share
 from quorate_office.roll.shares.units import weight_unit
@@ -40,9 +41,12 @@ def _check_weight(text: str | None) -> str | None:
 
 
 def _check_language(text: str | None) -> str | None:
-    if text and not parse_language(text):
+    if not text:
+        return text
+    language = parse_language(text)
+    if not language:
         raise typer.BadParameter(f"{text!r} is not one of the languages {', '.join(LANGUAGES)}")
-    return text and parse_language(text)
+    return language
 
 
 _LANGUAGE_HELP = "The language of their mail and letters, such as fr. Empty: the organisation's."
@@ -92,25 +96,25 @@ def add(  # noqa: PLR0913 - a member has that many properties
 
     Example: quorate roll add "Ada Lovelace" --email ada@example.org --codes letters.csv
     """
+    typed = MemberInput(
+        name=name,
+        email=email,
+        member_number=member_number,
+        group=group,
+        weight=weight,
+        language=language,
+    )
     with settings.client() as client, changing_roll(settings):
-        member = members.add_member(
-            client,
-            letters := open_codes(codes),
-            name,
-            group=group or "",
-            weight=members.read_weight(client, letters, weight or ""),
-            email=email or "",
-            member_number=member_number or "",
-            namesake=namesake,
-        )
-        set_language(letters, member.login_id, language)
+        code_list = open_codes(codes)
+        member = create_member(client, code_list, typed, is_namesake=namesake).member
         if weight:
-            console.print_note(part_note(member.weight, list_scale(Directory(client, letters))))
-        for late in find_latecomers(client, [member.login_id]):
-            console.print_note(latecomers_warning(late))
-    lines = f"added: {_describe(member, letters)}", f"the code is in {codes}"
+            _print_part_of_total(client, code_list, member)
+        _warn_if_late(client, member)
     console.print_result(
-        _as_json(member, weight_unit(letters), letters), *lines, as_json=settings.json
+        _as_json(member, weight_unit(code_list), code_list),
+        f"added: {_describe(member, code_list)}",
+        f"the code is in {codes}",
+        as_json=settings.json,
     )
 
 
@@ -142,39 +146,46 @@ def edit(  # noqa: PLR0913 - a member has that many properties
 
     Example: quorate roll edit "Ada Lovelace" --name "Ada King" --codes letters.csv
     """
-    if all(value is None for value in (name, email, member_number, group, weight, language)):
+    typed = MemberInput(
+        name=name,
+        email=email,
+        member_number=member_number,
+        group=group,
+        weight=weight,
+        language=language,
+    )
+    if typed == MemberInput():
         raise typer.BadParameter(
             "give --name, --email, --member-number, --group, --language or --weight"
         )
     with settings.client() as client, changing_roll(settings):
-        edited = members.correct_member(
-            client,
-            letters := existing_codes(codes),
-            login,
-            display_name=name,
-            email=email,
-            member_number=member_number,
-            group=group,
-            weight=None if weight is None else members.read_weight(client, letters, weight),
-            keeps_codes=keep_codes,
-        )
-        member = edited.member
-        set_language(letters, member.login_id, language)
+        code_list = existing_codes(codes)
+        saved = update_member(client, code_list, login, typed, keeps_codes=keep_codes)
+        member = saved.member
         if weight:
-            console.print_note(part_note(member.weight, list_scale(Directory(client, letters))))
-        print_renewals(edited.renewed)
+            _print_part_of_total(client, code_list, member)
+        print_renewals(saved.address_renewals)
         if group is not None:
             warn_of_kept_ballots(client, member.login_id)
-        for late in find_latecomers(client, [member.login_id] * (group is not None)):
-            console.print_note(latecomers_warning(late))
-        if edited.is_code_exposed:
+            _warn_if_late(client, member)
+        if saved.is_code_exposed:
             console.print_note(exposed_codes_warning([client.get_voter(login)]))
-        for election in edited.elections:
+        for election in saved.affected_elections:
             console.print_note(group_change_warning(election))
-    saved = f"saved: {_describe(member, letters)}"
     console.print_result(
-        _as_json(member, weight_unit(letters), letters), saved, as_json=settings.json
+        _as_json(member, weight_unit(code_list), code_list),
+        f"saved: {_describe(member, code_list)}",
+        as_json=settings.json,
     )
+
+
+def _print_part_of_total(client: Client, codes: CodeList, member: members.Member) -> None:
+    console.print_note(part_note(member.weight, list_scale(Directory(client, codes))))
+
+
+def _warn_if_late(client: Client, member: members.Member) -> None:
+    for latecomers in find_latecomers(client, [member.login_id]):
+        console.print_note(latecomers_warning(latecomers))
 
 
 @with_settings
@@ -190,36 +201,56 @@ def list_(
 
     Example: quorate roll list lovelace --codes letters.csv
     """
-    letters = None if codes is None else existing_codes(codes)
+    code_list = None if codes is None else existing_codes(codes)
     with settings.client() as client:
-        directory = Directory(client, letters)
-    found = directory.search(text, group=group or "").members
-    counts = members.count_by_group(found)
-    unit = weight_unit(codes_here() if letters is None else letters)
+        directory = Directory(client, code_list)
+    matches = directory.search(text, group=group or "").members
+    group_sizes = members.count_by_group(matches)
+    unit = weight_unit(codes_here() if code_list is None else code_list)
     if settings.json:
-        console.print_json(
-            {"members": [_as_json(each, unit, letters) for each in found], "groups": counts}
-        )
+        documents = [_as_json(member, unit, code_list) for member in matches]
+        console.print_json({"members": documents, "groups": group_sizes})
         return
-    own = own_languages(letters)
-    rows = [
-        (m.display_name, m.login_id, m.group, unit.format(m.weight), m.member_number, m.email)
-        + (own.get(m.login_id, ""),) * bool(own)
-        for m in found
-    ]
-    weight = "share" if unit else "weight"
-    titles = ("name", "login id", "group", weight, "member number", "e-mail")
-    console.print_table(titles + ("language",) * bool(own), rows)
-    groups = "".join(f", {count:,} in {name}" for name, count in counts.items())
-    groups += f"; shares: {unit.format(sum(each.weight for each in found))}" if unit else ""
-    console.print_line(f"{len(found):,} of {directory.counts().total:,}{groups}")
+
+    _print_members(matches, unit, own_languages(code_list))
+    summary = f"{len(matches):,} of {directory.counts().total:,}"
+    for group_name, size in group_sizes.items():
+        summary += f", {size:,} in {group_name}"
+    if unit:
+        total_weight = sum(member.weight for member in matches)
+        summary += f"; shares: {unit.format(total_weight)}"
+    console.print_line(summary)
+
+
+def _print_members(
+    matches: Sequence[members.Member], unit: WeightUnit, languages: dict[str, str]
+) -> None:
+    """Print a table of members. It has a column for languages only if somebody has their own."""
+    titles = ["name", "login id", "group", "share" if unit else "weight", "member number", "e-mail"]
+    if languages:
+        titles.append("language")
+    rows = list[list[str]]()
+    for member in matches:
+        row = [
+            member.display_name,
+            member.login_id,
+            member.group,
+            unit.format(member.weight),
+            member.member_number,
+            member.email,
+        ]
+        if languages:
+            row.append(languages.get(member.login_id, ""))
+        rows.append(row)
+    console.print_table(titles, rows)
 
 
 def existing_codes(path: Path) -> CodeList:
     """Read a codes file. Raises LocalError if there is none."""
-    if not (letters := open_codes(path)).exists:
+    codes = open_codes(path)
+    if not codes.exists:
         raise LocalError(f"{path}: no such file; `quorate roll import --codes` creates it")
-    return letters
+    return codes
 
 
 def codes_here() -> CodeList | None:
@@ -230,17 +261,25 @@ def codes_here() -> CodeList | None:
 
 
 def _as_json(member: members.Member, unit: WeightUnit, codes: CodeList | None) -> dict[str, object]:
-    language = codes is not None and language_of(codes, member.login_id)
-    further = {"share": unit and unit.format(member.weight), "language": language}
-    return member._asdict() | {key: value for key, value in further.items() if value}
+    document: dict[str, object] = member._asdict()
+    if unit:
+        document["share"] = unit.format(member.weight)
+    language = "" if codes is None else language_of(codes, member.login_id)
+    if language:
+        document["language"] = language
+    return document
 
 
-def _describe(member: members.Member, letters: CodeList) -> str:
-    facts = [member.group, describe_weight(member.weight, weight_unit(letters)), member.email]
-    facts.append(language_of(letters, member.login_id))
+def _describe(member: members.Member, codes: CodeList) -> str:
+    facts = [
+        member.group,
+        describe_weight(member.weight, weight_unit(codes)),
+        member.email,
+        language_of(codes, member.login_id),
+    ]
     if member.login_id != member.display_name:
         facts.append(f"login id {member.login_id}")
-    return f"{member.display_name} ({', '.join(filter(None, facts))})"
+    return f"{member.display_name} ({', '.join(fact for fact in facts if fact)})"
 
 
 @contextmanager
@@ -250,6 +289,6 @@ def changing_roll(settings: Settings) -> Generator[None]:
         with interrupt_hint(["roll", "list", *settings.flags()]):
             yield
     except members.RollRefused as error:
-        name = str(error.result.outcome)
-        words = outcome_message(name, error.result.refused_because, of_voter=True)
-        raise Rejected(name, f"{words}; nothing was changed") from error
+        outcome = str(error.result.outcome)
+        reason = outcome_message(outcome, error.result.refused_because, of_voter=True)
+        raise Rejected(outcome, f"{reason}; nothing was changed") from error

@@ -67,7 +67,7 @@ def register(  # noqa: PLR0913 - a voter has that many properties
 
     Example: quorate voter register alice --group students --key alice.pem.pub
     """
-    repeated = request_id(request_id_hex)
+    idempotency_key = request_id(request_id_hex)
     (public_key, _), is_private = read_public_keys(key)
     if is_private:
         console.print_note(
@@ -75,7 +75,8 @@ def register(  # noqa: PLR0913 - a voter has that many properties
             f"{PUBLIC_SUFFIX} file is needed here"
         )
     with settings.client() as client, interrupt_hint(["voter", "list", *settings.flags()]):
-        before = _known(client, name)
+        before = _find_voter(client, name)
+        # A known voter keeps their spelling of the name. A new one gets the normalised spelling.
         name = spellings(name)[-1] if before is None else before.name
         answer = client.register_voter(
             name,
@@ -83,13 +84,11 @@ def register(  # noqa: PLR0913 - a voter has that many properties
             key=public_key,
             same_key=same_key,
             only_new=only_new,
-            request_id=repeated,
+            request_id=idempotency_key,
         )
-        moved: set[str] = (
-            set() if before is None or before.group == group else {before.group, group}
-        )
-        for election in open_elections(client, moved):
-            console.print_note(group_change_warning(election))
+        if before is not None and before.group != group:
+            for election in open_elections(client, {before.group, group}):
+                console.print_note(group_change_warning(election))
     if answer == RegisterVoterOutcome.NAME_TAKEN:
         raise Rejected("NAME_TAKEN", outcome_message("NAME_TAKEN", of_voter=True))
     outcome = require_outcome(
@@ -99,19 +98,18 @@ def register(  # noqa: PLR0913 - a voter has that many properties
     lines = [f"{outcome.lower()}: {name} ({group})"]
     if before is not None and answer == RegisterVoterOutcome.REPLACED:
         document["before"] = {"group": before.group, "public_key": before.public_key.hex()}
-        lines.append(f"before: {before.group}, public key {_short(before)}")
+        lines.append(f"before: {before.group}, public key {_short_key(before)}")
     console.print_result(document, *lines, as_json=settings.json)
 
 
-def _known(client: Client, name: str) -> Voter | None:
-    """Return the voter who has the name now."""
+def _find_voter(client: Client, name: str) -> Voter | None:
     try:
         return client.get_voter(name)
     except NotFound:
         return None
 
 
-def _short(voter: Voter) -> str:
+def _short_key(voter: Voter) -> str:
     return f"{voter.public_key.hex()[:KEY_DIGITS]}..."
 
 
@@ -124,12 +122,13 @@ def unregister(
 
     Example: quorate voter unregister alice
     """
-    repeated = request_id(request_id_hex)
+    idempotency_key = request_id(request_id_hex)
     with settings.client() as client, interrupt_hint(["voter", "list", *settings.flags()]):
         answer = UnregisterVoterOutcome.VOTER_NOT_FOUND
-        for each in spellings(name):
-            if answer == UnregisterVoterOutcome.VOTER_NOT_FOUND:
-                answer = client.unregister_voter(each, request_id=repeated)
+        for spelling in spellings(name):
+            answer = client.unregister_voter(spelling, request_id=idempotency_key)
+            if answer != UnregisterVoterOutcome.VOTER_NOT_FOUND:
+                break
     outcome = require_outcome(answer, UnregisterVoterOutcome.UNREGISTERED)
     document = {"voter": name, "outcome": outcome}
     console.print_result(document, f"unregistered: {name}", as_json=settings.json)
@@ -145,21 +144,20 @@ def list_(settings: Settings) -> None:
     with settings.client() as client:
         voters = client.list_voters()
     if settings.json:
-        console.print_json(
-            [
-                {
-                    "name": v.name,
-                    "group": v.group,
-                    "public_key": v.public_key.hex(),
-                    "weight": v.weight or 1,
-                    "number": v.number or None,
-                }
-                for v in voters
-            ]
-        )
+        console.print_json([_as_json(voter) for voter in voters])
     else:
-        rows = [(v.name, v.group, _short(v)) for v in voters]
+        rows = [(voter.name, voter.group, _short_key(voter)) for voter in voters]
         console.print_table(("voter", "group", "public key"), rows)
+
+
+def _as_json(voter: Voter) -> dict[str, object]:
+    return {
+        "name": voter.name,
+        "group": voter.group,
+        "public_key": voter.public_key.hex(),
+        "weight": voter.weight or 1,
+        "number": voter.number or None,
+    }
 
 
 code_app = typer.Typer(help="Replace the code of a voter who lost their letter.")
@@ -188,20 +186,20 @@ def reissue(
     Example: quorate code reissue "Ada Lovelace" --codes letters.csv
     """
     with settings.client() as client:
-        letters = open_codes(codes)
+        code_list = open_codes(codes)
         name = client.get_voter(name).name
         try:
             with interrupt_hint(["roll", "export", *settings.flags()]):
-                done = reissue_code(client, letters, name)
+                renewals = reissue_code(client, code_list, name)
         except RollRefused as refusal:
             result = refusal.result
         else:
-            print_renewals(each for each in done if each.name)
-            if done.error:
-                raise done.error
-            result = done.lasting
+            print_renewals(renewal for renewal in renewals if renewal.name)
+            if renewals.error:
+                raise renewals.error
+            result = renewals.lasting
     require_outcome(result.outcome, PutRollBatchOutcome.DONE, reason=result.refused_because)
-    letter = letters.get(name)
+    letter = code_list.get(name)
     number = letter.number if letter else 0
     document = {"voter": name, "number": number, "codes": str(codes)}
     console.print_result(

@@ -1,4 +1,4 @@
-"""The code list beside which an electorate's secret is kept."""
+"""The option `--codes`, which names the code list. Its folder also has elections' own codes."""
 
 from contextlib import suppress
 from pathlib import Path
@@ -27,10 +27,17 @@ def load_codes(given: Path | None) -> CodeList:
 
 
 def setup_of(file: Path, given: Path | None) -> SetupFolder:
-    """Return an election's setup. Its code list is beside its file, or else in this folder."""
-    with suppress(LocalError):  # an election that needs the list reports it
-        if given is None and file.parent != Path() and not codes_in(file.parent).exists:
-            given = here.path if (here := load_codes(None)).exists else None
+    """Return an election's setup, with the code list that it is to use.
+
+    Unless one is `given`, that is the list beside the election's file, or else this folder's.
+    """
+    if given is not None or file.parent == Path():
+        return SetupFolder(file, given)
+    with suppress(LocalError):  # an election that needs the list reports a damaged one
+        if not codes_in(file.parent).exists:
+            codes_here = load_codes(None)
+            if codes_here.exists:
+                given = codes_here.path
     return SetupFolder(file, given)
 
 

@@ -1,4 +1,4 @@
-"""What became of the codes that a command was to replace, and the ballots that a member keeps."""
+"""Prints the outcome of replacing a member's codes, and the ballots that a member keeps."""
 
 from collections.abc import Iterable
 
@@ -15,38 +15,51 @@ from quorate_office.roll.latecomers import kept_ballots
 
 def print_renewals(renewals: Iterable[Renewal]) -> None:
     """Print a note for each code."""
-    for each in renewals:
-        console.print_note(_note(each))
+    for renewal in renewals:
+        console.print_note(_describe(renewal))
 
 
-def print_other_codes(done: NewCode) -> None:
-    """Say what became of a voter's codes outside the election or meeting that was named."""
-    print_renewals(done.others)
-    if done.kept:
+def print_other_codes(new_code: NewCode) -> None:
+    """Print the outcome for a voter's codes outside the election or meeting that was named."""
+    print_renewals(new_code.others)
+    if new_code.kept:
         console.print_note(
-            f"note: {done.here.login} keeps their code for {listing(done.kept)}; `quorate code "
-            "reissue` replaces every code"
+            f"note: {new_code.here.login} keeps their code for {listing(new_code.kept)}; "
+            "`quorate code reissue` replaces every code"
         )
 
 
-def _note(renewal: Renewal) -> str:
-    name, login, outcome, problem = renewal
-    whose = f"the code of {login} for {quoted(name)}" if name else f"the lasting code of {login}"
+def _describe(renewal: Renewal) -> str:
+    """Return the outcome for one code, with the command for the next step."""
+    election, login, outcome, problem = renewal
+    if election:
+        code = f"the code of {login} for {quoted(election)}"
+    else:
+        code = f"the lasting code of {login}"
+
     if outcome is None:
-        again = command_line("quorate", "election", "replace-code", *with_names([], name, login))
-        again = again if name else "quorate code reissue"
-        return f"warning: {whose} still works: {problem}. To try again: {again}"
+        retry = "quorate code reissue"
+        if election:
+            retry = _command("election", "replace-code", names=[election, login])
+        return f"warning: {code} still works: {problem}. To try again: {retry}"
     if outcome == Replaced.HAS_VOTED:
-        dispute = command_line("quorate", "election", "dispute", *with_names([], name, login))
-        return f"warning: {whose} has voted, and that ballot stays. If they did not: {dispute}"
-    invite = command_line("quorate", "mail", "invite", *with_names([], name))
-    return f"note: {whose} is replaced" + f"; to send the new one: {invite}" * bool(name)
+        dispute = _command("election", "dispute", names=[election, login])
+        return f"warning: {code} has voted, and that ballot stays. If they did not: {dispute}"
+    if not election:
+        return f"note: {code} is replaced"
+    invite = _command("mail", "invite", names=[election])
+    return f"note: {code} is replaced; to send the new one: {invite}"
+
+
+def _command(*words: str, names: list[str]) -> str:
+    return command_line("quorate", *words, *with_names([], *names))
 
 
 def warn_of_kept_ballots(client: Client, login: str) -> None:
     """Name the ballots that a member has in elections for other groups than theirs."""
-    if kept := [quoted(each.name) for each in kept_ballots(client, login)]:
+    names = [quoted(election.name) for election in kept_ballots(client, login)]
+    if names:
         console.warn(
-            f"{login} keeps their ballot in {', '.join(kept)}, though they are in another group "
+            f"{login} keeps their ballot in {', '.join(names)}, though they are in another group "
             "now; a ballot in that group's election is a second one"
         )

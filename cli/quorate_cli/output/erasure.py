@@ -38,27 +38,29 @@ _REMAINS = {
     "roll's signed log, which audits need; letters of earlier releases have the salt",
     Kind.HASHED_ROWS: "without the name: a salted hash in {amount:,} row{s} of the audit log",
 }
-_FILES = {Kind.FILE, Kind.STORED, Kind.UNSEARCHED, Kind.BACKUP_FILE}
+"""The text for each kind of `Remnant`. `{s}` is the plural ending."""
+_KINDS_WITH_PATH = {Kind.FILE, Kind.STORED, Kind.UNSEARCHED, Kind.BACKUP_FILE}
 
 
 def erasure_lines(erasure: Erasure, *, done: bool) -> Iterator[str]:
     """Yield what is or will be erased, and what remains."""
-    who = erasure.login_id
-    if erasure.display_name != who:
-        who = f"{erasure.display_name} (login id {who})"
-    yield f"erased: {who}" if done else f"to be erased: {who}"
+    person = erasure.login_id
+    if erasure.display_name != erasure.login_id:
+        person = f"{erasure.display_name} (login id {erasure.login_id})"
+    yield f"erased: {person}" if done else f"to be erased: {person}"
     if erasure.is_member:
         yield "  from the roll: they can no longer log in or vote"
-    yield (
-        "  from the nodes and all later backups"
-        if erasure.on_nodes
-        else "  the nodes do not have the name"
-    )
-    yield from (f"  from {_short(path)}" for path in erasure.files)
+    if erasure.on_nodes:
+        yield "  from the nodes and all later backups"
+    else:
+        yield "  the nodes do not have the name"
+    for path in erasure.files:
+        yield f"  from {_relative_path(path)}"
     if erasure.created:
         yield f"  the elections that they created ({erasure.created:,}) belong to the officers"
     yield "what remains:" if done else "what will remain:"
-    yield from (f"  - {_describe(each)}" for each in erasure.remains)
+    for remnant in erasure.remains:
+        yield f"  - {_describe(remnant)}"
 
 
 def erasure_json(erasure: Erasure, *, done: bool) -> dict[str, object]:
@@ -70,17 +72,22 @@ def erasure_json(erasure: Erasure, *, done: bool) -> dict[str, object]:
         "removed_from_roll": erasure.is_member,
         "elections_transferred": erasure.created,
         "files": [str(path) for path in erasure.files],
-        "remains": [each._asdict() | {"text": _describe(each)} for each in erasure.remains],
-        "pending_nodes": [each.where for each in erasure.remains if each.kind is Kind.NODE],
+        "remains": [
+            remnant._asdict() | {"text": _describe(remnant)} for remnant in erasure.remains
+        ],
+        "pending_nodes": [
+            remnant.where for remnant in erasure.remains if remnant.kind is Kind.NODE
+        ],
     }
 
 
 def _describe(remnant: Remnant) -> str:
     kind, where, amount = remnant
-    where = _short(Path(where)) if kind in _FILES else where
+    if kind in _KINDS_WITH_PATH:
+        where = _relative_path(Path(where))
     return _REMAINS[kind].format(where=where, amount=amount, s="" if amount == 1 else "s")
 
 
-def _short(path: Path) -> str:
-    here = Path.cwd()
-    return str(path.relative_to(here) if here in path.parents else path)
+def _relative_path(path: Path) -> str:
+    current_folder = Path.cwd()
+    return str(path.relative_to(current_folder) if current_folder in path.parents else path)

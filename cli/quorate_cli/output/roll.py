@@ -11,6 +11,7 @@ from quorate_counting.display import quoted
 from quorate_counting.formats.model import listing
 from quorate_counting.publishing.percentages import percentage
 from quorate_counting.shares import WeightUnit
+from quorate_office.roll.entries import Entry
 from quorate_office.roll.findings import summarize
 from quorate_office.roll.import_settings import Remembered
 from quorate_office.roll.importing import Imported, Preview
@@ -21,8 +22,9 @@ from quorate_office.roll.shares.reading import Scale
 from quorate_proto.v1.roll_pb2 import Voter
 
 MAX_LISTED = 20
-"""Lines of one kind; --json has them all."""
+"""The most lines of one kind that are printed. --json has them all."""
 _MAX_COMPARED = 200
+"""The most new and missing names that are printed for the officer to compare."""
 _MAX_NAMES_LISTED = 5
 NOT_UPGRADED = (
     "until every node runs version 0.3, voters log in with their name and their code; after the "
@@ -30,9 +32,10 @@ NOT_UPGRADED = (
 )
 
 
-def counted(number: int, what: str) -> str:
+def counted(number: int, noun: str) -> str:
     """Return a number with its noun."""
-    return f"{number:,} {what}{'' if number == 1 else 's'}"
+    ending = "" if number == 1 else "s"
+    return f"{number:,} {noun}{ending}"
 
 
 def describe_weight(weight: int, unit: WeightUnit) -> str:
@@ -41,7 +44,7 @@ def describe_weight(weight: int, unit: WeightUnit) -> str:
 
 
 def part_note(weight: int, scale: Scale) -> str:
-    """Say what part of the total a member's weight or share is."""
+    """Return the note that says what part of the total a member's weight or share is."""
     noun = "shares" if scale.unit else "weights"
     total = scale.unit.format(scale.total)
     part = percentage(weight, scale.total)
@@ -51,61 +54,82 @@ def part_note(weight: int, scale: Scale) -> str:
 def as_flags(last: Remembered) -> str:
     """Return remembered columns and filters as options."""
     flags = [f"--map {quote_word(f'{field}={title}')}" for field, title in last.named.items()]
-    return " ".join([*flags, *(f"--where {quote_word(str(each))}" for each in last.filters)])
+    flags += [f"--where {quote_word(str(condition))}" for condition in last.filters]
+    return " ".join(flags)
 
 
 def print_findings(plan: Plan, *, with_columns: bool) -> None:
     """Print which columns were read as what, and the list's errors and notes."""
-    read = (f"{name} from {' + '.join(map(quoted, at))}" for name, at in plan.columns.items())
-    for line in [f"read: {', '.join(read)}"] * with_columns + summarize(plan.findings):
-        console.print_note(str(line))
+    if with_columns:
+        sources = [
+            f"{field} from {' + '.join(map(quoted, titles))}"
+            for field, titles in plan.columns.items()
+        ]
+        console.print_note(f"read: {', '.join(sources)}")
+    for finding in summarize(plan.findings):
+        console.print_note(str(finding))
 
 
 def print_warnings(preview: Preview, recoded: Sequence[Voter]) -> None:
-    """Print what to know before an import."""
-    plan = preview.plan
-    chosen = {voter.name for voter in recoded}
-    lines = list(map(group_change_warning, preview.open_elections))
-    if plan.by_hand and not preview.choices.undo_corrections:
-        kept = [
-            f"{each.display_name}: {quoted(each.value)}, not {quoted(each.in_file)}"
-            for each in plan.by_hand
-        ]
-        lines.append("note: corrections by hand are kept; correct the file, or --undo-corrections")
-        lines += _truncated(" ", kept)
-    if plan.half_matches:
-        lines.append("warning: somebody could get a second ballot, or another person's:")
-        lines += _truncated(" ", list(map(_half_match, plan.half_matches)))
-    if plan.replacing:
-        new = _first_names([entry.display_name for entry in plan.replacing], _MAX_COMPARED)
-        absent = _first_names([person.login_id for person in plan.missing], _MAX_COMPARED)
-        lines.append(
-            f"warning: the list has new names ({new}) while others are missing ({absent}); "
-            "somebody whose name has only changed would get a second ballot"
-        )
-    elif preview.near_misses and not plan.half_matches:
-        lines.append("warning: somebody whose name was only corrected would get a second ballot")
-    if missing := [voter for voter in preview.without_code if voter.name not in chosen]:
-        lines.append(
-            f"warning: the codes file has no valid code for {_voter_names(missing)}; use the file "
-            "that has their codes, or give them all new ones with --replace-missing-codes"
-        )
-    if exposed := [voter for voter in plan.exposed if voter.name not in chosen]:
-        lines.append(exposed_codes_warning(exposed))
+    """Print the warnings before an import. `recoded` are the voters who get new codes."""
+    lines = [group_change_warning(election) for election in preview.open_elections]
+    lines += _kept_corrections(preview)
+    lines += _second_ballot_warnings(preview)
+    lines += _code_warnings(preview, recoded)
     for line in lines:
         console.print_note(line)
 
 
-def _half_match(match: HalfMatch) -> str:
+def _kept_corrections(preview: Preview) -> Iterator[str]:
+    if not preview.plan.by_hand or preview.choices.undo_corrections:
+        return
+    yield "note: corrections by hand are kept; correct the file, or --undo-corrections"
+    corrections = [
+        f"{correction.display_name}: {quoted(correction.value)}, not {quoted(correction.in_file)}"
+        for correction in preview.plan.by_hand
+    ]
+    yield from _truncated(" ", corrections)
+
+
+def _second_ballot_warnings(preview: Preview) -> Iterator[str]:
+    plan = preview.plan
+    if plan.half_matches:
+        yield "warning: somebody could get a second ballot, or another person's:"
+        yield from _truncated(" ", [_describe_half_match(match) for match in plan.half_matches])
+    if plan.replacing:
+        new = _first_names([entry.display_name for entry in plan.replacing], _MAX_COMPARED)
+        absent = _first_names([person.login_id for person in plan.missing], _MAX_COMPARED)
+        yield (
+            f"warning: the list has new names ({new}) while others are missing ({absent}); "
+            "somebody whose name has only changed would get a second ballot"
+        )
+    elif preview.near_misses and not plan.half_matches:
+        yield "warning: somebody whose name was only corrected would get a second ballot"
+
+
+def _code_warnings(preview: Preview, recoded: Sequence[Voter]) -> Iterator[str]:
+    """Warn of the missing and the exposed codes that the import does not replace."""
+    replaced = {voter.name for voter in recoded}
+    if missing := [voter for voter in preview.without_code if voter.name not in replaced]:
+        yield (
+            f"warning: the codes file has no valid code for {_voter_names(missing)}; use the file "
+            "that has their codes, or give them all new ones with --replace-missing-codes"
+        )
+    if exposed := [voter for voter in preview.plan.exposed if voter.name not in replaced]:
+        yield exposed_codes_warning(exposed)
+
+
+def _describe_half_match(match: HalfMatch) -> str:
     entry = match.entry
     person = match.person
-    taken = "is taken for" if match.is_assumed else "is taken for a new person, but may be"
-    who = f"the {'' if person.voter else 'removed '}voter {quoted(person.login_id)}"
-    return f"line {entry.line}: {quoted(entry.display_name)} {taken} {who}"
+    verdict = "is taken for" if match.is_assumed else "is taken for a new person, but may be"
+    noun = "the voter" if person.voter else "the removed voter"
+    name = quoted(entry.display_name)
+    return f"line {entry.line}: {name} {verdict} {noun} {quoted(person.login_id)}"
 
 
 def print_afterwards(imported: Imported, recoded: Sequence[Voter]) -> None:
-    """Print what is left to do after an import."""
+    """Print the warnings after an import."""
     if imported.needs_sync:
         console.print_note(f"note: {NOT_UPGRADED}")
     if imported.new_codes.outcome != PutRollBatchOutcome.DONE:
@@ -121,11 +145,35 @@ def print_afterwards(imported: Imported, recoded: Sequence[Voter]) -> None:
 def print_import(
     preview: Preview, voters: Sequence[Voter], done: int | None, codes: object, *, as_json: bool
 ) -> None:
-    """Print the totals. A dry run has no `done`, and lists each change. `voters` get new codes."""
+    """Print the result of an import. A dry run also lists each change.
+
+    Args:
+        preview: the changes.
+        voters: the voters who get new codes.
+        done: the number of changes of the signed roll, or None for a dry run.
+        codes: the path of the codes file.
+        as_json: whether to print JSON instead of text.
+    """
     plan = preview.plan
     recoded = sorted(voter.name for voter in voters)
-    kinds = _kinds(preview) if done is None else []
-    lines = [line for mark, texts in kinds for line in _truncated(mark, texts)]
+    lines = list(_change_lines(preview)) if done is None else []
+    if recoded:
+        names = _first_names(recoded, MAX_LISTED)
+        lines.append(f"new codes, to be sent by mail or letter: {names}")
+    lines.append(_totals_line(preview))
+    if preview.shares.unit and "weight" in plan.columns:
+        lines.append(_shares_line(preview))
+    if done is None:
+        lines.append("nothing was done")
+    else:
+        lines.append(f"done: {counted(done + plan.corrections, 'change')}")
+        if plan.new or recoded:
+            lines.append(f"for the letters: {codes}; it has the codes, so keep it secret")
+    console.print_result(_import_json(preview, recoded, done or 0), *lines, as_json=as_json)
+
+
+def _totals_line(preview: Preview) -> str:
+    plan = preview.plan
     counts = {
         "new": len(plan.new),
         "changed": len(plan.changed),
@@ -139,23 +187,23 @@ def print_import(
         "removed": len(preview.removed),
         "not in the file, and left as they are": len(preview.left_alone),
     }
-    if recoded:
-        names = _first_names(recoded, MAX_LISTED)
-        lines.append(f"new codes, to be sent by mail or letter: {names}")
-    lines.append(", ".join(f"{n:,} {what}" for what, n in counts.items() if n) or "no voters")
-    if (unit := preview.shares.unit) and "weight" in plan.columns:
-        total = unit.format(preview.total_weight)
-        lines.append(f"shares: {total} in the file, kept exactly in steps of {unit.text}")
-        if 0 < preview.total_weight < preview.roll_weight:
-            part = percentage(preview.total_weight, preview.roll_weight)
-            lines[-1] += f"; {part} of all shares ({unit.format(preview.roll_weight)})"
-    if done is None:
-        lines.append("nothing was done")
-    else:
-        lines.append(f"done: {counted(done + plan.corrections, 'change')}")
-        if plan.new or recoded:
-            lines.append(f"for the letters: {codes}; it has the codes, so keep it secret")
-    document = {
+    totals = [f"{count:,} {label}" for label, count in counts.items() if count]
+    return ", ".join(totals) or "no voters"
+
+
+def _shares_line(preview: Preview) -> str:
+    unit = preview.shares.unit
+    total = unit.format(preview.total_weight)
+    line = f"shares: {total} in the file, kept exactly in steps of {unit.text}"
+    if 0 < preview.total_weight < preview.roll_weight:
+        part = percentage(preview.total_weight, preview.roll_weight)
+        line += f"; {part} of all shares ({unit.format(preview.roll_weight)})"
+    return line
+
+
+def _import_json(preview: Preview, recoded: list[str], done: int) -> dict[str, object]:
+    plan = preview.plan
+    document: dict[str, object] = {
         "new": [entry.name for entry in plan.new],
         "maybe_known": [entry.name for entry in plan.maybe_known],
         "changed": [entry.name for _, entry in plan.changed],
@@ -168,10 +216,10 @@ def print_import(
         "left_out": [voter.name for voter in plan.left_out],
         "removed": [voter.name for voter in preview.removed],
         "struck": preview.choices.remove_absent and bool(plan.absent),
-        "corrected_by_hand": [each._asdict() for each in plan.by_hand],
+        "corrected_by_hand": [correction._asdict() for correction in plan.by_hand],
         "notes": [str(finding) for finding in plan.findings],
         "columns": {name: list(titles) for name, titles in plan.columns.items()},
-        "done": done or 0,
+        "done": done,
         "without_code": [voter.name for voter in preview.without_code],
         "new_codes": recoded,
     }
@@ -179,57 +227,59 @@ def print_import(
         document["other_account"] = [entry.name for _, entry in plan.other_account]
     if plan.other_language:
         document["other_language"] = [entry.name for _, entry in plan.other_language]
-    if unit:
+    if unit := preview.shares.unit:
         document |= {"weight_unit": unit.text, "total_weight": preview.total_weight}
-    console.print_result(document, *lines, as_json=as_json)
+    return document
 
 
-def _kinds(preview: Preview) -> list[tuple[str, list[str]]]:
+def _change_lines(preview: Preview) -> Iterator[str]:
+    """Yield the changes, each after a mark: + new, ~ changed, - removed, = absent but kept."""
     plan = preview.plan
-    old = preview.former_shares.unit
-    new = preview.shares.unit
+    yield from _truncated("+", [_describe_new(preview, entry) for entry in plan.new])
 
-    def part(weight: int) -> str:
-        return f", {percentage(weight, preview.roll_weight)} of all" if new and weight else ""
-
-    return [
-        (
-            "+",
-            [
-                f"{e.name} ({e.group}, {describe_weight(e.weight or 1, new)}){part(e.weight)}"
-                for e in plan.new
-            ],
-        ),
-        (
-            "~",
-            [
-                f"{v.name}: {v.group}, {describe_weight(v.weight, old)} -> {e.group or v.group}, "
-                + describe_weight(e.weight or v.weight, new)
-                + part(e.weight)
-                for v, e in plan.changed
-            ],
-        ),
-        ("~", [f"{former} -> {e.display_name}" for former, e in plan.renamed]),
-        (
-            "~",
-            [
-                f"{e.display_name}: {old or 'no address'} -> {e.email}"
-                for old, e in plan.readdressed
-            ],
-        ),
-        ("~", [f"{e.display_name}: member number {e.member_number}" for _, e in plan.renumbered]),
-        (
-            "~",
-            [f"{e.display_name}: account {plan.accounts[e.name]}" for _, e in plan.other_account],
-        ),
-        ("~", [f"{name}: language {tag or 'none'}" for name, tag in plan.languages.items()]),
-        ("~", [f"{v.name}: other keys" for v, _ in plan.rekeyed]),
-        ("-", [f"{v.name} ({v.group})" for v in preview.removed]),
-        ("=", [f"{v.name} ({v.group})" for v in preview.left_alone]),
+    moved = [_describe_changed(preview, voter, entry) for voter, entry in plan.changed]
+    renamed = [f"{former} -> {entry.display_name}" for former, entry in plan.renamed]
+    readdressed = [
+        f"{entry.display_name}: {former or 'no address'} -> {entry.email}"
+        for former, entry in plan.readdressed
     ]
+    renumbered = [
+        f"{entry.display_name}: member number {entry.member_number}" for _, entry in plan.renumbered
+    ]
+    accounts = [
+        f"{entry.display_name}: account {plan.accounts[entry.name]}"
+        for _, entry in plan.other_account
+    ]
+    languages = [f"{login}: language {tag or 'none'}" for login, tag in plan.languages.items()]
+    rekeyed = [f"{voter.name}: other keys" for voter, _ in plan.rekeyed]
+    for changes in (moved, renamed, readdressed, renumbered, accounts, languages, rekeyed):
+        yield from _truncated("~", changes)
+
+    yield from _truncated("-", [f"{voter.name} ({voter.group})" for voter in preview.removed])
+    yield from _truncated("=", [f"{voter.name} ({voter.group})" for voter in preview.left_alone])
+
+
+def _describe_new(preview: Preview, entry: Entry) -> str:
+    weight = describe_weight(entry.weight or 1, preview.shares.unit)
+    return f"{entry.name} ({entry.group}, {weight}){_part_of_all(preview, entry.weight)}"
+
+
+def _describe_changed(preview: Preview, voter: Voter, entry: Entry) -> str:
+    old_weight = describe_weight(voter.weight, preview.former_shares.unit)
+    new_weight = describe_weight(entry.weight or voter.weight, preview.shares.unit)
+    before = f"{voter.group}, {old_weight}"
+    after = f"{entry.group or voter.group}, {new_weight}"
+    return f"{voter.name}: {before} -> {after}{_part_of_all(preview, entry.weight)}"
+
+
+def _part_of_all(preview: Preview, weight: int) -> str:
+    if not preview.shares.unit or not weight:
+        return ""
+    return f", {percentage(weight, preview.roll_weight)} of all"
 
 
 def _truncated(mark: str, texts: Sequence[str]) -> Iterator[str]:
+    """Yield the first texts, each after the mark, and then how many more there are."""
     for text in texts[:MAX_LISTED]:
         yield f"{mark} {text}"
     if len(texts) > MAX_LISTED:
@@ -247,10 +297,9 @@ def group_change_warning(election: str) -> str:
 def latecomers_warning(late: Latecomers) -> str:
     """Warn that new members cannot vote in an election that is under way."""
     if late.election.electorate:
-        one = late.logins[0] if len(late.logins) == 1 else "NAME"
-        admit = command_line(
-            "quorate", "election", "admit", *with_names([], late.election.name, one)
-        )
+        login = late.logins[0] if len(late.logins) == 1 else "NAME"
+        arguments = with_names([], late.election.name, login)
+        admit = command_line("quorate", "election", "admit", *arguments)
         return (
             f"warning: not among the voters of {quoted(late.election.name)}, which is under way: "
             f"{_first_names(late.logins)}; to let them vote: {admit}"
@@ -282,8 +331,9 @@ def _voter_names(voters: Sequence[Voter]) -> str:
 
 
 def _first_names(names: Sequence[str], most: int = _MAX_NAMES_LISTED) -> str:
+    text = ", ".join(names[:most])
     hidden = len(names) - most
-    return ", ".join(names[:most]) + (f" and {hidden:,} more" if hidden > 0 else "")
+    return f"{text} and {hidden:,} more" if hidden > 0 else text
 
 
 def print_skipped(what: str, others: Mapping[str, Sequence[str]], only: Sequence[str] = ()) -> None:

@@ -1,0 +1,396 @@
+"""`quorate roll import`: add and update voters from a member list."""
+
+from collections.abc import Generator
+from contextlib import contextmanager
+from dataclasses import replace
+from pathlib import Path
+from typing import Annotated
+
+import typer
+
+from quorate_cli.commands.roll_member import codes_here
+from quorate_cli.options import prompts
+from quorate_cli.options.common import Settings, check_name, file_name, with_settings
+from quorate_cli.output import console
+from quorate_cli.output import roll as output
+from quorate_cli.output.outcomes import CommandInterrupted, Rejected, outcome_message
+from quorate_cli.output.progress import count_progress
+from quorate_cli.output.roll import counted
+from quorate_client import (
+    Client,
+    LocalError,
+    NotDone,
+    PutRollBatchOutcome,
+    QuorateError,
+    RollChanged,
+    Unknown,
+)
+from quorate_client.files.io import read_file_or_pipe
+from quorate_counting.display import quoted
+from quorate_counting.formats.model import listing
+from quorate_counting.shares import WeightUnit
+from quorate_office.roll.apply import RollUpdater
+from quorate_office.roll.credentials import CodeList
+from quorate_office.roll.csv_import import ListOptions
+from quorate_office.roll.csv_table import MAX_BYTES
+from quorate_office.roll.eligibility import Filter
+from quorate_office.roll.importing import (
+    ImportChoices,
+    MemberList,
+    Preview,
+    apply_import,
+    preview_import,
+    unused_settings,
+)
+from quorate_office.roll.shares.reading import parse_unit
+from quorate_office.roll.shares.units import settled_unit
+
+CodesOption = Annotated[
+    Path | None,
+    typer.Option(
+        "--codes",
+        metavar="FILE.csv",
+        parser=file_name,
+        help="The codes file, with each voter's number, code and e-mail address. It is created or "
+        "extended. Keep it secret, and do not lose it.",
+    ),
+]
+
+
+def _check_mappings(values: list[str] | None) -> list[str]:
+    for value in values or ():
+        if "=" not in value:
+            raise typer.BadParameter(f"{value!r} is not FIELD=COLUMN")
+    return values or []
+
+
+def _check_filters(values: list[str] | None) -> list[str]:
+    try:
+        for value in values or ():
+            Filter.parse(value)
+    except LocalError as error:
+        raise typer.BadParameter(str(error)) from error
+    return values or []
+
+
+def _parse_unit_option(text: str | None) -> WeightUnit | None:
+    try:
+        return None if text is None else parse_unit(text)
+    except ValueError as error:
+        raise typer.BadParameter(f"{error}, or 1", param_hint="--weight-unit") from None
+
+
+def _check_mark(value: str) -> str:
+    if value not in {"", ".", ","}:
+        raise typer.BadParameter("must be a point or a comma")
+    return value
+
+
+def _check_optional_name(value: str) -> str:
+    return check_name(value) if value else ""
+
+
+@with_settings
+def import_(  # noqa: PLR0913 - what officers' files differ in
+    settings: Settings,
+    *,
+    file: Annotated[
+        Path,
+        typer.Argument(
+            metavar="FILE",
+            parser=file_name,
+            help="The member list: CSV, .xlsx, .xls or .ods.",
+        ),
+    ],
+    codes: CodesOption = None,
+    dry_run: Annotated[
+        bool,
+        typer.Option("--dry-run", help="Show errors and what would change, but change nothing."),
+    ] = False,
+    named: Annotated[
+        list[str] | None,
+        typer.Option(
+            "--map",
+            metavar="FIELD=COLUMN",
+            callback=_check_mappings,
+            help="Say which column holds a field: weight=Shares or name=First+Last. Repeatable.",
+        ),
+    ] = None,
+    where: Annotated[
+        list[str] | None,
+        typer.Option(
+            "--where",
+            metavar="COLUMN=VALUE",
+            callback=_check_filters,
+            help="Import only rows with this value, such as Paid=yes, or without it: "
+            "Status!=Lapsed. Repeatable.",
+        ),
+    ] = None,
+    reuse: Annotated[
+        bool, typer.Option("--reuse", help="Add the --map and --where of the last such import.")
+    ] = False,
+    sheet: Annotated[
+        str,
+        typer.Option("--sheet", metavar="NAME", help="The sheet of a workbook that has several."),
+    ] = "",
+    number_namesakes: Annotated[
+        bool,
+        typer.Option(
+            "--number-namesakes",
+            help="If members have the same name, show the member number after it: Ann Lee (1002).",
+        ),
+    ] = False,
+    weight_unit: Annotated[
+        str | None,
+        typer.Option(
+            "--weight-unit",
+            metavar="UNIT",
+            help="The weights are shares, in steps such as 0.01 or 1/1000. Later imports keep it.",
+        ),
+    ] = None,
+    decimal_mark: Annotated[
+        str,
+        typer.Option(
+            "--decimal-mark",
+            metavar="MARK",
+            callback=_check_mark,
+            help="A point or a comma, if shares such as 1,250 can be read in two ways.",
+        ),
+    ] = "",
+    sum_weights: Annotated[
+        bool | None,
+        typer.Option(
+            "--sum-weights/--no-sum-weights",
+            help="Add up the weights of an owner who has several lines. Later imports keep it.",
+            show_default=False,
+        ),
+    ] = None,
+    encoding: Annotated[
+        str | None,
+        typer.Option(
+            "--encoding",
+            metavar="NAME",
+            help="The file's encoding if it is not UTF-8, such as cp1252.",
+        ),
+    ] = None,
+    group: Annotated[
+        str,
+        typer.Option(
+            "--group",
+            metavar="GROUP",
+            callback=_check_optional_name,
+            help="The group for new voters who have none in the file. Default: members, if "
+            "neither the file nor the roll has another.",
+        ),
+    ] = "",
+    only_new: Annotated[
+        bool, typer.Option("--new", help="Refuse names that are already on the roll.")
+    ] = False,
+    remove_absent: Annotated[
+        bool, typer.Option("--remove-absent", help="Remove voters who are not in the file.")
+    ] = False,
+    remove_left_out: Annotated[
+        bool, typer.Option("--remove-left-out", help="Remove voters whom --where leaves out.")
+    ] = False,
+    undo_corrections: Annotated[
+        bool,
+        typer.Option("--undo-corrections", help="Let the file undo what was corrected by hand."),
+    ] = False,
+    allow_mass_removal: Annotated[
+        bool,
+        typer.Option("--allow-mass-removal", help="Allow removing more than half of the roll."),
+    ] = False,
+    yes: Annotated[
+        bool,
+        typer.Option(
+            "--yes", help="Do not ask. During an election, a line that half matches is refused."
+        ),
+    ] = False,
+    new_people: Annotated[
+        bool,
+        typer.Option(
+            "--new-people",
+            help="During an election or a meeting: confirm that every new name is a new person.",
+        ),
+    ] = False,
+    replace_missing: Annotated[
+        bool,
+        typer.Option(
+            "--replace-missing-codes",
+            rich_help_panel="Options for new codes",
+            help="Give new codes to all voters whose valid code is not in the codes file.",
+        ),
+    ] = False,
+    replace_exposed: Annotated[
+        bool,
+        typer.Option(
+            "--replace-readdressed-codes",
+            rich_help_panel="Options for new codes",
+            help="Give new codes to voters whose address changes. Earlier links stop working.",
+        ),
+    ] = False,
+) -> None:
+    """Add and update voters from a member list.
+
+    For the registrar. The list needs names, in one column or two. It may have a group, a weight, a
+    member number, an e-mail address, a key and an account for signing in.
+    The language of a member's mail and letters is read only with --map language=COLUMN.
+    Addresses go into the codes file, never to a node.
+    The key is a .pub file, for voters who have their own keys; all others get codes. Voters are
+    recognised by name, member number and address, and keep their codes. A changed name needs the
+    same member number, and either the same address or a similar spelling. During an election or a
+    meeting, a line that agrees with a voter only in part needs your answer. If the file
+    has errors, they are listed by line and nothing changes. Safe to repeat: after an interruption
+    it continues where it stopped.
+
+    Example: quorate roll import members.csv --codes letters.csv --dry-run
+    """
+    if codes is None and (replace_missing or replace_exposed):
+        raise typer.BadParameter("give --codes FILE.csv to save the new codes")
+    options = ListOptions(
+        encoding=encoding,
+        sheet=sheet,
+        named=dict(value.split("=", 1) for value in named or ()),
+        filters=[Filter.parse(value) for value in where or ()],
+        number_namesakes=number_namesakes,
+        weight_unit=_parse_unit_option(weight_unit),
+        decimal_mark=decimal_mark,
+        sums_weights=sum_weights,
+    )
+    choices = ImportChoices(
+        group=group,
+        only_new=only_new,
+        remove_absent=remove_absent,
+        remove_left_out=remove_left_out,
+        allow_mass_removal=allow_mass_removal,
+        undo_corrections=undo_corrections,
+    )
+    code_list = None if codes is None else CodeList(codes)
+    may_ask = prompts.in_terminal() and not yes
+    _require_codes_for_shares(codes)
+    source = MemberList(read_file_or_pipe(file, MAX_BYTES), file, options)
+    source = _with_last_settings(source, code_list, reuse=reuse, may_ask=may_ask)
+    # The lock keeps the preview true until it is applied. A dry run needs none.
+    with settings.client() as client, RollUpdater(client, None if dry_run else code_list).locked():
+        preview = _preview(client, code_list, source, choices, may_ask=may_ask and not dry_run)
+        output.print_findings(preview.plan, with_columns=not settings.json)
+        if preview.refusal:
+            raise preview.refusal
+        recoded = preview.recoded(replace_missing=replace_missing, replace_exposed=replace_exposed)
+        output.print_warnings(preview, recoded)
+        applied = None
+        if not dry_run:
+            if preview.risks_second_ballot and may_ask and not new_people:
+                _confirm_new_people(preview)
+                new_people = True
+            _note_new_addresses(preview, codes)
+            signed_changes = preview.count - preview.plan.corrections
+            progress_bar = count_progress("changes", signed_changes, shown=not settings.json)
+            with _resume_hint(), progress_bar as progress:
+                imported = apply_import(
+                    client,
+                    code_list,
+                    preview,
+                    recoded,
+                    new_people=new_people or None,  # None: nobody has said no
+                    progress=progress,
+                )
+            output.print_afterwards(imported, recoded)
+            applied = require_applied(imported.changes, preview.plan.corrections)
+            applied += require_applied(imported.new_codes)
+    output.print_import(preview, recoded, applied, codes, as_json=settings.json)
+
+
+def _require_codes_for_shares(codes: Path | None) -> None:
+    """Refuse to import without the code list if it has a unit. Shares would pass for weights."""
+    if codes is not None:
+        return
+    code_list = codes_here()
+    if code_list is not None and settled_unit(code_list):
+        raise typer.BadParameter(f"the members have shares; give --codes {code_list.path}")
+
+
+def _with_last_settings(
+    source: MemberList, codes: CodeList | None, *, reuse: bool, may_ask: bool
+) -> MemberList:
+    """Offer the last import's columns and filters. They are never used without consent."""
+    last = unused_settings(codes, source)
+    if last.missing:
+        console.print_note(
+            f"warning: the last import used {listing(last.missing)}, not in this file"
+        )
+    flags = output.as_flags(last)
+    if not flags:
+        return source
+    if reuse or (may_ask and prompts.agrees(f"The last import had {flags}. Use that again?")):
+        console.print_note(f"as in the last import: {flags}")
+        return source._replace(options=last.added_to(source.options))
+    console.print_note(f"warning: not used: the last import's {flags}; add --reuse to use that")
+    return source
+
+
+def _preview(
+    client: Client,
+    codes: CodeList | None,
+    source: MemberList,
+    choices: ImportChoices,
+    *,
+    may_ask: bool,
+) -> Preview:
+    """Preview the import, and offer to remove the voters whom a filter leaves out."""
+    preview = preview_import(client, codes, source, choices)
+    if preview.left_on_roll and not preview.refusal:
+        console.print_note(output.left_out_warning(preview.left_on_roll))
+        if may_ask and prompts.agrees("Remove them?"):
+            return preview_import(client, codes, source, replace(choices, remove_left_out=True))
+    return preview
+
+
+def _confirm_new_people(preview: Preview) -> None:
+    """Ask the officer about the lines that could give a second ballot. A no ends the command."""
+    has_assumed_matches = any(match.is_assumed for match in preview.plan.half_matches)
+    question = "Is all of that right?" if has_assumed_matches else "Are they all new people?"
+    prompts.confirm(question, yes=False)
+
+
+def _note_new_addresses(preview: Preview, codes: Path | None) -> None:
+    if preview.plan.readdressed:
+        voters = counted(len(preview.plan.readdressed), "voter")
+        console.print_note(f"note: {codes}: the e-mail address of {voters} changes")
+
+
+def require_applied(result: RollChanged, corrections: int = 0) -> int:
+    """Return the number of changes applied. Raises Rejected unless all were.
+
+    `corrections` is the number of unsigned changes, which apply even after a refusal.
+    """
+    if result.outcome == PutRollBatchOutcome.DONE:
+        return result.done
+    outcome = str(result.outcome)
+    message = outcome_message(outcome, result.refused_because, of_voter=True)
+    if result.refused is not None:
+        message = f"{quoted(result.refused.name)}: {message}"
+    if result.done:
+        message += f"; {counted(result.done, 'change')} before it are done"
+    if corrections:
+        message += f"; {counted(corrections, 'correction')} of names and addresses went through"
+    raise Rejected(outcome, message)
+
+
+@contextmanager
+def _resume_hint() -> Generator[None]:
+    """Tell the user that the same command resumes an import that stopped."""
+    hint = "run the same command to continue"
+    try:
+        yield
+    except KeyboardInterrupt:
+        raise CommandInterrupted(f"interrupted; {hint}") from None
+    except (NotDone, Unknown) as error:
+        raise _ImportStoppedError(f"the import may be incomplete ({error}); {hint}") from error
+
+
+class _ImportStoppedError(QuorateError):
+    """An import stopped partway."""
+
+    exit_code = Unknown.exit_code
+    code = Unknown.code
