@@ -107,11 +107,12 @@ def create_member(  # noqa: PLR0913 - the officer's answers
         member_number=typed.member_number or "",
     )
     with intents.changing(client, codes):
+        if attempt_id:
+            sign_in.get_attempt(codes, attempt_id)  # Another officer may have dealt with it.
         member = members.add_entry(client, codes, entry, namesake=is_namesake)
         set_language(codes, member.login_id, typed.language)
         renewals = _change_account(client, codes, member, typed.account, editor)
         if attempt_id:
-            sign_in.get_attempt(codes, attempt_id)
             _log_account_link(codes, member, editor)
             renewals = sign_in.link_attempt(client, codes, attempt_id, member.login_id)
     return SavedMember(member=member, account_renewals=renewals)
