@@ -107,7 +107,7 @@ def waiting(client):
 
 
 @pytest.mark.parametrize("kind", ["plain", "held"])
-def test_each_mishap_has_a_cure_that_the_election_states(client, officer, kind):  # noqa: PLR0915
+def test_election_states_each_correction_of_its_voters(client, officer, kind):  # noqa: PLR0915
     ada, ben, cyn, dee, eli = club(client, kind)
     client.register_voter(
         f"Unsigned {kind}", group=kind, key=Ed25519PrivateKey.generate().public_key()

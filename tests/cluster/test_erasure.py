@@ -230,7 +230,7 @@ def test_a_display_name_finds_a_removed_member_unless_two_people_have_it(officer
     assert officer.ask("roll", "erase", "Eve Late", "--yes")["voter"] == "Eve Early"
 
 
-def test_a_full_list_of_mentions_says_so(officer):
+def test_erasure_reports_that_the_list_of_mentions_is_cut_short(officer):
     enrol(officer, "many", "Many,", *(f"Many {number:03}x," for number in range(101)))
     assert ("more", "") in kinds(officer.ask("roll", "erase", "Many", "--dry-run"))
 

@@ -48,7 +48,7 @@ def browser_at(url):
     return httpx2.Client(base_url=url, headers={"Origin": url}, follow_redirects=True, timeout=60)
 
 
-def test_mail_letters_and_pages_follow_the_nodes(officer, tmp_path):
+def test_mail_letters_and_pages_leave_out_the_latecomers_whom_the_nodes_refuse(officer, tmp_path):
     added = officer.type("roll", "add", "Zoe", "--email", ZOE, *CODES)
     assert "cannot vote in" in added
     assert "lenient" not in added

@@ -148,7 +148,7 @@ def test_a_name_that_may_be_a_correction_is_confirmed_during_an_election(
     assert "Anne Lee" in cluster.voters
 
 
-def test_the_desk_warns_of_its_guesses_and_offers_no_supervisor(desk):
+def test_desk_warns_of_guessed_columns_and_does_not_propose_a_supervisors_address(desk):
     listed = "Name,Supervisor email,Parts,Username\nLea Larch,b1@x.org,2,ll\nMo Maple,b2@x.org,3,mm"
     filled = form(desk.post("/roll/upload", files={"file": ("members.csv", listed)}), "/roll/look")
     assert filled["column-email"] == [""]
@@ -218,7 +218,7 @@ def test_next_years_import_has_the_same_choices_and_asks_who_drops_out(
     assert "lacks columns that your last import used" in upload(desk, "Who,Fee\nAl,1\n").text
 
 
-def test_former_members_are_named_and_left_out_until_they_are_taken_in(desk):
+def test_former_members_are_named_and_left_out_until_their_box_is_ticked(desk):
     plan = upload(desk, "Name,Status\nAl,Active\nBo,Deceased\nCy,Resigned\nDi,Active\n")
     assert re.search(r"Bo \(Status: Deceased\).*Cy \(Status: Resigned\).*Import 2 m", text(plan))
     chosen = form(desk.get("/roll/columns"), "/roll/look")
@@ -235,12 +235,12 @@ def test_columns_that_may_decide_a_vote_are_not_skipped_in_silence(desk):
 @pytest.mark.parametrize(
     "listed", ["Name,Votes\nAl,2", "Name,Username\nAl,al", "Name,Boss mail\nAl,b@x.org", "Who\nAl"]
 )
-def test_a_guess_with_consequences_is_asked_about(desk, listed):
+def test_guessed_column_that_affects_votes_needs_confirmation(desk, listed):
     assert "Which column is which?" in upload(desk, listed).text
 
 
 @pytest.mark.long
-def test_a_chosen_removal_takes_only_those_who_were_shown_and_never_most(desk, cluster):
+def test_chosen_removal_covers_only_the_shown_members_and_never_most_of_the_roll(desk, cluster):
     apply(desk, upload(desk, "Name\nAl\nBo\nCy\nDi\n"))
     apply(desk, upload(desk, "Name\nAl\n"), absent="remove")
     listed = "Name,Status\nAl,\nBo,\nCy,left\n"

@@ -40,7 +40,9 @@ def voters(terminal: Terminal) -> dict[str, roll_pb2.Voter]:
     return terminal.cluster.state.roll.everybody()
 
 
-def test_a_file_becomes_the_roll_and_letters_with_codes(terminal: Terminal) -> None:
+def test_import_puts_voters_on_the_roll_and_their_codes_in_the_code_list(
+    terminal: Terminal,
+) -> None:
     put(MEMBERS)
     assert "2 new" in imported(terminal)
     letters = CodeList(Path("letters.csv"))
@@ -121,7 +123,7 @@ def test_importing_again_changes_weights_and_removes_only_on_request(terminal: T
 
 
 @pytest.mark.long
-def test_half_a_file_removes_nobody(terminal: Terminal) -> None:
+def test_truncated_file_removes_nobody(terminal: Terminal) -> None:
     put(MEMBERS)
     imported(terminal)
     put("name,group\nEve,staff\n")
@@ -132,7 +134,7 @@ def test_half_a_file_removes_nobody(terminal: Terminal) -> None:
     assert sorted(voters(terminal)) == ["Eve"]
 
 
-def test_of_several_to_be_removed_the_misspelt_one_is_named(terminal: Terminal) -> None:
+def test_removal_of_several_voters_names_the_misspelt_one(terminal: Terminal) -> None:
     put(MEMBERS)
     imported(terminal)
     _, err = terminal.ask("roll", "strike", "Ada", "Bop", exit_code=3)
@@ -199,7 +201,7 @@ def test_changing_groups_during_an_election_warns(terminal: Terminal) -> None:
     assert "lunch" not in imported(terminal, "--dry-run")
 
 
-def test_new_voters_need_a_place_for_their_letters(terminal: Terminal) -> None:
+def test_import_of_new_voters_needs_a_codes_file(terminal: Terminal) -> None:
     put(MEMBERS)
     _, err = terminal.ask("roll", "import", "members.csv", exit_code=6)
     assert "2 new voters: give --codes FILE.csv" in err
@@ -217,7 +219,7 @@ def test_an_export_is_imported_as_it_is(terminal: Terminal) -> None:
     assert "2 as before" in imported(terminal)
 
 
-def test_the_list_of_letters_survives_a_spreadsheet(terminal: Terminal) -> None:
+def test_code_list_still_works_after_a_spreadsheet_has_saved_it(terminal: Terminal) -> None:
     put(MEMBERS.replace("Bob", "Zoë"))
     imported(terminal)
     file = Path("letters.csv")
@@ -240,7 +242,7 @@ def test_the_list_of_letters_survives_a_spreadsheet(terminal: Terminal) -> None:
 
 
 @pytest.mark.long
-def test_a_lost_letter_gets_another_code(terminal: Terminal) -> None:
+def test_reissue_gives_a_voter_another_code(terminal: Terminal) -> None:
     put(MEMBERS)
     imported(terminal)
     old = CodeList(Path("letters.csv")).get("Ada")
@@ -266,7 +268,9 @@ def test_a_name_is_found_however_a_keyboard_writes_its_accents(terminal: Termina
 
 
 @pytest.mark.parametrize("is_old", [False, True])
-def test_a_blank_too_many_in_a_name_keeps_nobody_out(terminal: Terminal, *, is_old: bool) -> None:
+def test_voter_with_an_extra_space_in_their_name_can_log_in(
+    terminal: Terminal, *, is_old: bool
+) -> None:
     put("name,group\nAda\u00a0 Lovelace,staff\n")
     imported(terminal)
     assert list(voters(terminal)) == ["Ada Lovelace"]

@@ -36,7 +36,7 @@ def voting(terminal):
     terminal.ask("election", "create", "lunch", *ballot, *AS_ALICE)
 
 
-def test_a_reissued_code_is_the_letter_of_0_4(client, codes):
+def test_result_of_reissue_code_works_as_the_letter_that_0_4_returned(client, codes):
     old = codes["Li Na"]
     letter = members.reissue_code(client, codes, "Li Na")
     new = CodeList(Path("letters.csv"))["Li Na"]
@@ -47,7 +47,7 @@ def test_a_reissued_code_is_the_letter_of_0_4(client, codes):
     assert new.code not in repr(letter)
 
 
-def test_a_reissued_code_is_the_list_of_0_5(client, codes):
+def test_result_of_reissue_code_works_as_the_list_that_0_5_returned(client, codes):
     done = members.reissue_code(client, codes, "Li Na")
     assert isinstance(done, Renewals)
     assert done == [Renewal("", "Li Na", Replaced.REPLACED)]
@@ -86,7 +86,9 @@ def test_a_removed_member_gets_no_second_ballot_under_a_similar_name(client, cod
         ("Omar Said", "", "--group"),
     ],
 )
-def test_only_the_command_names_a_flag(terminal, client, name, group, flag):
+def test_errors_name_a_flag_in_the_command_and_not_in_the_library(
+    terminal, client, name, group, flag
+):
     codes = CodeList(Path("letters.csv"))
     members.add_member(client, codes, "Greta Holt", group="guests")
     with pytest.raises(members.MemberError) as refusal:

@@ -108,7 +108,7 @@ def test_a_change_that_can_no_longer_arrive_is_dropped(client, monkeypatch, chan
 
 @pytest.mark.long
 @pytest.mark.parametrize("change", CHANGES)
-def test_a_refusal_leaves_nothing(client, monkeypatch, change):
+def test_refused_change_leaves_no_entry_and_no_intent(client, monkeypatch, change):
     before = FILE.read_bytes()
     monkeypatch.setattr(BatchValidator, "check", lambda *_: Outcome.ROLL_FULL)
     with pytest.raises(members.RollRefused):
@@ -190,7 +190,7 @@ def test_codes_that_return_to_a_deleted_file_touch_no_voting_card(terminal, clie
     assert (sorted(who_logs_in(terminal)), renewed) == (["Ann", "Ben"], [])
 
 
-def test_a_second_first_reader_does_not_empty_the_copy(client, monkeypatch):
+def test_reader_does_not_empty_a_copy_that_another_reader_is_filling(client, monkeypatch):
     letters, query, list_voters = open_codes(FILE), Store.query, Client.list_voters
     letters.store.query("DELETE FROM roll_heads")
     first, seen = [], []
@@ -237,7 +237,7 @@ def test_a_group_is_dropped_without_reading_the_list(client, monkeypatch):
 
 
 @pytest.mark.long
-def test_a_file_that_cannot_be_replaced_delays_nothing_but_itself(terminal, client, monkeypatch):
+def test_unwritable_codes_file_holds_up_no_change_of_the_roll(terminal, client, monkeypatch):
     def refuse(_):
         raise PermissionError(13, "open in another program")
 
@@ -365,7 +365,7 @@ def test_letters_without_a_decomposition_are_found_and_asked_about(client, liste
 @pytest.mark.parametrize(
     ("listed", "typed"), [("Rob Smith", "Bob Smith"), ("Jo Bär", "Jo Baer"), ("Al Lee", "Al B Lee")]
 )
-def test_the_door_asks_about_a_name_that_is_nearly_the_same(client, listed, typed):
+def test_walk_in_with_nearly_a_members_name_needs_confirmation(client, listed, typed):
     member = members.add_member(client, open_codes(FILE), listed)
     members.add_member(client, open_codes(FILE), "Greta Smith")
     assert look_alikes(directory(client), typed) == [member]

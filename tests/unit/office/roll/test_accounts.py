@@ -16,7 +16,7 @@ def read(text, **named):
 
 
 @pytest.mark.parametrize("heading", ["Account", "User_Name", "GitHub", "Benutzerkennung", "UPN"])
-def test_a_usual_heading_gives_accounts_and_changes_nothing_else(heading):
+def test_column_with_a_usual_heading_is_read_as_accounts_and_changes_no_other_field(heading):
     found = read(f"Name,{heading},Email\nAda Ash,s1234567,a@x.org\nBob Birch,,b@x.org\n")
     assert found.accounts == {2: "s1234567"}
     plain = read("Name,Email\nAda Ash,a@x.org\nBob Birch,b@x.org\n").entries
@@ -35,11 +35,11 @@ def test_a_usual_heading_gives_accounts_and_changes_nothing_else(heading):
         "Name,Account\nAda Ash,ada@x.org\nBob Birch,bob@x.org\n",  # they stay the addresses
     ],
 )
-def test_other_columns_with_such_a_heading_are_no_accounts(text):
+def test_column_with_an_account_heading_and_other_content_is_not_read_as_accounts(text):
     assert read(text).accounts == {}
 
 
-def test_a_chosen_column_keeps_its_other_use():
+def test_column_chosen_for_accounts_is_still_read_for_its_other_field():
     found = read("Name,ID\nAda Ash,10020030\n", account="ID")
     assert (found.accounts, found.entries.voters[0].member_number) == ({2: "10020030"}, "10020030")
     assert read("Name,Account\nAda Ash,ada\n", account="").accounts == {}
@@ -73,7 +73,7 @@ def test_spellings_of_one_account_compare_equal():
     assert set(map(account_key, ["Ada", " @ada", *profiles])) == {"ada"}
 
 
-def test_a_cell_that_says_there_is_no_account_is_none():
+def test_cell_that_means_no_account_gives_no_account():
     cells = ["-", "-", "-", "\u2014", "none", "None", "(none)", "n/a", "?", "keine", "nora"]
     lines = (f"Member {at},{cell}" for at, cell in enumerate(cells, 2))
     assert read("\n".join(["Name,GitHub", *lines])).accounts == {12: "nora"}
@@ -88,7 +88,7 @@ def test_a_list_of_handles_alone_has_accounts(text, name):
     assert inspect_member_list(text.encode(), Path("list.csv")).fields["account"] == [name]
 
 
-def test_accounts_that_an_earlier_release_stored_are_read_as_meant(tmp_path):
+def test_accounts_stored_by_an_earlier_release_are_normalised_when_read(tmp_path):
     letters = CodeList(tmp_path / "letters.csv")
     rows = [("Ada", "github.com/ada/", "ada/"), ("Bob", "none", "none")]
     with letters.saving():

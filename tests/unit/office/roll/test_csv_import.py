@@ -46,12 +46,12 @@ def test_a_file_is_read_however_it_was_saved(file: Path, saved: bytes) -> None:
     assert read_rows(file) == PLAIN
 
 
-def test_the_lines_are_those_of_the_file(file: Path) -> None:
+def test_rows_keep_the_line_numbers_of_the_file(file: Path) -> None:
     file.write_bytes(b'sep=;\r\nname;group\r\n\r\n;\r\n"O\r\nX";a\r\nBob;b\r\n')
     assert [row.line for row in read_rows(file)] == [2, 5, 7]
 
 
-def test_another_encoding_is_said_and_never_guessed(file: Path) -> None:
+def test_file_in_another_encoding_is_read_only_if_the_encoding_is_named(file: Path) -> None:
     file.write_bytes("name,group\nBob,b\nIñes,staff\n".encode("cp1252"))
     with pytest.raises(LocalError, match="line 3: not UTF-8; say which --encoding"):
         read_rows(file)
@@ -60,7 +60,7 @@ def test_another_encoding_is_said_and_never_guessed(file: Path) -> None:
         read_rows(file, "excel")
 
 
-def test_what_is_no_csv_says_where(file: Path) -> None:
+def test_file_that_is_not_csv_is_refused_with_the_place_of_the_error(file: Path) -> None:
     file.write_text('name,group\nBob,b\n"Ann,a\nEve,e\n')
     with pytest.raises(LocalError, match="line 3: not CSV"):
         read_rows(file)
@@ -73,7 +73,9 @@ def test_what_is_no_csv_says_where(file: Path) -> None:
 
 @pytest.mark.parametrize("begins", [b"PK\x03\x04\xff\0", b"\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1"])
 @pytest.mark.parametrize("encoding", [None, "cp1252"])
-def test_a_damaged_workbook_is_called_one(file: Path, begins: bytes, encoding: str | None) -> None:
+def test_damaged_workbook_is_reported_as_a_workbook(
+    file: Path, begins: bytes, encoding: str | None
+) -> None:
     file.write_bytes(begins)
     with pytest.raises(LocalError, match="a damaged workbook"):
         read_rows(file, encoding)
@@ -85,7 +87,9 @@ def test_names_with_apostrophes_keep_them(file: Path) -> None:
 
 
 @pytest.mark.parametrize("cell", ["=1+1", "+49 30", "-", "@home", "'t Hooft", "Ada"])
-def test_no_cell_is_taken_for_a_formula_and_each_is_read_again(file: Path, cell: str) -> None:
+def test_exported_cells_are_escaped_against_formulas_and_read_back_unchanged(
+    file: Path, cell: str
+) -> None:
     (safe,) = escape_formulas([cell])
     assert safe[0] not in "=+-@"
     file.write_text(f"name\n{safe}\nAda\n")
@@ -102,7 +106,7 @@ def test_columns_come_in_any_order_under_many_names(file: Path) -> None:
     assert entries(file, text, named=named).voters == [Entry(2, "Ada Lovelace", "", 2)]
 
 
-def test_a_file_without_names_says_what_it_has(file: Path) -> None:
+def test_error_for_a_file_without_names_lists_its_headings(file: Path) -> None:
     with pytest.raises(LocalError, match=r"has 'Person', 'Gruppe'; say which one by --map"):
         entries(file, "Person,Gruppe\nAda,a\n")
     with pytest.raises(LocalError, match="two columns are named 'name'"):
@@ -113,7 +117,7 @@ def test_a_file_without_names_says_what_it_has(file: Path) -> None:
         entries(file, "\n")
 
 
-def test_a_name_has_one_plain_blank_between_its_words(file: Path) -> None:
+def test_spaces_in_a_name_are_reduced_to_one_plain_space(file: Path) -> None:
     for blanks in ("  ", "\u00a0", " \u2009"):
         text = f'name,group\nAda{blanks}Lovelace,the{blanks}staff\n"Bob\nHope",a\n'
         ada, bob = entries(file, text).voters
@@ -130,11 +134,11 @@ def test_a_name_has_one_plain_blank_between_its_words(file: Path) -> None:
         ("Full name,First name,Group\nAda Lovelace,Ada,m\n", "Ada Lovelace"),
     ],
 )
-def test_no_half_of_a_name_is_dropped(file: Path, text: str, name: str) -> None:
+def test_first_and_last_name_columns_are_both_read(file: Path, text: str, name: str) -> None:
     assert entries(file, text).voters[0].name == name
 
 
-def test_a_column_of_whole_names_and_halves_is_asked_about(file: Path) -> None:
+def test_column_that_mixes_full_and_partial_names_is_refused(file: Path) -> None:
     text = "First name,Name,Group\nAda,Ada Lovelace,m\nAlan,Turing,m\n"
     with pytest.raises(LocalError, match="a full name on line 2 and part of a name on line 3"):
         entries(file, text)
@@ -145,9 +149,7 @@ def test_a_column_of_whole_names_and_halves_is_asked_about(file: Path) -> None:
 @pytest.mark.parametrize(
     "cell", ["#N/A", "#NV", "#REF!", "#BEZUG!", "#NAME?", "#DIV/0!", "Err:502", "=A1&B1"]
 )
-def test_what_a_spreadsheet_could_not_calculate_is_no_voter_and_no_group(
-    file: Path, cell: str
-) -> None:
+def test_spreadsheet_error_is_refused_as_a_name_or_a_group(file: Path, cell: str) -> None:
     told = wrong(file, f"name,group\n{cell},m\nAda,{cell}\nAda {cell},m\n#1 Fan!,m\n")
     assert [each.partition(": ")[0] for each in told] == ["line 2", "line 3", "line 4"]
     assert all("a spreadsheet error or formula" in each for each in told)
@@ -216,12 +218,12 @@ def test_german_headings_are_understood(file: Path, text: str) -> None:
     assert not [finding for finding in found.findings if finding.wrong]
 
 
-def test_a_column_that_is_named_is_taken_whatever_stands_beside_it(file: Path) -> None:
+def test_mapped_column_is_read_whatever_other_columns_the_file_has(file: Path) -> None:
     found = entries(file, "Name;Vorname\nAda Lovelace;Ada\n", named={"name": "Name"})
     assert found.voters[0].name == "Ada Lovelace"
 
 
-def test_own_keys_come_from_files_beside_it_or_from_an_export(file: Path) -> None:
+def test_own_keys_are_read_from_key_files_beside_the_list_or_from_an_export(file: Path) -> None:
     write_key_files(file.with_name("ada.pem"))
     (login, ballot), _ = read_public_keys(file.with_name("ada.pem.pub"))
     assert ballot is not None
@@ -250,7 +252,7 @@ def test_the_same_file_again_changes_nothing() -> None:
     assert (len(again.same), again.new, again.changed, again.absent) == (2, [], [], [])
 
 
-def test_a_plan_has_the_difference() -> None:
+def test_plan_lists_the_differences_between_the_file_and_the_roll() -> None:
     new, heavier = Entry(2, "Fay", "staff"), Entry(3, "Ada", "staff", 5)
     found = plan(new, heavier)
     assert (found.new, found.changed, found.absent) == ([new], [(ADA, heavier)], [BOB])
@@ -268,7 +270,7 @@ def test_a_plan_has_the_difference() -> None:
         (Entry(2, "Fay", "staff", keys=(b"f", b"d")), "a key of 'Fay' belongs to 'Bob'"),
     ],
 )
-def test_nobody_is_taken_for_another(entry: Entry, why: str) -> None:
+def test_line_that_conflicts_with_a_voter_is_an_error(entry: Entry, why: str) -> None:
     (told,) = plan(entry).wrong
     assert why in told.text
 
@@ -313,7 +315,7 @@ def test_of_two_new_groups_that_are_nearly_the_same_the_smaller_is_reported() ->
     assert [finding.line for finding in found] == [2]
 
 
-def test_newcomers_alone_can_be_asked_for() -> None:
+def test_import_of_only_new_members_refuses_a_known_one() -> None:
     (told,) = plan(Entry(2, "Ada"), Entry(3, "Fay", "staff"), only_new=True).wrong
     assert told.text == "'Ada' is on the roll already (staff)"
 

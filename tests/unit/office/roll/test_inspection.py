@@ -114,6 +114,6 @@ def test_a_member_who_leaves_later_this_year_has_not_left():
     assert all(map(has_left, ("31 dec 2025", "12 march 2026", "3/2026", "12.3.2026")))
 
 
-def test_a_proposal_to_leave_out_most_rows_needs_the_officers_word():
+def test_proposal_to_leave_out_most_rows_needs_the_officers_confirmation():
     assert not inspect_member_list(b"Name,Left\nAda,1987\nBob,1990\nCy,\n", PATH).is_plain
     assert inspect_member_list(b"Name,Left\nAda,1987\nBob,\nCy,\n", PATH).is_plain

@@ -44,6 +44,6 @@ def test_an_owner_has_the_first_language_of_their_lines():
     assert read(listed, named={"language": "Taal"}, sums_weights=True).voters[0].language == "nl"
 
 
-def test_groups_can_be_languages_too():
+def test_column_of_groups_can_be_mapped_as_the_language_too():
     [ada] = read("Name,Group\nAda Ash,French\n", named={"language": "Group"}).voters
     assert (ada.group, ada.language) == ("French", "fr")

@@ -49,7 +49,7 @@ def renamed(plan: Plan) -> dict[str, str]:
         (",Ann,a@x.org;,Ann,b@x.org", ",Ann,c@x.org;,Ann,a@x.org", {}),
     ],
 )
-def test_a_correction_makes_no_second_voter(before, after, names) -> None:
+def test_corrected_line_is_matched_with_its_voter(before, after, names) -> None:
     plan = plan_of(after, imported(before))
     assert (plan.wrong, plan.new, plan.absent, renamed(plan)) == ([], [], [], names)
 
@@ -101,7 +101,7 @@ def test_a_removed_voter_returns_under_the_same_login_id_and_a_relative_does_not
         assert [e.name for e in plan_of(line, letters, removed=["Ann Lee"]).new] == [login_id]
 
 
-def test_an_export_undoes_no_correction_and_can_make_one() -> None:
+def test_imported_export_keeps_corrected_names_and_can_correct_one() -> None:
     letters = imported("1,Ann,;2,Ann,")
     assert plan_of("Ann,2;Ann (2),3", letters, header="name,roll number").count(remove=True) == 0
     plan = plan_of("Ann,2;Bea,3", letters, header="name,roll number")
@@ -118,7 +118,9 @@ def test_an_export_undoes_no_correction_and_can_make_one() -> None:
         ",Timo Featherstone,f@x.org",
     ],
 )
-def test_a_number_or_an_address_alone_passes_no_code_on_unless_the_officer_says_so(line) -> None:
+def test_line_with_only_a_voters_number_or_address_is_matched_only_on_the_officers_answer(
+    line,
+) -> None:
     former, name = "Tim Featherstone", line.split(",")[1]
     letters = imported(f"7,{former},f@x.org")
     plan = plan_of(line, letters)
@@ -161,7 +163,7 @@ def test_a_half_match_needs_an_answer_while_somebody_can_vote(before, after, rem
         (",Ann Alder,a@x.org", ",Ann Alder,a@x.org;,Ann Zeller,a@x.org"),
     ],
 )
-def test_so_does_a_second_line(before, after):
+def test_second_line_that_resembles_a_listed_voter_needs_an_answer(before, after):
     assert half_matches(before, after) == [(after.split(",")[-2], "Ann Alder")]
 
 
@@ -169,7 +171,7 @@ def test_so_does_a_second_line(before, after):
     ("before", "after"),
     [("Eve Elmer", "Eve Ellmer"), ("Søren Bæk", "Soren Baek"), ("Katherine Ay", "Catherine Ay")],
 )
-def test_so_does_a_corrected_spelling_that_is_imported_alone(before, after):
+def test_corrected_spelling_that_is_imported_alone_needs_an_answer(before, after):
     plan = plan_of(f",{after},", imported(f",{before},{OTHERS}"), voting={"members"})
     assert [each.person.login_id for each in plan.half_matches] == [before]
 
@@ -198,7 +200,7 @@ def test_so_does_a_corrected_spelling_that_is_imported_alone(before, after):
         ("Flat 3 Rob Smith", "Flat 3 Bob Smith"),
     ],
 )
-def test_so_does_any_new_name_if_a_whole_list_lacks_another(former, line, before, after):
+def test_new_name_needs_an_answer_if_a_whole_list_lacks_another(former, line, before, after):
     lists = line.format(after) + OTHERS, imported(former.format(before) + OTHERS)
     plan = plan_of(*lists, voting={"members"})
     assert [each.display_name for each in (*plan.replacing, *plan.missing)] == [after, before]
@@ -219,7 +221,7 @@ def test_so_does_any_new_name_if_a_whole_list_lacks_another(former, line, before
         ("Ann;Cy;Di", {}, ""),
     ],
 )
-def test_only_a_whole_list_lacks_somebody(names, options, missing):
+def test_absent_voters_count_as_missing_only_in_a_whole_list(names, options, missing):
     letters = imported("Rob;Ann;Cy;Di", header="Name")
     plan = plan_of(names, letters, header="Name", voting={"members"}, **options)
     assert [each.login_id for each in plan.missing] == missing.split()
@@ -227,17 +229,17 @@ def test_only_a_whole_list_lacks_somebody(names, options, missing):
 
 
 @pytest.mark.parametrize(("staff", "whole"), [(1, {"members", "staff"}), (2, {"members"})])
-def test_a_group_without_a_line_has_its_own_list_unless_all_may_be_renamed(staff, whole):
+def test_group_without_a_line_is_not_missing_unless_all_its_voters_may_be_renamed(staff, whole):
     assert whole_groups(Counter(members=9), Counter(staff=staff), Counter(members=1)) == whole
 
 
-def test_so_does_a_list_that_writes_every_name_differently():
+def test_list_that_writes_every_name_differently_needs_an_answer():
     before = imported(",Ann Alder,;,Ben Birch,;,Cyril Cedar,")
     plan = plan_of(",Mrs Alder,;,Mr Birch,;,Dr Cedar,", before, voting={"members"})
     assert [each.person.login_id for each in plan.half_matches] == [it.name for it in before]
 
 
-def test_so_does_a_nickname_after_the_member_was_removed():
+def test_nickname_of_a_removed_member_needs_an_answer():
     assert half_matches(",Rob Smith,", ",Bob Smith,", removed=["Rob Smith"])
 
 
@@ -273,14 +275,14 @@ def test_other_newcomers_in_a_whole_list_need_no_answer(before, after):
         ("John Smith", "Jon Smith"),
     ],
 )
-def test_so_does_a_latecomer_whose_name_is_only_typed_differently(before, after, is_alone):
+def test_latecomer_with_a_voters_name_typed_differently_needs_an_answer(before, after, is_alone):
     listed = f",{before},{OTHERS}"
     lines = f",{after}," if is_alone else f"{listed};,{after},"
     plan = plan_of(lines, imported(listed), voting={"members"})
     assert [each.person.login_id for each in plan.half_matches] == [before]
 
 
-def test_so_does_an_account():
+def test_new_line_with_a_voters_account_needs_an_answer():
     accounts = {2: "aa1", "Ann Alder": "aa1"}
     assert half_matches(",Ann Alder,", ",Zoe Young,", accounts=accounts)
 
@@ -346,7 +348,7 @@ def test_leading_zeros_are_gained_and_never_lost() -> None:
     assert (former, entry.member_number) == ("42", "00042")
 
 
-def test_what_applies_to_an_empty_cell_is_reported() -> None:
+def test_value_used_for_an_empty_cell_is_reported() -> None:
     letters = imported(",Ann,a@x.org")
     plan = plan_of("Ann,,3,members;Bob,,,", letters, header="Name,Email,Shares,Group", group="new")
     assert [finding.text for finding in plan.findings] == [

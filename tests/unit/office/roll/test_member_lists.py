@@ -93,7 +93,7 @@ def test_filters_choose_the_rows(where: list[str], left: list[str]) -> None:
     assert "--where leaves out 1 of 4" in told(found)
 
 
-def test_a_filter_that_cannot_be_meant_is_refused() -> None:
+def test_filter_on_an_unknown_column_or_that_leaves_nobody_is_refused() -> None:
     with pytest.raises(LocalError, match="no column 'Payed', only 'Name', 'Status', 'Paid'"):
         listed(STATUS, "Payed=yes")
     with pytest.raises(LocalError, match="leaves nobody: the column 'Status' has 'Active', 'Laps"):
@@ -164,7 +164,7 @@ def test_a_list_without_groups_joins_members_unless_the_roll_has_others() -> Non
     assert str(error).startswith("line 2: 'Voter 0' is new, and has no group; see --group (and 39")
 
 
-def test_another_name_does_not_replace_the_first_and_last_name() -> None:
+def test_column_with_other_names_does_not_replace_the_first_and_last_name() -> None:
     for title, cell in (("Display name", "aalder"), ("Contact name", "Mary Alder")):
         assert names(listed(f"{title},First name,Last name\n{cell},Ann,Alder\n")) == ["Ann Alder"]
     with pytest.raises(LocalError, match=r"--map 'name=First name\+Last name'"):
@@ -203,7 +203,7 @@ def test_a_column_without_a_heading_is_reported() -> None:
     assert "not used: #2" in told(listed("Name,,Email\nAnn,Alder,\n"))
 
 
-def test_a_filter_takes_a_code_literally_and_reports_a_typo() -> None:
+def test_filter_compares_a_single_letter_literally_and_reports_an_unknown_value() -> None:
     assert names(listed("Name,Class\nAnn,J\nBen,Y\nCy,S\n", "Class=J")) == ["Ann"]
     assert "nobody has 'Lapsd' in the column 'Status'" in told(listed(STATUS, "Status!=Lapsd"))
 
@@ -223,7 +223,7 @@ def test_a_column_that_may_mean_something_else_is_not_read() -> None:
     assert "note: 'Shares (%)' may have weights" in told(listed("Name,Shares (%)\nAnn,12.5\n"))
 
 
-def test_a_members_row_is_not_the_header() -> None:
+def test_members_row_that_looks_like_headings_is_not_taken_for_the_header() -> None:
     rows = "Ann,Member,No\nBen,Chair,Yes\n"
     assert names(listed(f"Name,Role,Paid\n{rows}")) == ["Ann", "Ben"]
     for text in (f"Who,Role,Paid\n{rows}", "Ann,Member,a@example.org\nBen,Chair,\n"):

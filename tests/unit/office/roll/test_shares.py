@@ -71,7 +71,7 @@ def test_the_unit_follows_from_the_shares(cells, unit, weights):
         ("85/1000|915/1000", "0.001", [85, 915]),
     ],
 )
-def test_a_stated_unit_explains_the_shares(cells, unit, weights):
+def test_shares_are_read_in_the_stated_unit(cells, unit, weights):
     entries, _ = read(column(cells, "MEA"), weight_unit=parse_unit(unit))
     assert [each.weight for each in entries.voters] == weights
 
@@ -103,7 +103,7 @@ def test_a_share_is_never_rounded_or_guessed(cells, unit, code):
 @pytest.mark.parametrize(
     ("mark", "unit", "weights"), [(",", "0.001", [800000, 1250]), (".", "", [800, 1250])]
 )
-def test_the_officer_says_what_a_comma_means(mark, unit, weights):
+def test_ambiguous_comma_is_read_with_the_stated_decimal_mark(mark, unit, weights):
     entries, found = read(column("800|1,250"), picks_unit=True, decimal_mark=mark)
     assert ([each.weight for each in entries.voters], found.text) == (weights, unit)
 
@@ -165,7 +165,7 @@ def test_lines_that_cannot_be_added_up_are_refused(line, error):
     assert errors(read(OWNERS + line, picks_unit=True, sums_weights=True)[0]) == [error]
 
 
-def test_a_typed_share_is_not_sent_to_an_option_of_the_import():
+def test_error_for_a_typed_share_names_no_option_of_the_import():
     with pytest.raises(LocalError, match=r"decimals with a fourth digit$"):
         read_share("1,250", Scale(WeightUnit("0.01")))
     assert read_share("1,2500", Scale(WeightUnit("0.01"))) == 125
@@ -257,7 +257,9 @@ def test_a_latecomers_share_is_read_in_the_lists_scale(cells, unit, text, weight
         ([Percent(1), Percent(0.5), Percent(1)], "0.1", "50%", 5, (500, 5)),
     ],
 )
-def test_a_list_without_a_stored_scale_is_not_guessed_at(cells, unit, text, weight, offered):
+def test_unclear_share_is_refused_if_the_list_has_no_stored_scale(
+    cells, unit, text, weight, offered
+):
     assert typed(text, scale_after(cells, unit, is_stored=True)) == weight
     assert typed(text, scale_after(cells, unit, is_stored=False)) == offered
 
