@@ -256,7 +256,7 @@ def test_chosen_removal_covers_only_the_shown_members_and_never_most_of_the_roll
 def test_weights_accounts_and_lasting_codes_appear_once_in_use(desk):
     def hidden(path):
         return re.findall(
-            r'<div hidden> ?<div class="field"><label for="(.*?)"', text(desk.get(path))
+            r'<div hidden> ?<div class="field"> ?<label for="(.*?)"', text(desk.get(path))
         )
 
     plan = upload(desk, "Name\nAl\n")
