@@ -24,8 +24,9 @@ from pathlib import Path
 from quorate_client.errors import LocalError
 from quorate_common.messages import Message
 from quorate_office import sharing
+from quorate_office.mail.locking import sender_lock
 from quorate_office.mail.pacing import Pacer
-from quorate_office.mail.queue import Delivery, MailQueue, State, sender_lock
+from quorate_office.mail.queue import Delivery, MailQueue, State
 from quorate_office.mail.runs import Runs
 
 QUEUE_FOLDER = "mail"

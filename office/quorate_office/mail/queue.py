@@ -1,35 +1,47 @@
 """The durable mail queue: the store's tables with a state for each voter's mail.
 
-A batch is one mail to many voters: an election's invitation, notice or result, or one reminder. A
-delivery is one voter's mail in a batch. A handover is the time of a mail that the server may have
-taken; the daily limit counts them.
+A batch is one mail to many voters, and a delivery is one voter's mail in it; see `deliveries`. A
+handover is the time of a mail that the server may have taken; the daily limit counts them.
 
 Rule 1. SENDING is synced to disk before a mail's body leaves. If the process dies then, the outcome
         is UNKNOWN, and the mail is sent again with the same Message-ID.
 Rule 2. A delivery is keyed by the voter's login id, so a corrected name repeats nothing. A new
         address or a new code does make a new mail.
 Rule 3. The queue holds no codes, only a short hash that shows when one has changed.
-Rule 4. One sender at a time holds the lock; see `ledger`. Anyone may read meanwhile.
+Rule 4. One sender at a time holds the lock; see `locking`. Anyone may read meanwhile.
 Rule 5. The store copies an earlier release's queue when it is created. That file stays, and is
-        opened again only to erase from it.
+        opened again only to erase from it; see `released_queue`.
 """
 
 import json
 import os
-import secrets
 import sqlite3
 from collections import Counter
 from collections.abc import Callable, Collection, Generator, Iterable, Sequence
-from contextlib import closing, contextmanager
-from enum import StrEnum
+from contextlib import contextmanager
 from itertools import islice
 from pathlib import Path
-from typing import Any, NamedTuple, Self
+from typing import NamedTuple, Self
 
 from quorate_client.errors import local_error
-from quorate_client.files.io import writing
+from quorate_office.mail.deliveries import (
+    FAILED,
+    PENDING,
+    WRONG_ADDRESS,
+    Batch,
+    Delivery,
+    Kind,
+    Listing,
+    Search,
+    State,
+    by_category,
+    new_token,
+    parse_deliveries,
+)
+from quorate_office.mail.locking import sender_lock
+from quorate_office.mail.released_queue import QUEUE_FILE, open_queue
 from quorate_office.organisation.mail_account import KEPT_HANDOVERS
-from quorate_office.store.database import BUSY_TIMEOUT_S, Store
+from quorate_office.store.database import Store
 from quorate_office.store.replication.connection import connection_of
 from quorate_office.store.schema.mail import (
     CATEGORIES,
@@ -37,7 +49,6 @@ from quorate_office.store.schema.mail import (
     DELIVERY_COLUMNS,
     RELEASED_QUEUE,
     listing,
-    unusable_queue,
 )
 from quorate_proto.signing.confusables import name_key
 from quorate_proto.signing.folding import fold
@@ -45,13 +56,30 @@ from quorate_proto.store_limits import MAX_STORE_BYTES
 
 # ruff: noqa: S608 - only constants are put into statements
 
+__all__ = [
+    "DAY_S",
+    "FAILED",
+    "PENDING",
+    "QUEUE_FILE",
+    "WRONG_ADDRESS",
+    "Batch",
+    "Delivery",
+    "Kind",
+    "Listing",
+    "MailQueue",
+    "Search",
+    "State",
+    "by_category",
+    "new_token",
+    "open_queue",
+    "sender_lock",
+]
+
 DAY_S = 86_400
 SAVED_AT_ONCE = 2000
 # What their records take of a shared store's quota. They are padded to 512 and 256 bytes.
 MAIL_BYTES = 812
 HANDOVER_BYTES = 556
-QUEUE_FILE = Path(RELEASED_QUEUE).name
-_LOCK_TIMEOUT_S = 0.5  # outlasts a reader's look at the lock
 _SELECT = f"SELECT {DELIVERY_COLUMNS} FROM mail_deliveries"
 _MAX_SEARCH_WORDS = 20
 _IN_LIST = "IN (SELECT value FROM json_each(?))"
@@ -64,136 +92,6 @@ _UPSERT = """
     ON CONFLICT (voter, batch) DO UPDATE SET name = ?3, address = ?4, code_hash = ?5, token = ?6,
         state = ?7, reply = ?8, attempts = ?9, changed = ?10, category = ?11, search_text = ?12
 """
-
-
-class Kind(StrEnum):
-    """What a mail is for. Notices and results contain no code."""
-
-    NOTICE = "notice"
-    INVITATION = "invitation"
-    REMINDER = "reminder"
-    RESULTS = "results"
-    EXTENSION = "extension"
-    """It says that there is more time to vote."""
-    RESTORE = "restore"
-    """It says that a restore has lost ballots, and how to vote again."""
-    CORRECTION = "correction"
-    """It has the withdrawals and the notices on the ballot."""
-
-    @property
-    def has_code(self) -> bool:
-        """Whether the mail lets its reader vote."""
-        return self not in {Kind.NOTICE, Kind.RESULTS}
-
-
-class State(StrEnum):
-    """Where one voter's mail stands."""
-
-    WAITING = "waiting"
-    """Not sent yet."""
-    DEFERRED = "deferred"
-    """Not sent: the server asked to try later, or the connection broke before the body."""
-    SENDING = "sending"
-    UNKNOWN = "unknown"
-    """The body was sent, and no reply came."""
-    SENT = "sent"
-    """Handed over to the mail server, which does not mean delivered."""
-    REFUSED = "refused"
-    """The address is malformed, or the server refused it."""
-    BOUNCED = "bounced"
-    """It came back, because the address is wrong."""
-    NO_ADDRESS = "no_address"
-    RETURNED = "returned"
-    """It came back for another reason, such as a full mailbox. Later mail is still sent."""
-
-
-PENDING = frozenset({State.WAITING, State.DEFERRED, State.SENDING, State.UNKNOWN})
-WRONG_ADDRESS = frozenset({State.REFUSED, State.BOUNCED})
-FAILED = WRONG_ADDRESS | {State.RETURNED}
-
-
-class Delivery(NamedTuple):
-    """One voter's mail in a batch.
-
-    Attributes:
-        voter: the login id.
-        name: the display name.
-        address: the e-mail address, or empty.
-        code_hash: a short hash of the code in the mail, or empty.
-        token: the random part of the Message-ID.
-        state: where the mail stands.
-        reply: the server's last reply, or the reason of a bounce.
-        attempts: how often sending was tried.
-        changed: the Unix time at which the state last changed.
-    """
-
-    voter: str
-    name: str
-    address: str
-    code_hash: str
-    token: str
-    state: State
-    reply: str = ""
-    attempts: int = 0
-    changed: float = 0.0
-
-
-def new_token() -> str:
-    """Return the random part of a new Message-ID."""
-    return secrets.token_hex(16)
-
-
-class Batch(NamedTuple):
-    """One mail to many voters. `identity` tells elections of the same name apart."""
-
-    id: int
-    election: str
-    kind: Kind
-    identity: str
-    created: float
-    counts: Counter[State]
-
-    def is_about(self, identity: str) -> bool:
-        """Return whether it belongs to this election, and not to an earlier one of its name."""
-        return self.identity.partition(" ")[0] in {"", identity}
-
-    @property
-    def pending(self) -> int:
-        """The number of mails that are still to be sent."""
-        return sum(self.counts[state] for state in PENDING)
-
-    @property
-    def failed(self) -> int:
-        """The number of mails that were refused or have come back."""
-        return sum(self.counts[state] for state in FAILED)
-
-
-class Search(NamedTuple):
-    """A page of the deliveries that have every word of `text` in a name or address.
-
-    `category` is "failed", "pending", "post" (no address), "sent", or "" for any. Lists are in that
-    order, and then by name.
-    """
-
-    text: str = ""
-    category: str = ""
-    offset: int = 0
-    limit: int = 50
-
-
-class Listing(NamedTuple):
-    """A page of deliveries, and how many match in all."""
-
-    rows: Sequence[Delivery]
-    total: int
-
-
-def by_category(counts: Counter[State]) -> dict[str, int]:
-    """Return counts by the categories of `Search`."""
-    return {
-        category: sum(counts[State(state)] for state in states)
-        for category, states in CATEGORIES.items()
-    }
 
 
 class _Changes(NamedTuple):
@@ -244,10 +142,12 @@ class MailQueue:
     def deliveries(self, batch: int, only: Collection[str] | None = None) -> list[Delivery]:
         """Return a batch's deliveries to all or some voters, in the order in which they joined."""
         if only is None:
-            return _read(self.store.query(f"{_SELECT} WHERE batch = ? ORDER BY rowid", (batch,)))
+            return parse_deliveries(
+                self.store.query(f"{_SELECT} WHERE batch = ? ORDER BY rowid", (batch,))
+            )
         # The `+` keeps SQLite from using the batch's index, so it looks up only these voters.
         query = f"{_SELECT} WHERE voter {_IN_LIST} AND +batch = ? ORDER BY rowid"
-        return _read(self.store.query(query, (json.dumps(list(only)), batch)))
+        return parse_deliveries(self.store.query(query, (json.dumps(list(only)), batch)))
 
     def voters(self, batch: int) -> list[str]:
         """Return the login ids in a batch."""
@@ -517,20 +417,12 @@ class MailQueue:
 
     def deliveries_to(self, voter: str) -> list[Delivery]:
         """Return a voter's deliveries in all batches."""
-        return _read(self.store.query(f"{_SELECT} WHERE voter = ?", (voter,)))
+        return parse_deliveries(self.store.query(f"{_SELECT} WHERE voter = ?", (voter,)))
 
     def all_words(self) -> list[str]:
         """Return every stored subject and text."""
         rows = self.store.query("SELECT subject, text FROM mail_words")
         return [text for row in rows for text in row]
-
-
-def _read(rows: Iterable[Sequence[Any]]) -> list[Delivery]:
-    """Return the deliveries in rows of `DELIVERY_COLUMNS`."""
-    return [
-        Delivery(voter, name, address, code_hash, token, State(state), reply, attempts, changed)
-        for voter, name, address, code_hash, token, state, reply, attempts, changed in rows
-    ]
 
 
 def _sort_key(delivery: Delivery) -> tuple[int, str]:
@@ -605,84 +497,3 @@ def _provider_id(reply: str) -> str:
     """Return the id in a reply such as `250 Ok <ID@example.org>` or `250 Ok ID`."""
     last_word = reply.rpartition(" ")[2]
     return last_word.strip("<>").partition("@")[0]
-
-
-class ReleasedQueue:
-    """The file that an earlier release kept its queue in (rule 5). See `open_queue`."""
-
-    def __init__(self, database: sqlite3.Connection | None) -> None:
-        self._database = database
-
-    def deliveries_to(self, voter: str) -> list[Delivery]:
-        """Return a voter's deliveries in all batches."""
-        query = f"SELECT {DELIVERY_COLUMNS} FROM deliveries WHERE voter = ?"
-        return _read(self._query(query, voter))
-
-    def all_words(self) -> list[str]:
-        """Return every stored subject and text."""
-        return [text for row in self._query("SELECT subject, text FROM words") for text in row]
-
-    def erase(self, voter: str) -> None:
-        """Erase a voter's deliveries, also from free pages and the write-ahead log."""
-        self._query("DELETE FROM deliveries WHERE voter = ?", voter)
-        self._scrub()
-
-    def forget(self, election: str) -> None:
-        """Erase all about an election, also from free pages and the write-ahead log."""
-        for table in ("batches", "words", "reminders"):
-            self._query(f"DELETE FROM {table} WHERE election = ?", election)
-        self._scrub()
-
-    def _scrub(self) -> None:
-        self._query("VACUUM")  # rows that moved have left copies in unused space
-        if any(is_busy for is_busy, *_ in self._query("PRAGMA wal_checkpoint(TRUNCATE)")):
-            raise sqlite3.OperationalError("another program is reading it")
-
-    def _query(self, sql: str, *values: str) -> list[Any]:
-        return self._database.execute(sql, values).fetchall() if self._database else []
-
-
-@contextmanager
-def open_queue(folder: Path, *, create: bool = False) -> Generator[ReleasedQueue]:  # noqa: ARG001
-    """Open an earlier release's queue in its folder, `mail`. One that is missing is empty.
-
-    Raises LocalError, also for a failure in the block.
-    """
-    path = folder / QUEUE_FILE
-    try:
-        with closing(_connect(path if path.exists() else ":memory:", BUSY_TIMEOUT_S)) as database:
-            [version] = database.execute("PRAGMA user_version").fetchone()
-            database.executescript("PRAGMA foreign_keys = ON; PRAGMA secure_delete = ON")
-            yield ReleasedQueue(database if version else None)
-    except sqlite3.Error as error:
-        raise unusable_queue(path, error) from error
-
-
-@contextmanager
-def sender_lock(folder: Path, timeout_s: float = _LOCK_TIMEOUT_S) -> Generator[bool]:
-    """Yield whether the sender's lock was free, and hold it. It ends with its process.
-
-    It is SQLite's lock on an empty database, which works between threads too, on every system.
-    """
-    path = folder / "sender.lock"
-    _create_private(path)
-    with closing(_connect(path, timeout_s)) as lock:
-        try:
-            lock.execute("BEGIN EXCLUSIVE")
-        except sqlite3.OperationalError:
-            is_held = False
-        else:
-            is_held = True
-        yield is_held
-
-
-def _connect(path: Path | str, timeout_s: float) -> sqlite3.Connection:
-    return sqlite3.connect(path, timeout=timeout_s, isolation_level=None)
-
-
-def _create_private(path: Path) -> None:
-    # Closing any descriptor of a file drops the process's locks on it, so none is opened twice.
-    if not path.exists():
-        with writing(path):
-            path.parent.mkdir(0o700, exist_ok=True)
-            path.touch(0o600)

@@ -6,17 +6,10 @@ from pathlib import Path
 from quorate_office import sharing
 from quorate_office.mail.audience import identity_of
 from quorate_office.mail.ledger import LEASE, QUEUE_FOLDER
+from quorate_office.mail.locking import sender_lock
 from quorate_office.mail.planner import Plan
 from quorate_office.mail.planning import failed_addresses, stalled_addresses
-from quorate_office.mail.queue import (
-    Batch,
-    Delivery,
-    Listing,
-    MailQueue,
-    Search,
-    State,
-    sender_lock,
-)
+from quorate_office.mail.queue import Batch, Delivery, Listing, MailQueue, Search, State
 from quorate_office.roll.credentials import Letter
 from quorate_proto.v1.election_pb2 import Election
 

@@ -1,0 +1,151 @@
+"""The records of the mail queue: batches, deliveries, and their kinds and states.
+
+A batch is one mail to many voters: an election's invitation, notice or result, or one reminder. A
+delivery is one voter's mail in a batch. `queue` stores both.
+"""
+
+import secrets
+from collections import Counter
+from collections.abc import Iterable, Sequence
+from enum import StrEnum
+from typing import Any, NamedTuple
+
+from quorate_office.store.schema.mail import CATEGORIES
+
+
+class Kind(StrEnum):
+    """What a mail is for. Notices and results contain no code."""
+
+    NOTICE = "notice"
+    INVITATION = "invitation"
+    REMINDER = "reminder"
+    RESULTS = "results"
+    EXTENSION = "extension"
+    """It says that there is more time to vote."""
+    RESTORE = "restore"
+    """It says that a restore has lost ballots, and how to vote again."""
+    CORRECTION = "correction"
+    """It has the withdrawals and the notices on the ballot."""
+
+    @property
+    def has_code(self) -> bool:
+        """Whether the mail lets its reader vote."""
+        return self not in {Kind.NOTICE, Kind.RESULTS}
+
+
+class State(StrEnum):
+    """Where one voter's mail stands."""
+
+    WAITING = "waiting"
+    """Not sent yet."""
+    DEFERRED = "deferred"
+    """Not sent: the server asked to try later, or the connection broke before the body."""
+    SENDING = "sending"
+    UNKNOWN = "unknown"
+    """The body was sent, and no reply came."""
+    SENT = "sent"
+    """Handed over to the mail server, which does not mean delivered."""
+    REFUSED = "refused"
+    """The address is malformed, or the server refused it."""
+    BOUNCED = "bounced"
+    """It came back, because the address is wrong."""
+    NO_ADDRESS = "no_address"
+    RETURNED = "returned"
+    """It came back for another reason, such as a full mailbox. Later mail is still sent."""
+
+
+PENDING = frozenset({State.WAITING, State.DEFERRED, State.SENDING, State.UNKNOWN})
+WRONG_ADDRESS = frozenset({State.REFUSED, State.BOUNCED})
+FAILED = WRONG_ADDRESS | {State.RETURNED}
+
+
+class Delivery(NamedTuple):
+    """One voter's mail in a batch.
+
+    Attributes:
+        voter: the login id.
+        name: the display name.
+        address: the e-mail address, or empty.
+        code_hash: a short hash of the code in the mail, or empty.
+        token: the random part of the Message-ID.
+        state: where the mail stands.
+        reply: the server's last reply, or the reason of a bounce.
+        attempts: how often sending was tried.
+        changed: the Unix time at which the state last changed.
+    """
+
+    voter: str
+    name: str
+    address: str
+    code_hash: str
+    token: str
+    state: State
+    reply: str = ""
+    attempts: int = 0
+    changed: float = 0.0
+
+
+def new_token() -> str:
+    """Return the random part of a new Message-ID."""
+    return secrets.token_hex(16)
+
+
+class Batch(NamedTuple):
+    """One mail to many voters. `identity` tells elections of the same name apart."""
+
+    id: int
+    election: str
+    kind: Kind
+    identity: str
+    created: float
+    counts: Counter[State]
+
+    def is_about(self, identity: str) -> bool:
+        """Return whether it belongs to this election, and not to an earlier one of its name."""
+        return self.identity.partition(" ")[0] in {"", identity}
+
+    @property
+    def pending(self) -> int:
+        """The number of mails that are still to be sent."""
+        return sum(self.counts[state] for state in PENDING)
+
+    @property
+    def failed(self) -> int:
+        """The number of mails that were refused or have come back."""
+        return sum(self.counts[state] for state in FAILED)
+
+
+class Search(NamedTuple):
+    """A page of the deliveries that have every word of `text` in a name or address.
+
+    `category` is "failed", "pending", "post" (no address), "sent", or "" for any. Lists are in that
+    order, and then by name.
+    """
+
+    text: str = ""
+    category: str = ""
+    offset: int = 0
+    limit: int = 50
+
+
+class Listing(NamedTuple):
+    """A page of deliveries, and how many match in all."""
+
+    rows: Sequence[Delivery]
+    total: int
+
+
+def by_category(counts: Counter[State]) -> dict[str, int]:
+    """Return counts by the categories of `Search`."""
+    return {
+        category: sum(counts[State(state)] for state in states)
+        for category, states in CATEGORIES.items()
+    }
+
+
+def parse_deliveries(rows: Iterable[Sequence[Any]]) -> list[Delivery]:
+    """Return the deliveries in rows of `DELIVERY_COLUMNS`."""
+    return [
+        Delivery(voter, name, address, code_hash, token, State(state), reply, attempts, changed)
+        for voter, name, address, code_hash, token, state, reply, attempts, changed in rows
+    ]
