@@ -95,6 +95,20 @@ def read_mail_state(
     return state._replace(letters_printed=printed, letters_due=due)
 
 
+def read_saved_mail(folder: Path, organisation: Organisation) -> list[MailState]:
+    """Return the mail of every election that has some, the most recently mailed first.
+
+    It works while the cluster has no majority. Letters are not counted, and nothing is `running`.
+    """
+    mailer = Mailer(folder, organisation)
+    all_batches = mailer.batches()
+    states: list[MailState] = []
+    for election in dict.fromkeys(batch.election for batch in reversed(all_batches)):
+        batches = [batch for batch in all_batches if batch.election == election]
+        states.append(MailState(election, batches, mailer.reminders(election)))
+    return states
+
+
 @dataclass(frozen=True, slots=True, kw_only=True)
 class MailStatus:
     """One kind of mail about one election.

@@ -4,13 +4,11 @@ import asyncio
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-from starlette.concurrency import run_in_threadpool
 from starlette.responses import Response
 
 from quorate_office import sharing
-from quorate_office.mail import Mailer
+from quorate_office.jobs.mail_status import MailState, read_saved_mail
 from quorate_web.desk.hosting.guides import installation_of
-from quorate_web.desk.mail.mail_state import MailState
 from quorate_web.desk.request import DeskContext, confirmed, desk_page, offline_page
 from quorate_web.desk.state import DeskSite
 from quorate_web.server.page import Page
@@ -93,16 +91,5 @@ async def saved_mail(ctx: DeskContext) -> Response:
     """Show the state of all mail from the store alone, while the cluster has no majority."""
     if not ctx.is_unreachable:
         return redirect("/mail", language=ctx.chosen)
-    states = await run_in_threadpool(_read_mail_states, ctx.desk)
+    states = await asyncio.to_thread(read_saved_mail, ctx.desk.folder, ctx.desk.organisation)
     return ctx.render_page(SavedMailPage(states=states))
-
-
-def _read_mail_states(desk: DeskSite) -> list[MailState]:
-    """Return the state of each election that has mail, the most recently mailed first."""
-    mailer = Mailer(desk.folder, desk.organisation)
-    all_batches = mailer.batches()
-    states: list[MailState] = []
-    for election in dict.fromkeys(batch.election for batch in reversed(all_batches)):
-        batches = [batch for batch in all_batches if batch.election == election]
-        states.append(MailState(election, batches, mailer.reminders(election)))
-    return states
