@@ -2,6 +2,10 @@
 
 A run sends in rounds. Each round finds the voters, stores the plan, and sends for REPLAN_S at most.
 So a long run notices new addresses, new codes and who has voted, and lets other runs take a turn.
+
+An audience is an election with the voters who get a mail. A subject is an audience whose voters are
+not yet filled in. A note is a run's record in the store (see `runs`), and a mark is a stored search
+result that later searches only update (see `marks`).
 """
 
 # ruff: noqa: PLC0414 - names keep their released paths
@@ -69,7 +73,7 @@ _SAMPLE_CODE = "X" * 26
 _SAMPLE_NUMBER = 10**11
 _MAX_NAMED_VOTERS = 10
 _RENEWING_KINDS = frozenset({Kind.NOTICE, Kind.INVITATION})
-"""Only these may begin with fresh codes."""
+"""The kinds of mail whose batch may begin by replacing every code."""
 
 
 class Report(NamedTuple):
@@ -130,7 +134,8 @@ class Mailer(Carrier, Reminders, Tracking):
             stop: set it from another thread to end the run after the current mail.
             wait: also wait for hours, if the daily limit or the server demands it.
             progress: called after every attempt, in this thread.
-            run: the id of its note in `Runs`. It goes on where that stands, and stops without it.
+            run: the id of this run's note. Sending continues the batch that the run has begun,
+                and stops if the note is deleted, as a pause does.
         """
         voters = self._find_voters(client, request)
         transport = self._transport(voters.audience.election)  # fails before any code is replaced
@@ -289,7 +294,10 @@ class Mailer(Carrier, Reminders, Tracking):
         return _Voters(subject, address_book(client, codes, subject.election))
 
     def _find_voters(self, client: Client, request: Request, *, is_whole: bool = False) -> _Voters:
-        """Find the audience. A resend in a batch that has begun looks at nobody else."""
+        """Find the audience.
+
+        A resend in a batch that has begun reads only its own voters, unless `is_whole` is set.
+        """
         subject, book = self._subject(client, request)
         only = None
         if request.resend and not (is_whole or request.resend_failed):
@@ -302,7 +310,11 @@ class Mailer(Carrier, Reminders, Tracking):
         return _Voters(replace(audience, only=only), book)
 
     def _refresh_voters(self, client: Client, request: Request, former: _Voters) -> _Voters:
-        """Look again during a run. It goes on without the cluster, unless voting may be over."""
+        """Find the audience again, between two rounds.
+
+        If the cluster does not answer, keep the former voters whose code and address still hold.
+        Mail with a code stops instead if voting may be over.
+        """
         try:
             return self._find_voters(client, request)
         except NotDone:
@@ -319,6 +331,7 @@ class Mailer(Carrier, Reminders, Tracking):
             sharing.retrying(partial(Runs(queue.store).rest, run, resume_at))
 
     def _renew_codes(self, client: Client, request: Request) -> None:
+        """Replace the voters' codes, unless the request's batch has begun already."""
         with only_sender(self._folder):
             plan = self.summary(client, request)
             if plan.renews_codes:

@@ -15,7 +15,7 @@ from quorate_common.system import split_command
 from quorate_counting.display import quoted
 
 KEPT_HANDOVERS = 10_000
-"""The times of so many mails are kept, so that a daily limit also holds if it is entered late."""
+"""How many sending times the queue keeps, so that a daily limit also holds if it is set late."""
 # For estimates only: the time for one mail at a provider, and at a server on this machine.
 ASSUMED_REMOTE_S = 0.3
 ASSUMED_LOCAL_S = 0.005
@@ -178,7 +178,7 @@ class MailAccount:
         return ASSUMED_LOCAL_S if is_local else ASSUMED_REMOTE_S
 
     def span_s(self, later: int) -> float:
-        """Return the least time from one mail to the one that comes `later` places after it."""
+        """Return the least time in which `later` further mails can follow a first one."""
         interval_s = 60 / self.rate if self.rate else 0.0
         step_s = max(self.one_mail_s, interval_s)
         if not self.daily_limit:
