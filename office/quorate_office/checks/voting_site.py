@@ -15,12 +15,11 @@ from urllib.parse import urlsplit
 
 from quorate_common.messages import Message
 from quorate_office import http_client
+from quorate_office.checks.before_opening.findings import CLUSTER_HEADER
 from quorate_office.checks.connections import describe_failure, is_exempt
 from quorate_office.http_client import ProtocolError, Response, TlsFactory
 from quorate_office.tls import system_context, unverified_context
 
-CLUSTER_HEADER = "Quorate-Cluster"
-"""The header in which a site names its cluster: the id that the roll has, in hex."""
 NO_NODE = "it answers, but reaches no node that takes ballots"
 """The result of `readiness_problem` for a web server that runs without its cluster."""
 

@@ -4,7 +4,9 @@ from datetime import datetime
 from enum import StrEnum, auto
 from typing import NamedTuple
 
-from quorate_office.checks.voting_site import CLUSTER_HEADER as CLUSTER_HEADER  # noqa: PLC0414
+# The voting site imports this name. In `voting_site`, it would make the site load all mail code.
+CLUSTER_HEADER = "Quorate-Cluster"
+"""The header in which a site names its cluster: the id that the roll has, in hex."""
 
 
 class Topic(StrEnum):
