@@ -15,7 +15,7 @@ from urllib.parse import urlsplit
 
 from quorate_common.messages import Message
 from quorate_office import http_client
-from quorate_office.checks.before_opening.findings import CLUSTER_HEADER
+from quorate_office.checks.cluster_header import CLUSTER_HEADER
 from quorate_office.checks.connections import describe_failure, is_exempt
 from quorate_office.http_client import ProtocolError, Response, TlsFactory
 from quorate_office.tls import system_context, unverified_context

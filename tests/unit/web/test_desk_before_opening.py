@@ -21,7 +21,8 @@ from quorate_counting.definition import Definition
 from quorate_counting.questions import Question
 from quorate_office.checks.before_opening import checks, runs
 from quorate_office.checks.before_opening.checks import check_backup, check_mail, check_site
-from quorate_office.checks.before_opening.findings import CLUSTER_HEADER, Verdict
+from quorate_office.checks.before_opening.findings import Verdict
+from quorate_office.checks.cluster_header import CLUSTER_HEADER
 from quorate_office.checks.connections import UNCHECKED_DOMAINS
 from quorate_office.elections import practice
 from quorate_office.mail import Mailer

@@ -4,9 +4,7 @@ from datetime import datetime
 from enum import StrEnum, auto
 from typing import NamedTuple
 
-# The voting site imports this name. In `voting_site`, it would make the site load all mail code.
-CLUSTER_HEADER = "Quorate-Cluster"
-"""The header in which a site names its cluster: the id that the roll has, in hex."""
+from quorate_office.checks.cluster_header import CLUSTER_HEADER as CLUSTER_HEADER  # noqa: PLC0414
 
 
 class Topic(StrEnum):
