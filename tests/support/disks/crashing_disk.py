@@ -1,7 +1,7 @@
 """A data folder in memory that crashes at a chosen operation, as a killed process or a power cut.
 
-What is kept after a power cut follows `storage.disk`: all that was synced; of what was appended
-since, any pages, in any order, and any length; of names changed since `sync_folder`, any subset.
+A power cut follows the model of `storage.disk`. Synced data survives. Data appended since then may
+lose any pages, and end at any length. Each name change since `sync_folder` may be lost.
 """
 
 from copy import deepcopy
@@ -18,13 +18,15 @@ class Crash(Exception):  # noqa: N818 - it is an event
 
 @dataclass
 class Inode:
+    """A file's content. The first `synced` bytes are durable."""
+
     data: bytearray = field(default_factory=bytearray)
     synced: int = 0
     lost: int = NEVER
-    """From here on, a sync that failed lets later ones lie."""
+    """The offset at which a sync failed. Data from here on is lost, even if a later sync works."""
 
     def cut_power(self, rng: Random) -> "Inode":
-        """Return what is left of it."""
+        """Return the file as a power cut leaves it."""
         length = min(rng.randint(self.synced, len(self.data)), self.lost)
         left = self.data[:length]
         for start in range(self.synced, length, PAGE_BYTES):
@@ -77,20 +79,22 @@ class _Read:
 
 
 class CrashingDisk:
-    """Implements `Disk`; crashes once `crash_at` changing operations are done."""
+    """Implements `Disk`. It crashes after `crash_at` operations that change something."""
 
     def __init__(self) -> None:
         self.files: dict[str, Inode] = {}
         self._safe: dict[str, Inode] = {}  # the names as of the last sync_folder
-        self._since: list[tuple[str | None, str, Inode | None]] = []  # removed, set, to what
+        # The name changes since then: the name removed, the name set, and the inode it is set to.
+        self._since: list[tuple[str | None, str, Inode | None]] = []
         self.operations: list[str] = []
         self.crash_at: int | None = None
         self.error: OSError | None = None
         """Raised instead of a crash."""
         self.error_in: str | None = None
-        """Raise it at every operation of this name."""
+        """If set, every operation of this name raises `error`."""
 
     def operation(self, name: str) -> None:
+        """Record an operation, or raise the fault that is due."""
         if self.error is not None and name == self.error_in:
             raise self.error
         if self.crash_at is not None and len(self.operations) >= self.crash_at:
@@ -102,7 +106,7 @@ class CrashingDisk:
         return deepcopy(self).without_faults()
 
     def without_faults(self) -> "CrashingDisk":
-        """Count again, and crash no more."""
+        """Clear the record of operations and all faults, and return this disk."""
         self.operations = []
         self.crash_at = None
         self.error = None

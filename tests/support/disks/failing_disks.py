@@ -26,9 +26,10 @@ def needs_mount() -> None:
     """Skip the test where nothing can be mounted."""
     missing = [tool for tool in _TOOLS if shutil.which(tool) is None]
     if os.geteuid() != 0 or missing:
-        pytest.skip(
-            f"needs root and {', '.join(_TOOLS)}" + ": Debian's package e2fsprogs" * bool(missing)
-        )
+        reason = f"needs root and {', '.join(_TOOLS)}"
+        if missing:
+            reason += ": Debian's package e2fsprogs"
+        pytest.skip(reason)
 
 
 @contextmanager
@@ -37,8 +38,8 @@ def small_disk(folder: Path, size: str) -> Generator[Path]:
     needs_mount()
     try:
         _run("mount", "-t", "tmpfs", "-o", f"size={size},mode=700", "quorate-test", str(folder))
-    except subprocess.CalledProcessError as flaw:
-        pytest.skip(f"cannot mount here: {flaw.stderr}")
+    except subprocess.CalledProcessError as error:
+        pytest.skip(f"cannot mount here: {error.stderr}")
     try:
         yield folder
     finally:
@@ -65,14 +66,14 @@ class PoweredDisk:
     def _mount(self) -> None:
         try:
             self._device = _run("losetup", "--find", "--show", str(self._image))
-            # Only a sync writes: else the kernel commits every five seconds, and cuts lose less.
+            # By default the kernel commits every five seconds, and a cut would lose less.
             _run("mount", "-t", "ext4", "-o", "commit=300", self._device, str(self.path))
-        except subprocess.CalledProcessError as flaw:
+        except subprocess.CalledProcessError as error:
             self.close()
-            pytest.skip(f"cannot mount here: {flaw.stderr}")
+            pytest.skip(f"cannot mount here: {error.stderr}")
 
     def cut(self) -> None:
-        """Keep what the disk holds at this moment, as it is there: mounted, not unmounted."""
+        """Copy the image while it is still mounted, as a power cut would leave it."""
 
         def copied_at_one_moment() -> bool:
             before = self._writes()
@@ -82,19 +83,19 @@ class PoweredDisk:
         eventually(copied_at_one_moment, "the image is copied without a write in between")
 
     def restore(self) -> None:
-        """Mount what `cut` kept in place of what there is."""
+        """Replace the disk with the copy that `cut` made, and mount it."""
         _run("umount", str(self.path))
         _run("losetup", "--detach", self._device)
         self._copy.replace(self._image)
         self._mount()
 
     def _writes(self) -> tuple[str, str]:
-        """Writes that were completed, and requests under way: kernel's Documentation/block/stat."""
+        """Return the completed writes and requests in flight (Linux: Documentation/block/stat)."""
         stat = Path(f"/sys/block/{Path(self._device).name}/stat").read_text().split()
         return stat[4], stat[8]
 
     def close(self) -> None:
-        """Unmount it and let go of the device."""
+        """Unmount the disk, and detach its loop device."""
         subprocess.run(["umount", "--lazy", str(self.path)], check=False, capture_output=True)
         if self._device:
             subprocess.run(["losetup", "--detach", self._device], check=False, capture_output=True)

@@ -1,4 +1,8 @@
-"""Nodes that play the cluster to the client: real gRPC, scripted faults, a few dicts for state."""
+"""Fake nodes for tests of the client: real gRPC servers with scripted faults and simple state.
+
+A test enters a `FakeCluster`, sets the answers in its `state`, queues a `Fault` at some nodes, and
+afterwards reads the requests with `asked`.
+"""
 
 # ruff: noqa: N802 - gRPC dictates these names
 
@@ -36,11 +40,11 @@ A = TypeVar("A")
 
 
 class Fault(Enum):
-    """What a node does instead of just answering."""
+    """How a node mishandles one request."""
 
     PASS = auto()  # no fault
     FREEZE = auto()  # never answers, does nothing
-    LOSE_REPLY = auto()  # does it, and loses the connection before it answers
+    LOSE_REPLY = auto()  # applies the request, and loses the connection before it answers
     NO_LEADER = auto()  # definite
     HINT_N2 = auto()  # definite, and says that n2 is the leader
     MAYBE = auto()  # indefinite
@@ -69,7 +73,7 @@ _TRAILING: dict[Fault, tuple[tuple[str, str], ...]] = {
 
 @dataclass
 class State:
-    """What the nodes agree on, being one object."""
+    """The cluster's state. All nodes share one object, so they always agree."""
 
     ballots: dict[bytes, str] = field(default_factory=dict[bytes, str])  # choice by request id
     roll: RollState = field(default_factory=RollState)
@@ -79,13 +83,14 @@ class State:
         default_factory=dict[str, election_pb2.Election]
     )
     definitions: dict[str, bytes] = field(default_factory=dict[str, bytes])
+    # The updates that WatchElection streams after its first response.
     sights: list[election_pb2.WatchElectionResponse] = field(
         default_factory=list[election_pb2.WatchElectionResponse]
     )
     result: bytes = b""
     tally: list[tuple[str, int]] = field(default_factory=list[tuple[str, int]])
     looks_until_closed: int = 0  # how often GetResults says that the election is open
-    tokens: int = 0  # bought so far
+    tokens: int = 0  # how many logins have succeeded
     tokens_left: int = 1000
     token_end_s: float = 2.0**32
     refused_tokens: set[bytes] = field(default_factory=set[bytes])
@@ -107,25 +112,25 @@ class FakeNode(
     FakeRoll,
     FakeSealed,
 ):
-    """One node. `faults` are its next behaviours, in order; `seen` is what it was asked."""
+    """One fake node. Each request takes the next of `faults`, and is recorded in `seen`."""
 
     def __init__(
         self, name: str, state: State, authority: CertificateAuthority | None = None
     ) -> None:
         self.name = name
         self.peers: list[str] = []  # the connection of each request in `seen`
-        self.callers: set[bytes] = set()  # the names in the certificates of those who called
+        self.callers: set[bytes] = set()  # the names in the callers' certificates
         self.state = state
         self.roll = state.roll
         self.sealed = state.sealed
         self.faults: deque[Fault] = deque()
         self.lose_ballots = False  # counts every ballot and loses its reply
-        self.challenge = bytes(range(32))  # what it asks voters to sign for
+        self.challenge = bytes(range(32))  # the login challenge
         self.seen: list[object] = []
-        self.false_entry: auth_pb2.GetMyEntryResponse | None = None  # told instead of the true one
-        self.view: cluster_pb2.GetClusterStatusResponse | None = None  # else by `state.ready`
-        self.takes_s = 0.0  # for each answer
-        self.given_s: list[float] = []  # the time that each request in `seen` had
+        self.false_entry: auth_pb2.GetMyEntryResponse | None = None  # overrides `state.entry`
+        self.view: cluster_pb2.GetClusterStatusResponse | None = None  # overrides `state.ready`
+        self.takes_s = 0.0  # the delay of each answer
+        self.given_s: list[float] = []  # the time left to the deadline of each request in `seen`
         self._thaw = threading.Event()
         self._server = grpc.server(ThreadPoolExecutor(8))
         auth_pb2_grpc.add_AuthServiceServicer_to_server(self, self._server)
@@ -150,7 +155,7 @@ class FakeNode(
         return f"127.0.0.1:{port}"
 
     def die(self) -> None:
-        """Stop at once; connections break."""
+        """Stop the server at once, which breaks its connections."""
         self._thaw.set()
         self._server.stop(None).wait()
 
@@ -159,13 +164,15 @@ class FakeNode(
         return [request for request in self.seen if isinstance(request, kind)]
 
     def _answer(self, request: object, context: grpc.ServicerContext, do: Callable[[], A]) -> A:
+        """Record a request. Then inject the next fault, or return the reply that `do` makes."""
         self.seen.append(request)
         names = cast("dict[str, list[bytes]]", context.auth_context())
         self.callers.update(names.get("x509_subject_alternative_name", []))
         self.peers.append(context.peer())
         self.given_s.append(context.time_remaining())
         self._thaw.wait(self.takes_s)
-        if self.faults and (fault := self.faults.popleft()) is not Fault.PASS:
+        fault = self.faults.popleft() if self.faults else Fault.PASS
+        if fault is not Fault.PASS:
             self._fail(fault, context, do)
         return do()
 
@@ -361,18 +368,18 @@ class FakeNode(
         self, request: election_pb2.WithdrawElectionRequest, context: grpc.ServicerContext
     ) -> election_pb2.WithdrawElectionResponse:
         def do() -> election_pb2.WithdrawElectionResponse:
-            known = self.state.elections.pop(request.name, None)
+            election = self.state.elections.pop(request.name, None)
             withdrawn = election_pb2.WITHDRAW_ELECTION_OUTCOME_WITHDRAWN
             unknown = election_pb2.WITHDRAW_ELECTION_OUTCOME_ELECTION_NOT_FOUND
-            return election_pb2.WithdrawElectionResponse(outcome=withdrawn if known else unknown)
+            return election_pb2.WithdrawElectionResponse(outcome=withdrawn if election else unknown)
 
         return self._answer(request, context, do)
 
     def WatchElection(
         self, request: election_pb2.WatchElectionRequest, context: grpc.ServicerContext
     ) -> Iterator[election_pb2.WatchElectionResponse]:
-        found = self.GetElection(election_pb2.GetElectionRequest(name=request.name), context)
-        yield election_pb2.WatchElectionResponse(election=found.election)
+        reply = self.GetElection(election_pb2.GetElectionRequest(name=request.name), context)
+        yield election_pb2.WatchElectionResponse(election=reply.election)
         yield from self.state.sights
 
     def ListMyElections(
@@ -429,7 +436,7 @@ def _credentials(authority: CertificateAuthority, *, officers: bool) -> grpc.Ser
 
 
 class FakeCluster:
-    """Nodes n1, n2, n3 over one state, for `with`."""
+    """The fake nodes n1, n2 and n3, which share one `State`. Use it in `with`."""
 
     def __init__(self) -> None:
         self.state = State()
@@ -454,7 +461,7 @@ class FakeCluster:
 
     @property
     def flags(self) -> list[str]:
-        """The command line's flags that lead here."""
+        """The command-line flags that connect to these nodes."""
         return ["--plaintext", "--endpoints", ",".join(node.endpoint for node in self.nodes)]
 
     def everywhere(self, *faults: Fault) -> None:

@@ -1,4 +1,4 @@
-"""A cluster as an officer's desk meets it: it keeps what she does, and fails when it is to."""
+"""A stand-in for the cluster client, for tests of the officers' desk without nodes."""
 
 import asyncio
 import secrets
@@ -43,7 +43,11 @@ from quorate_web.server.settings import Settings
 
 
 class OfficeStandIn:
-    """Its answers are its members. `error`: raised by the next act, once it is done."""
+    """Stands in for `AsyncClient`, whose methods it mirrors.
+
+    A test sets the attributes to choose the answers, and reads the officer's actions from `acts`.
+    If `error` is set, the next action takes effect and then raises it, as if its reply were lost.
+    """
 
     profile = Profile.from_endpoints(["127.0.0.1:7401"], plaintext=True)
 
@@ -68,13 +72,13 @@ class OfficeStandIn:
         self.nodes: list[NodeStatus] = []
 
     def open_ballots(self, definition: SealedDefinition, record: Mapping[str, bytes]) -> None:
-        """Let the trustees of a sealed election be opening its ballots, with the record so far."""
-        told = GetSealedElectionResponse(
+        """Put a sealed election into its counting stage, with these files as its record so far."""
+        response = GetSealedElectionResponse(
             stage=SEALED_STAGE_OPENING,
             waits_for=definition.trustees[0].name,
             ends_us=definition.ends_us,
         )
-        self.sealed = SealedElection(definition, is_named=True, told=told)
+        self.sealed = SealedElection(definition, is_named=True, told=response)
         files = {name: record[name] for name in record if name != archive.CONTENTS}
         self.record = b"".join(archive.write(definition.e, files))
         questions = definition.questions
@@ -84,7 +88,7 @@ class OfficeStandIn:
         self.state = ElectionState.ELECTION_STATE_CLOSED
 
     def office(self, folder: Path) -> DeskSite:
-        """Return an office whose officer keeps her files in `folder`."""
+        """Return a desk that uses this stand-in, and stores its files in `folder`."""
         settings = Settings(cluster=folder, time_zone="Europe/Berlin")
         return DeskSite(
             settings=settings,
@@ -95,12 +99,12 @@ class OfficeStandIn:
         )
 
     def _act(
-        self, act_id: bytes, what: str, said: object, do: Callable[[], object]
+        self, act_id: bytes, what: str, subject: object, do: Callable[[], object]
     ) -> ActionResult:
-        """Do it unless it was done under this id."""
+        """Apply and record an action, unless its id is already recorded."""
         if self.outcome == ActionOutcome.DONE and act_id not in self.acts:
             do()
-            self.acts[act_id] = what, said
+            self.acts[act_id] = what, subject
         if self.error is not None:
             error = self.error
             self.error = None
@@ -114,14 +118,13 @@ class OfficeStandIn:
         return merge_views([status], {})
 
     async def cluster_clock(self) -> datetime:
-        """See `AsyncClient`, as for all others."""
         return datetime(2030, 1, 1, 12, tzinfo=UTC)
 
     def _is_there(self, name: str, definition: bytes, act_id: bytes) -> bool:
-        """Tell whether the draft of a name has this hash; or had, when the act was done."""
-        there = self.drafts.get(name)
-        hashed = digest(to_json(there.as_json())) if there else b""
-        return act_id in self.acts or hashed == definition
+        """Return whether the named draft has this hash, or the action is a retry."""
+        draft = self.drafts.get(name)
+        draft_hash = digest(to_json(draft.as_json())) if draft else b""
+        return act_id in self.acts or draft_hash == definition
 
     async def put_draft(
         self, name: str, definition: Definition, *, replaces: bytes, act_id: bytes | None = None
@@ -256,8 +259,8 @@ class OfficeStandIn:
         return AuditLog(self.actions, bytes(32), self.whole)
 
     def change(self, changes: Iterable[RollChange]) -> RollChanged:
-        """Do what is known of changes here: add voters, strike others, and replace keys."""
-        done = 0
+        """Apply additions, reissues and removals. Other changes are only counted."""
+        applied = 0
         for act, name in changes:
             if isinstance(act, Add):
                 self.voters[name] = Voter(
@@ -271,19 +274,20 @@ class OfficeStandIn:
                 )
             elif isinstance(act, Reissue):
                 voter = self.voters[name]
-                voter.key_pairs, voter.public_key = act.version, act.login_key
+                voter.key_pairs = act.version
+                voter.public_key = act.login_key
                 voter.ballot_key = act.ballot_key
             elif isinstance(act, Remove):
                 del self.voters[name]
-            done += 1
-        return RollChanged(PutRollBatchOutcome.DONE, done)
+            applied += 1
+        return RollChanged(PutRollBatchOutcome.DONE, applied)
 
 
 class _Threaded:
-    """What the same cluster says to a client for threads."""
+    """The synchronous `Client` of an `OfficeStandIn`, for code that runs in worker threads."""
 
-    def __init__(self, of: OfficeStandIn) -> None:
-        self._of = of
+    def __init__(self, cluster: OfficeStandIn) -> None:
+        self._cluster = cluster
 
     def __enter__(self) -> Self:
         return self
@@ -295,34 +299,37 @@ class _Threaded:
         return []
 
     def list_voters(self, numbers: Iterable[int] | None = None, **_: object) -> list[Voter]:
-        return [v for v in self._of.voters.values() if numbers is None or v.number in numbers]
+        voters = self._cluster.voters.values()
+        return [voter for voter in voters if numbers is None or voter.number in numbers]
 
     def list_elections(self, **options: object) -> Any:
         return self.__getattr__("list_elections")(**options)
 
     def __getattr__(self, name: str) -> Callable[..., Any]:
         """Return the stand-in's call of that name, made synchronous."""
-        call = getattr(self._of, name)
+        call = getattr(self._cluster, name)
 
         async def answer(*arguments: object, **options: object) -> Any:
-            found = call(*arguments, **options)
-            return [it async for it in found] if isinstance(found, AsyncIterator) else await found
+            reply = call(*arguments, **options)
+            if isinstance(reply, AsyncIterator):
+                return [item async for item in reply]
+            return await reply
 
         return lambda *arguments, **options: asyncio.run(answer(*arguments, **options))
 
     def get_voter(self, name: str) -> Voter:
-        if name not in self._of.voters:
+        if name not in self._cluster.voters:
             raise NotFound(name)
-        return self._of.voters[name]
+        return self._cluster.voters[name]
 
     def get_roll_head(self) -> Any:
-        return GetRollHeadResponse(cluster=bytes(16), data_format=self._of.data_format)
+        return GetRollHeadResponse(cluster=bytes(16), data_format=self._cluster.data_format)
 
     def change_roll(
         self, changes: Iterable[RollChange], *, progress: Callable[[int], None] = lambda _: None
     ) -> RollChanged:
-        if self._of.error is not None:
-            raise self._of.error
-        result = self._of.change(changes)
+        if self._cluster.error is not None:
+            raise self._cluster.error
+        result = self._cluster.change(changes)
         progress(result.done)
         return result

@@ -1,4 +1,4 @@
-"""The roll of a cluster that is played to the client; signed acts meet the real rules."""
+"""The roll service of a `FakeNode`. Signed changes go through the real state machine."""
 
 # ruff: noqa: N802 - gRPC dictates these names
 
@@ -26,7 +26,7 @@ CLUSTER = b"c" * 16
 
 @dataclass
 class RollState:
-    """Who is on it: by the simple calls, and signed."""
+    """The roll. `voters` came by `RegisterVoter`, and `state` holds those of signed batches."""
 
     voters: dict[str, roll_pb2.Voter] = field(default_factory=dict[str, roll_pb2.Voter])
     state: Elections = field(default_factory=Elections)
@@ -38,8 +38,8 @@ class RollState:
         return self.state.apply(commands.Batch(version=LATEST_FORMAT, commands=[command]))[0]
 
     def everybody(self) -> dict[str, roll_pb2.Voter]:
-        """Return all by name, in order."""
-        signed = {v.name: voter_message(v) for v in self.state.roll if v.registered}
+        """Return all registered voters by name, sorted."""
+        signed = {voter.name: voter_message(voter) for voter in self.state.roll if voter.registered}
         return dict(sorted((self.voters | signed).items()))
 
 
@@ -51,7 +51,7 @@ class NoMeetings(meeting_pb2_grpc.MeetingServiceServicer):
 
 
 class FakeRoll(roll_pb2_grpc.RollServiceServicer):
-    """A node's part in it."""
+    """The roll's gRPC methods, as a mixin for `FakeNode`."""
 
     roll: RollState
 
@@ -88,7 +88,9 @@ class FakeRoll(roll_pb2_grpc.RollServiceServicer):
         self, request: roll_pb2.ListVotersRequest, context: grpc.ServicerContext
     ) -> roll_pb2.ListVotersResponse:
         voters = self.roll.everybody().values()
-        voters = [v for v in voters if not request.numbers or v.number in request.numbers]
+        voters = [
+            voter for voter in voters if not request.numbers or voter.number in request.numbers
+        ]
         reply = roll_pb2.ListVotersResponse(voters=voters)
         return self._answer(request, context, lambda: reply)
 
@@ -137,8 +139,8 @@ class FakeRoll(roll_pb2_grpc.RollServiceServicer):
                 signature=request.signature,
             )
             outcome = self.roll.do(commands.Command(put_roll_batch=batch))
-            place = check_batch(self.roll.state, batch, 0).position
-            return roll_pb2.PutRollBatchResponse(outcome=BATCH_OUTCOMES[outcome], act=place)
+            position = check_batch(self.roll.state, batch, 0).position
+            return roll_pb2.PutRollBatchResponse(outcome=BATCH_OUTCOMES[outcome], act=position)
 
         return self._answer(request, context, do)
 

@@ -1,4 +1,4 @@
-"""A sealed election that is played to the client, with the real keys of `support.trust`."""
+"""The sealed-ballot services of a `FakeNode`, with the real keys of `support.trust`."""
 
 # ruff: noqa: N802 - gRPC dictates these names
 
@@ -33,20 +33,20 @@ def definition() -> Definition:
 
 
 def voter(name: str) -> VoterKey:
-    """Return somebody on its roll."""
-    found = next(each for each in trust.vectors()["voters"] if each["name"] == name)
-    seeds = (bytes.fromhex(found[which]) for which in ("login_seed", "ballot_seed"))
+    """Return the keys of a voter on that election's roll."""
+    vector = next(row for row in trust.vectors()["voters"] if row["name"] == name)
+    seeds = (bytes.fromhex(vector[seed_name]) for seed_name in ("login_seed", "ballot_seed"))
     return VoterKey(name, *map(Ed25519PrivateKey.from_private_bytes, seeds))
 
 
 def entry(name: str) -> GetMyEntryResponse:
-    """Return what the roll has of her."""
-    found = next(each for each in trust.vectors()["ballots"] if each["name"] == name)
+    """Return a voter's entry on the roll."""
+    vector = next(row for row in trust.vectors()["ballots"] if row["name"] == name)
     login, ballot = voter(name).public_pair
     return GetMyEntryResponse(
         group="members",
-        weight=found["weight"],
-        number=found["number"],
+        weight=vector["weight"],
+        number=vector["number"],
         key_pairs=1,
         login_key=login,
         ballot_key=ballot,
@@ -69,16 +69,16 @@ def receipt_for(asked: sealed_pb2.CastSealedBallotRequest, *nodes: str) -> Recei
 
 
 def another_ballot() -> sealed_pb2.CastSealedBallotResponse:
-    """Say that ada has cast another one, with her signature."""
+    """Return the answer that ada has already cast a different ballot, with her signature."""
     e = definition().e
-    by = voter("ada")
+    ada = voter("ada")
     ballot = digest(b"another")
-    assert by.ballot_key is not None
-    message = signed_messages.ballot_by_hash(e, by.public_pair[1], ballot)
+    assert ada.ballot_key is not None
+    message = signed_messages.ballot_by_hash(e, ada.public_pair[1], ballot)
     return sealed_pb2.CastSealedBallotResponse(
         outcome=sealed_pb2.CAST_SEALED_BALLOT_OUTCOME_ALREADY_CAST,
         ballot=ballot,
-        signature=by.ballot_key.sign(message),
+        signature=ada.ballot_key.sign(message),
     )
 
 
@@ -89,11 +89,16 @@ def _receipt_key(number: int) -> Ed25519PrivateKey:
 
 @dataclass
 class SealedState:
-    """What the nodes have of it.
+    """The fake nodes' sealed elections, and the ways in which a test makes nodes misbehave.
 
-    `known`: the nodes' version has such elections. `announced`: by name. `answers`: by node, what
-    it says to a ballot instead of the truth. `breaks_off`: after how many parts a node's download
-    ends, once. `hides`: how much of the record a node shows.
+    Attributes:
+        known: Whether the nodes' version supports sealed elections.
+        announced: The elections by name.
+        signing: The nodes that sign receipts.
+        answers: By node, a false answer that it gives to every ballot.
+        record: The election's record, as an archive.
+        breaks_off: By node, the number of parts after which its next download fails.
+        hides: By node, the length to which it truncates the record.
     """
 
     known: bool = True
@@ -109,10 +114,10 @@ class SealedState:
     hides: dict[str, int] = field(default_factory=dict[str, int])
 
     def announce(self) -> None:
-        """Let there be the election, extended until tomorrow."""
-        found = definition()
-        self.announced[found.title] = record_pb2.GetSealedElectionResponse(
-            definition=found.written,
+        """Announce the sample election, extended until tomorrow."""
+        sample = definition()
+        self.announced[sample.title] = record_pb2.GetSealedElectionResponse(
+            definition=sample.written,
             announcement=trust.member("announcement.json"),
             certificates=trust.member("certificates.json"),
             stage=record_pb2.SEALED_STAGE_OPEN,
@@ -124,7 +129,7 @@ class SealedState:
 class FakeSealed(
     sealed_pb2_grpc.SealedBallotServiceServicer, record_pb2_grpc.RecordServiceServicer
 ):
-    """A node's part in it."""
+    """The gRPC methods for sealed ballots and records, as a mixin for `FakeNode`."""
 
     name: str
     sealed: SealedState
@@ -135,7 +140,7 @@ class FakeSealed(
     def GetSealedElection(
         self, request: record_pb2.GetSealedElectionRequest, context: grpc.ServicerContext
     ) -> record_pb2.GetSealedElectionResponse:
-        # No fault is taken for it: it is asked for before every ballot, whatever the election.
+        # This call consumes no fault: the client makes it before every ballot, sealed or not.
         if not self.sealed.known:
             context.abort(grpc.StatusCode.UNIMPLEMENTED, "method not found")
         name = definition().title if request.election == definition().e else request.name
@@ -187,16 +192,18 @@ class FakeSealed(
         self, request: record_pb2.FetchRecordRequest, context: grpc.ServicerContext
     ) -> Iterator[record_pb2.FetchRecordResponse]:
         self._answer(request, context, lambda: None)
-        whole = self.sealed.record[: self.sealed.hides.get(self.name)]
-        known = sha256(whole).digest()
-        begin = request.offset if request.sha256 == known else 0
-        left = self.sealed.breaks_off.pop(self.name, len(whole))
-        for at in range(begin, max(len(whole), begin + 1), PIECE_BYTES):
-            if left == 0:
+        record = self.sealed.record[: self.sealed.hides.get(self.name)]
+        record_hash = sha256(record).digest()
+        begin = request.offset if request.sha256 == record_hash else 0
+        parts_left = self.sealed.breaks_off.pop(self.name, len(record))
+        for offset in range(begin, max(len(record), begin + 1), PIECE_BYTES):
+            if parts_left == 0:
                 context.abort(grpc.StatusCode.UNAVAILABLE, "gone")
-            left -= 1
-            part = record_pb2.FetchRecordResponse(offset=at, data=whole[at : at + PIECE_BYTES])
-            if at == begin:
-                part.size = len(whole)
-                part.sha256 = known
+            parts_left -= 1
+            part = record_pb2.FetchRecordResponse(
+                offset=offset, data=record[offset : offset + PIECE_BYTES]
+            )
+            if offset == begin:
+                part.size = len(record)
+                part.sha256 = record_hash
             yield part

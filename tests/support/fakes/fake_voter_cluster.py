@@ -1,4 +1,4 @@
-"""A cluster that says whatever a test wants: for pages in states that are rare on a real one."""
+"""A stand-in for the cluster client, for voters' pages in states that are hard to bring about."""
 
 from collections.abc import AsyncIterator, Sequence
 from datetime import UTC, datetime, timedelta
@@ -50,7 +50,11 @@ def questions(names: Sequence[str], text: str) -> tuple[Question, ...]:
 
 
 class StandIn:
-    """Its answers are its members. `error`: raised by whatever is asked for, if it is set."""
+    """Stands in for `AsyncClient`, whose methods it mirrors. It has one election.
+
+    A test sets the attributes to choose the answers. If `error` is set, logging in, listing one's
+    elections, casting, checking and fetching results raise it. `text` fills every free text.
+    """
 
     def __init__(self, names: Sequence[str], text: str) -> None:
         self.definition = Definition(text, questions(names, text), (names[0],), ends_us=2**50)
@@ -71,10 +75,11 @@ class StandIn:
 
     @property
     def client(self) -> ClusterClient:
-        """It, as the pages take it."""
+        """This stand-in, with the type that the pages expect."""
         return cast("ClusterClient", self)
 
     def _told(self) -> Election:
+        """Return the election as the cluster reports it."""
         election = Election(
             name=self.words, title=self.words, state=self.state, annulled_because=self.words
         )
@@ -89,7 +94,6 @@ class StandIn:
             raise self.error
 
     async def get_roll_head(self, **_: object) -> Any:
-        """See `AsyncClient`, as for all others."""
         self._fail()
         return SimpleNamespace(cluster=bytes(16))
 
@@ -141,12 +145,12 @@ class StandIn:
         return self._told()
 
     async def get_sealed_election(self, _: str) -> Any:
-        told = GetSealedElectionResponse(
+        response = GetSealedElectionResponse(
             waits_for=self.words, may_open_us=self.opens_us, overdue_us=self.overdue_us
         )
         definition = SimpleNamespace(key_holder="")
         return SimpleNamespace(
-            definition=definition, response=told, is_on_hold=False, is_uncountable=False
+            definition=definition, response=response, is_on_hold=False, is_uncountable=False
         )
 
     async def get_attachment(self, digest: str) -> bytes:
@@ -166,8 +170,8 @@ class StandIn:
     async def get_results(self, _: str) -> Results:
         self._fail()
         counted = [
-            count(each, {pack(each, ANSWERS[each.kind]): 1}, b"lot").as_json(each)
-            for each in self.definition.questions
+            count(question, {pack(question, ANSWERS[question.kind]): 1}, b"lot").as_json(question)
+            for question in self.definition.questions
         ]
         result = rfc8785.dumps({"definition": "", "questions": counted, "voted": 1})  # type: ignore[dict-item]
         return Results(self.results, (), self.words, result, self.words)

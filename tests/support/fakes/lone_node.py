@@ -76,7 +76,10 @@ class LoneReplica:
 
 
 class LoneNode:
-    """An application over a machine. Its clock follows the cluster's, and can be distrusted."""
+    """A node's `Application` over a `Machine`.
+
+    Its clock follows cluster time. Set `clock_is_sane` to False to make the node distrust it.
+    """
 
     def __init__(self, machine: Machine | None = None, *, data_format: int = LATEST_FORMAT) -> None:
         self.machine = machine or Machine()
@@ -96,7 +99,7 @@ class LoneNode:
 
 
 class Caller:
-    """The context of a gRPC call, by an officer with these roles or by anybody."""
+    """Stands in for a gRPC call's context. With roles, the caller is an officer."""
 
     def __init__(self, *roles: str, certificate: bytes | None = None) -> None:
         uris = [f"urn:quorate:officer:{role}".encode() for role in roles]

@@ -1,4 +1,4 @@
-"""A node's clock without other members, for tests of the code that reads it."""
+"""A node's clock that needs no peers, for tests of the code that reads it."""
 
 from quorate_node.cluster.node_clock import NodeClock
 
@@ -18,5 +18,5 @@ class LoneMachine:
 
 
 def believing(peers):
-    """Return a clock that waits for nothing."""
+    """Return a `NodeClock` over these peers that waits neither at start nor after a leap."""
     return NodeClock(peers, leap_wait_s=0, start_wait_s=0)

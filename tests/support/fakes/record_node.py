@@ -1,4 +1,4 @@
-"""A node's part in records, over a state that the test has: real files, no cluster."""
+"""A node's `RecordStore` over a replayed election, with real files and no cluster."""
 
 import asyncio
 import json
@@ -25,7 +25,7 @@ T = TypeVar("T")
 
 
 class LoneReplica(AskingLine):
-    """A replica that leads, is always current and alone; and a line to nobody."""
+    """A replica that leads, is always current, and has no peers to answer its questions."""
 
     def __init__(self, replay: Replay) -> None:
         super().__init__()
@@ -60,21 +60,23 @@ class _Status:
 
 
 def keeper(folder: Path, replay: Replay) -> RecordStore:
-    """Return what looks after the records of an election that is replayed."""
-    lone = LoneReplica(replay)
-    questions = PeerRpc(lone, cast(Reply, None))
-    replica = cast(Replica, lone)
-    keeper = RecordStore("n1", folder, replica, questions, authority, lambda: replay.now_us)
-    keeper.open()
-    return keeper
+    """Return an open `RecordStore` for a replayed election."""
+    lone_replica = LoneReplica(replay)
+    peer_rpc = PeerRpc(lone_replica, cast(Reply, None))
+    replica = cast(Replica, lone_replica)
+    store = RecordStore("n1", folder, replica, peer_rpc, authority, lambda: replay.now_us)
+    store.open()
+    return store
 
 
 def record(of: RecordStore, e: bytes) -> bytes:
-    made = asyncio.run(of.records.record(e, 1))
-    assert made is not None
-    return of.store.read(made.sha256)
+    """Build the record of the election with hash `e` in the store `of`, and return its bytes."""
+    built = asyncio.run(of.records.record(e, 1))
+    assert built is not None
+    return of.store.read(built.sha256)
 
 
 def authority() -> bytes:
+    """Return the sample election's CA certificate as PEM."""
     written = json.loads(trust.member(archive.CERTIFICATES))["ca"]
     return x509.load_der_x509_certificate(from_base64(written)).public_bytes(Encoding.PEM)

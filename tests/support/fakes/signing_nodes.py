@@ -1,4 +1,7 @@
-"""Three nodes of `support.trust`'s election in one loop, each with a memory; there is no log."""
+"""Three receipt-signing nodes of `support.trust`'s election, in one event loop and without Raft.
+
+Each node has its own signing log. A test passes a coroutine function to `among_three`.
+"""
 
 import asyncio
 from collections.abc import Awaitable, Callable, Sequence
@@ -31,18 +34,20 @@ def key_of(number: int) -> Ed25519PrivateKey:
 
 
 def ballots() -> list[AcceptedBallot]:
-    """Return what was cast, in the order of the vectors' receipt."""
-    by_name = {each["name"]: each for each in VECTORS["ballots"]}
+    """Return the election's ballots, in the order of the test vectors' receipt."""
+    by_name = {ballot["name"]: ballot for ballot in VECTORS["ballots"]}
     return [_cast(by_name[name]) for name in VECTORS["receipts"]["order"]]
 
 
-def _cast(told: dict[str, Any]) -> AcceptedBallot:
-    parts = (bytes.fromhex(each) for each in (told["key"], told["c"][0], told["signature"]))
-    return AcceptedBallot(E, told["number"], *parts)
+def _cast(vector: dict[str, Any]) -> AcceptedBallot:
+    key = bytes.fromhex(vector["key"])
+    ballot = bytes.fromhex(vector["c"][0])
+    signature = bytes.fromhex(vector["signature"])
+    return AcceptedBallot(E, vector["number"], key, ballot, signature)
 
 
 class OneState:
-    """A replica whose state is set by hand."""
+    """A replica over a state that the test supplies. It passes accepted ballots to `hear`."""
 
     def __init__(self, state: Elections, hear: "Callable[[list[AcceptedBallot]], None]") -> None:
         self.state = state
@@ -51,7 +56,7 @@ class OneState:
         self.status = EngineStatus(configuration=ClusterConfig(format=LATEST_FORMAT))
 
     async def barrier(self, _: float) -> None:
-        """Be current."""
+        """Return at once, since this replica never lags."""
 
     async def read_latest(self, query: Callable[[Elections], T], _: float) -> T:
         return query(self.state)
@@ -68,12 +73,12 @@ class OneState:
         await self._changed.wait()
 
     def announce(self) -> None:
-        """Say that something has changed."""
+        """Wake the tasks that wait for a change."""
         self._changed.set()
         self._changed = asyncio.Event()
 
     async def propose(self, command: pb.Command, _: float) -> Outcome:
-        """Have it applied at once."""
+        """Apply a command at once, and return its outcome."""
         now_us = self.state.clock.now_us
         batch = pb.Batch(version=LATEST_FORMAT, proposer="n1", clock_us=now_us, commands=[command])
         [outcome] = self.state.apply(batch)
@@ -83,7 +88,7 @@ class OneState:
 
 
 class Node:
-    """One node; while it is `gone` it answers nobody."""
+    """One node, which is also its own transport to the others. While `gone`, it is silent."""
 
     def __init__(
         self, number: int, state: Elections, nodes: "dict[str, Node]", key: Ed25519PrivateKey
@@ -117,26 +122,26 @@ class Node:
     def apply(
         self, ballots: list[AcceptedBallot], proposer: str = "n1", later: int = 0
     ) -> Sequence[str]:
-        """Be told of ballots by the log; return who signs for them."""
+        """Deliver ballots as the log would. Return the names of the nodes that sign for them."""
         asyncio.get_running_loop().call_soon(self.replica.announce)
         return self.notary.applied(CastBatch(proposer, ballots), later)
 
     async def get_ready(self) -> None:
-        """Be as after the first ballot of the election, but remember none."""
+        """Load the election as its first ballot would, without signing a ballot."""
         await self.receipts.definition(E)
         self.receipts.signed_log.count(E)
 
     def notify(self, peer: str, content: bytes) -> None:
-        """Be the line to the others."""
+        """Deliver a notification to a peer."""
         if not self.gone:
             self.nodes[peer].on_notification(self.name, content)
 
     def silent_s(self, peer: str) -> float:
-        """Be the line to the others."""
+        """Return for how long a peer has been silent, as the test has set it in `silences`."""
         return self.silences.get(peer, 0.0)
 
     async def ask(self, peer: str, question: bytes, timeout_s: float) -> bytes | None:
-        """Be the line to the others."""
+        """Return a peer's reply, or None if it gives none in time."""
         node = self.nodes[peer]
         node.asked += 1
         node.was_asked.set()
@@ -159,7 +164,7 @@ Talk = Callable[[Node, Node, Node], Awaitable[None]]
 def among_three(
     state: Elections, talk: Talk, key_of: Callable[[int], Ed25519PrivateKey] = key_of
 ) -> None:
-    """Let three nodes that have the same state work while `talk` goes on."""
+    """Run `talk` with three nodes that share one state."""
 
     async def run() -> None:
         nodes = dict[str, Node]()

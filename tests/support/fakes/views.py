@@ -1,11 +1,14 @@
-"""Nodes' views of a cluster, written as one letter for each member."""
+"""Builds the cluster status that a node reports, from one letter for each node."""
 
 from quorate_proto.v1.cluster_pb2 import GetClusterStatusResponse, NodeStatus, Role
 from support.fakes.client_fakes import FakeCluster
 
 
 def view(author: str, members: str) -> GetClusterStatusResponse:
-    """R is ready, ? is not ready, s is starting, and - is silent. The last ready member leads."""
+    """Return the status as `author` sees it. The last ready node is the leader.
+
+    `members` has a letter for each node: "r" ready, "?" not ready, "s" starting, "-" unreachable.
+    """
     status = GetClusterStatusResponse(answered_by=author)
     for index, letter in enumerate(members):
         node = NodeStatus(name=f"n{index + 1}")

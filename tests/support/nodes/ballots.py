@@ -1,4 +1,8 @@
-"""Voters who cast ballots all the time, and what they were told: the load under every fault."""
+"""A steady load of ballots for fault tests, with a record of every answer.
+
+A test calls `prepare` and `start`, injects its faults, and calls `finish`. It then compares
+`all_results` with `expected`, and checks that `wrong` is empty.
+"""
 
 import itertools
 import queue
@@ -45,7 +49,7 @@ FAST_REDIAL = (("grpc.initial_reconnect_backoff_ms", 100), ("grpc.max_reconnect_
 
 @dataclass(frozen=True)
 class Ballot:
-    """One that must be counted at most once, however often it is sent."""
+    """A ballot that must be counted at most once, however often it is sent."""
 
     request_id: bytes
     voter: int
@@ -54,11 +58,16 @@ class Ballot:
 
 
 class Ballots:
-    """Voters who cast ballots through any node of a lab, with retries, until told to stop.
+    """Voters who cast ballots through any node of a lab cluster, with retries, until stopped.
 
-    `voting_s`: seconds until the elections end; ballots after that are rejected, which is right.
-    `pause_s`: how long each caller waits after a ballot. Nodes that start again, and other tests,
-    need the machine, too; a fault hits enough ballots all the same.
+    Args:
+        voting_s: Seconds until the elections end. Later ballots are rightly rejected.
+        pause_s: How long each caller waits after a ballot. The pause leaves CPU for restarting
+            nodes and other tests, and a fault still hits enough ballots.
+
+    Attributes:
+        answers: The outcome that each ballot got.
+        wrong: A description of each unexpected answer to a repeated ballot.
     """
 
     def __init__(  # noqa: PLR0913 - each is a fact of the test
@@ -77,7 +86,7 @@ class Ballots:
         self._pause_s = pause_s
         self._stack = ExitStack()
         self._cluster = cluster
-        self._known: dict[str, grpc.Channel] = {}
+        self._channels_by_endpoint: dict[str, grpc.Channel] = {}
         self._channels: list[grpc.Channel] = []
         self.ask(*cluster.names)
         self._rng = rng
@@ -103,7 +112,7 @@ class Ballots:
     # ------------------------------------------------------------------ before
 
     def prepare(self) -> None:
-        """Register the voters, create the elections, shuffle who votes where and when."""
+        """Register the voters, create the elections, and queue all ballots in random order."""
         keys = [Ed25519PrivateKey.generate() for _ in range(self.voters)]
         with ThreadPoolExecutor(CALLERS) as pool:
             list(pool.map(self._register, range(self.voters), keys))
@@ -133,8 +142,8 @@ class Ballots:
     def _token(self, voter: int, key: Ed25519PrivateKey) -> bytes:
         stub = auth_pb2_grpc.AuthServiceStub(self._channels[0])
         name = f"voter {voter}"
-        asked = auth_pb2.GetChallengeRequest(voter_name=name)
-        challenge = stub.GetChallenge(asked, timeout=10).challenge
+        challenge_request = auth_pb2.GetChallengeRequest(voter_name=name)
+        challenge = stub.GetChallenge(challenge_request, timeout=10).challenge
         request = auth_pb2.AuthenticateRequest(
             voter_name=name,
             signature=key.sign(login_message(None, name, challenge)),
@@ -155,16 +164,16 @@ class Ballots:
     # ------------------------------------------------------------------ voting
 
     def ask(self, *names: str) -> None:
-        """Go to these nodes from now on."""
-        for name in names:
-            endpoint = self._cluster.endpoints[name]
-            if endpoint not in self._known:
+        """Send all further calls to these nodes."""
+        endpoints = [self._cluster.endpoints[name] for name in names]
+        for endpoint in endpoints:
+            if endpoint not in self._channels_by_endpoint:
                 channel = grpc.insecure_channel(endpoint, options=FAST_REDIAL)
-                self._known[endpoint] = self._stack.enter_context(channel)
-        self._channels = [self._known[self._cluster.endpoints[name]] for name in names]
+                self._channels_by_endpoint[endpoint] = self._stack.enter_context(channel)
+        self._channels = [self._channels_by_endpoint[endpoint] for endpoint in endpoints]
 
     def start(self, pool: ThreadPoolExecutor) -> None:
-        """Cast in the background; again, too, after `finish`."""
+        """Start casting in the background. It may be called again after `finish`."""
         self._stopping.clear()
         self._callers = [
             pool.submit(self._cast_all, number, random.Random(self._rng.random()))  # noqa: S311 - not for keys
@@ -172,7 +181,7 @@ class Ballots:
         ]
 
     def finish(self) -> None:
-        """Take no new ballot; return once each that was begun has its answer."""
+        """Stop casting, and wait until every ballot in flight has its answer."""
         self._stopping.set()
         for caller in self._callers:
             caller.result()
@@ -182,17 +191,21 @@ class Ballots:
         while not self._stopping.wait(self._pause_s):
             ballot = self._todo.get_nowait()
             self.answers[ballot] = self._cast(ballot, nodes)
-            whim = rng.random()
-            if whim < 0.1:
+            draw = rng.random()
+            if draw < 0.1:
+                # A retry under the same id must get the same answer.
                 self._expect(self.answers[ballot], ballot, nodes)
-            elif whim < 0.2 and self.answers[ballot] == COUNTED:
-                other = Ballot(rng.randbytes(16), ballot.voter, ballot.election, "no")
-                self._expect(ALREADY_CAST, other, nodes)
+            elif draw < 0.2 and self.answers[ballot] == COUNTED:
+                second_ballot = Ballot(rng.randbytes(16), ballot.voter, ballot.election, "no")
+                self._expect(ALREADY_CAST, second_ballot, nodes)
 
     def _expect(self, outcome: int, ballot: Ballot, nodes: "itertools.count[int]") -> None:
-        told = self._cast(ballot, nodes)
-        if told not in (outcome, CLOSED) or (outcome == COUNTED and told != COUNTED):
-            self.wrong.append(f"{ballot}: expected {outcome}, was told {told}")
+        """Cast a ballot, and note it in `wrong` unless it gets this outcome."""
+        answer = self._cast(ballot, nodes)
+        # The election may have ended meanwhile, but a counted ballot stays counted.
+        allowed = (COUNTED,) if outcome == COUNTED else (outcome, CLOSED)
+        if answer not in allowed:
+            self.wrong.append(f"{ballot}: expected {outcome}, was told {answer}")
 
     def _cast(self, ballot: Ballot, nodes: "itertools.count[int]") -> int:
         request = ballot_pb2.CastBallotRequest(
@@ -207,22 +220,22 @@ class Ballots:
             wait = tries >= len(self._channels)  # none answered: wait for one to come up
             try:
                 return stub.CastBallot(request, timeout=CALL_S, wait_for_ready=wait).outcome
-            except grpc.RpcError as flaw:
-                if cast(grpc.Call, flaw).code() not in PASSING:
+            except grpc.RpcError as error:
+                if cast(grpc.Call, error).code() not in PASSING:
                     raise
         raise AssertionError
 
     def wait_for_answers(self, count: int) -> None:
-        """Wait until so many ballots more have their answer."""
+        """Wait until `count` more ballots have their answer."""
         enough = len(self.answers) + count
         eventually(lambda: len(self.answers) >= enough, "ballots are answered")
 
     # ------------------------------------------------------------------ after
 
     def all_results(self) -> list[dict[str, dict[str, int]]] | None:
-        """Return what each node says that every election's result is, once all are closed."""
+        """Return each node's results of all elections, or None while one is not available."""
         elections = sorted({ballot.election for ballot in self.answers})
-        seen: list[dict[str, dict[str, int]]] = []
+        results_by_node: list[dict[str, dict[str, int]]] = []
         for channel in self._channels:
             stub = election_pb2_grpc.ElectionServiceStub(channel)
             results: dict[str, dict[str, int]] = {}
@@ -232,13 +245,15 @@ class Ballots:
                 if reply.outcome != election_pb2.GET_RESULTS_OUTCOME_AVAILABLE:
                     return None
                 results[name] = {count.choice: count.count for count in reply.counts}
-            seen.append(results)
-        return seen
+            results_by_node.append(results)
+        return results_by_node
 
     def expected(self) -> dict[str, dict[str, int]]:
-        """Return what the acknowledged ballots add up to."""
+        """Return the results that the acknowledged ballots add up to."""
         counted = Counter(
-            (b.election, b.choice) for b, told in self.answers.items() if told == COUNTED
+            (ballot.election, ballot.choice)
+            for ballot, answer in self.answers.items()
+            if answer == COUNTED
         )
         elections = sorted({ballot.election for ballot in self.answers})
         return {name: {choice: counted[name, choice] for choice in CHOICES} for name in elections}
@@ -247,9 +262,9 @@ class Ballots:
         """Repeat every acknowledged ballot under its own id."""
         nodes = itertools.count()
 
-        def again(ballot: Ballot) -> None:
+        def repeat(ballot: Ballot) -> None:
             self._expect(COUNTED, ballot, nodes)
 
-        acknowledged = [ballot for ballot, told in self.answers.items() if told == COUNTED]
+        acknowledged = [ballot for ballot, answer in self.answers.items() if answer == COUNTED]
         with ThreadPoolExecutor(CALLERS) as pool:
-            list(pool.map(again, acknowledged))
+            list(pool.map(repeat, acknowledged))

@@ -1,4 +1,8 @@
-"""A real cluster on this machine: real processes, disks, ports, TLS and signals."""
+"""A real cluster on this machine, with real processes, disks, ports, TLS and signals.
+
+A test enters `LocalCluster(folder)` in a `with` block, and then kills, stops or queries nodes by
+name. It waits for conditions with `eventually`, never with a sleep.
+"""
 
 import os
 import secrets
@@ -8,6 +12,7 @@ import socket
 import subprocess
 import sys
 import time
+from collections import Counter
 from collections.abc import Callable, Generator
 from contextlib import contextmanager, suppress
 from dataclasses import replace
@@ -30,14 +35,23 @@ T = TypeVar("T")
 TIMEOUT_S = 30.0  # how long a condition is awaited before the test fails; never a measurement
 MIN_POLL_S = 0.02
 MAX_POLL_S = 0.5
-LAST_LINES = 15
+LAST_LINES = 15  # how much of each node's log a failure report shows
+
+_FIRST_PORT = 20000
+_PORTS_PER_RANGE = 1500
+_WORKER_RANGES = 7
 
 
 def _port_range() -> range:
-    """Return this process's ports. Workers that test side by side have ranges of their own."""
+    """Return the ports that this process may use.
+
+    Each pytest-xdist worker has its own range, so parallel tests do not collide. The first range
+    is for a run without workers.
+    """
     worker = int(os.environ.get("PYTEST_XDIST_WORKER", "gw-1").removeprefix("gw"))
-    begin = 20000 + 1500 * (worker % 7 + 1 if worker >= 0 else 0)
-    return range(begin, begin + 1500)
+    range_index = worker % _WORKER_RANGES + 1 if worker >= 0 else 0
+    begin = _FIRST_PORT + _PORTS_PER_RANGE * range_index
+    return range(begin, begin + _PORTS_PER_RANGE)
 
 
 _PORTS = _port_range()
@@ -49,27 +63,31 @@ def free_ports(count: int) -> int:
 
     Ports are handed out in turn, so those of a node that is down are not given to another.
     """
-    found: list[int] = []
+    consecutive: list[int] = []
     for port in islice(_candidates, 2 * len(_PORTS)):
-        if found and port != found[-1] + 1:
-            found = []
-        found = [*found, port] if _is_free(port) else []
-        if len(found) == count:
-            return found[0]
+        if consecutive and port != consecutive[-1] + 1:
+            consecutive = []
+        if _is_free(port):
+            consecutive.append(port)
+        else:
+            consecutive = []
+        if len(consecutive) == count:
+            return consecutive[0]
     raise RuntimeError("no free ports")
 
 
 def _is_free(port: int) -> bool:
     with socket.socket() as listener, suppress(OSError):
-        listener.bind(("", port))  # on every address: members have some of their own
+        listener.bind(("", port))  # on every address, since some nodes have their own
         return True
     return False
 
 
 def eventually(probe: Callable[[], T | None], what: str, timeout_s: float = TIMEOUT_S) -> T:
-    """Return the first value that is true: not None, 0 or empty. Fail after `timeout_s`.
+    """Call `probe` until it returns a true value, and return that value.
 
-    The longer it waits, the less often it probes: most probes cost a TLS handshake.
+    After `timeout_s` the test fails with `what` in its message. The poll interval grows with the
+    wait, because most probes cost a TLS handshake.
     """
     began = time.monotonic()
     while True:
@@ -82,21 +100,26 @@ def eventually(probe: Callable[[], T | None], what: str, timeout_s: float = TIME
 
 
 def unary(channel: grpc.Channel, method: str) -> "grpc.UnaryUnaryMultiCallable[bytes, bytes]":
-    """Return a call of bytes to bytes."""
+    """Return a stub for one gRPC method that takes and returns unparsed bytes."""
     call: grpc.UnaryUnaryMultiCallable[bytes, bytes] = channel.unary_unary(method)
     return call
 
 
 def outcome_of(error: grpc.RpcError) -> str | None:
-    """Return what an error's trailing metadata says of the call: definite or indefinite."""
+    """Return the outcome in an error's trailing metadata: "definite", "indefinite" or None."""
     trailers = {item.key: str(item.value) for item in error.trailing_metadata() or ()}
     return trailers.get("quorate-outcome")
 
 
 class LocalCluster:
-    """Makes a cluster's folder and runs its nodes; everything is killed at the end.
+    """Provisions a cluster's folder and runs its nodes. Leaving the `with` block kills them all.
 
-    `make`: what makes the folder, given that and a plan.
+    Args:
+        folder: Where the cluster's settings, keys, data and logs go.
+        nodes: The number of nodes, which are named n1, n2 and so on.
+        lab: Whether to use lab mode, which has no TLS and no officers' port.
+        voters_create: Whether voters may create elections.
+        make: Writes the folder from a plan. A test can pass that of an earlier release.
     """
 
     def __init__(
@@ -108,18 +131,18 @@ class LocalCluster:
         voters_create: bool = True,
         make: Callable[[Path, Plan], object] = provision,
     ) -> None:
-        first = free_ports(4 * nodes)
+        first_port = free_ports(4 * nodes)
         self.folder = folder
         self.lab = lab
-        laid_out = plan_cluster(
+        plan = plan_cluster(
             nodes=nodes,
             lab=lab,
-            client_port=first,
-            officer_port=None if lab else first + nodes,
-            peer_port=first + 2 * nodes,
-            metrics_port=first + 3 * nodes,
+            client_port=first_port,
+            officer_port=None if lab else first_port + nodes,
+            peer_port=first_port + 2 * nodes,
+            metrics_port=first_port + 3 * nodes,
         )
-        self.plan = replace(laid_out, voters_create=voters_create)
+        self.plan = replace(plan, voters_create=voters_create)
         make(folder, self.plan)
         self.names = [node.name for node in self.plan.nodes]
         self.endpoints = {node.name: node.client for node in self.plan.nodes}
@@ -161,21 +184,25 @@ class LocalCluster:
             )
 
     def log(self, name: str) -> Path:
-        """Return where a node's output goes."""
+        """Return the path of a node's log."""
         return self.folder / f"{name}.log"
 
     def log_tails(self) -> list[tuple[str, str]]:
         """Return the name of each node's log, and its last lines."""
-        logs = [self.log(name) for name in self.names if self.log(name).exists()]
-        said = ((log.name, log.read_text(errors="replace").splitlines()) for log in logs)
-        return [(name, "\n".join(lines[-LAST_LINES:])) for name, lines in said]
+        tails = []
+        for name in self.names:
+            log = self.log(name)
+            if log.exists():
+                lines = log.read_text(errors="replace").splitlines()
+                tails.append((log.name, "\n".join(lines[-LAST_LINES:])))
+        return tails
 
     def signal(self, name: str, number: signal.Signals) -> None:
         """Send a node a signal."""
         self.processes[name].send_signal(number)
 
     def kill(self, name: str) -> None:
-        """SIGKILL a node, with what its prefix started, and wait until it is gone."""
+        """SIGKILL a node's whole process group, and wait until it is gone."""
         programs.kill_group(self.processes.pop(name))
 
     def stop(self, name: str, number: int = SIGTERM) -> int:
@@ -194,7 +221,7 @@ class LocalCluster:
         return self.folder / "nodes" / name / "data"
 
     def wipe(self, name: str) -> None:
-        """Lose a node's disk: its data folder is there, and empty. The node must be down."""
+        """Empty a node's data folder, as if its disk were lost. The node must be down."""
         assert name not in self.processes, f"{name} runs"
         for path in self.data(name).iterdir():
             if path.is_dir():
@@ -218,35 +245,35 @@ class LocalCluster:
     @contextmanager
     def officer_channel(self, name: str, role: str | None) -> Generator[grpc.Channel]:
         """Yield a channel to a node's officer port, with an officer's certificate or none."""
-        officer = self.officers[name]
-        assert officer is not None, "lab mode has no officers"
-        pair = self.folder / "officers" / str(role)
+        endpoint = self.officers[name]
+        assert endpoint is not None, "lab mode has no officers"
+        identity = self.folder / "officers" / str(role)
         credentials = grpc.ssl_channel_credentials(
             (self.folder / "ca.pem").read_bytes(),
-            pair.with_suffix(".key").read_bytes() if role else None,
-            pair.with_suffix(".pem").read_bytes() if role else None,
+            identity.with_suffix(".key").read_bytes() if role else None,
+            identity.with_suffix(".pem").read_bytes() if role else None,
         )
-        with grpc.secure_channel(officer, credentials) as channel:
+        with grpc.secure_channel(endpoint, credentials) as channel:
             yield channel
 
     def status(self, name: str, *, include_digest: bool = False) -> cluster_pb2.NodeStatus | None:
-        """Return what a node says of itself, or None."""
+        """Return a node's status, or None if the call fails."""
         request = cluster_pb2.GetNodeStatusRequest(include_digest=include_digest)
-        door = self.channel(name) if self.lab else self.officer_channel(name, "operator")
-        with door as channel, suppress(grpc.RpcError):
+        connection = self.channel(name) if self.lab else self.officer_channel(name, "operator")
+        with connection as channel, suppress(grpc.RpcError):
             stub = cluster_pb2_grpc.ClusterServiceStub(channel)
             return stub.GetNodeStatus(request, timeout=5).node
         return None
 
     def is_ready(self, name: str) -> bool:
-        """Tell whether a node says that it is ready."""
+        """Return whether a node reports that it is ready. Fail if its process has ended."""
         process = self.processes[name]
         assert process.poll() is None, f"{name} has ended: {self.log(name).read_text()}"
         status = self.status(name)
         return status is not None and status.ready
 
     def health(self, name: str, service: str) -> int:
-        """Return what a node's health service says: 1 is SERVING, 2 is NOT_SERVING."""
+        """Return a node's gRPC health status: 1 is SERVING, 2 is NOT_SERVING."""
         request = health_pb2.HealthCheckRequest(service=service)
         with self.channel(name) as channel:
             check = unary(channel, "/grpc.health.v1.Health/Check")
@@ -263,10 +290,11 @@ class LocalCluster:
         return eventually(self._agreed_leader, "a majority agrees on a leader")
 
     def _agreed_leader(self) -> str | None:
-        views = [status.leader_name for name in self.processes if (status := self.status(name))]
-        for view in set(views) - {""}:
-            if views.count(view) > len(self.names) // 2 and view in self.processes:
-                return view
+        statuses = [self.status(name) for name in self.processes]
+        votes = Counter(status.leader_name for status in statuses if status is not None)
+        for leader, count in votes.items():
+            if count > len(self.names) // 2 and leader in self.processes:
+                return leader
         return None
 
     def same_digest(self) -> bytes:
@@ -274,6 +302,11 @@ class LocalCluster:
         return eventually(self._digest, "equal digests")
 
     def _digest(self) -> bytes | None:
-        seen = [self.status(name, include_digest=True) for name in self.processes]
-        states = {(s.applied_index, s.digest) for s in seen if s is not None}
-        return states.pop()[1] if len(states) == 1 and None not in seen else None
+        statuses = [self.status(name, include_digest=True) for name in self.processes]
+        if None in statuses:
+            return None
+        states = {(status.applied_index, status.digest) for status in statuses}
+        if len(states) != 1:
+            return None
+        _, digest = states.pop()
+        return digest

@@ -1,6 +1,6 @@
-r"""Keep a small data folder as a version leaves it, for `test_kept_folders.py` to read for ever.
+r"""Saves a node's data folder as one commit writes it, for `test_kept_folders.py` to read.
 
-Before the format is raised, keep one of the format before:
+Before you raise the data format, save a folder of the current format:
 
     PYTHONPATH=tests .venv/bin/python -m support.nodes.keep_folder COMMIT \
         tests/unit/replication/kept/NAME
@@ -26,7 +26,7 @@ from support.processes.former_program import FormerProgram
 VOTERS = 5
 CHOICES = ("yes", "no")
 END_S = 4_102_444_800  # 2100
-SNAPSHOT_ENTRIES = 12  # so that there is one, and a log behind it
+SNAPSHOT_ENTRIES = 12  # low enough that the folder has a snapshot, with log entries after it
 
 
 def vote(cluster: LocalCluster) -> dict[str, dict[str, int]]:
@@ -38,11 +38,13 @@ def vote(cluster: LocalCluster) -> dict[str, dict[str, int]]:
         tokens = [client.login(student) for student in students]
         for number, name in enumerate(("budget", "選挙")):
             assert client.create(tokens[0], name, ["students"], CHOICES, END_S) == 0
-            cast = [CHOICES[place < 2 + number] for place in range(VOTERS)]
-            told = [
+            # "no" gets two votes in the first election, and three in the second.
+            no_votes = 2 + number
+            cast = ["no"] * no_votes + ["yes"] * (VOTERS - no_votes)
+            statuses = [
                 client.vote(token, name, choice) for token, choice in zip(tokens, cast, strict=True)
             ]
-            assert told == [0] * VOTERS
+            assert statuses == [0] * VOTERS
             results[name] = {choice: cast.count(choice) for choice in CHOICES}
     return results
 
@@ -65,7 +67,7 @@ def use_office(cluster: LocalCluster, office: Path) -> dict[str, dict[str, int]]
 
 
 def keep(commit: str, target: Path) -> None:
-    """Run a cluster of that commit, and keep what one node has when it is stopped."""
+    """Run a cluster of that commit, stop a follower, and copy its data folder to `target`."""
     os.environ["QUORATE_NODE_RAFT__SNAPSHOT_ENTRIES"] = str(SNAPSHOT_ENTRIES)
     with tempfile.TemporaryDirectory() as scratch:
         former = FormerProgram(Path(scratch) / "former", commit)
@@ -87,8 +89,8 @@ def keep(commit: str, target: Path) -> None:
         for path in cluster.data(follower).iterdir():
             if path.is_file() and path.name != "lock":
                 copyfile(path, target / path.name)
-    kept = {"commit": commit, "digest": digest, "results": results}
-    (target / "kept.json").write_text(json.dumps(kept, indent=2) + "\n")
+    expected = {"commit": commit, "digest": digest, "results": results}
+    (target / "kept.json").write_text(json.dumps(expected, indent=2) + "\n")
 
 
 if __name__ == "__main__":

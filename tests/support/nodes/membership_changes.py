@@ -1,4 +1,4 @@
-"""A real cluster whose members come and go, changed as `quorate member` does it."""
+"""A real cluster whose nodes are added, replaced and removed, as `quorate member` does it."""
 
 from collections.abc import Generator
 from contextlib import contextmanager
@@ -13,20 +13,20 @@ CALL_S = 30.0
 
 
 class GrowingCluster(LocalCluster):
-    """See `LocalCluster`."""
+    """A `LocalCluster` whose membership a test can change while it runs."""
 
     @contextmanager
     def members(self) -> Generator[Membership]:
-        """Yield what changes them."""
+        """Yield a `Membership` that is connected to the cluster."""
         profile = Profile.load(self.folder)
         with Client(profile, timeout_s=CALL_S) as client:
             yield Membership(self.folder, profile, client)
 
     def add(self, name: str, *, votes: bool = True, started: bool = True) -> None:
-        """Add a member, have its node `started`, and wait until it `votes`."""
-        first = self._ports_for_new_node()
-        officer = "" if self.lab else f",officer=127.0.0.1:{first + 1}"
-        address = f"127.0.0.1:{first}{officer},peer=127.0.0.1:{first + 2}"
+        """Add a member. If `started`, start its node. If `votes`, wait until it votes."""
+        first_port = self._ports_for_new_node()
+        officer = "" if self.lab else f",officer=127.0.0.1:{first_port + 1}"
+        address = f"127.0.0.1:{first_port}{officer},peer=127.0.0.1:{first_port + 2}"
         with self.members() as members:
             self._note(name, members.put("add", name, address))
         if started:
@@ -36,14 +36,16 @@ class GrowingCluster(LocalCluster):
 
     def _ports_for_new_node(self) -> int:
         """Return the first of three free ports, whose metrics port no member uses."""
-        nodes = self.plan.nodes
-        used = {port for n in nodes for port in (n.client_port, n.officer_port, n.peer_port)}
-        while (first := free_ports(3)) + METRICS_PORT_OFFSET in used:
-            pass
-        return first
+        used = set()
+        for node in self.plan.nodes:
+            used.update((node.client_port, node.officer_port, node.peer_port))
+        while True:
+            first_port = free_ports(3)
+            if first_port + METRICS_PORT_OFFSET not in used:
+                return first_port
 
     def replace(self, name: str) -> None:
-        """Put a new disk in the place of a node's that is down, and start it."""
+        """Replace a node that is down with an empty one, start it, and wait until it votes."""
         with self.members() as members:
             self._note(name, members.put("replace", name, None))
         self.start(name)
@@ -52,8 +54,8 @@ class GrowingCluster(LocalCluster):
     def remove(self, name: str) -> None:
         """Remove a member, whose node may run."""
         with self.members() as members:
-            done = members.remove(name)
-        assert not done.reason, done.reason
+            change = members.remove(name)
+        assert not change.reason, change.reason
         self.names.remove(name)
 
     def wait_counted(self, *names: str) -> None:
@@ -64,12 +66,13 @@ class GrowingCluster(LocalCluster):
 
     def _counts(self, name: str) -> bool:
         with Client(Profile.load(self.folder), timeout_s=CALL_S) as client:
-            return any(each.counts for each in client.list_members() if each.name == name)
+            return any(member.counts for member in client.list_members() if member.name == name)
 
-    def _note(self, name: str, done: MembershipChange) -> None:
-        assert not done.reason, done.reason
-        [seat] = [member for member in done.members if member.name == name]
-        self.endpoints[name] = seat.client_endpoint
-        self.officers[name] = seat.officer_endpoint or None
+    def _note(self, name: str, change: MembershipChange) -> None:
+        """Check that a change succeeded, and record the node's name and endpoints."""
+        assert not change.reason, change.reason
+        [added] = [member for member in change.members if member.name == name]
+        self.endpoints[name] = added.client_endpoint
+        self.officers[name] = added.officer_endpoint or None
         if name not in self.names:
             self.names.append(name)

@@ -1,4 +1,4 @@
-"""A voter and an open election, for whoever only needs to see that a cluster counts a ballot."""
+"""A voter and an open election, for tests that only check that a cluster counts a ballot."""
 
 import secrets
 from dataclasses import dataclass

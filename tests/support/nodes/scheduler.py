@@ -4,7 +4,7 @@ import asyncio
 import sys
 from contextlib import contextmanager, suppress
 from functools import partial
-from threading import Thread
+from threading import Event, Thread
 
 from quorate_client import LocalError, event_loop
 from quorate_operations.backups.schedule import Schedule
@@ -14,19 +14,19 @@ from quorate_operations.backups.target import Target
 
 @contextmanager
 def scheduled(cluster, folder, server=None, **options):
-    """Run an hourly scheduler, which looks at the cluster often, and copies to any `server`."""
+    """Run an hourly backup scheduler that polls often. It also copies to `server`, if given."""
     recipient = cluster.folder / "backup.pub"
-    target = server and Target.parse(server.url)
+    target = Target.parse(server.url) if server else None
     scheduler = Scheduler(
         cluster.folder, folder, recipient, Schedule(**options), poll_s=0.3, off_site=target
     )
     with suppress(LocalError):  # a test may have put a file in the way
         scheduler.prepare()
-    stop = []
+    stopping = Event()
 
     async def run():
         task = asyncio.create_task(scheduler.run(partial(print, file=sys.stderr)))
-        while not stop:  # noqa: ASYNC110 - set by another thread
+        while not stopping.is_set():  # noqa: ASYNC110 - set by another thread
             await asyncio.sleep(0.1)
         task.cancel()
         with suppress(asyncio.CancelledError):
@@ -37,5 +37,5 @@ def scheduled(cluster, folder, server=None, **options):
     try:
         yield
     finally:
-        stop.append(True)
+        stopping.set()
         thread.join()

@@ -1,4 +1,4 @@
-"""A cluster whose nodes do not run, with what they have left on their disks."""
+"""The folder of a cluster whose nodes are down, with data that a test puts on their disks."""
 
 import json
 from pathlib import Path
@@ -13,22 +13,25 @@ from support.raft.single_raft_node import entry
 
 
 def cluster(tmp_path: Path, nodes: int = 3) -> Path:
-    """Make one at addresses where nobody listens; return its folder."""
-    first = free_ports(3 * nodes)
+    """Provision a cluster on unused ports, and return its folder."""
+    first_port = free_ports(3 * nodes)
     plan = plan_cluster(
-        nodes=nodes, client_port=first, officer_port=first + nodes, peer_port=first + 2 * nodes
+        nodes=nodes,
+        client_port=first_port,
+        officer_port=first_port + nodes,
+        peer_port=first_port + 2 * nodes,
     )
     provision(tmp_path / "c", plan)
     return tmp_path / "c"
 
 
 def kept(folder: Path, name: str, *terms: int) -> Path:
-    """Let a node have run whose log has one entry of each of these terms."""
+    """Give a node an identity and a log with one entry for each term. Return its data folder."""
     data = folder / "nodes" / name / "data"
     cluster_id = json.loads((data / "newborn.json").read_text())["cluster_id"]
     disk = OsDisk(data)
     names = {path.name for path in (folder / "nodes").iterdir()}
-    member = NodeIdentity.open(
+    identity = NodeIdentity.open(
         disk,
         cluster_id=cluster_id,
         name=name,
@@ -36,8 +39,8 @@ def kept(folder: Path, name: str, *terms: int) -> Path:
         fresh_incarnation=name.encode() * 8,
         replacing=False,
     )
-    journal = WriteAheadLog.open(disk, key=member.incarnation)
+    log = WriteAheadLog.open(disk, key=identity.incarnation)
     for index, term in enumerate(terms, start=1):
-        journal.append(entry(index, term))
-    journal.close()
+        log.append(entry(index, term))
+    log.close()
     return data

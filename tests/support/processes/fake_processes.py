@@ -21,7 +21,7 @@ def like_a_node(config: Path, code: str = SLEEPS) -> list[str]:
 
 @contextmanager
 def sleeper(command: Sequence[str], cwd: Path | None = None) -> Generator[subprocess.Popen[bytes]]:
-    """Run a process of its own session; it is gone in the end."""
+    """Run a command in its own session, and kill its process group on exit."""
     with subprocess.Popen(command, cwd=cwd, start_new_session=True) as process:
         try:
             yield process
@@ -32,7 +32,7 @@ def sleeper(command: Sequence[str], cwd: Path | None = None) -> Generator[subpro
 
 @contextmanager
 def left_over(folder: Path, *names: str, code: str = SLEEPS) -> Generator[dict[str, int]]:
-    """Run stand-ins for nodes of a cluster that nobody watches; yield name to pid."""
+    """Run stand-ins for nodes that have lost their supervisor. Yield their pids by name."""
     with ExitStack() as stack:
         pids: dict[str, int] = {}
         for name in names:

@@ -1,13 +1,14 @@
 """A fork server: imports one of Quorate's programs once, and forks it on request.
 
 `support.processes.programs` starts it as `python fork_server.py PROGRAM SOCKET PADDING`.
-A request is one
-message on the socket: JSON with the command, folder, umask, environment and cost of password
-hashing, and four descriptors. The first is a pipe that gets the child's pid and later its exit
-status. The others become the child's standard streams. When the socket closes, the server kills its
-children and ends.
 
-`quorate desk` hands its process over to a new interpreter. A child goes on in its own instead.
+A request is one message on the socket. It holds JSON with the command, folder, umask, environment
+and cost of password hashing, and four descriptors. The first is a pipe that gets the child's pid
+and later its exit status. The others become the child's standard streams. When the socket closes,
+the server kills its children and ends.
+
+`quorate desk` normally replaces itself with a new interpreter. A forked child runs the desk in its
+existing interpreter instead.
 """
 
 import ctypes
@@ -40,7 +41,8 @@ def serve(requests: socket.socket) -> dict[str, Any]:
     signal.set_wakeup_fd(wakeup.fileno())
     signal.signal(signal.SIGCHLD, lambda *_: None)  # only a handled signal writes to `wakeup`
     while True:
-        if exits in select.select([requests, exits], [], [])[0]:
+        readable, _, _ = select.select([requests, exits], [], [])
+        if exits in readable:
             exits.recv(4096)
             _report_exits(children)
             continue
@@ -50,7 +52,8 @@ def serve(requests: socket.socket) -> dict[str, Any]:
                 os.kill(pid, signal.SIGKILL)
             sys.exit()
         pipe, *streams = descriptors
-        if (pid := os.fork()) == 0:
+        pid = os.fork()
+        if pid == 0:
             signal.signal(signal.SIGCHLD, signal.SIG_DFL)
             signal.set_wakeup_fd(-1)
             for inherited in (requests, exits, wakeup):
@@ -75,7 +78,7 @@ def _report_exits(children: dict[int, int]) -> None:
 
 
 def _become(request: dict[str, Any], pipe: int, streams: list[int]) -> dict[str, Any]:
-    """Make this process what `exec` would have made of it, in a session of its own."""
+    """Set up this child as `exec` would, in a session of its own, and report its pid."""
     os.setsid()
     for number, stream in enumerate(streams):
         os.dup2(stream, number)
@@ -104,7 +107,7 @@ def _reopen(stream: TextIO) -> TextIO:
 
 
 def _set_command_line(words: list[str]) -> None:
-    """Overwrite the server's padded command line: the product finds its nodes by theirs."""
+    """Overwrite the padded command line, since Quorate finds its nodes by their command lines."""
     fields = Path("/proc/self/stat").read_text().rpartition(")")[2].split()
     start, end = map(int, fields[_ARG_START : _ARG_START + 2])
     line = b"\0".join(map(os.fsencode, words))
@@ -122,16 +125,16 @@ def _preload(program: str) -> Any:
             import_module(module.name)
         dict(import_module("quorate_cli.app").build().commands)  # a lookup builds a parser
         for desk in _DESKS:
-            with suppress(ImportError):  # of an earlier version
+            with suppress(ImportError):  # an earlier version may lack it
                 import_module(f"{desk}.__main__")
     main = script.load()
     if static := sys.modules.get("quorate_web.server.static_files"):
-        static.static_files()  # joins the scripts, and keeps them
+        static.static_files()  # joins the scripts, and caches the result
     return main
 
 
 class _BecomesDesk(BaseException):
-    """Unwinds the command line. Its argument is the desk's command."""
+    """Raised in place of `execv` to leave the CLI. Its argument is the desk's command."""
 
 
 def _run(main: Any) -> int:

@@ -1,6 +1,7 @@
-"""The program as it was at an earlier commit, out of the repository's history: run, never imported.
+"""Quorate as it was at an earlier commit, unpacked from git history for compatibility tests.
 
-It uses the libraries that are installed for the tests, and says the version that it had.
+It is run as a process and never imported. It uses the libraries that are installed for the tests,
+and reports its own version.
 """
 
 import os
@@ -14,14 +15,14 @@ from quorate_operations.provision import Plan
 
 REPOSITORY = Path(__file__).parents[3]
 BEFORE_ROSTERS = "1430a251789300e7ccdfda09a2c8e41b045c91e2"
-"""The last one whose settings said who the members are: version 0.1.0."""
+"""Version 0.1.0, the last commit whose settings files listed the cluster's members."""
 _NOT_PROGRAM = (":!tests", ":!docs", ":!benchmarks")
 _GIT = ("git", "-C", str(REPOSITORY))
 
 
 @cache
 def why_not(commit: str = BEFORE_ROSTERS) -> str:
-    """Return why an earlier version can't be had here; empty if it can."""
+    """Return why the commit is not available in this checkout, or "" if it is."""
     try:
         subprocess.run([*_GIT, "cat-file", "-e", commit], capture_output=True, check=True)
     except (OSError, subprocess.CalledProcessError):
@@ -30,7 +31,7 @@ def why_not(commit: str = BEFORE_ROSTERS) -> str:
 
 
 class FormerProgram:
-    """An earlier version, unpacked into `folder`; see `why_not`."""
+    """An earlier version, unpacked into `folder`. Check `why_not` first."""
 
     def __init__(self, folder: Path, commit: str = BEFORE_ROSTERS) -> None:
         archive = [*_GIT, "archive", commit, "--", *_NOT_PROGRAM]
@@ -46,7 +47,7 @@ class FormerProgram:
         self.environment = {"PYTHONPATH": self._path}
         """With these variables, `support.processes.programs` runs the earlier program."""
         self.prefix = ("env", f"PYTHONPATH={self._path}")
-        """Before a command that begins with this Python: it then runs the earlier program."""
+        """A command prefix that makes this Python run the earlier program."""
         self.python = (*self.prefix, sys.executable)
         """The command that starts a Python with the earlier packages."""
         module, function = settings["project"]["scripts"]["quorate"].split(":")
@@ -60,14 +61,14 @@ class FormerProgram:
 
     def make_cluster(self, folder: Path, plan: Plan) -> None:
         """Lay out a cluster's folder as that version did."""
-        first = plan.nodes[0]
-        flags = [f"--client-port={first.client_port}", f"--peer-port={first.peer_port}"]
-        flags += ["--lab"] if plan.lab else [f"--officer-port={first.officer_port}"]
+        first_node = plan.nodes[0]
+        flags = [f"--client-port={first_node.client_port}", f"--peer-port={first_node.peer_port}"]
+        flags += ["--lab"] if plan.lab else [f"--officer-port={first_node.officer_port}"]
         self.run("init", str(folder), f"--nodes={len(plan.nodes)}", *flags)
 
 
 def _write_metadata(folder: Path, version: str, scripts: dict[str, str]) -> None:
-    """Lay the package's metadata beside it: without, it would say today's version."""
+    """Write the package's metadata. Without it, the program would report today's version."""
     metadata = folder / f"quorate-{version}.dist-info" / "METADATA"
     metadata.parent.mkdir()
     metadata.write_text(f"Metadata-Version: 2.1\nName: quorate\nVersion: {version}\n")

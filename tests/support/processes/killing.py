@@ -14,27 +14,36 @@ from quorate_record.trustees.session import SigningLog
 
 
 class Killed(BaseException):
-    pass
+    """Simulates the kill. As a `BaseException`, it passes every `except Exception`."""
 
 
 def is_killed(after, step, *arguments, **options):
-    """Run a step, and kill it once it has made `after` calls and writes."""
-    calls = [name for name, _ in inspect.getmembers(Client, inspect.isfunction) if name[0] != "_"]
-    writes = [(io, "atomic_write"), (Path, "unlink"), (SigningLog, "record_once")]
-    writes += [(Documents, "put"), (Documents, "delete")]
-    done = count(1)
+    """Run `step`, and kill it after `after` client calls and writes. Return whether it was killed.
+
+    A test raises `after` until the step finishes, and so tries every point of failure.
+    """
+    methods = inspect.getmembers(Client, inspect.isfunction)
+    calls = [(Client, name) for name, _ in methods if not name.startswith("_")]
+    writes = [
+        (io, "atomic_write"),
+        (Path, "unlink"),
+        (SigningLog, "record_once"),
+        (Documents, "put"),
+        (Documents, "delete"),
+    ]
+    completed = count(1)
 
     def counted(original):
         def run(*arguments, **options):
             result = original(*arguments, **options)
-            if next(done) == after:
+            if next(completed) == after:
                 raise Killed
             return result
 
         return run
 
     with pytest.MonkeyPatch.context() as patch, suppress(Killed):
-        for owner, name in (*((Client, name) for name in calls), *writes):
+        for owner, name in calls + writes:
             patch.setattr(owner, name, counted(getattr(owner, name)))
         step(*arguments, **options)
         return False

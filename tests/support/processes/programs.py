@@ -1,4 +1,4 @@
-"""Starting `quorate`, `quorate-node` and `quorate-web` as processes, without their imports' cost.
+"""Starts `quorate`, `quorate-node` and `quorate-web` as processes, without paying for imports.
 
 Imports are most of what a start costs. Under pytest a process is therefore forked from a server
 that has imported its program (`fork_server.py`). It has its own session, streams, folder, umask,
@@ -31,7 +31,7 @@ from support.suite import cheap_hashing
 
 _READ_AT_START = ("PYTHON", "LD_", "GRPC_", "LANG", "LC_", "TZ")
 """Prefixes of variables that a fork can no longer change. Other values get another server."""
-_PADDING = " " * 2048
+_PADDING = " " * 2048  # reserves room in the server's command line for that of a child
 
 
 class ForkedProcess:
@@ -44,7 +44,8 @@ class ForkedProcess:
         self.pid = self._read_number()
 
     def _read_number(self) -> int:
-        if not (packed := os.read(self._pipe, NUMBER.size)):
+        packed = os.read(self._pipe, NUMBER.size)
+        if not packed:
             raise ChildProcessError(f"the fork server of {self.args[0]} has ended")
         return NUMBER.unpack(packed)[0]
 
@@ -95,8 +96,8 @@ def desk(*arguments: str | Path, cwd: Path) -> Generator[tuple[Process, str]]:
     """Yield the process of `quorate desk` and its first line. End it with Ctrl-C."""
     reading, writing = os.pipe()
     with os.fdopen(reading) as output:
-        with Path(os.devnull).open("rb") as nothing, os.fdopen(writing, "wb") as theirs:
-            streams = nothing, theirs, sys.__stderr__
+        with Path(os.devnull).open("rb") as nothing, os.fdopen(writing, "wb") as child_output:
+            streams = nothing, child_output, sys.__stderr__
             process = _spawn("quorate", ("desk", *arguments), streams, cwd, os.environ)
         try:
             yield process, output.readline()
@@ -114,7 +115,8 @@ def kill_group(process: Process) -> None:
     members = []
     for entry in Path("/proc").glob("[0-9]*"):
         with suppress(ProcessLookupError):
-            if os.getpgid(pid := int(entry.name)) == process.pid:
+            pid = int(entry.name)
+            if os.getpgid(pid) == process.pid:
                 members.append(ProcessHandle(pid))
     with suppress(ProcessLookupError):
         os.killpg(process.pid, signal.SIGKILL)
@@ -133,19 +135,30 @@ def run(
 ) -> subprocess.CompletedProcess[str]:
     """Run a program to its end, and capture its output. `stdin` must fit into a pipe."""
     with ExitStack() as stack:
-        pipes = [os.pipe() for _ in range(3)]
-        readers = [stack.enter_context(os.fdopen(end)) for end, _ in pipes]
-        writers = [stack.enter_context(os.fdopen(end, "w")) for _, end in pipes]
-        writers[0].write(stdin)
-        writers[0].close()
-        process = _spawn(program, arguments, (readers[0], *writers[1:]), cwd or Path.cwd(), env)
-        for writer in writers:
-            writer.close()
+
+        def open_pipe() -> tuple[IO[str], IO[str]]:
+            read_end, write_end = os.pipe()
+            reader = stack.enter_context(os.fdopen(read_end))
+            writer = stack.enter_context(os.fdopen(write_end, "w"))
+            return reader, writer
+
+        stdin_reader, stdin_writer = open_pipe()
+        stdout_reader, stdout_writer = open_pipe()
+        stderr_reader, stderr_writer = open_pipe()
+        stdin_writer.write(stdin)
+        stdin_writer.close()
+        streams = (stdin_reader, stdout_writer, stderr_writer)
+        process = _spawn(program, arguments, streams, cwd or Path.cwd(), env)
+        # The readers see the end of the output only once our copies of these are closed.
+        stdout_writer.close()
+        stderr_writer.close()
+
         pool = stack.enter_context(ThreadPoolExecutor())
         stack.callback(process.kill)
-        outputs = [pool.submit(reader.read) for reader in readers[1:]]
+        stdout = pool.submit(stdout_reader.read)
+        stderr = pool.submit(stderr_reader.read)
         status = process.wait(timeout_s)
-        return subprocess.CompletedProcess(process.args, status, *(o.result() for o in outputs))
+        return subprocess.CompletedProcess(process.args, status, stdout.result(), stderr.result())
 
 
 def _spawn(
@@ -167,20 +180,29 @@ def _spawn(
             env=env,
             start_new_session=True,
         )
-    fixed = frozenset(item for item in env.items() if item[0].startswith(_READ_AT_START))
-    request = {"command": command, "cwd": str(cwd.absolute()), "umask": _umask(), "env": dict(env)}
-    message = json.dumps(request | {"scrypt_cost": cheap_hashing.current_cost()}).encode()
-    server = _server(program, fixed)
-    ours, theirs = os.pipe()
+    startup_variables = frozenset(
+        (name, value) for name, value in env.items() if name.startswith(_READ_AT_START)
+    )
+    request = {
+        "command": command,
+        "cwd": str(cwd.absolute()),
+        "umask": _umask(),
+        "env": dict(env),
+        "scrypt_cost": cheap_hashing.current_cost(),
+    }
+    message = json.dumps(request).encode()
+    server = _server(program, startup_variables)
+    status_reader, status_writer = os.pipe()
     try:
-        socket.send_fds(server, [message], [theirs, *(each.fileno() for each in streams)])
+        descriptors = [status_writer, *(stream.fileno() for stream in streams)]
+        socket.send_fds(server, [message], descriptors)
     finally:
-        os.close(theirs)
-    return ForkedProcess(command, ours)
+        os.close(status_writer)
+    return ForkedProcess(command, status_reader)
 
 
 def _umask() -> int:
-    """Return the umask without changing it, as `os.umask` would under other threads."""
+    """Read the umask from /proc. `os.umask` would briefly change it for other threads too."""
     status = Path("/proc/self/status").read_text()
     return int(status.partition("Umask:")[2].split()[0], 8)
 
@@ -188,16 +210,24 @@ def _umask() -> int:
 @cache
 def _server(program: str, variables: frozenset[tuple[str, str]]) -> socket.socket:
     """Start a fork server that lasts as long as this process, and return its socket."""
-    ours, theirs = socket.socketpair(type=socket.SOCK_SEQPACKET)
-    with theirs:
+    client_end, server_end = socket.socketpair(type=socket.SOCK_SEQPACKET)
+    with server_end:
         server = subprocess.Popen(
-            [sys.executable, "-P", fork_server.__file__, program, str(theirs.fileno()), _PADDING],
+            [
+                sys.executable,
+                "-P",
+                fork_server.__file__,
+                program,
+                str(server_end.fileno()),
+                _PADDING,
+            ],
             stdin=subprocess.DEVNULL,
             stdout=subprocess.DEVNULL,
             env=dict(variables),
-            pass_fds=[theirs.fileno()],
+            pass_fds=[server_end.fileno()],
             start_new_session=True,
         )
-    atexit.register(server.wait)  # after the next line's: last in, first out
-    atexit.register(ours.close)
-    return ours
+    # Exit handlers run in reverse order: closing the socket ends the server, then we wait for it.
+    atexit.register(server.wait)
+    atexit.register(client_end.close)
+    return client_end

@@ -1,4 +1,4 @@
-"""The commands of the quickstart in a terminal, and a shell to type them into."""
+"""The commands of `docs/quickstart-terminal.md`, and a shell to type them into."""
 
 import re
 import shlex
@@ -8,13 +8,13 @@ from pathlib import Path
 from support.processes.terminal import Typist
 
 _PAGE = (Path(__file__).parents[3] / "docs/quickstart-terminal.md").read_text()
-*_BLOCKS, _COMPOSE = [
-    code for kind, code in re.findall(r"(?ms)^```(\w*)\n(.*?)^```$", _PAGE) if not kind
-]
+_FENCED = re.findall(r"(?ms)^```(\w*)\n(.*?)^```$", _PAGE)
+# Blocks without a language hold the commands. The last of them is for Docker Compose.
+*_BLOCKS, _COMPOSE = [code for language, code in _FENCED if not language]
 BY_HAND = "".join(_BLOCKS).splitlines()
 UNDER_COMPOSE = _COMPOSE.splitlines()
 
-_PROMPTS = [f"[{status}]> " for status in range(256)]
+_PROMPTS = [f"[{status}]> " for status in range(256)]  # the prompt shows the last exit status
 _ANSWERS = {"your choice (": "1", "cast it? ": "yes"}
 _SCRIPT = f"""#!{sys.executable}
 import sys
@@ -36,7 +36,7 @@ class Session(Typist):
         self.until(*_PROMPTS)
 
     def run(self, line: str, status: int = 0) -> str:
-        """Type a line, answer its questions, and return what it showed."""
+        """Type a line, answer its questions, check its exit status, and return its output."""
         before = len(self.screen)
         self.type(line)
         while (prompt := self.until(*_ANSWERS, *_PROMPTS)) in _ANSWERS:

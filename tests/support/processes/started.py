@@ -1,4 +1,4 @@
-"""Counts the processes that asyncio starts."""
+"""Records the processes that asyncio starts."""
 
 import asyncio
 

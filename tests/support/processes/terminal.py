@@ -1,6 +1,7 @@
-"""`quorate`, typed by a voter: what it prints, and its exit code.
+"""Runs `quorate` as a voter would, and captures its output and exit code.
 
-Terminal calls it in this process, which is quick; `shell` and `Typist` have it run by a real shell.
+`Terminal` calls it in this process, which is quick. `shell` runs it in a real bash, and `Typist`
+in a pseudo-terminal, for prompts and Ctrl-C.
 """
 
 import os
@@ -32,24 +33,24 @@ class Terminal:
         self._capsys = capsys
 
     def run(self, *arguments: str, exit_code: int = 0) -> tuple[str, str]:
-        """Return standard output and error."""
+        """Run a command, check its exit code, and return standard output and error."""
         code = main(arguments)
         captured = self._capsys.readouterr()
         assert code == exit_code, captured
         return captured.out, captured.err
 
     def ask(self, *arguments: str, exit_code: int = 0) -> tuple[str, str]:
-        """Do it with the flags that lead to the cluster."""
+        """Like `run`, with the flags that connect to the cluster."""
         return self.run(*arguments, *self.cluster.flags, exit_code=exit_code)
 
 
-_AGAIN_S = 1.0
+_AGAIN_S = 1.0  # how long a silent program has before Ctrl-C is pressed again
 _MAIN = "import sys; from quorate_cli.main import main; sys.exit(main())"
 QUORATE = f"quorate() {{ '{sys.executable}' -c '{_MAIN}' \"$@\"; }}"
 
 
 def typed(terminal: Terminal, *words: str) -> str:
-    """Return the line that somebody types to ask the cluster."""
+    """Return a shell line that runs `quorate` with these words against the terminal's cluster."""
     return shlex.join(["quorate", *words, *terminal.cluster.flags])
 
 
@@ -67,23 +68,23 @@ def shell(
 
 
 class Typist:
-    """Somebody before a terminal of 80 columns in which a line runs, for `with`."""
+    """A user at an 80-column pseudo-terminal that runs one shell line. Use it in `with`."""
 
     def __init__(self, line: str) -> None:
         self._seen = ""
         self._typed_at = 0
         self._decoder = getincrementaldecoder("utf-8")("replace")
-        ours, theirs = pty.openpty()
-        termios.tcsetwinsize(theirs, (24, 80))
-        self._terminal = ours
+        user_end, program_end = pty.openpty()
+        termios.tcsetwinsize(program_end, (24, 80))
+        self._terminal = user_end
         self._process = subprocess.Popen(
-            # The terminal is its own, and so is a Ctrl-C that is typed there.
+            # As the controlling terminal, it sends a typed Ctrl-C to this process alone.
             ["setsid", "--ctty", "bash", "-c", f"{QUORATE}\n{line}"],
-            stdin=theirs,
-            stdout=theirs,
-            stderr=theirs,
+            stdin=program_end,
+            stdout=program_end,
+            stderr=program_end,
         )
-        os.close(theirs)
+        os.close(program_end)
 
     def __enter__(self) -> Self:
         return self
@@ -100,7 +101,7 @@ class Typist:
 
     @property
     def screen(self) -> str:
-        """All that was ever on it."""
+        """All output so far."""
         return self._seen.replace("\r\n", "\n")
 
     def until(self, *texts: str) -> str:
@@ -136,15 +137,15 @@ class Typist:
 
     def _read(self) -> bool:
         try:
-            new = os.read(self._terminal, 4096)
+            output = os.read(self._terminal, 4096)
         except OSError:  # nobody has it open any more
             return False
-        self._seen += self._decoder.decode(new)
-        return bool(new)
+        self._seen += self._decoder.decode(output)
+        return bool(output)
 
 
 def command_in(screen: str, behind: str) -> str:
-    """Return the command that is printed behind some words, as a mouse would copy it."""
-    found = re.search(rf"{re.escape(behind)}(quorate .*)", screen)
-    assert found is not None, screen
-    return found[1]
+    """Return the `quorate` command that the screen shows right after the text `behind`."""
+    match = re.search(rf"{re.escape(behind)}(quorate .*)", screen)
+    assert match is not None, screen
+    return match[1]

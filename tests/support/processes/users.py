@@ -1,4 +1,4 @@
-"""Being another user for a moment, where root runs the tests."""
+"""Lets a test act as another Unix user. It works only when root runs the tests."""
 
 import os
 import shutil
@@ -15,7 +15,7 @@ needs_root = pytest.mark.skipif(os.geteuid() != 0, reason="needs root")
 
 @contextmanager
 def folder_for(uid: int) -> Generator[Path]:
-    """Yield a new folder that is a user's, where she can get at it (not so `tmp_path`)."""
+    """Yield a new folder owned by a user. Other users cannot reach pytest's `tmp_path`."""
     folder = Path(tempfile.mkdtemp(prefix="quorate-"))
     os.chown(folder, uid, uid)
     try:
@@ -25,14 +25,14 @@ def folder_for(uid: int) -> Generator[Path]:
 
 
 def give(folder: Path, uid: int) -> None:
-    """Make a folder and all that is in it a user's."""
+    """Make a user the owner of a folder and everything in it."""
     for path in (folder, *folder.rglob("*")):
         os.chown(path, uid, uid, follow_symlinks=False)
 
 
 @contextmanager
 def rights_of(uid: int) -> Generator[None]:
-    """Have another user's rights in this process."""
+    """Switch this process's effective user and group to `uid`, and back to root on exit."""
     os.setegid(uid)
     os.seteuid(uid)
     try:

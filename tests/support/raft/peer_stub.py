@@ -1,10 +1,10 @@
-"""What lines between nodes have in common where a test has them only ask."""
+"""A base class for stand-ins of the channel between nodes, in tests that only send requests."""
 
 from quorate_replication.raft.peer_rpc import OnNotification, Reply
 
 
 class AskingLine:
-    """See `quorate_node.cluster.peer_rpc.PeerChannel`; `ask` is the test's."""
+    """A `quorate_node.cluster.peer_rpc.PeerChannel` without `ask`, which a subclass supplies."""
 
     def __init__(self) -> None:
         self.reply: Reply | None = None

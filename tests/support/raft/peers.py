@@ -1,4 +1,4 @@
-"""What members need to speak to one another in a test: certificates of one authority."""
+"""Identities, configurations and certificates for Raft members in tests."""
 
 import datetime as dt
 import json
@@ -16,7 +16,7 @@ CLUSTER_ID = "c" * 32
 
 
 def roster_of(names: Iterable[str], addresses: Mapping[str, str] | None = None) -> ClusterConfig:
-    """Return these members as settings have them."""
+    """Return the cluster configuration of these members."""
     places = addresses or {}
     return ClusterConfig(
         tuple(ClusterMember(name, places.get(name, "localhost:1")) for name in sorted(names))
@@ -29,24 +29,24 @@ ALL = ("n1", "n2", "n3")
 def greet(
     own: NodeIdentity, hello: Hello, roster: ClusterConfig | None = None
 ) -> Welcome | Rejected:
-    """Let a membership answer a caller in a cluster of three, or of another roster."""
-    known = roster or roster_of(ALL)
-    return own.on_hello(hello, known, known)
+    """Return an identity's answer to a handshake. The default cluster has three members."""
+    config = roster or roster_of(ALL)
+    return own.on_hello(hello, config, config)
 
 
 def welcomed(own: NodeIdentity, peer: str, welcome: Welcome) -> bool:
-    """Let a membership take an answer, in a cluster of three."""
+    """Return whether an identity accepts a peer's welcome, in a cluster of three."""
     return own.on_welcome(peer, welcome, roster_of(ALL))
 
 
 def catch_up(own: NodeIdentity) -> None:
-    """Let a member with a new disk have all that was committed, the roster among it."""
+    """Mark a member with a new disk as caught up, with a committed configuration."""
     own.save_config(replace(own.config, number=1))
     own.caught_up()
 
 
 def found(data: Path, name: str, names: Iterable[str], cluster_id: str = CLUSTER_ID) -> None:
-    """Lay the marker of a new cluster into a member's empty folder, as `quorate init` does."""
+    """Write the marker of a new cluster into a member's empty folder, as `quorate init` does."""
     marker = {"cluster_id": cluster_id, "name": name, "members": sorted(names)}
     (data / "newborn.json").write_text(json.dumps(marker))
 
@@ -56,12 +56,12 @@ def peer_certificates(folder: Path, names: Iterable[str]) -> dict[str, PeerTls]:
     authority = CertificateAuthority(CLUSTER_ID, dt.datetime.now(dt.UTC))
     ca = folder / "ca.pem"
     ca.write_bytes(authority.identity.certificate)
-    made: dict[str, PeerTls] = {}
+    certificates: dict[str, PeerTls] = {}
     for name in names:
         identity = authority.issue_node(name, "127.0.0.1")
         certificate = folder / f"{name}.pem"
         key = folder / f"{name}.key"
         certificate.write_bytes(identity.certificate)
         key.write_bytes(identity.key)
-        made[name] = PeerTls(ca, certificate, key)
-    return made
+        certificates[name] = PeerTls(ca, certificate, key)
+    return certificates

@@ -1,7 +1,7 @@
-"""One real member whose peers are played by the test: real core, journal, snapshots, membership.
+"""One real Raft member, with its log, snapshots and identity, whose peers the test plays.
 
-Only the network and the clock are the test's: what the member sends is noted, what it receives
-is what the test says, and time passes when the test says so.
+Only the network and the clock are stand-ins. A test delivers messages with `receive`, reads the
+member's messages with `sent`, and advances the clock with `pass_time`.
 """
 
 import random
@@ -42,7 +42,7 @@ NAMES = ("n1", "n2", "n3")
 
 
 class Time:
-    """Monotonic seconds that pass when told to."""
+    """A monotonic clock in seconds, which the test advances."""
 
     def __init__(self) -> None:
         self.now = 1000.0
@@ -54,19 +54,19 @@ class Time:
 
 @pytest.fixture
 def lone(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> "MakeLone":
-    """Return what makes a member whose clock is the test's."""
+    """Return a factory of `Lone` members that run on the test's clock."""
     time = Time()
     monkeypatch.setattr(syncobj, "monotonicTime", time.read)
     return partial(Lone, tmp_path, time)
 
 
 class Inbox:
-    """A network that notes what is sent. See `wire.network.Network`."""
+    """A stand-in for the member's network, which records every message that is sent."""
 
     def __init__(self) -> None:
         self.sent: list[tuple[str, Message]] = []
         self.unsent: Callable[[], bool] = lambda: False
-        """Called at each sending: whether the journal has unsynced bytes."""
+        """Returns whether the log has unsynced bytes. It is called for each message sent."""
         self.unsynced_when_sent: list[Message] = []
         self.full: set[str] = set()
         self.reached: dict[str, tuple[str, ...]] = {}
@@ -93,13 +93,13 @@ class Inbox:
 
 
 class Later:
-    """Jobs wait until the test lets them run. See `background.Background`."""
+    """A stand-in for the member's background worker. Jobs wait until the test calls `finish`."""
 
     def __init__(self) -> None:
         self.jobs: list[Callable[[], None]] = []
 
     def run(self, job: Job[T], done: Callable[[T], None]) -> None:
-        def through() -> None:
+        def run_to_end() -> None:
             while True:
                 try:
                     next(job)
@@ -107,10 +107,10 @@ class Later:
                     done(end.value)
                     return
 
-        self.jobs.append(through)
+        self.jobs.append(run_to_end)
 
     def finish(self) -> None:
-        """Run all that waits."""
+        """Run all waiting jobs."""
         while self.jobs:
             self.jobs.pop(0)()
 
@@ -142,16 +142,17 @@ class Lone:
         self.open()
         if terms or term:
             self.journal.save_vote(term, None)
-            for index, of in enumerate(terms, start=1):
+            for index, entry_term in enumerate(terms, start=1):
                 if index > self.journal.last_index:
-                    self.journal.append(entry(index, of))
+                    self.journal.append(entry(index, entry_term))
             self.journal.note_commit(committed)
             self.reopen()
             self.step()
 
     def open(self) -> None:
         """Start the member from its disk."""
-        self.network, self.later = Inbox(), Later()
+        self.network = Inbox()
+        self.later = Later()
         self.membership = NodeIdentity.open(
             self.disk,
             cluster_id=CLUSTER,
@@ -196,19 +197,19 @@ class Lone:
         self.journal.close()
         self.open()
 
-    # ------------------------------------------------------------------ what it does
+    # ------------------------------------------------------------------ driving the member
 
     @property
     def log(self) -> list[Entry]:
         return list(self.journal.log)
 
     def receive(self, peer: str, message: Message) -> None:
-        """Let it act on a message, then on all that is due."""
+        """Deliver a message, and run all work that is then due."""
         self.member.received(peer, message)
         self.step()
 
     def step(self) -> None:
-        """Let it do all that is due now."""
+        """Run all work that is due now."""
         while self.member.step():
             pass
 
@@ -219,7 +220,7 @@ class Lone:
             self.step()
 
     def lead(self) -> None:
-        """Let it be elected by as many as it needs, and forget how."""
+        """Make the member leader with a bare majority, and clear its sent messages."""
         while not self.sent(RequestPreVote):
             self.pass_time(0.02)
         voters = self.names[1 : len(self.names) // 2 + 1]
@@ -231,17 +232,21 @@ class Lone:
         self.forget()
 
     def follow(self, leader: str, term: int) -> None:
-        """Let it hear a leader that has what it has, and forget that."""
+        """Deliver a heartbeat from a leader with the same log, and clear the sent messages."""
         last = self.log[-1]
         self.receive(leader, AppendEntries(term, 0, last.index, last.term))
         self.forget()
 
     def sent(self, kind: type[T], peer: str | None = None) -> list[T]:
-        """Return the messages of a kind that it sent."""
-        return [m for to, m in self.network.sent if isinstance(m, kind) and peer in (None, to)]
+        """Return the member's sent messages of one kind, to one peer or to any."""
+        return [
+            message
+            for receiver, message in self.network.sent
+            if isinstance(message, kind) and peer in (None, receiver)
+        ]
 
     def forget(self) -> None:
-        """Forget what it has sent."""
+        """Clear the record of sent messages."""
         self.network.sent.clear()
 
 
@@ -254,7 +259,7 @@ def entry(index: int, term: int) -> Entry:
 
 
 def batch(*commands: pb.Command) -> bytes:
-    """Return a batch as it lies in the log."""
+    """Return a batch, serialized as in the log."""
     return pb.Batch(version=LATEST_FORMAT, commands=commands).SerializeToString()
 
 
@@ -268,13 +273,15 @@ def registration(name: str) -> pb.Command:
 
 
 def applied(member: Lone, count: int) -> None:
-    """Let a leader send so many registrations, all committed."""
+    """Deliver `count` committed registrations from the leader n2, and let the member apply them."""
     last = member.log[-1]
     entries = [
         Entry(b"\0" + batch(registration(f"{index}")), index, 1)
         for index in range(last.index + 1, last.index + 1 + count)
     ]
-    for each in entries:
-        message = AppendEntries(1, each.index, each.index - 1, member.log[-1].term, (each,))
+    for new_entry in entries:
+        previous_term = member.log[-1].term
+        index = new_entry.index
+        message = AppendEntries(1, index, index - 1, previous_term, (new_entry,))
         member.member.received("n2", message)
     member.step()

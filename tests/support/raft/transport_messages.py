@@ -1,4 +1,4 @@
-"""Hypothesis strategies for every kind of message that members say to one another."""
+"""Hypothesis strategies for every kind of message between Raft members."""
 
 from hypothesis import strategies as st
 
@@ -76,8 +76,8 @@ def append_entries(draw: st.DrawFn) -> AppendEntries:
     terms = sorted(draw(st.lists(numbers, min_size=count + 2, max_size=count + 2)))
     previous = draw(st.integers(0, MAX_NUMBER - count))
     entries = (
-        Entry(command, previous + 1 + place, terms[1 + place])
-        for place, command in enumerate(content)
+        Entry(command, previous + 1 + offset, terms[1 + offset])
+        for offset, command in enumerate(content)
     )
     return AppendEntries(terms[-1], draw(numbers), previous, terms[0], tuple(entries))
 

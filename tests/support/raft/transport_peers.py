@@ -1,4 +1,4 @@
-"""Members with real sockets and real TLS, and strangers who try to be one."""
+"""Raft transports with real sockets and TLS, and raw clients that pose as members."""
 
 import asyncio
 import datetime as dt
@@ -56,7 +56,7 @@ def files(folder: Path, identity: Identity, authority: CertificateAuthority = AU
 
 
 class FakeGreeter:
-    """Welcomes everybody, or turns away for a reason."""
+    """A handshake handler that welcomes every peer, unless `refusal` is set."""
 
     def __init__(self, name: str) -> None:
         self.name = name
@@ -64,7 +64,7 @@ class FakeGreeter:
         self.knows_dialled = True
         self.greeted: list[str] = []
         self.up_to_date: dict[str, bool] = {}
-        """What each that was dialled has said of its program."""
+        """For each peer that was dialled, the `up_to_date` that `hello` got."""
 
     def hello(self, peer: str, *, up_to_date: bool) -> Hello:
         self.up_to_date[peer] = up_to_date
@@ -81,7 +81,7 @@ class FakeGreeter:
 
 
 class Recorder:
-    """Remembers what the network tells."""
+    """Records the network's events."""
 
     def __init__(self) -> None:
         self.peers: set[str] = set()
@@ -113,11 +113,11 @@ class Recorder:
 
 @dataclass
 class Directory:
-    """The resolver: where members are now. Their host names are their names."""
+    """A stand-in for the resolver. A member's host name is its name."""
 
     ports: dict[str, int] = field(default_factory=dict[str, int])
     strays: dict[str, int] = field(default_factory=dict[str, int])
-    """Ports that a name leads to as well, and first, though somebody else is there."""
+    """Wrong ports, to which a name resolves before the right one."""
 
     async def find(self, host: str, port: int) -> list[ResolvedAddress]:
         if host not in self.ports:
@@ -127,9 +127,9 @@ class Directory:
 
 
 class Member:
-    """One member of the cluster, in this loop."""
+    """One member's transport, in the current event loop."""
 
-    def __init__(  # noqa: PLR0913 - what a test may want to be different
+    def __init__(  # noqa: PLR0913 - one argument for each part that a test may replace
         self,
         name: str,
         folder: Path,
@@ -155,7 +155,7 @@ class Member:
 
     async def start(self) -> Self:
         await self.network.start(self.events)
-        self.network.set_peers({each: (f"{each}:7000",) for each in NAMES if each != self.name})
+        self.network.set_peers({peer: (f"{peer}:7000",) for peer in NAMES if peer != self.name})
         self.directory.ports[self.name] = self.network.port
         return self
 
@@ -165,7 +165,7 @@ class Member:
 
 
 async def until(condition: Callable[[], object], what: str) -> None:
-    """Return once it holds."""
+    """Wait until a condition holds. After 30 seconds, fail with `what`."""
     with suppress(TimeoutError):
         async with asyncio.timeout(30):
             while not condition():  # noqa: ASYNC110  both ends live in this loop
@@ -174,7 +174,7 @@ async def until(condition: Callable[[], object], what: str) -> None:
 
 
 async def connected(*members: Member) -> None:
-    """Return once each can send to all the others."""
+    """Wait until each member can send to all the others."""
     names = {member.name for member in members}
     for member in members:
         await until(
@@ -187,7 +187,7 @@ ROUNDS = itertools.count(1)
 
 
 async def exchange(one: Member, other: Member) -> None:
-    """A new message goes each way."""
+    """Send a new message each way, and wait until both have arrived."""
     for sender, receiver in ((one, other), (other, one)):
         message = ConfirmLeader(1, next(ROUNDS))
         assert sender.network.send(receiver.name, message)
@@ -195,11 +195,11 @@ async def exchange(one: Member, other: Member) -> None:
         await until(partial(receiver.events.has_heard, heard), f"{receiver.name} hears {heard}")
 
 
-# ------------------------------------------------------------------ who plays a member by hand
+# ------------------------------------------------------------------ raw clients
 
 
 def stranger_context(folder: Path, identity: Identity | None) -> ssl.SSLContext:
-    """TLS of somebody who trusts anybody."""
+    """Return a client's TLS context that verifies nothing, with this certificate or none."""
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     context.check_hostname = False
     context.verify_mode = ssl.CERT_NONE
@@ -210,17 +210,19 @@ def stranger_context(folder: Path, identity: Identity | None) -> ssl.SSLContext:
 
 
 async def write(stream: Stream, message: Message | HandshakeMessage) -> None:
-    stream[1].write(framed(encode(message)))
-    await stream[1].drain()
+    _, writer = stream
+    writer.write(framed(encode(message)))
+    await writer.drain()
 
 
 async def read(stream: Stream) -> Message | HandshakeMessage:
-    length = int.from_bytes(await stream[0].readexactly(4), "big")
-    return decode(await stream[0].readexactly(length))
+    reader, _ = stream
+    length = int.from_bytes(await reader.readexactly(4), "big")
+    return decode(await reader.readexactly(length))
 
 
 async def dial_as(name: str, folder: Path, port: int) -> Stream:
-    """TLS as that member; nothing is said yet."""
+    """Open a TLS connection with a member's certificate, and send nothing yet."""
     context = stranger_context(folder / "raw" / name, IDENTITIES[name])
     return await asyncio.open_connection("127.0.0.1", port, ssl=context)
 
@@ -233,14 +235,16 @@ async def greet_as(name: str, folder: Path, port: int) -> Stream:
 
 
 async def hung_up(stream: Stream) -> None:
-    """Return once the other side has ended it, having said nothing."""
+    """Wait until the other side closes the connection without having sent anything."""
+    reader, _ = stream
     async with asyncio.timeout(30):
         with suppress(OSError):
-            assert await stream[0].read(1) == b""
+            assert await reader.read(1) == b""
     await close(stream)
 
 
 async def close(stream: Stream) -> None:
-    stream[1].transport.abort()
+    _, writer = stream
+    writer.transport.abort()
     with suppress(OSError):
-        await stream[1].wait_closed()
+        await writer.wait_closed()

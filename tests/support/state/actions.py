@@ -1,4 +1,4 @@
-"""Officers' acts as commands, and definitions of elections with sensible defaults."""
+"""Builds officers' actions as state machine commands, and election definitions with defaults."""
 
 import zlib
 from collections.abc import Sequence
@@ -27,24 +27,26 @@ _serial = count(1)
 
 
 def define(*questions: Question, **more: Any) -> Definition:
-    """Return a definition for the staff, from now until the usual end."""
-    members: dict[str, Any] = {"groups": ("staff",), "ends_us": END, "title": "Board"} | more
-    return Definition(questions=questions or (CHAIR, ORDER), **members)
+    """Return a definition for the group "staff" that is open until `END`."""
+    fields: dict[str, Any] = {"groups": ("staff",), "ends_us": END, "title": "Board"} | more
+    return Definition(questions=questions or (CHAIR, ORDER), **fields)
 
 
 def written(definition: Definition) -> bytes:
+    """Return a definition as canonical JSON."""
     return to_json(definition.as_json())
 
 
 def hash_of(definition: Definition | None) -> str:
+    """Return a definition's hash as actions name it, or "" for None."""
     return "" if definition is None else to_base64(sha256(written(definition)).digest())
 
 
 def act(
     what: str, attachment: bytes = b"", *, act_id: bytes | None = None, **members: object
 ) -> pb.Command:
-    """Return an act whose object has these members."""
-    wish = pb.Act(
+    """Return the action `what`. The keyword arguments are the fields of its JSON object."""
+    action = pb.Act(
         id=act_id or next(_serial).to_bytes(16),
         what=what,
         object=to_json(members),
@@ -52,7 +54,7 @@ def act(
         attachment=attachment,
         by=BY,
     )
-    return pb.Command(act=wish)
+    return pb.Command(act=action)
 
 
 def draft(
@@ -79,7 +81,7 @@ def announce(
 
 
 def erase(voter: str, key: bytes = KEY, *, act_id: bytes | None = None) -> pb.Command:
-    """Return the act that erases the voter who has this login key."""
+    """Return the action that erases the voter who has this login key."""
     attachment = bytes(SALT_BYTES) + key
     return act("erase", attachment, act_id=act_id, voter=to_base64(hash_voter(voter, attachment)))
 
@@ -92,7 +94,7 @@ def vote(
     request_id: bytes | None = None,
     packed: bytes | None = None,
 ) -> pb.Command:
-    """Return a ballot with these answers, or these bytes in their place."""
+    """Return a ballot with these answers. `packed` replaces them with raw bytes."""
     return pb.Command(
         cast_ballot=pb.CastBallot(
             request_id=request_id or fresh_id(),
@@ -110,7 +112,7 @@ def record_result(state: Elections, name: str = "board") -> pb.Command:
 
 
 def delete(state: Elections, name: str = "board", *, act_id: bytes | None = None) -> pb.Command:
-    """Return the deletion of an election's ballots, with what a node adds to it."""
+    """Return the action that deletes an election's ballots, with the result that a node adds."""
     command = act("delete", act_id=act_id, name=name)
     command.act.kept.result = zlib.compress(result_in(state, name))
     return command
@@ -123,12 +125,17 @@ def expire(state: Elections, name: str = "board") -> pb.Command:
 
 
 def result_in(state: Elections, name: str = "board") -> bytes:
-    """Return a closed election's result as a node counts it; else b""."""
+    """Return a closed election's result as a node counts it, or b"" if there is none."""
     election = state.elections.get(name)
     if not holds(election, ContestBox) or not election.box.closed:
         return b""
     if election.deletion is not None:
-        return election.deletion.result and zlib.decompress(election.deletion.result)
+        compressed = election.deletion.result
+        return zlib.decompress(compressed) if compressed else b""
     box = election.box
-    profiles = [{k.encode("latin-1"): n for k, n in each.in_order()} for each in box.profiles]
+    profiles = [_with_byte_keys(profile) for profile in box.profiles]
     return result_of(box.definition, box.terms, profiles, state.count_facts(election))
+
+
+def _with_byte_keys(profile) -> dict[bytes, int]:
+    return {answer.encode("latin-1"): total for answer, total in profile.in_order()}

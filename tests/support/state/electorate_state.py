@@ -1,4 +1,7 @@
-"""State machines with electorates: for a plain election, a sealed one, and a meeting."""
+"""State machines with an electorate, which is the separate roll of one election or meeting.
+
+`Club` has a plain election, `OwnElection` a sealed one, and `OwnVote` a meeting's secret vote.
+"""
 
 from dataclasses import replace
 
@@ -29,10 +32,12 @@ def entry(name: str, number: int, kind: str = MEMBER, weight: int = 1, code: str
 
 
 def rekey(name: str, number: int, version: int = 2) -> Reissue:
+    """Return the change that gives an entry the keys of a new code."""
     return Reissue(number, version, *keys(f"{name} entry", version))
 
 
 def lookup_of(name: str, version: int = 1) -> bytes:
+    """Return a stand-in for the hash by which a voter's code is looked up."""
     return digest(f"{name} {version}".encode())[:16]
 
 
@@ -43,8 +48,13 @@ def with_login(command: pb.Command, electorate: bytes = ID) -> pb.Command:
 
 
 def announcing(definition, head, name="board", electorate=ID, act_id=None) -> pb.Command:
-    named = head_json(head) | {"id": to_base64(electorate)}
-    fields = {"definition": actions.hash_of(definition), "electorate": named, "name": name}
+    """Return the action that announces an election for the electorate with this log head."""
+    electorate_field = head_json(head) | {"id": to_base64(electorate)}
+    fields = {
+        "definition": actions.hash_of(definition),
+        "electorate": electorate_field,
+        "name": name,
+    }
     command = actions.act("announce", act_id=act_id, **fields)
     command.act.read_token = READ_TOKEN
     return command
@@ -55,7 +65,8 @@ class Club(Machine):
 
     def __init__(self, weight_of_bob: int = 1) -> None:
         super().__init__()
-        self.roll, self.registrar = Registrar(), Registrar(electorate=ID)
+        self.roll = Registrar()
+        self.registrar = Registrar(electorate=ID)
         members = (add(name, 100 + number) for name, number in PEOPLE.items())
         self.given(enter_signer(), self.roll.batch(*members, names=PEOPLE))
         self.roll.taken()
@@ -63,14 +74,16 @@ class Club(Machine):
         assert self.change(*entries, names=PEOPLE).is_acceptance
 
     def batch_of(self, *changes, names=()) -> pb.Command:
+        """Return a batch of changes to the electorate, with details for each added entry."""
         command = self.registrar.batch(*changes, names=names)
-        added = (each for each in changes if isinstance(each, Add))
+        added = (change for change in changes if isinstance(change, Add))
         for name, change in zip(names, added, strict=True):
-            shown = {"display_name": name.upper(), "code_lookup": lookup_of(name), "salt": SALT}
-            command.put_roll_batch.details.add(number=change.number, key_pairs=1, **shown)
+            details = {"display_name": name.upper(), "code_lookup": lookup_of(name), "salt": SALT}
+            command.put_roll_batch.details.add(number=change.number, key_pairs=1, **details)
         return command
 
     def change(self, *changes, names=(), at_us=NOON):
+        """Apply changes to the electorate, and return the outcome."""
         outcome = self.do(self.batch_of(*changes, names=names), at_us=at_us)
         if outcome.is_acceptance:
             self.registrar.taken()
@@ -93,6 +106,8 @@ class Club(Machine):
 
 
 class _Corrections:
+    """A mixin for sealed elections whose electorate a test corrects after the announcement."""
+
     def change(self, *changes, names=()):
         outcome = self.do(self.roll_batch(*changes, names=names), at_us=self.now_us)
         if outcome.is_acceptance:
@@ -100,27 +115,34 @@ class _Corrections:
         return outcome
 
     def admit(self, name: str, number: int, weight: int = 1):
-        self.voters[name], self.numbers[name], self.versions[name] = weight, number, 1
+        self.voters[name] = weight
+        self.numbers[name] = number
+        self.versions[name] = 1
         return self.change(self.add(name), names=[name])
 
     def rekey(self, name: str):
         self.versions[name] += 1
-        new = public(self.login_key(name)), public(self.ballot_key(name))
-        outcome = self.change(Reissue(self.numbers[name], self.versions[name], *new))
-        self.versions[name] -= not outcome.is_acceptance
+        new_keys = public(self.login_key(name)), public(self.ballot_key(name))
+        outcome = self.change(Reissue(self.numbers[name], self.versions[name], *new_keys))
+        if not outcome.is_acceptance:
+            self.versions[name] -= 1
         return outcome
 
-    def act(self, what, attachment=b"", **said):
-        command = super().act(what, attachment, **said)
+    def act(self, what, attachment=b"", **fields):
+        command = super().act(what, attachment, **fields)
         command.act.read_token = READ_TOKEN
         return command
 
-    def tries(self, what, **said):
-        return self.do(self.about(what, **said), at_us=self.now_us)
+    def tries(self, what, **fields):
+        return self.do(self.about(what, **fields), at_us=self.now_us)
 
 
-_SETTINGS = {"audience": hash_read_token(READ_TOKEN), "codes": "election"}
-_SETTINGS |= {"late_roll": False, "reissues": 0}
+_SETTINGS = {
+    "audience": hash_read_token(READ_TOKEN),
+    "codes": "election",
+    "late_roll": False,
+    "reissues": 0,
+}
 
 
 class OwnElection(_Corrections, SealedElection):

@@ -1,4 +1,4 @@
-"""A state machine with a meeting, whose members are named after their numbers."""
+"""A state machine with the meeting "agm", and its commands. Member 1 is named "m1", and so on."""
 
 import json
 from dataclasses import replace
@@ -22,17 +22,21 @@ TERMS = MeetingTerms(b"m" * 16, "General meeting", ("staff",), max_proxies=2)
 
 
 def motion(excluded=(), *, secret=False, weighted=False, **rules):
+    """Return the draft of a vote on `MOTION`. `rules` replace fields of the question."""
     questions = (replace(MOTION, **rules),)
     return VoteDraft("Fee", questions, secret, tuple(excluded), weighted=weighted)
 
 
 def put_meeting(terms, replaces=None, name="agm"):
-    before = to_base64(replaces.digest) if replaces else ""
-    written, after = (terms.written, to_base64(terms.digest)) if terms else (b"", "")
-    return actions.act("meeting", written, name=name, replaces=before, terms=after)
+    """Return the action that sets a meeting's terms, or drops the meeting if `terms` is None."""
+    old_hash = to_base64(replaces.digest) if replaces else ""
+    new_hash = to_base64(terms.digest) if terms else ""
+    written = terms.written if terms else b""
+    return actions.act("meeting", written, name=name, replaces=old_hash, terms=new_hash)
 
 
 def check_in(number, *, present=True, at_door=False, request_id=None, version=1):
+    """Return a check-in or check-out, by the member or, if `at_door`, by an officer."""
     command = pb.CheckIn(request_id=request_id or fresh_id(), meeting="agm", present=present)
     if at_door:
         command.member = number
@@ -43,6 +47,7 @@ def check_in(number, *, present=True, at_door=False, request_id=None, version=1)
 
 
 def ballot(voter, vote, choice=YES, *, card=0, request_id=None):
+    """Return a ballot in the vote named `vote`. `voter` is a name or a member's number."""
     name = voter if isinstance(voter, str) else f"m{voter}"
     command = actions.vote(name, [choice], election=vote, request_id=request_id)
     command.cast_ballot.card = card
@@ -54,10 +59,13 @@ class Hall(Machine):
 
     def __init__(self, members=6, *, weights=None, begun=True, **terms):
         super().__init__()
-        self.terms, self.registrar, self._cards = replace(TERMS, **terms), Registrar(), count(1001)
+        self.terms = replace(TERMS, **terms)
+        self.registrar = Registrar()
+        self._cards = count(1001)
         self.given(enter_signer())
-        names = {n: f"m{n}" for n in range(1, members + 1)}
-        added = [add(name, n, weight=(weights or {}).get(n, 1)) for n, name in names.items()]
+        weights = weights or {}
+        names = {number: f"m{number}" for number in range(1, members + 1)}
+        added = [add(name, number, weight=weights.get(number, 1)) for number, name in names.items()]
         self.sign(*added, add("m999", 999, "guests"), names=[*names.values(), "m999"])
         self.given(put_meeting(self.terms))
         if begun:
@@ -69,13 +77,16 @@ class Hall(Machine):
 
     @property
     def now(self):
+        """The members who are entitled to vote now."""
         return entitled_set(self.state, self.meeting)
 
     def sign(self, *changes, names=()):
+        """Apply a signed batch of changes to the roll."""
         self.given(self.registrar.batch(*changes, names=names))
         self.registrar.taken()
 
     def act(self, what, attachment=b"", **fields):
+        """Return an action on this meeting."""
         named = {"meeting": to_base64(self.terms.meeting_id), "name": "agm"}
         return actions.act(what, attachment, **named | fields)
 
@@ -86,12 +97,14 @@ class Hall(Machine):
         self.given(*(check_in(number, present=False) for number in numbers))
 
     def new_card(self, weight=1, group=None):
+        """Put a new proxy card on the roll, and return its number."""
         card = next(self._cards)
         entry = add(card_name(card), card, group or card_group(self.terms.meeting_id), weight)
         self.sign(entry, names=[card_name(card)])
         return card
 
     def proxy(self, member, holder, card=None):
+        """Let `holder` vote for `member`, with a new card by default. Return the outcome."""
         card = card or self.new_card(member_weight(self.state, self.meeting, member) or 1)
         return self.do(self.act("meeting-proxy", member=member, holder=holder, card=card))
 
@@ -109,7 +122,7 @@ class Hall(Machine):
         )
 
     def opening(self, name, **changed):
-        """Return the action that the chair would sign now."""
+        """Return the action that opens a vote now. `changed` replaces its fields."""
         draft = VoteDraft.read(self.meeting.vote(name).draft)
         ends_us = NOON + MAX_VOTE_US
         entitled = entitled_set(self.state, self.meeting, draft.excluded)

@@ -1,4 +1,4 @@
-"""Officers' acts on paper ballots, and state machines whose elections take them."""
+"""Officers' actions on paper ballots, and a meeting that accepts them."""
 
 from quorate_proto.internal import command_pb2 as pb
 from quorate_proto.signing.electorate import MEMBER
@@ -12,26 +12,32 @@ WAIT_S = 600
 
 
 def mark(number: int, name: str = "board", act_id: bytes | None = None) -> pb.Command:
+    """Return the action that marks a voter as having voted on paper."""
     return actions.act("paper", act_id=act_id, name=name, number=number)
 
 
 def stack(*papers: Papers, before=0, name="board", act_id=None) -> pb.Command:
-    made = PaperStack(papers, bytes(16))
-    fields = {"before": before, "name": name, "stack": to_base64(made.digest)}
-    return actions.act("paper-ballots", made.written, act_id=act_id, **fields)
+    """Return the action that enters a stack of paper ballots."""
+    paper_stack = PaperStack(papers, bytes(16))
+    fields = {"before": before, "name": name, "stack": to_base64(paper_stack.digest)}
+    return actions.act("paper-ballots", paper_stack.written, act_id=act_id, **fields)
 
 
 def done(marks: int, papers: int, name: str = "board", act_id=None) -> pb.Command:
+    """Return the action that finishes paper entry, with the totals of marks and papers."""
     return actions.act("paper-done", act_id=act_id, marks=marks, name=name, papers=papers)
 
 
 class PaperHall(Hall):
-    """An open meeting that takes paper. Its electorate has the members 1 to 5, with roll's keys."""
+    """An open meeting that takes paper. Its electorate is members 1 to 5, with their roll keys."""
 
     def __init__(self, weights=None, **terms):
         settings = {"codes": "lasting", "paper": True} | terms
         super().__init__(weights=weights, **settings)
         self.registrar = Registrar(electorate=TERMS.meeting_id)
-        names = {n: f"m{n}" for n in range(1, 6)}
-        entries = (add(name, n, MEMBER, (weights or {}).get(n, 1)) for n, name in names.items())
+        weights = weights or {}
+        names = {number: f"m{number}" for number in range(1, 6)}
+        entries = [
+            add(name, number, MEMBER, weights.get(number, 1)) for number, name in names.items()
+        ]
         self.sign(*entries, names=list(names.values()))

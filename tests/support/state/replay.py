@@ -1,6 +1,6 @@
-"""The state of a cluster that held the small election of `support.trust`, as its record tells it.
+"""Rebuilds a node's state by replaying the record of the sample election in `support.trust`.
 
-Every command is one that nodes would have proposed, and what is signed is what was signed then.
+The commands are those that nodes would have proposed, and the signatures come from the record.
 """
 
 import json
@@ -22,7 +22,7 @@ LAYERS = 3
 
 
 class Replay:
-    """Goes through the election; `state` is what a node has then, `now_us` the last reading."""
+    """Replays the election. `state` is a node's state so far, and `now_us` the cluster's time."""
 
     def __init__(self) -> None:
         self.state = Elections()
@@ -34,20 +34,20 @@ class Replay:
         self._enter_officers()
 
     def all(self) -> Elections:
-        """Go to the end."""
+        """Replay the whole election, and return the final state."""
         for _ in self.stages():
             pass
         return self.state
 
     def stages(self) -> Iterator[str]:
-        """Go on, and stop after each stage of the election's life."""
+        """Replay the election, and yield the name of each stage once it is reached."""
         roll = trust.lines(archive.ROLL)
-        acts = list(map(json.loads, trust.lines(archive.ACTIONS)))
+        actions = list(map(json.loads, trust.lines(archive.ACTIONS)))
         for row in roll[: self.definition.roll.count]:
             self._do(_of_roll(self.definition.cluster, row))
         announcement = json.loads(trust.member(archive.ANNOUNCEMENT))
-        self._act(acts.pop(0))
-        self._act(acts.pop(0), _attachment(announcement, self.definition))
+        self._act(actions.pop(0))
+        self._act(actions.pop(0), _attachment(announcement, self.definition))
         yield "announced"
         self._attest(pb.Attest.KIND_ANNOUNCED, b"", announcement["nodes"])
         for row in roll[self.definition.roll.count :]:
@@ -57,16 +57,18 @@ class Replay:
         for row in map(json.loads, trust.lines(archive.BOARD_ROWS)):
             self._do(_cast(self.e, row))
         yield "open"
-        self.now_us = acts.pop(0)["at"]
+        self.now_us = actions.pop(0)["at"]
         self._do()
         yield "closed"
         board = json.loads(trust.member(archive.BOARD))
         rows = board["ballots"]["count"].to_bytes(8) + from_base64(board["ballots"]["root"])
         self._attest(pb.Attest.KIND_BOARD, rows, board["signatures"])
         yield "board"
-        while acts[0]["what"] != "outcome":
-            if self._act(acts[0], b"", refused=True):
-                acts.pop(0)
+        # The record does not order actions against decryption steps. So try the next action, and
+        # put a step whenever the action is still refused.
+        while actions[0]["what"] != "outcome":
+            if self._act(actions[0], b"", refused=True):
+                actions.pop(0)
             else:
                 self._put_step()
                 yield f"layer {self._layer}"
@@ -76,15 +78,15 @@ class Replay:
         signed = json.loads(trust.member(archive.OUTCOME_SIGNED))["nodes"]
         self._attest(pb.Attest.KIND_OUTCOME, digest(trust.member(archive.OUTCOME)), signed)
         yield "counted"
-        self._act(acts.pop(0))
+        self._act(actions.pop(0))
         yield "provisional"
-        self._act(acts.pop(0))
+        self._act(actions.pop(0))
         final = json.loads(trust.member(archive.FINAL))["nodes"]
         self._attest(pb.Attest.KIND_FINAL, b"", final)
         yield "final"
 
     def propose(self, command: pb.Command) -> Outcome:
-        """Do what a node asks for now."""
+        """Apply a command at the current time, and return its outcome."""
         batch = pb.Batch(
             version=LATEST_FORMAT, proposer="n1", clock_us=self.now_us, commands=[command]
         )
@@ -102,27 +104,30 @@ class Replay:
         written = trust.member(archive.CERTIFICATES)
         known = officers.read(written).known
         for der in map(from_base64, json.loads(written)["officers"]):
-            one = known[digest(der)[:16]]
-            signer = pb.EnterSigner(certificate=der, key=one.key, roles=sorted(one.roles))
+            officer = known[digest(der)[:16]]
+            signer = pb.EnterSigner(certificate=der, key=officer.key, roles=sorted(officer.roles))
             self._do(pb.Command(enter_signer=signer))
 
     def _act(self, row: dict[str, Any], attachment: bytes = b"", *, refused: bool = False) -> bool:
-        """Do an act, or put a row of the cluster; `refused`: it may be too early."""
+        """Apply a row of the audit log: an officer's action, or the cluster's note.
+
+        Return whether it was accepted. A rejection fails the test unless `refused` allows it.
+        """
         self.now_us = row["at"]
-        said = to_json(row["object"])
+        action_object = to_json(row["object"])
         what = row["what"]
         if row["by"]:
             act = pb.Act(
                 id=from_base64(row["id"]),
                 what=what,
-                object=said,
+                object=action_object,
                 signature=from_base64(row["signature"]),
                 by=from_base64(row["by"]),
                 attachment=attachment,
             )
             command = pb.Command(act=act)
         else:
-            command = pb.Command(put_note=pb.PutNote(what=what, object=said))
+            command = pb.Command(put_note=pb.PutNote(what=what, object=action_object))
         try:
             self._do(command)
         except AssertionError:
@@ -132,13 +137,13 @@ class Replay:
         return True
 
     def _attest(self, kind: int, subject: bytes, signatures: list[dict[str, Any]]) -> None:
-        for each in signatures:
+        for signature in signatures:
             attest = pb.Attest(
                 election=self.e,
                 kind=kind,  # type: ignore[arg-type]
-                node=each["node"],
+                node=signature["node"],
                 subject=subject,
-                signature=from_base64(each["signature"]),
+                signature=from_base64(signature["signature"]),
             )
             self._do(pb.Command(attest=attest))
 
@@ -173,16 +178,17 @@ def _attachment(announcement: dict[str, Any], definition: Definition) -> bytes:
 
 
 def _of_roll(cluster: bytes, written: bytes) -> pb.Command:
+    """Return the command that wrote a row of the roll: a batch, or a voter's change of keys."""
     row = json.loads(written)
     if "acts" not in row:
         keys = {name: from_base64(row[name]) for name in ("login_key", "ballot_key")}
-        wish = pb.ReplaceKeys(
+        replacement = pb.ReplaceKeys(
             number=row["number"],
             version=row["version"],
             signatures=map(from_base64, row["signatures"]),
             **keys,
         )
-        return pb.Command(replace_keys=wish)
+        return pb.Command(replace_keys=replacement)
     added = [f"voter {act['number']}" for act in row["acts"] if act["act"] == "add"]
     batch = pb.PutRollBatch(
         cluster=cluster,

@@ -1,4 +1,4 @@
-"""Commands with sensible defaults, and a state machine to give them to."""
+"""Builds state machine commands with defaults, and applies them without Raft (`Machine`)."""
 
 from collections.abc import Iterable
 from itertools import count
@@ -35,15 +35,17 @@ def set_members(*members: str) -> pb.Command:
 def register(
     name: str, group: str = "staff", *, key: bytes = KEY, request_id: bytes | None = None
 ) -> pb.Command:
-    known = fresh_id() if request_id is None else request_id
+    command_id = fresh_id() if request_id is None else request_id
     return pb.Command(
-        register_voter=pb.RegisterVoter(request_id=known, name=name, group=group, public_key=key)
+        register_voter=pb.RegisterVoter(
+            request_id=command_id, name=name, group=group, public_key=key
+        )
     )
 
 
 def unregister(name: str, *, request_id: bytes | None = None) -> pb.Command:
-    known = fresh_id() if request_id is None else request_id
-    return pb.Command(unregister_voter=pb.UnregisterVoter(request_id=known, name=name))
+    command_id = fresh_id() if request_id is None else request_id
+    return pb.Command(unregister_voter=pb.UnregisterVoter(request_id=command_id, name=name))
 
 
 def create(  # noqa: PLR0913 - one argument per field
@@ -107,19 +109,19 @@ def cast(
 def withdraw(
     name: str = "budget", reason: str = "a slip", *, request_id: bytes | None = None
 ) -> pb.Command:
-    known = fresh_id() if request_id is None else request_id
+    command_id = fresh_id() if request_id is None else request_id
     return pb.Command(
-        withdraw_election=pb.WithdrawElection(request_id=known, name=name, reason=reason)
+        withdraw_election=pb.WithdrawElection(request_id=command_id, name=name, reason=reason)
     )
 
 
 def set_creators(*groups: str, request_id: bytes | None = None) -> pb.Command:
-    known = fresh_id() if request_id is None else request_id
-    return pb.Command(set_creators=pb.SetCreators(request_id=known, groups=groups))
+    command_id = fresh_id() if request_id is None else request_id
+    return pb.Command(set_creators=pb.SetCreators(request_id=command_id, groups=groups))
 
 
 class Machine:
-    """A state machine of three members whose commands come from `n1` at noon."""
+    """The state machine of a three-node cluster. By default, n1 proposes commands at `NOON`."""
 
     def __init__(self, *, members: tuple[str, ...] = MEMBERS) -> None:
         self.state = Elections()
@@ -132,25 +134,27 @@ class Machine:
         by: str = "n1",
         version: int = LATEST_FORMAT,
     ) -> list[Outcome]:
+        """Apply commands as one batch, and return their outcomes."""
         batch = pb.Batch(version=version, proposer=by, clock_us=at_us, commands=commands)
         return self.state.apply(batch)
 
     def do(self, command: pb.Command, *, at_us: int = NOON, by: str = "n1") -> Outcome:
+        """Apply one command, and return its outcome."""
         (outcome,) = self.batch(command, at_us=at_us, by=by)
         return outcome
 
     def given(self, *commands: pb.Command) -> None:
-        """Apply what a test takes for granted."""
+        """Apply the commands that set up a test. Each must be accepted."""
         for command in commands:
             assert self.do(command).is_acceptance
 
     def read(self, at_us: int, *members: str) -> None:
-        """Let these members propose idle batches with this clock reading."""
+        """Advance cluster time: these nodes, or all, propose empty batches with this reading."""
         for member in members or MEMBERS:
             assert self.batch(at_us=at_us, by=member) == []
 
     def restart(self) -> None:
-        """Go on from a snapshot, as a node does that was down for long."""
+        """Reload the state from a snapshot, and check that its digest is unchanged."""
         before = digest(self.state)
         self.state = load(dump(self.state))
         assert digest(self.state) == before
