@@ -1,4 +1,4 @@
-"""The modules of the voting page, called from tests: bytes go in and come out as bytes."""
+"""Calls the booth's JavaScript modules in a browser, converting bytes in both directions."""
 
 import json
 from collections.abc import Generator, Mapping
@@ -16,11 +16,28 @@ from quorate_record.formats.booth_manifest import read_folder
 from support.browsers.firefox import Firefox
 
 MODULES = (
-    *("errors", "formats/bytes", "formats/canonical_json", "formats/definition"),
-    *("formats/announcement", "formats/questions", "formats/archive", "audit/record"),
-    *("crypto/hpke", "crypto/ed25519", "crypto/encoding", "crypto/merkle", "crypto/onion"),
-    *("crypto/curves", "voter/codes", "voter/login_message", "voter/ballot_file", "voter/quorum"),
-    *("audit/election", "audit/worker_client", "counting/count", "counting/doubts"),
+    "errors",
+    "formats/bytes",
+    "formats/canonical_json",
+    "formats/definition",
+    "formats/announcement",
+    "formats/questions",
+    "formats/archive",
+    "audit/record",
+    "crypto/hpke",
+    "crypto/ed25519",
+    "crypto/encoding",
+    "crypto/merkle",
+    "crypto/onion",
+    "crypto/curves",
+    "voter/codes",
+    "voter/login_message",
+    "voter/ballot_file",
+    "voter/quorum",
+    "audit/election",
+    "audit/worker_client",
+    "counting/count",
+    "counting/doubts",
 )
 WITHOUT_CURVES = """
 for (const method of crypto.subtle ? ["importKey", "generateKey"] : []) { // not on about:blank
@@ -34,7 +51,7 @@ _POLICY = (
     "trusted-types quorate; require-trusted-types-for 'script'"
 )
 _BLANK = b"<!doctype html><title>Nothing but a place for modules</title>"
-_BYTES = "$bytes"
+_BYTES = "$bytes"  # JSON has no bytes, so they travel as {"$bytes": HEX}
 _RUN = """async (given) => {
   const isObject = (value) => typeof value === "object" && value !== null;
   const each = (value, change) => Array.isArray(value)
@@ -59,7 +76,7 @@ _RUN = """async (given) => {
 
 
 class BoothError(Exception):
-    """What a module threw: `code` is for translators."""
+    """A `CodedError` that a module threw. `code` selects its translated message."""
 
     def __init__(self, code: str, sentence: str) -> None:
         super().__init__(f"{code}: {sentence}")
@@ -67,7 +84,7 @@ class BoothError(Exception):
 
 
 class Booth:
-    """A page with the modules. `complaints`: what Chromium wrote into its console."""
+    """A blank page that loads the modules. `complaints` has Chromium's console messages."""
 
     def __init__(self, page: Page | Firefox, address: str) -> None:
         self.complaints: list[str] = []
@@ -78,12 +95,12 @@ class Booth:
         self._page = page
 
     def run(self, body: str, **given: object) -> Any:
-        """Return what a function returns. Raises BoothError for what it throws.
+        """Run JavaScript, and return its result. Raise `BoothError` if it throws a `CodedError`.
 
         Args:
-            body: of the function. It has `t`, all exports of all modules; `given`; and `kept`, an
-                object that stays from call to call.
-            given: JSON, and bytes.
+            body: The body of an async function. It can use `t` (all exports of all modules),
+                `given`, and `kept` (an object that lasts from call to call).
+            given: The arguments, which may be JSON values or bytes.
         """
         script = _RUN % (json.dumps(MODULES), body)
         answer: dict[str, Any] = self._page.evaluate(script, _written(given))
@@ -94,7 +111,7 @@ class Booth:
 
 @contextmanager
 def serving(folder: Path) -> Generator[str]:
-    """Serve a folder as strictly as the real page is, and say where."""
+    """Serve a folder under a strict content security policy, and yield its address."""
     server = ThreadingHTTPServer(("127.0.0.1", 0), partial(_Handler, read_folder(folder)))
     thread = Thread(target=server.serve_forever, args=(0.05,))
     thread.start()
@@ -126,26 +143,28 @@ class _Handler(BaseHTTPRequestHandler):
         self.send_header("Content-Security-Policy", _POLICY)
         super().end_headers()
 
-    def log_message(self, format: str, *args: object) -> None:  # noqa: A002 - its name there
-        """Keep still: the browser says what it did not get."""
+    def log_message(self, format: str, *args: object) -> None:  # noqa: A002 - as in the base class
+        """Log nothing. The browser reports failed requests."""
 
 
 def _written(value: object) -> object:
+    """Encode a value as JSON for the page."""
     if isinstance(value, bytes):
         return {_BYTES: value.hex()}
     if isinstance(value, Mapping):
-        return {name: _written(each) for name, each in cast("dict[str, object]", value).items()}
+        return {name: _written(item) for name, item in cast("dict[str, object]", value).items()}
     if isinstance(value, list | tuple):
-        return [_written(each) for each in cast("list[object]", value)]
+        return [_written(item) for item in cast("list[object]", value)]
     return value
 
 
 def _read(value: Any) -> Any:
+    """Decode a JSON value from the page."""
     if isinstance(value, dict):
-        members = cast("dict[str, Any]", value)
-        if _BYTES in members:
-            return bytes.fromhex(members[_BYTES])
-        return {name: _read(each) for name, each in members.items()}
+        fields = cast("dict[str, Any]", value)
+        if _BYTES in fields:
+            return bytes.fromhex(fields[_BYTES])
+        return {name: _read(item) for name, item in fields.items()}
     if isinstance(value, list):
-        return [_read(each) for each in cast("list[object]", value)]
+        return [_read(item) for item in cast("list[object]", value)]
     return value

@@ -1,4 +1,4 @@
-"""A web server that has a voting page, or another one."""
+"""A stand-in for a web server that publishes a booth. A test chooses its files and responses."""
 
 import threading
 from collections.abc import Generator
@@ -11,7 +11,7 @@ FILES = {"index.html": b"<!doctype html>", "trust/a.js": b"export {}"}
 
 
 class Site(ThreadingHTTPServer):
-    """A web server. `answers`: by path, the status, headers and content."""
+    """The server. `answers` has the status, headers and content for each path."""
 
     daemon_threads = True
 
@@ -22,12 +22,13 @@ class Site(ThreadingHTTPServer):
         self.put(files=FILES)
 
     def put(self, files: dict[str, bytes]) -> None:
+        """Publish these files as the booth, with a matching manifest."""
         contents = {
             **files,
             "": files["index.html"],
             booth_manifest.MANIFEST: booth_manifest.write_manifest(files),
         }
-        self.answers = {f"/booth/{name}": (200, {}, each) for name, each in contents.items()}
+        self.answers = {f"/booth/{name}": (200, {}, content) for name, content in contents.items()}
 
     @property
     def address(self) -> str:
@@ -47,13 +48,13 @@ class Visit(BaseHTTPRequestHandler):
         self.end_headers()
         self.wfile.write(content)
 
-    def log_message(self, format: str, *args: object) -> None:  # noqa: A002 - its name there
+    def log_message(self, format: str, *args: object) -> None:  # noqa: A002 - as in the base class
         pass
 
 
 @contextmanager
 def serving(site: Site) -> Generator[Site]:
-    """Let it answer."""
+    """Run a site in a thread for the length of the block."""
     with site:
         threading.Thread(target=site.serve_forever, kwargs={"poll_interval": 0.01}).start()
         try:

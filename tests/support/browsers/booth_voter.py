@@ -1,17 +1,17 @@
-"""A voter in front of the sealed page: what she reads, presses and saves, in a real browser."""
+"""Drives the booth, the voting page for sealed ballots, as a voter in a real browser."""
 
 from pathlib import Path
 from urllib.parse import urlencode
 
 from playwright.sync_api import Browser, BrowserContext, Page, Request, expect
 
-_OF_LOGINS = ("quorate-booth", "quorate-several")
+_LOGIN_KEYS = ("quorate-booth", "quorate-several")
 
 
 class Visitor:
-    """Her page. `sent`: address and body of each request; `complaints`: of the browser.
+    """A voter's tab. Given a browser context, it opens as a further tab of that context.
 
-    Given a context instead of a browser, she opens another tab in it.
+    `sent` has the address and body of each request, and `complaints` the console's messages.
     """
 
     def __init__(self, browser: Browser | BrowserContext, address: str, **letter: str) -> None:
@@ -35,18 +35,19 @@ class Visitor:
         self.page.goto(f"{self._address}/booth/?link=1#{urlencode(letter)}")
 
     def _hear(self, complaint: str) -> None:
-        if "ERR_NETWORK_CHANGED" not in complaint:  # containers come and go: the page asks again
+        # Other tests start containers, which changes the network. The page then retries.
+        if "ERR_NETWORK_CHANGED" not in complaint:
             self.complaints.append(complaint)
 
     def _note(self, request: Request) -> None:
         self.sent.append((request.url, request.post_data or ""))
 
     def sees(self, text: str) -> None:
-        """Wait until the page says something."""
+        """Wait until the page shows this text."""
         expect(self.page.locator("main")).to_contain_text(text)
 
     def press(self, button: str) -> None:
-        """Press a button by what it says."""
+        """Press the button with this label."""
         self.page.get_by_role("button", name=button, exact=True).click()
 
     def choose_language(self, name: str) -> None:
@@ -57,8 +58,8 @@ class Visitor:
 
     def unfold(self, summary: str) -> None:
         """Open a folded part of the page, unless it is open."""
-        found = self.page.locator("summary", has_text=summary)
-        found.evaluate("(each) => each.parentElement.open = true")
+        element = self.page.locator("summary", has_text=summary)
+        element.evaluate("(summary) => summary.parentElement.open = true")
 
     def fill(self, **fields: str) -> None:
         """Type into fields by their names."""
@@ -66,13 +67,13 @@ class Visitor:
             self.page.locator(f"[name={name}]").fill(value)
 
     def choose(self, choice: str) -> None:
-        """Make a choice, and look at it once more."""
+        """Select a choice, and go on to the review."""
         self.page.get_by_label(choice, exact=True).check()
         self.press("Check my ballot")
         self.sees(choice)
 
     def save(self, button: str, file: Path) -> Path:
-        """Save what a button offers."""
+        """Press a download button, and save the file."""
         with self.page.expect_download() as saved:
             self.press(button)
         saved.value.save_as(file)
@@ -86,13 +87,14 @@ class Visitor:
     def save_ballot(self, file: Path) -> Path:
         """Save the ballot file, which is folded away if the browser keeps the ballot."""
         self.sees("Save my ballot file")
-        self.page.locator("main details").evaluate_all("all => all.map(each => each.open = true)")
+        folded = self.page.locator("main details")
+        folded.evaluate_all("all => all.map(details => details.open = true)")
         return self.save("Save my ballot file", file)
 
     def stored(self) -> dict[str, str]:
-        """Return the browser's local storage, without what it knows of logins to the booth."""
+        """Return the browser's local storage, without the booth's entries about logins."""
         entries: dict[str, str] = self.page.evaluate("() => ({ ...localStorage })")
-        return {name: each for name, each in entries.items() if name not in _OF_LOGINS}
+        return {name: value for name, value in entries.items() if name not in _LOGIN_KEYS}
 
     def come_back(self, file: Path, number: int | None = None) -> None:
         """Open a ballot file. Without a link, the page asks for the number on the letter."""

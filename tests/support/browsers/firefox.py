@@ -1,4 +1,4 @@
-"""The Firefox that is installed, as far as scripts in one page go.
+"""A minimal driver for the installed Firefox, which loads a page and runs scripts in it.
 
 Playwright drives only a Firefox of its own, and Debian has no geckodriver. So this speaks WebDriver
 BiDi (https://w3c.github.io/webdriver-bidi/) to it.
@@ -21,7 +21,7 @@ TIMEOUT_S = 120.0
 
 
 class Firefox:
-    """One tab."""
+    """One tab, with the methods of Playwright's `Page` that tests need."""
 
     def __init__(self, line: ClientConnection) -> None:
         self._line = line
@@ -39,15 +39,15 @@ class Firefox:
     def evaluate(self, function: str, given: object) -> Any:
         """Return what an asynchronous function in the page returns."""
         in_json = f"(given) => ({function})(JSON.parse(given)).then(JSON.stringify)"
-        told = self._ask(
+        reply = self._ask(
             "script.callFunction",
             functionDeclaration=in_json,
             arguments=[{"type": "string", "value": json.dumps(given)}],
             target={"context": self._tab},
             awaitPromise=True,
         )
-        assert told["type"] == "success", told
-        return json.loads(told["result"]["value"])
+        assert reply["type"] == "success", reply
+        return json.loads(reply["result"]["value"])
 
     def _ask(self, method: str, **params: object) -> Any:
         self._line.send(json.dumps({"id": 1, "method": method, "params": params}))
@@ -58,8 +58,12 @@ class Firefox:
 
 @contextmanager
 def firefox(program: str, profile: Path) -> Generator[Firefox]:
-    """Run it without a screen; `profile` is an empty folder."""
-    told = profile / "WebDriverBiDiServer.json"
+    """Run Firefox headless, and yield a tab. `profile` is an empty folder."""
+    server_file = profile / "WebDriverBiDiServer.json"
+
+    def has_written_address() -> bool:
+        return server_file.exists() and "}" in server_file.read_text()
+
     with subprocess.Popen(
         [program, "--headless", "--remote-debugging-port=0", "--profile", str(profile)],
         stdout=subprocess.DEVNULL,
@@ -68,11 +72,12 @@ def firefox(program: str, profile: Path) -> Generator[Firefox]:
         start_new_session=True,
     ) as process:
         try:
-            eventually(lambda: told.exists() and "}" in told.read_text(), "it listens", TIMEOUT_S)
-            address = "ws://{ws_host}:{ws_port}/session".format(**json.loads(told.read_text()))
+            eventually(has_written_address, "it listens", TIMEOUT_S)
+            server = json.loads(server_file.read_text())
+            address = "ws://{ws_host}:{ws_port}/session".format(**server)
             with connect(
                 address, proxy=None, max_size=None, open_timeout=TIMEOUT_S, ping_interval=None
-            ) as line:
-                yield Firefox(line)
+            ) as connection:
+                yield Firefox(connection)
         finally:
             os.killpg(process.pid, signal.SIGKILL)

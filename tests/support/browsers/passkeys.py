@@ -28,10 +28,13 @@ class SoftPasskey:
         self.origin = origin
         self.flags = PRESENT | VERIFIED
         self.count = 0
-        self._id, self.key = secrets.token_bytes(16), Ed25519PrivateKey.generate()
+        self._id = secrets.token_bytes(16)
+        self.key = Ed25519PrivateKey.generate()
         self.id = bytes_to_base64url(self._id)
 
     def create(self, options: dict[str, Any]) -> str:
+        """Return the credential that `navigator.credentials.create` would, as JSON."""
+        # A COSE key: type OKP, algorithm EdDSA, curve Ed25519, and the public bytes.
         public_key = cbor2.dumps({1: 1, 3: -8, -1: 6, -2: self.key.public_key().public_bytes_raw()})
         data = self._data(options["rp"]["id"], self.flags | HAS_CREDENTIAL)
         data += bytes(16) + len(self._id).to_bytes(2) + self._id + public_key
@@ -40,6 +43,7 @@ class SoftPasskey:
         return self._answer(clientDataJSON=client, attestationObject=attestation)
 
     def get(self, options: dict[str, Any]) -> str:
+        """Return the assertion that `navigator.credentials.get` would, as JSON."""
         client = self._client_data("get", options)
         data = self._data(options["rpId"], self.flags)
         signature = self.key.sign(data + sha256(client).digest())

@@ -1,4 +1,4 @@
-"""What keeps people from a page: who see, hear or move otherwise, or have a narrow window."""
+"""Accessibility checks of a page in a browser: axe-core's WCAG rules, and narrow windows."""
 
 from functools import cache
 from importlib import resources
@@ -23,40 +23,42 @@ _AXE = """(runOnly) =>
 
 
 def barriers(page: Page, picture: str, *shapes: str) -> list[str]:
-    """Return what axe-core finds, and what sticks out to the right of a narrow window.
+    """Return axe-core's violations, and the elements that overflow a narrow window.
 
     The page is checked in these `SHAPES`, or in all. `picture` names its screenshots. A shape
     that shows the same elements in the same colours as an earlier one has only its layout checked.
     """
     if page.evaluate("typeof axe === 'undefined'"):
         page.evaluate(_axe_source())
-    before = page.viewport_size
-    found = list[str]()
-    seen = set[str]()
+    original_size = page.viewport_size
+    findings = list[str]()
+    appearances = set[str]()
     for shape in shapes or SHAPES:
         size, scheme, rules = SHAPES[shape]
         page.set_viewport_size(size)
         page.emulate_media(color_scheme=scheme)
         save_picture(page, f"{shape}/{picture}")
-        looks = page.evaluate(_LOOKS)
-        for violation in page.evaluate(_AXE, LAYOUT_RULES if looks in seen else rules):
-            found += [f"{shape}: {violation['id']}: {node['html']}" for node in violation["nodes"]]
-        seen.add(looks)
+        appearance = page.evaluate(_LOOKS)
+        for violation in page.evaluate(_AXE, LAYOUT_RULES if appearance in appearances else rules):
+            findings += [
+                f"{shape}: {violation['id']}: {node['html']}" for node in violation["nodes"]
+            ]
+        appearances.add(appearance)
     page.emulate_media(color_scheme="light")
-    return found + _too_wide(page, then=before)
+    return findings + _too_wide(page, restore_to=original_size)
 
 
 def too_wide(page: Page, picture: str) -> list[str]:
-    """Return only what sticks out: enough for a page whose markup `barriers` has checked."""
+    """Return only the overflowing elements. Use it where `barriers` has checked the markup."""
     save_picture(page, f"phone/{picture}")
-    return _too_wide(page, then=page.viewport_size)
+    return _too_wide(page, restore_to=page.viewport_size)
 
 
-def _too_wide(page: Page, then: ViewportSize | None) -> list[str]:
+def _too_wide(page: Page, restore_to: ViewportSize | None) -> list[str]:
     page.set_viewport_size(NARROW)
-    found = [f"too wide: {each}" for each in page.evaluate(_TOO_WIDE)]
-    page.set_viewport_size(then or PHONE)
-    return found
+    findings = [f"too wide: {element}" for element in page.evaluate(_TOO_WIDE)]
+    page.set_viewport_size(restore_to or PHONE)
+    return findings
 
 
 @cache
@@ -65,20 +67,20 @@ def _axe_source() -> str:
 
 
 # Large text needs less contrast: from 18 points, or from 14 if it is bold.
-_LOOKS = """() => [...document.querySelectorAll("body, body *")].map((each) => {
-  if (!each.checkVisibility({ visibilityProperty: true })) return "";
-  const { color, background, opacity, clipPath, fontSize, fontWeight } = getComputedStyle(each);
+_LOOKS = """() => [...document.querySelectorAll("body, body *")].map((element) => {
+  if (!element.checkVisibility({ visibilityProperty: true })) return "";
+  const { color, background, opacity, clipPath, fontSize, fontWeight } = getComputedStyle(element);
   const isLarge = parseFloat(fontSize) * 0.75 >= (fontWeight >= 700 ? 14 : 18);
   return [color, background, opacity, clipPath, isLarge];
 }).join()"""
-# Letters and lines stand as far apart as a reader may want them (WCAG 2.2, 1.4.12).
+# It first applies the widest text spacing that a page must allow (WCAG 2.2, 1.4.12).
 _TOO_WIDE = """() => {
   const style = document.body.style;
   Object.assign(style, { letterSpacing: ".12em", lineHeight: "1.5", wordSpacing: ".16em" });
   const root = document.scrollingElement;
   const isTooWide = root.scrollWidth > root.clientWidth;
-  const sticksOut = (each) => each.getBoundingClientRect().right > root.clientWidth + 1;
-  const found = isTooWide ? [...document.querySelectorAll("body *")].filter(sticksOut) : [];
+  const sticksOut = (element) => element.getBoundingClientRect().right > root.clientWidth + 1;
+  const overflowing = isTooWide ? [...document.querySelectorAll("body *")].filter(sticksOut) : [];
   Object.assign(style, { letterSpacing: "", lineHeight: "", wordSpacing: "" });
-  return found.map((each) => each.outerHTML.slice(0, 200));
+  return overflowing.map((element) => element.outerHTML.slice(0, 200));
 }"""

@@ -1,4 +1,4 @@
-"""A student council's servers behind Caddy, with the university's provider on another site."""
+"""A deployment for tests of single sign-on: Quorate behind Caddy, and a real OpenID provider."""
 
 import os
 import re
@@ -51,21 +51,23 @@ trusted_proxies = ["127.0.0.1"]
 
 
 class Campus(ExitStack):
-    """A node, a web server, and two desks that share an office. The second is not started.
+    """A node, a web server, and two desks that share an office. A test starts the second desk.
 
-    `desks` has the running ones by number. `secrets` has what must be in no log.
+    `desks` has the running desks by number. `secrets` collects values that no log may contain.
     """
 
     def __init__(self, folder: Path) -> None:
         super().__init__()
-        self.folder, self._port = folder, free_ports(6)
-        self.site, self.desk, self.portal = (f"https://{each}:{self._port}" for each in _HOSTS)
+        self.folder = folder
+        self._port = free_ports(6)  # the proxy's, followed by one for each `_listener`
+        self.site, self.desk, self.portal = (f"https://{host}:{self._port}" for host in _HOSTS)
         self.desks: dict[int, programs.Process] = {}
         self.secrets: set[str] = set()
 
     def start(self, nodes: int = 1) -> Self:
-        """Start everything. The provider has the settings that it proposes, and no user."""
-        if (caddy := shutil.which("caddy")) is None:
+        """Start everything. The provider has its default settings, and no user."""
+        caddy = shutil.which("caddy")
+        if caddy is None:
             pytest.skip("needs Debian's package caddy")
         folder = self.folder
         redirect = f"{self.portal}/sign-in/callback"
@@ -94,6 +96,7 @@ class Campus(ExitStack):
         return self
 
     def _listener(self, number: int) -> str:
+        """Return an address behind the proxy: 1 web server, 2 and 4 desks, 3 and 5 portals."""
         return f"127.0.0.1:{self._port + number}"
 
     def start_desk(self, number: int) -> None:
@@ -101,9 +104,15 @@ class Campus(ExitStack):
         listen = self._listener(2 * number)
         public = self._listener(2 * number + 1)
         self.desks[number] = programs.start(
-            *("quorate", "desk", f"--cluster={self.folder / 'cluster'}", f"--site={self.site}"),
-            *(f"--folder={self.folder}/desk{number}", f"--public-url={self.desk}"),
-            *(f"--listen={listen}", f"--portal-url={self.portal}", f"--portal-listen={public}"),
+            "quorate",
+            "desk",
+            f"--cluster={self.folder / 'cluster'}",
+            f"--site={self.site}",
+            f"--folder={self.folder}/desk{number}",
+            f"--public-url={self.desk}",
+            f"--listen={listen}",
+            f"--portal-url={self.portal}",
+            f"--portal-listen={public}",
             log=self.folder / f"desk{number}.log",
         )
         self.callback(programs.kill_group, self.desks[number])
@@ -117,15 +126,18 @@ class Campus(ExitStack):
 
     def run(self, line: str) -> str:
         """Run a command in the first desk's folder, and return its output."""
-        own = {"QUORATE_CLUSTER": str(self.folder / "cluster"), "XDG_STATE_HOME": str(self.folder)}
+        variables = {
+            "QUORATE_CLUSTER": str(self.folder / "cluster"),
+            "XDG_STATE_HOME": str(self.folder),
+        }
         words = shlex.split(line)
         folder = self.folder / "desk1"
-        done = programs.run("quorate", *words, cwd=folder, env=os.environ | own)
-        assert done.returncode == 0, done.stdout + done.stderr
-        return done.stdout
+        process = programs.run("quorate", *words, cwd=folder, env=os.environ | variables)
+        assert process.returncode == 0, process.stdout + process.stderr
+        return process.stdout
 
     def get(self, url: str, cookie: str = "", *, port: int = 0) -> httpx2.Response:
-        """Ask the proxy, or the server at `port`. Follow no redirect."""
+        """Send a GET to the proxy, or to the server at `port`. Follow no redirect."""
         parts = urlsplit(url)
         origin = f"http://127.0.0.1:{port}" if port else f"https://127.0.0.1:{self._port}"
         with httpx2.Client(verify=False, trust_env=False, timeout=60) as client:
@@ -151,19 +163,19 @@ class Campus(ExitStack):
         return link or re.findall('data-outcome="([^"]+)"', answer.text)[0]
 
     def sign_in(self, user: str, name: str) -> str:
-        """Both of the above, as one of the provider's users."""
+        """Run `begin` and `finish` as one of the provider's users."""
         url, cookie = self.begin(name)
         return self.finish(self.provider.authorize(url, user), cookie)
 
     def note_secrets(self, *urls: str) -> None:
-        """Add the codes and the like in these addresses to `secrets`."""
+        """Add the secret parameters of these URLs to `secrets`."""
         for parts in map(urlsplit, urls):
             fields = dict(parse_qsl(f"{parts.query}&{parts.fragment}"))
-            self.secrets |= {
-                fields[it] for it in ("code", "state", "nonce", "test") if it in fields
-            }
+            for name in ("code", "state", "nonce", "test"):
+                if name in fields:
+                    self.secrets.add(fields[name])
 
     def logs(self) -> str:
         """Return what the desks, the web server and the node have printed."""
         files = (*self.folder.glob("*.log"), *self.folder.glob("cluster/*.log"))
-        return "\n".join(each.read_text() for each in files)
+        return "\n".join(file.read_text() for file in files)

@@ -1,4 +1,4 @@
-"""A council that votes: three real nodes, three web servers, voters with codes on letters."""
+"""A deployment for tests of voters' pages: three real nodes, three web servers, and voters."""
 
 import json
 import secrets
@@ -46,14 +46,14 @@ KINDS = (
     Question("colours", "Points for the colours", ("blue", "green"), "score", max=2),
 )
 """A question of each kind."""
-_OURS = """\
+_WEB_SETTINGS = """\
 cluster = "cluster/cluster.toml"
 listen = "{listen}"
 site_urls = {site_urls}
 organisation = "Rowing Club Rheintal"
 contact = "Ask Ann: 0123 456 789"
 """
-_HTTPS = """\
+_HTTPS_SETTINGS = """\
 certificate = "web.pem"
 key = "web.key"
 cookie_domain = "{cookie_domain}"
@@ -61,11 +61,17 @@ cookie_domain = "{cookie_domain}"
 
 
 class Council:
-    """See above. `site_urls`: the addresses; `codes`: what is on the letters, by name.
+    """Runs the nodes and web servers inside `with`, and acts as their officer.
 
-    With three `hosts` (see `support.pages.https`) the web servers use HTTPS under these names.
-    A change of `cookie_domain` applies to the web servers that are started after it.
-    `names` are enrolled besides the numbered `voters`; their codes need the name, as old ones do.
+    Args:
+        voters: How many numbered voters are enrolled.
+        hosts: Three names from `support.pages.https`. With them, the web servers use HTTPS.
+        cookie_domain: The web servers' setting. A later change applies to those started after it.
+        names: Further voters. Like those of old letters, their codes work only with the name.
+
+    Attributes:
+        site_urls: The web servers' addresses.
+        codes: Each voter's code, by name.
     """
 
     def __init__(
@@ -82,21 +88,23 @@ class Council:
         self._folder = folder
         self._with_old_letters = names
         self.cluster = LocalCluster(folder / "cluster")
-        usual = [f"Zoë Ünsal {number}" for number in range(voters)]
+        numbered = [f"Zoë Ünsal {number}" for number in range(voters)]
         self.codes = {
-            name: make_code(secrets.token_bytes(RANDOM_BYTES)) for name in (*usual, *names)
+            name: make_code(secrets.token_bytes(RANDOM_BYTES)) for name in (*numbered, *names)
         }
         self.site_urls: list[str] = []
-        self._next = cycle(usual)  # who logs in too often in a minute has to wait
-        self._thread = ThreadPoolExecutor(1)  # a test with a browser has an event loop in its own
+        # Voters take turns, because logins are rate-limited for each voter.
+        self._next = cycle(numbered)
+        # The client needs its own thread: Playwright runs an event loop in the test's.
+        self._thread = ThreadPoolExecutor(1)
         self._processes: dict[str, programs.Process] = {}
 
     def __enter__(self) -> Self:
         self.cluster.__enter__()
         try:
-            first = free_ports(3)
+            first_port = free_ports(3)
             origins = [f"https://{host}" for host in self._hosts] or ["http://127.0.0.1"] * 3
-            self.site_urls = [f"{origin}:{port}" for port, origin in enumerate(origins, first)]
+            self.site_urls = [f"{origin}:{port}" for port, origin in enumerate(origins, first_port)]
             if self._hosts:
                 write_certificate(self._folder, self._hosts)
             for site_url in self.site_urls:
@@ -124,7 +132,7 @@ class Council:
         self.cluster.__exit__(kind, error, trace)
 
     def office(self, task: Callable[[Client], T]) -> T:
-        """Let an officer do something, and return what came of it."""
+        """Call `task` with the officer's client, in that client's thread, and return its result."""
         return self._thread.submit(lambda: task(self._officer)).result()
 
     def _enroll(self) -> None:
@@ -167,15 +175,14 @@ class Council:
         )
 
     def results(self, election: str) -> list[Result]:
-        """Return what was counted, question by question, once the election is over."""
-        asked = self.office(
-            lambda client: client.get_election_details(election)
-        ).definition.questions
-        told = json.loads(self.office(lambda client: client.wait_results(election)).result)
-        return list(map(Result.from_json, asked, told["questions"]))
+        """Wait until the election is over, and return the result of each question."""
+        details = self.office(lambda client: client.get_election_details(election))
+        reply = self.office(lambda client: client.wait_results(election))
+        results = json.loads(reply.result)["questions"]
+        return list(map(Result.from_json, details.definition.questions, results))
 
     def someone(self, at: int = 0) -> Visitor:
-        """Return the next voter, before that web server."""
+        """Return the next voter, who uses the web server with the index `at`."""
         name = next(self._next)
         return Visitor(self.site_urls[at], name, self.codes[name])
 
@@ -183,9 +190,9 @@ class Council:
         """Start the process of a web server."""
         port = urlsplit(site_url).port
         config = self._folder / f"{port}.toml"
-        settings = _OURS.format(listen=f"127.0.0.1:{port}", site_urls=self.site_urls)
+        settings = _WEB_SETTINGS.format(listen=f"127.0.0.1:{port}", site_urls=self.site_urls)
         if self._hosts:
-            settings += _HTTPS.format(cookie_domain=self.cookie_domain)
+            settings += _HTTPS_SETTINGS.format(cookie_domain=self.cookie_domain)
         config.write_text(settings)
         log = self.log(site_url)
         self._processes[site_url] = programs.start("quorate-web", "--config", config, log=log)
@@ -201,11 +208,11 @@ class Council:
         }
 
     def log(self, site_url: str) -> Path:
-        """Return where a web server's output goes."""
+        """Return the path of a web server's log."""
         return self._folder / f"{site_url.rpartition(':')[2]}.log"
 
     def wait_open(self, site_url: str) -> None:
-        """Wait until ballots can be cast there."""
+        """Wait until a web server reports that it is ready."""
         eventually(partial(self._is_open, site_url), f"{site_url} is open", _START_S)
 
     def _is_open(self, site_url: str) -> bool:
@@ -215,11 +222,11 @@ class Council:
                 connection.request("GET", "/ready", headers={"Host": urlsplit(site_url).netloc})
                 with connection.getresponse() as answer:
                     return answer.status == 200
-        except (OSError, HTTPException):  # who finds no place is hung up on
+        except (OSError, HTTPException):  # a server at its connection limit hangs up
             return False
 
     def kill(self, site_url: str) -> None:
-        """Let a web server die."""
+        """SIGKILL a web server, and wait until it is gone."""
         process = self._processes.pop(site_url)
         process.kill()
         process.wait()

@@ -1,4 +1,4 @@
-"""What may die under a voter, and comes back afterwards."""
+"""Failures of nodes and web servers that a voter must survive. Each lasts for a `with` block."""
 
 import signal
 from collections.abc import Callable, Generator, Mapping
@@ -10,7 +10,8 @@ from support.pages.council import Council
 @contextmanager
 def _node_killed(council: Council, *, is_leader: bool) -> Generator[None]:
     leader = council.cluster.leader()
-    name = next(each for each in council.cluster.names if (each == leader) == is_leader)
+    followers = [node for node in council.cluster.names if node != leader]
+    name = leader if is_leader else followers[0]
     council.cluster.kill(name)
     try:
         yield
@@ -56,4 +57,4 @@ DEATHS: Mapping[str, Death] = {
     "this web server is killed": _web_server_killed,
     "this web server is frozen": _web_server_frozen,
 }
-"""Each while it lasts. Voters are at the first web server."""
+"""The failures by description. "This web server" is the first one, which voters use."""

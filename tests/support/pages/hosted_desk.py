@@ -1,4 +1,4 @@
-"""An officer at a hosted desk, in Chromium, whose passkeys are in its virtual authenticator."""
+"""Enrols an officer at a hosted desk and signs them in, with Chromium's virtual authenticator."""
 
 from typing import Any
 
@@ -16,8 +16,13 @@ class Authenticator:
     def __init__(self, page: Page, transport: str = "internal") -> None:
         self._devtools = page.context.new_cdp_session(page)
         self._devtools.send("WebAuthn.enable", {"enableUI": False})
-        options = {"protocol": "ctap2", "transport": transport, "hasResidentKey": True}
-        options |= {"hasUserVerification": True, "isUserVerified": True}
+        options = {
+            "protocol": "ctap2",
+            "transport": transport,
+            "hasResidentKey": True,
+            "hasUserVerification": True,
+            "isUserVerified": True,
+        }
         self._id = self._devtools.send("WebAuthn.addVirtualAuthenticator", {"options": options})
 
     def passkeys(self) -> list[dict[str, Any]]:

@@ -44,5 +44,6 @@ def connect(address: str, timeout_s: float) -> HTTPConnection:
     if parts.scheme == "http":
         return HTTPConnection(parts.netloc, timeout=timeout_s)
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
-    context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
+    context.check_hostname = False
+    context.verify_mode = ssl.CERT_NONE
     return HTTPSConnection("127.0.0.1", parts.port, timeout=timeout_s, context=context)

@@ -20,8 +20,14 @@ SOCKET_CALLS = {"x86_64": 41, "aarch64": 198}
 PR_SET_SECCOMP = 22
 PR_SET_NO_NEW_PRIVS = 38
 SECCOMP_MODE_FILTER = 2
-LOAD, SKIP_UNLESS, RETURN = 0x20, 0x15, 0x06  # classic BPF
-CALL, FIRST_ARGUMENT = 0, 16  # offsets in `seccomp_data`
+# Opcodes of classic BPF.
+LOAD = 0x20
+SKIP_UNLESS = 0x15
+RETURN = 0x06
+# Offsets in `seccomp_data`.
+CALL = 0
+FIRST_ARGUMENT = 16
+# A filter's return values.
 ALLOW = 0x7FFF0000
 FAIL = 0x00050000
 
@@ -47,7 +53,7 @@ def refuse_netlink(socket_call: int) -> None:
 def join_features(arguments: list[str]) -> list[str]:
     """Return the arguments with a last `--disable-features` that has the features of all."""
     flag = "--disable-features="
-    lists = [each.removeprefix(flag) for each in arguments if each.startswith(flag)]
+    lists = [argument.removeprefix(flag) for argument in arguments if argument.startswith(flag)]
     return [*arguments, flag + ",".join(lists)]
 
 

@@ -1,4 +1,4 @@
-"""A council's meeting, and a member's event stream as a program reads it."""
+"""A meeting in a `Council`, and a reader of a member's event stream that needs no browser."""
 
 import json
 import secrets
@@ -20,15 +20,17 @@ class Assembly:
     """A meeting that has begun. `terms` are those of `MeetingTerms`."""
 
     def __init__(self, council: Council, **terms: Any) -> None:
-        self.council, self.name = council, f"meeting {secrets.token_hex(4)}"
+        self.council = council
+        self.name = f"meeting {secrets.token_hex(4)}"
         self.page = f"/meeting?{urlencode({'name': self.name})}"
-        made = MeetingTerms(
+        meeting_terms = MeetingTerms(
             secrets.token_bytes(16), "General meeting", ("staff",), max_proxies=2, **terms
         )
-        assert council.office(lambda client: client.put_meeting(self.name, made))
+        assert council.office(lambda client: client.put_meeting(self.name, meeting_terms))
         assert council.office(lambda client: client.begin_meeting(self.name))
 
     def number(self, member: Visitor) -> int:
+        """Return a member's number on the roll."""
         return list(self.council.codes).index(member.name) + 1
 
     def enter(self, member: Visitor) -> Shown:
@@ -39,10 +41,12 @@ class Assembly:
     def admit(self, *members: Visitor) -> None:
         """Check members in at the door."""
         for number in map(self.number, members):
-            assert self.council.office(lambda client, n=number: client.set_attendance(self.name, n))
+            assert self.council.office(
+                lambda client, number=number: client.set_attendance(self.name, number)
+            )
 
     def give_proxy(self, member: Visitor, holder: Visitor) -> int:
-        """Return the card's number."""
+        """Let `holder` vote for `member`, and return the card's number."""
         numbers = self.number(member), self.number(holder)
         given = self.council.office(
             lambda client: client.give_proxy(self.name, *numbers, holder_code=holder.code)
@@ -66,7 +70,8 @@ class Stream:
     """A member's events from one web server, by their cookie or by `session`."""
 
     def __init__(self, assembly: Assembly, member: Visitor, *, at: int = 0, session: str = ""):
-        self._meeting, self._site_url = assembly.name, assembly.council.site_urls[at]
+        self._meeting = assembly.name
+        self._site_url = assembly.council.site_urls[at]
         self._headers = {
             "Host": urlsplit(self._site_url).netloc,
             "Origin": member.site_url,
@@ -92,10 +97,11 @@ class Stream:
         self._connection.close()
 
     def next(self, name: str, **wanted: object) -> dict[str, Any]:
-        """Return the next event of a name that has these values. Raises EOFError at the end."""
+        """Return the next event `name` with these values. Raise EOFError if the stream ends."""
         beats = 0
         while line := self.response.readline().decode():
-            beats += line == "event: beat\n"
+            if line == "event: beat\n":
+                beats += 1
             assert beats < 20, f"no {name} with {wanted}"
             if line == f"event: {name}\n":
                 data = json.loads(self.response.readline().removeprefix(b"data: "))

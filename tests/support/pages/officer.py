@@ -1,4 +1,8 @@
-"""An officer at her desk: opened in a terminal, and a walk through its pages in every state."""
+"""Starts an officer's desk, and tours its pages in every state in a browser.
+
+Each tour is a generator. It yields a page's name while the window shows that page, so the test can
+check it or take a screenshot.
+"""
 
 import json
 import secrets
@@ -20,17 +24,18 @@ from support.services.microsoft import APPLICATION, TENANT, USER, Microsoft
 
 SEALED = "The sealed one"
 _MISTAKES = "name,group\nSøren,\nJo,staff\nJo,staff\n"
-_HOLD_STILL = (  # no refresh
+# The desk does not refresh a hidden page.
+_HOLD_STILL = (
     "Object.defineProperty(document, 'hidden', { value: true, configurable: true }) && null"
 )
-_OPEN_ALL = "for (const each of document.querySelectorAll('details')) each.open = true"
+_OPEN_ALL = "for (const details of document.querySelectorAll('details')) details.open = true"
 
 
 @contextmanager
 def open_desk(folder: Path) -> Generator[str]:
-    """Open one with `quorate desk`, yield its link, and close it with Ctrl-C.
+    """Run `quorate desk` in `folder`, yield its link, and close it with Ctrl-C.
 
-    `folder`: where she types that, with her cluster's folder `cluster` in it.
+    The cluster's folder must be `cluster` inside `folder`.
     """
     with programs.desk("--no-browser", "--json", cwd=folder) as (process, line):
         yield json.loads(line)["link"]
@@ -38,7 +43,7 @@ def open_desk(folder: Path) -> Generator[str]:
 
 
 def tour_of_desk(window: Window, secret: str, held: Elections, council: Council) -> Iterator[str]:
-    """Go from page to page; yield what each is while the window shows it."""
+    """Visit every page of the desk, and yield its name while the window shows it."""
     page = window.page
     name = f"tour {secrets.token_hex(4)}"
     window.open("/")
@@ -48,7 +53,7 @@ def tour_of_desk(window: Window, secret: str, held: Elections, council: Council)
     yield "elections"
     yield from _setting_up(window)
     yield from _drafting(window, name)
-    for path, what in {
+    states_by_path = {
         f"/election?name={held.open}": "election, open",
         f"/election?name={held.coming}": "election, not open yet",
         f"/election?name={held.over}": "election, over",
@@ -70,11 +75,12 @@ def tour_of_desk(window: Window, secret: str, held: Elections, council: Council)
         "/off-site-backups": "off-site backups",
         "/preflight": "check before opening",
         "/nothing": "no such page",
-    }.items():
+    }
+    for path, state in states_by_path.items():
         window.open(path)
         page.evaluate(_HOLD_STILL)
         page.evaluate(_OPEN_ALL)
-        yield what
+        yield state
     window.open(f"/election?name={SEALED}")
     page.evaluate(_OPEN_ALL)
     window.press("form[action='/sealed/lengthen'] button")
@@ -97,18 +103,18 @@ def _setting_up(window: Window) -> Iterator[str]:
 
 
 def _drafting(window: Window, name: str) -> Iterator[str]:
-    page, save = window.page, "#election .save button"
+    page = window.page
+    save = "#election .save button"
     window.open("/draft/templates")
     yield "templates"
     window.press("a[href$='template=ranked']")
     texts = {"title": name, "q0.text": "Who?", "q0.choices": "Ann\nBen\nCyn", "q0.seats": "2"}
     for field, text in texts.items():
         page.fill(f"[name='{field}']", text)
-    page.wait_for_selector(
-        "#ballot-preview .hint >> text=/\\b2 (seats|Sitze|Plätze)/"
-    )  # as she types
+    # The preview follows the typing.
+    page.wait_for_selector("#ballot-preview .hint >> text=/\\b2 (seats|Sitze|Plätze)/")
     page.click("button[value=add-motion]")
-    page.wait_for_selector("[name='q1.text']:focus")  # she keeps her place
+    page.wait_for_selector("[name='q1.text']:focus")  # the focus moves to the new question
     page.fill("[name='q1.text']", "Raise the fee?")
     page.check("[name=sealed][value=no]")
     yield "new election"
@@ -147,7 +153,7 @@ def _keeping_the_roll(window: Window, name: str) -> Iterator[str]:
     def upload(content: str) -> None:
         window.open("/roll/import")
         file = {"name": "list.csv", "mimeType": "text/csv", "buffer": content.encode("cp1252")}
-        page.set_input_files("#file", file)  # type: ignore[arg-type] # a dict is one, too
+        page.set_input_files("#file", file)  # type: ignore[arg-type] # a dict is a FilePayload
         window.press("form[action='/roll/upload'] button")
 
     upload(_MISTAKES)
@@ -195,7 +201,7 @@ def _keeping_the_roll(window: Window, name: str) -> Iterator[str]:
 def _signing_in_to_microsoft(window: Window, folder: Path) -> Iterator[str]:
     page = window.page
     former = Organisation.load(folder)
-    with TemporaryDirectory() as own, Microsoft(Path(own)) as microsoft:
+    with TemporaryDirectory() as scratch, Microsoft(Path(scratch)) as microsoft:
         save_cloud(folder, microsoft.cloud)
         microsoft.answer = None
         window.open("/settings/mail")
@@ -304,17 +310,17 @@ def _meeting(window: Window, title: str, council: Council) -> Iterator[str]:
     yield "meeting's codes"
     file = council.cluster.folder.parent / "letters.csv"
     [letter] = council.office(
-        lambda it: Electorate.of(it, open_codes(file), name).letters([holder])
+        lambda client: Electorate.of(client, open_codes(file), name).letters([holder])
     )
     vote = council.office(lambda client: client.get_meeting(name)).current.name
     assert council.office(
-        lambda it: it.cast_vote(vote, [[0]], by=it.voter_by_code(code=letter.code))
+        lambda client: client.cast_vote(vote, [[0]], by=client.voter_by_code(code=letter.code))
     )
     show("/projector", "progress[value='1']")
     yield "projector, voting"
     council.office(lambda client: client.close_election(vote))
     page.evaluate("delete document.hidden")
-    page.wait_for_selector(".verdict")  # it follows by itself
+    page.wait_for_selector(".verdict")  # the projector refreshes by itself
     yield "projector, result"
     show("", ".verdict")
     yield "meeting, result"

@@ -1,4 +1,4 @@
-"""An officer whose browser runs no scripts: she reads pages, follows links and presses buttons."""
+"""An officer at the desk without scripts, who reads pages, follows links and presses buttons."""
 
 from collections.abc import Generator
 from contextlib import contextmanager
@@ -11,37 +11,42 @@ from support.pages.parsing import Form, Given, Reader
 
 
 class DeskPage(Reader):
-    """A page of the desk. `buttons` has each one's words, its form, and what it adds to that."""
+    """A page of the desk. `buttons` has each button's label, form, and own name and value."""
 
     def __init__(self, page: str) -> None:
         self.buttons: list[tuple[str, Form, dict[str, list[str]]]] = []
         super().__init__(page)
 
     def handle_startendtag(self, tag: str, attrs: list[tuple[str, str | None]]) -> None:
-        """Skip the parts of pictures."""
+        """Skip self-closing tags, which are the shapes of inline images."""
 
     def handle_endtag(self, tag: str) -> None:
         """Also take text areas, and the values of buttons."""
-        has = self._open[-1][1]
-        said = self._said[len(self._open)]
+        _, attributes = self._open[-1]
+        text = self._text_by_depth[len(self._open)]
         if tag == "textarea":
-            self.forms[-1].fields[has["name"]] = [said]
-            self.forms[-1].offered[has["name"]] = set()
-        if has.get("type") == "button" or (tag == "option" and self._open[-2][0] == "datalist"):
+            self.forms[-1].fields[attributes["name"]] = [text]
+            self.forms[-1].offered[attributes["name"]] = set()
+        if attributes.get("type") == "button" or (
+            tag == "option" and self._open[-2][0] == "datalist"
+        ):
             self._open.pop()  # neither is sent
             return
         if tag == "button":
-            own = {has["name"]: [has["value"]]} if "name" in has else {}
-            self.buttons.append((" ".join(said.split()), self.forms[-1], own))
+            button_fields = (
+                {attributes["name"]: [attributes["value"]]} if "name" in attributes else {}
+            )
+            self.buttons.append((" ".join(text.split()), self.forms[-1], button_fields))
         super().handle_endtag(tag)
 
 
 class Officer:
-    """`page` is what she has before her."""
+    """Uses the desk through an HTTP client. `page` is the page that it shows now."""
 
     def __init__(self, browser: httpx2.Client) -> None:
         self.browser = browser
-        self.url, self.page = "", DeskPage("")
+        self.url = ""
+        self.page = DeskPage("")
 
     @property
     def text(self) -> str:
@@ -58,16 +63,20 @@ class Officer:
 
     def press(self, button: str, given: Given | None = None, *, times: int = 1) -> str:
         """Fill in the form of the first button that begins with these words, and send it."""
-        found = [each for each in self.page.buttons if each[0].startswith(button)]
-        assert found, f"{button!r} is none of {[each[0] for each in self.page.buttons]}"
-        _, form, own = found[0]
+        matches = [
+            (form, fields) for label, form, fields in self.page.buttons if label.startswith(button)
+        ]
+        assert matches, f"{button!r} is none of {[label for label, _, _ in self.page.buttons]}"
+        form, button_fields = matches[0]
         for _ in range(times):
-            self._show(self.browser.post(form.action, data=form.filled(given or {}) | own))
+            data = form.filled(given or {}) | button_fields
+            self._show(self.browser.post(form.action, data=data))
         return self.text
 
     def _show(self, response: httpx2.Response) -> str:
         assert response.status_code < 500, response.text
-        self.url, self.page = str(response.url), DeskPage(response.text)
+        self.url = str(response.url)
+        self.page = DeskPage(response.text)
         return self.text
 
 
@@ -75,9 +84,9 @@ class Officer:
 def officer_at_desk(folder: Path) -> Generator[Officer]:
     """Start a desk in the folder, and log in."""
     with open_desk(folder) as link:
-        here, _, secret = link.partition("/#")
+        origin, _, secret = link.partition("/#")
         with httpx2.Client(
-            base_url=here, headers={"Origin": here}, follow_redirects=True, timeout=60
+            base_url=origin, headers={"Origin": origin}, follow_redirects=True, timeout=60
         ) as browser:
             assert browser.post("/open", data={"secret": secret}).status_code == 200
             yield Officer(browser)

@@ -1,7 +1,7 @@
 """A voter with a browser that has no script: it keeps cookies, follows links, and sends forms.
 
-A page stays as it was when it was shown. So the button "back" is to use an older one, a second tab
-is to keep two, and another web server is to send a form there.
+A `Shown` page never changes. To go back, a test uses an older page. For a second tab it keeps two,
+and to switch web servers it passes `at` to `press`.
 """
 
 from dataclasses import dataclass
@@ -14,15 +14,15 @@ from support.pages.https import connect
 from support.pages.parsing import Form, Given, Reader
 
 TIMEOUT_S = 60.0
+# The labels of buttons.
 CHECK = "Check my ballot"
 CAST = "Cast my ballot"
-"""Buttons."""
 NOTHING: Given = MappingProxyType({})
 
 
 @dataclass(frozen=True, slots=True)
 class Shown:
-    """A page as a browser shows it. `at`: its address."""
+    """A page as a browser shows it. `at` is its address."""
 
     at: str
     status: int
@@ -31,21 +31,21 @@ class Shown:
 
     @property
     def title(self) -> str:
-        """What the tab says, without whose page it is."""
+        """The page's title, without the site's name."""
         return self.page.title.rpartition(" \N{EN DASH} ")[0]
 
     @property
     def text(self) -> str:
-        """All its words, a blank between two."""
+        """The page's text, with single spaces between words."""
         return " ".join(self.page.text.split())
 
     def form(self, action: str) -> Form:
-        """Return the form that is sent there."""
+        """Return the form with this `action`."""
         return next(form for form in self.page.forms if form.action == action)
 
 
 class Visitor:
-    """Somebody before a browser, at one of the web servers, with her letter."""
+    """A voter with a name and a code, who uses one of the web servers."""
 
     def __init__(self, site_url: str, name: str, code: str) -> None:
         self.site_url = site_url
@@ -55,49 +55,52 @@ class Visitor:
         self.timeout_s = TIMEOUT_S
 
     def get(self, address: str) -> Shown:
-        """Open an address, as seen from the web server."""
+        """Open an address, which may be relative to the web server."""
         return self._ask("GET", urljoin(self.site_url, address), "", {})
 
     def follow(self, shown: Shown, words: str) -> Shown:
-        """Follow the link of these words."""
+        """Follow the link with this text."""
         return self._ask("GET", urljoin(shown.at, shown.page.links[words]), "", {})
 
     def press(self, shown: Shown, words: str, given: Given = NOTHING, *, at: str = "") -> Shown:
-        """Press a button, after filling in its form. `at`: another web server to send it to."""
+        """Fill in a button's form, and press it. `at` sends the form to another web server."""
         form = next(form for form in shown.page.forms if words in form.buttons)
-        to = urljoin(at or shown.at, form.buttons[words] or shown.at)
-        return self._ask("POST", to, urlencode(form.filled(given), doseq=True), origin_of(shown))
+        address = urljoin(at or shown.at, form.buttons[words] or shown.at)
+        body = urlencode(form.filled(given), doseq=True)
+        return self._ask("POST", address, body, origin_of(shown))
 
     @property
     def letter(self) -> Given:
-        """What is on it."""
+        """The voter's name and code, as fields of the login form."""
         return {"name": self.name, "code": self.code}
 
     def log_in(self, election: str = "") -> Shown:
-        """Type what is on the letter; go to that election's ballot, or to the list of them."""
-        asked = self.get(f"/?{urlencode({'next': election})}" if election else "/")
+        """Log in, and return that election's ballot, or the list of elections."""
+        login_page = self.get(f"/?{urlencode({'next': election})}" if election else "/")
         words = "Go to my ballot" if election else "See what I can vote on"
-        return self.press(asked, words, self.letter)
+        return self.press(login_page, words, self.letter)
 
     def review(self, election: str, given: Given) -> Shown:
         """Log in and fill in a ballot, as far as the page on which it is cast."""
         return self.press(self.log_in(election), CHECK, given)
 
     def cast(self, election: str, given: Given) -> Shown:
-        """Do all of it; return the receipt, or why there is none."""
+        """Log in, fill in a ballot and cast it. Return the receipt, or the page that refuses."""
         return self.press(self.review(election, given), CAST)
 
     def _ask(self, method: str, address: str, body: str, headers: dict[str, str]) -> Shown:
-        to = urlsplit(address)
+        url = urlsplit(address)
         connection = self._connect(address)
-        sent = headers | {"Accept-Language": "en", "Host": to.netloc}
+        request_headers = headers | {"Accept-Language": "en", "Host": url.netloc}
         if self.cookies:
-            sent["Cookie"] = "; ".join(f"{name}={value}" for name, value in self.cookies.items())
+            request_headers["Cookie"] = "; ".join(
+                f"{name}={value}" for name, value in self.cookies.items()
+            )
         if body or method == "POST":
-            sent["Content-Type"] = "application/x-www-form-urlencoded"
-        path = to.path + (f"?{to.query}" if to.query else "")
+            request_headers["Content-Type"] = "application/x-www-form-urlencoded"
+        path = url.path + (f"?{url.query}" if url.query else "")
         try:
-            connection.request(method, path, body or None, sent)
+            connection.request(method, path, body or None, request_headers)
             answer = connection.getresponse()
             page = answer.read().decode()
         finally:
@@ -120,6 +123,6 @@ class Visitor:
 
 
 def origin_of(shown: Shown) -> dict[str, str]:
-    """Return what a browser says of the page that a form was on."""
+    """Return the Origin header that a browser sends with a form of this page."""
     parts = urlsplit(shown.at)
     return {"Origin": f"{parts.scheme}://{parts.netloc}"}

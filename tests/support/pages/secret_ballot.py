@@ -55,7 +55,7 @@ def open_draft(window, backup):
 def links_of_letters(window, title):
     """Print an election's letters, and return the link on each by the member's name."""
     page = window.open(f"/letters?election={title}")
-    page.evaluate("for (const each of document.querySelectorAll('details')) each.open = true")
+    page.evaluate("for (const details of document.querySelectorAll('details')) details.open = true")
     for field, text in {"organisation": "Club", "contact": "Ida"}.items():
         page.fill(f"#{field}", text)
     page.check("[name=who][value=everybody]")

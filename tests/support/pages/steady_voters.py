@@ -13,7 +13,7 @@ import sys
 import time
 from contextlib import suppress
 from http.client import HTTPConnection, HTTPException, HTTPSConnection
-from itertools import count, takewhile
+from itertools import count
 from pathlib import Path
 from urllib.parse import urlsplit
 
@@ -41,11 +41,11 @@ class PublicVisitor(Visitor):
 
     def _connect(self, address: str) -> HTTPConnection:
         host = urlsplit(address).netloc
-        found = socket.gethostbyname_ex(host)[2]
-        for step in range(len(found)):
+        ip_addresses = socket.gethostbyname_ex(host)[2]
+        for step in range(len(ip_addresses)):
             with suppress(OSError):
-                at = found[(self._turn + step) % len(found)]
-                plain = socket.create_connection((at, 443), CONNECT_TIMEOUT_S)
+                ip_address = ip_addresses[(self._turn + step) % len(ip_addresses)]
+                plain = socket.create_connection((ip_address, 443), CONNECT_TIMEOUT_S)
                 plain.settimeout(self.timeout_s)
                 connection = HTTPSConnection(host, context=self._tls)
                 connection.sock = self._tls.wrap_socket(plain, server_hostname=host)
@@ -72,21 +72,26 @@ def _enroll(cluster: Path, first: int) -> dict[str, str]:
     with Client(cluster, timeout_s=60) as client:
         cluster_id = client.get_roll_head().cluster
         keys = {name: VoterKey.from_code(name, code, cluster_id) for name, code in codes.items()}
-        enroll(client, keys, {name: FIRST_NUMBER + at for at, name in enumerate(names, first)})
+        numbers = {name: FIRST_NUMBER + offset for offset, name in enumerate(names, first)}
+        enroll(client, keys, numbers)
     return codes
 
 
 def vote(site_url: str, cluster: Path, root: Path, stop: Path) -> None:
-    """Hold the election."""
+    """Announce an election, and cast one ballot after another until the file `stop` exists."""
     tls = ssl.create_default_context(cafile=root)
     definition = Definition(ELECTION, (QUESTION,), ("staff",), int((time.time() + 3600) * 1e6))
     codes = _enroll(cluster, 0)
     with Client(cluster) as client:
         assert client.put_draft(ELECTION, definition).outcome == ActionOutcome.DONE
         assert client.announce_election(ELECTION, definition).outcome == ActionOutcome.DONE
-    for turn in takewhile(lambda _: not stop.exists(), count()):
-        codes = codes or _enroll(cluster, turn)
-        voter = PublicVisitor(site_url, *codes.popitem(), tls, turn)
+    for turn in count():
+        if stop.exists():
+            break
+        if not codes:
+            codes = _enroll(cluster, turn)
+        name, code = codes.popitem()
+        voter = PublicVisitor(site_url, name, code, tls, turn)
         voter.timeout_s = 20
         receipt = voter.cast(ELECTION, {"q0": "0"})
         assert receipt.title == "Your ballot is counted", receipt.text

@@ -1,4 +1,4 @@
-"""A walk through every page in every state, as one voter sees them."""
+"""A tour of the voters' pages in every state, in a browser."""
 
 import time
 from collections.abc import Iterator
@@ -11,7 +11,7 @@ DAY_S = 86_400
 
 
 class Elections(NamedTuple):
-    """One of each kind, by name."""
+    """The names of four elections, one in each state."""
 
     open: str
     coming: str
@@ -20,13 +20,13 @@ class Elections(NamedTuple):
 
 
 def hold_elections(council: Council) -> Elections:
-    """Hold them; some have voted in those that are over."""
+    """Create an election in each state. The finished and the annulled one have ballots."""
     opens_us = int((time.time() + DAY_S) * 1e6)
     held = Elections(
-        council.announce(),
-        council.announce(seconds=2 * DAY_S, opens_us=opens_us),
-        council.announce(close_by_hand=True),
-        council.announce(),
+        open=council.announce(),
+        coming=council.announce(seconds=2 * DAY_S, opens_us=opens_us),
+        over=council.announce(close_by_hand=True),
+        annulled=council.announce(),
     )
     for number in range(3):
         answers: dict[str, str | list[str]] = {
@@ -34,8 +34,11 @@ def hold_elections(council: Council) -> Elections:
             "q1": ["0", "2"],
             "q2.0": "1",
             "q2.1": "2",
+            "q3.1": "1",
+            "q4.0": "1",
+            "q4.1": "2",
+            "q5.0": str(number),
         }
-        answers |= {"q3.1": "1", "q4.0": "1", "q4.1": "2", "q5.0": str(number)}
         council.someone().cast(held.over, answers)
     council.someone().cast(held.annulled, {"q0": "0"})
     council.close(held.over)
@@ -46,7 +49,7 @@ def hold_elections(council: Council) -> Elections:
 
 
 def tour(council: Council, window: Window, held: Elections) -> Iterator[str]:
-    """Go from page to page; yield what each is while the window shows it."""
+    """Visit every page, and yield its name while the window shows it."""
     voter = council.someone()
     page = window.page
     window.open("/")
@@ -70,7 +73,7 @@ def tour(council: Council, window: Window, held: Elections) -> Iterator[str]:
     window.press("#cast button")
     page.click("main > details > summary")
     yield "receipt"
-    for path, name in {
+    states_by_path = {
         "/elections": "elections, voted",
         f"/ballot?name={held.open}": "voted already",
         f"/ballot?name={held.coming}": "not open yet",
@@ -82,9 +85,11 @@ def tour(council: Council, window: Window, held: Elections) -> Iterator[str]:
         f"/small-print?name={held.open}": "small print",
         "/nothing": "no such page",
         "/check": "check",
-    }.items():
-        window.open(path).locator(".count").evaluate_all("all => all.map(it => it.open = true)")
-        yield name
+    }
+    for path, state in states_by_path.items():
+        counts = window.open(path).locator(".count")
+        counts.evaluate_all("counts => counts.map(details => details.open = true)")
+        yield state
     for field, text in {"election": held.open, "voter": voter.name, "ballot": "12"}.items():
         page.fill(f"#{field}", text)
     window.press("main form[action='/check'] button")

@@ -1,4 +1,4 @@
-"""A trustee who only clicks, and a relay in memory that can send the page anything."""
+"""Drives the trustees' page in a browser, against an in-memory relay that the test controls."""
 
 import json
 from pathlib import Path
@@ -31,8 +31,11 @@ def backup_file(seed: bytes, election_id: bytes) -> bytes:
 
 
 def seed_in(backup: bytes, password: str) -> bytes:
+    """Decrypt a backup file, and return the trustee's seed."""
     fields = json.loads(backup)
-    election_id, salt, sealed = (from_base64(fields[n]) for n in ("election", "salt", "sealed"))
+    election_id = from_base64(fields["election"])
+    salt = from_base64(fields["salt"])
+    sealed = from_base64(fields["sealed"])
     key = derive(password.encode(), salt, tag("trustee-backup"))
     return AESGCM(key).decrypt(bytes(12), sealed, election_id)
 
@@ -107,16 +110,18 @@ class MemoryRelay:
         self.record = b""
         self.received: list[bytes] = []
         self.openings: list[bytes] = []
-        self.is_down = self.is_closed = False
+        self.is_down = False
+        self.is_closed = False
         self._page = build(PACKAGE).content
 
     @classmethod
     def of(cls, election: SealedElection) -> "MemoryRelay":
         """Return the relay of an election that all trustees have accepted."""
-        d = election.definition
-        relay = cls(Draft(d.election_id, d.title, tuple(each.name for each in d.trustees)))
-        relay.definition = d
-        relay.files += [Accepted(d.e, each).written for each in election.accepts]
+        definition = election.definition
+        names = tuple(trustee.name for trustee in definition.trustees)
+        relay = cls(Draft(definition.election_id, definition.title, names))
+        relay.definition = definition
+        relay.files += [Accepted(definition.e, accept).written for accept in election.accepts]
         return relay
 
     def trustee(self, browser: Browser, number: int, locale: str = "en-GB") -> BrowserTrustee:
@@ -125,7 +130,7 @@ class MemoryRelay:
         return trustee
 
     def sent(self, kind: str) -> list[bytes]:
-        return [each for each in self.files if from_json(each)["kind"] == kind]
+        return [file for file in self.files if from_json(file)["kind"] == kind]
 
     def _answer(self, route: Route) -> None:
         request = route.request
@@ -138,7 +143,10 @@ class MemoryRelay:
             route.fulfill(status=503, headers=headers)
         elif body:
             self.received.append(body)
-            (self.openings if path == "relay/opening" else self.files).append(body)
+            if path == "relay/opening":
+                self.openings.append(body)
+            else:
+                self.files.append(body)
             route.fulfill(status=204, headers=headers)
         elif path == "relay/record":
             route.fulfill(body=self.record, headers=headers)

@@ -38,7 +38,7 @@ class WebServer:
         (folder / "web.toml").write_text(f'cluster = "cluster.toml"\nlisten = "{listen}"\n')
 
     def copy_files(self, cluster: Path) -> None:
-        """Bring it the cluster's current files."""
+        """Copy the cluster's current profile and CA certificate into the server's folder."""
         for name in ("cluster.toml", "ca.pem"):
             shutil.copy(cluster / name, self.folder)
 
@@ -53,7 +53,7 @@ class WebServer:
 
 
 def wait_ready(address: str) -> None:
-    """Wait until the web server there reaches its cluster."""
+    """Wait until the web server at this address reaches its cluster."""
 
     def is_ready() -> bool:
         with suppress(OSError, HTTPException), urlopen(f"{address}/ready", timeout=5):  # noqa: S310

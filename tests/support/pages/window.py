@@ -1,4 +1,4 @@
-"""A real browser's window before one of the web servers, and somebody who looks closely at it."""
+"""A browser window on one of the web servers, which records console messages and requests."""
 
 from collections.abc import Generator
 from contextlib import contextmanager
@@ -12,7 +12,7 @@ TIMEOUT_MS = 30_000
 PHONE = ViewportSize(width=390, height=800)
 DESKTOP = ViewportSize(width=1280, height=900)
 _STATUS = "Failed to load resource: the server responded with a status of 4"
-"""What Chromium writes when an answer says what is wrong: no mistake of the page."""
+"""How Chromium logs a 4xx response. Tests provoke those, so they are not the page's fault."""
 
 
 @contextmanager
@@ -33,12 +33,19 @@ def next_page(page: Page) -> Generator[None]:
 
 
 class Window:
-    """See above. `complaints`: what the browser wrote into its console; `sent`: all requests."""
+    """One page in its own browser context. `shape` overrides Playwright's context options.
+
+    `complaints` has the console's messages and the page's errors, and `sent` all requests.
+    """
 
     def __init__(self, browser: Browser, site_url: str, **shape: Any) -> None:
         self.site_url = site_url
-        usual: dict[str, Any] = {"viewport": PHONE, "locale": "en-GB", "ignore_https_errors": True}
-        self.context = browser.new_context(**usual | shape)
+        defaults: dict[str, Any] = {
+            "viewport": PHONE,
+            "locale": "en-GB",
+            "ignore_https_errors": True,
+        }
+        self.context = browser.new_context(**defaults | shape)
         self.context.set_default_timeout(TIMEOUT_MS)
         self.page = self.context.new_page()
         self.complaints: list[str] = []
@@ -57,7 +64,7 @@ class Window:
         return self.page
 
     def log_in(self, voter: Visitor) -> None:
-        """Type what is on a letter, and go where the form leads."""
+        """Submit the login form with a voter's name and code."""
         if not self.page.is_visible("#name"):
             self.page.click("#older-letter summary")
         self.page.fill("#name", voter.name)
