@@ -1,4 +1,4 @@
-"""A club with a code list, and its elections with an electorate. Nodes must be real."""
+"""Imports a club's members, and announces elections with an electorate, on real nodes."""
 
 from collections.abc import Iterable
 from datetime import UTC, datetime, timedelta
@@ -65,13 +65,15 @@ def announce(  # noqa: PLR0913, PLR0917 - as `write_election`
     settings: str = USUAL,
     group: str = "members",
 ) -> dict[str, str]:
-    """Announce a PLAIN or HELD election, wait until it is open, and return `codes_of` it."""
+    """Announce a `PLAIN` or `HELD` election, wait until it is open, and return its codes."""
     announce_file(client, write_election(folder, name, kind, settings, group))
     return codes_of(client, folder, name)
 
 
 def announce_file(client: Client, file: Path) -> None:
-    if (written := read_election_file(file)).sealed is None:
+    """Announce the election in a file, and wait until it is open."""
+    written = read_election_file(file)
+    if written.sealed is None:
         act = drafting.create(client, written, codes=open_codes(file.with_name(CODES_FILE)))
     else:
         act = announcing.announce(client, SetupFolder(file), makes_key=True).act
@@ -84,4 +86,4 @@ def codes_of(client: Client, folder: Path, name: str) -> dict[str, str]:
     """Return the current codes of an election or a meeting, by login id."""
     electorate = Electorate.of(client, open_codes(folder / CODES_FILE), name)
     assert electorate is not None
-    return {each.name: each.code for each in electorate.letters()}
+    return {letter.name: letter.code for letter in electorate.letters()}

@@ -23,7 +23,8 @@ class Entries:
     """The codes and keys of an electorate, and the changes that write it."""
 
     def __init__(self, cluster: bytes, names: Sequence[str], electorate_id: bytes = b"") -> None:
-        self.cluster, self.id = cluster, electorate_id or secrets.token_bytes(16)
+        self.cluster = cluster
+        self.id = electorate_id or secrets.token_bytes(16)
         self.numbers = {name: number for number, name in enumerate(names, 1)}
 
     def code(self, name: str, version: int = 1) -> str:
@@ -37,18 +38,20 @@ class Entries:
         """Return the addition of an entry, or from version 2 on its new keys."""
         number = self.numbers.setdefault(name, len(self.numbers) + 1)
         keys = self.key(name, version).public_pair
-        add = Add(number, "member", 1, *keys, hash_name(name, number, SALT))
+        if version == 1:
+            act = Add(number, "member", 1, *keys, hash_name(name, number, SALT))
+        else:
+            act = Reissue(number, version, *keys)
         lookup = derive_lookup(read_code(self.code(name, version)))
-        return (
-            RollChange(add if version == 1 else Reissue(number, version, *keys), name),
-            VoterDetails(number=number, code_lookup=lookup, key_pairs=version, salt=SALT),
-        )
+        details = VoterDetails(number=number, code_lookup=lookup, key_pairs=version, salt=SALT)
+        return RollChange(act, name), details
 
     def additions(self) -> list[Change]:
         return [self.change(name) for name in self.numbers]
 
 
 def write(client: Client, names: Sequence[str], electorate_id: bytes = b"") -> tuple[Entries, Head]:
+    """Write an electorate of these names. Return its entries and the head of its log."""
     entries = Entries(client.get_roll_head().cluster, names, electorate_id)
     assert apply(client, entries, entries.additions()) == "DONE"
     head = client.get_roll_head(electorate=entries.id)
@@ -56,6 +59,7 @@ def write(client: Client, names: Sequence[str], electorate_id: bytes = b"") -> t
 
 
 def apply(client: Client, entries: Entries, changes: Iterable[Change]) -> str:
+    """Apply changes to an electorate, and return the outcome's name."""
     return client.change_electorate(entries.id, changes).outcome.name
 
 
@@ -82,8 +86,8 @@ def announce_sealed(
         read_token=read_token,
     )
     definition = replace(preview, roll=head)
-    papers = accepted(definition, trustees)
-    assert client.announce_sealed(definition, *papers, read_token=read_token)
+    accepts, checked = accepted(definition, trustees)
+    assert client.announce_sealed(definition, accepts, checked, read_token=read_token)
     set_peers(client, asked.title, SealedStage.OPEN)
     voters = {name: entries.key(name) for name in names}
     return Announced(definition, voters, entries.numbers, trustees), entries

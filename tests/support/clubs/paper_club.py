@@ -69,8 +69,8 @@ def import_club(members: str = MEMBERS, unit: str = "") -> None:
     Path("members.csv").write_text(members, "utf-8")
     shares = ["--weight-unit", unit] if unit else []
     words = ["roll", "import", "members.csv", "--codes", "letters.csv", "--yes", *shares]
-    done = programs.run("quorate", *words)
-    assert done.returncode == 0, done.stderr
+    process = programs.run("quorate", *words)
+    assert process.returncode == 0, process.stderr
 
 
 def announce(
@@ -82,16 +82,19 @@ def announce(
 ) -> None:
     ends = (datetime.now(UTC).replace(microsecond=0) + timedelta(days=1)).isoformat()
     file = Path(f"{name}.toml")
-    kind += f'\ntitle = "{name}"' * (PLAIN in kind)
+    if PLAIN in kind:
+        kind += f'\ntitle = "{name}"'
     file.write_text(_FILE.format(name=name, ends=ends, kind=kind, questions=questions, paper=paper))
     announce_file(client, file)
 
 
 def vote_online(client: Client, name: str, login: str, vote: list[object]) -> bool:
+    """Cast a member's ballot, sealed or plain, and return whether it was accepted."""
     voter = client.voter_by_code(code=codes_of(client, HERE, name)[login])
-    if e := client.get_election(name).sealed:
+    election_hash = client.get_election(name).sealed
+    if election_hash:
         file = Path(f"{next(_files)}.ballot")
-        client.seal_vote(client.get_sealed_election(name, e=e), vote, file, by=voter)
+        client.seal_vote(client.get_sealed_election(name, e=election_hash), vote, file, by=voter)
         return client.cast_sealed(file).is_cast
     return client.cast_vote(name, vote, by=voter).outcome == CastBallotOutcome.COUNTED
 
@@ -101,6 +104,7 @@ def poll_of(client: Client, name: str, folder: Path = HERE) -> Poll:
 
 
 def mark_and_close(client: Client, name: str, *logins: str) -> Poll:
+    """Mark these members as voting on paper, close the election, and return its poll."""
     poll = poll_of(client, name)
     for login in logins:
         marking.mark(poll, marking.by_login(poll, login), attempt=b"")

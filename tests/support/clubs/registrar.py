@@ -1,4 +1,4 @@
-"""A registrar with a key of her own, and voters with keys from their names."""
+"""Signs changes to the roll as a registrar. Voters' keys are derived from their names."""
 
 from collections.abc import Iterable
 from datetime import UTC, datetime
@@ -35,13 +35,13 @@ SALT = b"salt" * 4
 
 @cache
 def officer_key() -> EllipticCurvePrivateKey:
-    """Return hers: always the same, and so are its signatures."""
+    """Return the registrar's key, which is the same in every run."""
     return derive_private_key(19, SECP256R1())
 
 
 @cache
 def certificate() -> bytes:
-    """Return one that the key has signed itself (DER): the state machine looks at none."""
+    """Return the registrar's certificate as DER. It is self-signed: no state machine checks it."""
     begin = datetime(2020, 1, 1, tzinfo=UTC)
     end = datetime(2100, 1, 1, tzinfo=UTC)
     name = x509.Name([x509.NameAttribute(x509.NameOID.COMMON_NAME, "registrar")])
@@ -76,7 +76,7 @@ def enter_signer(*roles: str) -> pb.Command:
 
 
 class Written(NamedTuple):
-    """Any bytes in the place of an act."""
+    """Arbitrary bytes in place of a change, for tests of malformed batches."""
 
     written: bytes
 
@@ -85,7 +85,7 @@ class Written(NamedTuple):
 
 
 class Registrar:
-    """Signs batch after batch; who refuses one is given the next with the same number."""
+    """Signs a chain of batches. Until `taken` is called, each batch gets the same number."""
 
     def __init__(self, cluster: bytes = CLUSTER, electorate: bytes = b"") -> None:
         self.cluster = cluster
@@ -94,13 +94,14 @@ class Registrar:
         self.before = EMPTY_HASH
 
     def batch(self, *acts: Act | Written, names: Iterable[str] = ()) -> pb.Command:
-        """Return the next batch, if the one before was taken (`taken`)."""
+        """Return the command with the next batch. Call `taken` once it is accepted."""
         written = [act.write() for act in acts]
-        message = batch_message(self.cluster, self.seq, self.before, written)
         if self.electorate:
             message = electorate_message(
                 self.cluster, self.electorate, self.seq, self.before, written
             )
+        else:
+            message = batch_message(self.cluster, self.seq, self.before, written)
         batch = pb.PutRollBatch(
             cluster=self.cluster,
             seq=self.seq,
@@ -114,11 +115,12 @@ class Registrar:
         return pb.Command(put_roll_batch=batch)
 
     def taken(self) -> None:
-        """Go on from the batch that was made last."""
-        self.seq, self.before = self.seq + 1, digest(self._message)
+        """Advance past the batch that `batch` returned last."""
+        self.seq += 1
+        self.before = digest(self._message)
 
 
-def replace_keys(  # noqa: PLR0913 - everything that may be wrong
+def replace_keys(  # noqa: PLR0913 - one argument for each part that a test may get wrong
     name: str,
     number: int,
     version: int,
@@ -127,14 +129,14 @@ def replace_keys(  # noqa: PLR0913 - everything that may be wrong
     old: str | None = None,
     new: tuple[str, str] | None = None,
 ) -> pb.Command:
-    """Return a voter's new keys, signed by the ballot key before and by both of them.
+    """Return a voter's change of keys, signed by the former ballot key and both new keys.
 
-    `old` and `new`: what `private` makes them from, if not from her name and the version.
+    `old` and `new` replace the seeds of those keys, which default to the name and version.
     """
     login, ballot = new or (f"{name} {version} login", f"{name} {version} ballot")
-    wanted = NewKeys(number, version, public(login), public(ballot))
-    message = wanted.message(cluster)
+    new_keys = NewKeys(number, version, public(login), public(ballot))
+    message = new_keys.message(cluster)
     signers = (old or f"{name} {version - 1} ballot", login, ballot)
     signatures = [private(signer).sign(message) for signer in signers]
-    wish = pb.ReplaceKeys(**wanted._asdict(), signatures=signatures)
-    return pb.Command(replace_keys=wish)
+    replacement = pb.ReplaceKeys(**new_keys._asdict(), signatures=signatures)
+    return pb.Command(replace_keys=replacement)

@@ -1,4 +1,4 @@
-"""Desks that compete for the officers' store, and the rules for what they are told.
+"""Desks that compete for the officers' store, and checks of the answers that they get.
 
 The simulator and chaos runs share them. Every commit adds one record, which holds the revision that
 the commit was made for. So the final records are a journal of the commits that were applied.
@@ -34,7 +34,7 @@ class Cluster(Protocol):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class StoreCall:
-    """A call, with its repeats until there was an answer. `revision` was read, or committed at."""
+    """A call, including its retries. `revision` is the one that it read, or committed for."""
 
     kind: Literal["read", "commit", "take", "renew"]
     start_s: float
@@ -46,7 +46,7 @@ class StoreCall:
 
 
 class StoreFinal(NamedTuple):
-    """What a node has in the end. `records` are ids and values, oldest first."""
+    """A node's store at the end of a run. `records` are ids and values, oldest first."""
 
     revision: int
     records: tuple[tuple[bytes, bytes], ...]
@@ -61,7 +61,7 @@ class Desks:
         self.calls: list[StoreCall] = []
 
     async def work(self) -> None:
-        """Go on until it is over."""
+        """Run both desks until the cluster's run is over."""
         await asyncio.gather(self._desk(), self._desk())
 
     async def _desk(self) -> None:
@@ -87,12 +87,14 @@ class Desks:
         cluster = self._cluster
         rng = self._rng
         start_s = cluster.now()
-        if (revision := await cluster.revision()) is None:
+        revision = await cluster.revision()
+        if revision is None:
             return
         self._record("read", start_s, DONE, revision=revision)
         request_id = rng.randbytes(16)
         record = pb.StoreRecord(id=request_id, value=b"%d" % revision)
         content = pb.StoreChanges(records=[record]).SerializeToString()
+        # A third of the commits are cut in two, and send their first part ahead.
         cut = rng.choice((0, 0, rng.randrange(len(content))))
         if cut:
             await cluster.send(
@@ -110,13 +112,15 @@ class Desks:
         fields = {"request_id": request_id, "revision": revision}
         holder = fences[0].holder if fences else b""
         outcome = await self._call("commit", request, holder=holder, **fields)
-        if outcome == DONE:  # as if the answer had been lost
+        if outcome == DONE:  # retry it, as if the answer had been lost
             await self._call("commit", request, **fields)
 
     async def _call(self, kind, request: Request, **fields) -> str | None:
         start_s = self._cluster.now()
-        while (outcome := await self._cluster.send(request)) is None and not self._cluster.is_over:  # noqa: ASYNC110 - nothing signals it
+        outcome = await self._cluster.send(request)
+        while outcome is None and not self._cluster.is_over:
             await asyncio.sleep(PROMPT_S)
+            outcome = await self._cluster.send(request)
         self._record(kind, start_s, outcome, **fields)
         return outcome
 
@@ -130,7 +134,7 @@ class Desks:
 def violations(
     calls: Sequence[StoreCall], finals: Mapping[str, StoreFinal]
 ) -> Iterator[tuple[str, str]]:
-    """Yield each broken rule's name, and what was seen."""
+    """Yield the name of each broken rule, with a description of the evidence."""
     if len(set(finals.values())) > 1:
         revisions = ", ".join(f"{node} {final.revision}" for node, final in finals.items())
         yield "stores-differ", f"the nodes have different stores: {revisions}"
@@ -145,8 +149,8 @@ def _against_journal(
 ) -> Iterator[tuple[str, str]]:
     made_for = [int(value) for _, value in final.records]
     if made_for != list(range(0, final.revision, REVISIONS_PER_COMMIT)):
-        what = f"{len(made_for)} commits, at revision {final.revision}"
-        yield "doubled-commit", f"{node} applied a commit twice, or out of turn: {what}"
+        evidence = f"{len(made_for)} commits, at revision {final.revision}"
+        yield "doubled-commit", f"{node} applied a commit twice, or out of turn: {evidence}"
     applied = dict(final.records)
     for call in calls:
         name = f"the commit {call.request_id.hex()}"
@@ -157,11 +161,13 @@ def _against_journal(
 
 
 def _stale_reads(calls: Sequence[StoreCall]) -> Iterator[tuple[str, str]]:
-    done = [call for call in calls if call.kind == "commit" and call.outcome == DONE]
-    for read in (call for call in calls if call.kind == "read"):
-        if any(each.end_s < read.start_s and each.revision >= read.revision for each in done):
-            what = f"a read at {read.start_s:.2f} s lacks an acknowledged commit"
-            yield "stale-store", f"{what}: it has revision {read.revision}"
+    commits = [call for call in calls if call.kind == "commit" and call.outcome == DONE]
+    reads = [call for call in calls if call.kind == "read"]
+    for read in reads:
+        earlier = [commit for commit in commits if commit.end_s < read.start_s]
+        if any(commit.revision >= read.revision for commit in earlier):
+            evidence = f"a read at {read.start_s:.2f} s lacks an acknowledged commit"
+            yield "stale-store", f"{evidence}: it has revision {read.revision}"
 
 
 def _two_holders(calls: Sequence[StoreCall]) -> Iterator[tuple[str, str]]:
@@ -171,9 +177,12 @@ def _two_holders(calls: Sequence[StoreCall]) -> Iterator[tuple[str, str]]:
     """
     uses = [call for call in calls if call.holder and call.outcome == DONE]
     last_use_s = {call.holder: call.start_s for call in uses}
-    for take in (c for c in uses if c.kind == "take" and c.end_s - c.start_s < PROMPT_S):
+    prompt_takes = [
+        call for call in uses if call.kind == "take" and call.end_s - call.start_s < PROMPT_S
+    ]
+    for take in prompt_takes:
         for other in uses:
             is_within = take.end_s < other.start_s and other.end_s < last_use_s[take.holder]
             if is_within and other.holder != take.holder:
-                what = f"a {other.kind} at {other.start_s:.2f} s succeeded"
-                yield "two-holders", f"the lease had two holders: {what} while another had it"
+                evidence = f"a {other.kind} at {other.start_s:.2f} s succeeded"
+                yield "two-holders", f"the lease had two holders: {evidence} while another had it"

@@ -1,4 +1,4 @@
-"""The curve of Ed25519, slow and plain, to make signatures that no honest signer makes."""
+"""Plain, slow arithmetic on Ed25519's curve, to make signatures that no honest signer makes."""
 
 from functools import cache
 from hashlib import sha512
@@ -10,28 +10,31 @@ Point = tuple[int, int]
 
 
 def add(a: Point, b: Point) -> Point:
-    (x1, y1), (x2, y2) = a, b
-    both = D * x1 * x2 * y1 * y2
-    x = (x1 * y2 + x2 * y1) * pow(1 + both, -1, P)
-    return x % P, (y1 * y2 + x1 * x2) * pow(1 - both, -1, P) % P
+    x1, y1 = a
+    x2, y2 = b
+    product = D * x1 * x2 * y1 * y2
+    x = (x1 * y2 + x2 * y1) * pow(1 + product, -1, P)
+    y = (y1 * y2 + x1 * x2) * pow(1 - product, -1, P)
+    return x % P, y % P
 
 
 def multiply(times: int, point: Point) -> Point:
-    found: Point = (0, 1)
+    total: Point = (0, 1)
     while times:
         if times & 1:
-            found = add(found, point)
+            total = add(total, point)
         point = add(point, point)
         times = times >> 1
-    return found
+    return total
 
 
 def encode(point: Point) -> bytes:
-    return (point[1] | (point[0] & 1) << 255).to_bytes(32, "little")
+    x, y = point
+    return (y | (x & 1) << 255).to_bytes(32, "little")
 
 
 def decode(encoded: bytes) -> Point | None:
-    """Return the point, also of bytes that are not written in the one way."""
+    """Return the point, or None if there is none. Non-canonical encodings are accepted."""
     bits = int.from_bytes(encoded, "little")
     y = (bits & (2**255 - 1)) % P
     odd = bits >> 255
@@ -41,7 +44,9 @@ def decode(encoded: bytes) -> Point | None:
         x = x * pow(2, (P - 1) // 4, P) % P
     if x * x % P != square:
         return None
-    return (x if x & 1 == odd else (P - x) % P), y
+    if x & 1 != odd:
+        x = (P - x) % P
+    return x, y
 
 
 def challenge(r: bytes, key: bytes, message: bytes) -> int:
@@ -63,13 +68,16 @@ def torsion_point() -> Point:
 
 @cache
 def small_order_encodings() -> list[bytes]:
-    """Return every 32 bytes that some library takes for a point whose order divides 8."""
-    small = {multiply(times, torsion_point())[1] for times in range(8)}
-    numbers = {each for y in small for each in (y, y + P) if each < 2**255}
-    return sorted((n | sign << 255).to_bytes(32, "little") for n in numbers for sign in (0, 1))
+    """Return all encodings, canonical or not, of points whose order divides 8."""
+    y_values = {multiply(times, torsion_point())[1] for times in range(8)}
+    non_canonical = {y + P for y in y_values if y + P < 2**255}
+    encodings = []
+    for y in y_values | non_canonical:
+        encodings += [(y | sign << 255).to_bytes(32, "little") for sign in (0, 1)]
+    return sorted(encodings)
 
 
 _Y = 4 * pow(5, -1, P) % P
-_found = decode(_Y.to_bytes(32, "little"))
-assert _found is not None
-BASE: Point = _found
+_base = decode(_Y.to_bytes(32, "little"))
+assert _base is not None
+BASE: Point = _base

@@ -1,4 +1,4 @@
-"""Records that somebody signed who should not have; the state machine would refuse them."""
+"""Signs and packs parts of a record directly, without the state machine that would refuse them."""
 
 from collections.abc import Sequence
 from dataclasses import replace
@@ -31,11 +31,13 @@ def closed_election() -> SealedElection:
 
 
 def record(files: Files, election: SealedElection) -> bytes:
+    """Pack files into an election's record."""
     e = election.definition.e
     return packed({name: files[name] for name in archive.sort_names(files)}, e)
 
 
 def judged(files: Files, election: SealedElection) -> Report:
+    """Audit the files, check that the second reader agrees, and return the report."""
     written = record(files, election)
     report, _ = audit(archive.read(written), e=election.definition.e)
     assert bool(second_reader.wrong(written)) is not report.is_good, report.findings
@@ -47,12 +49,12 @@ def signed(election: SealedElection, message: bytes, nodes: Sequence[int]) -> tu
 
 
 def sign_board(election: SealedElection, files: Files, nodes: Sequence[int] = (1, 2)) -> Files:
-    """Let nodes sign a board for whatever is there."""
-    voters = archive.roll_name(has_electorate=bool(election.definition.codes))
-    rows, roll, actions = (
-        Head.of(files[name].splitlines()) for name in (archive.BOARD_ROWS, voters, archive.ACTIONS)
-    )
-    board = Board(actions, rows, roll)
+    """Return the files with a board that these nodes sign for the rows as they are."""
+    roll_name = archive.roll_name(has_electorate=bool(election.definition.codes))
+    rows = Head.of(files[archive.BOARD_ROWS].splitlines())
+    roll = Head.of(files[roll_name].splitlines())
+    audit_log = Head.of(files[archive.ACTIONS].splitlines())
+    board = Board(audit_log, rows, roll)
     message = board.message(election.definition.e)
     board = replace(board, signatures=signed(election, message, nodes))
     return files | {archive.BOARD: board.written}
@@ -63,7 +65,7 @@ def lines(rows: Any) -> bytes:
 
 
 def row_of(election: SealedElection, name: str, **changes: Any) -> BoardRow:
-    """Return a voter's row, changed, and signed again by her."""
+    """Return a voter's row of the board with these changes, signed again by the voter."""
     row = next(row for row in election.board_rows if row.number == election.numbers[name])
     row = row._replace(**changes)
     message = signed_messages.ballot(election.definition.e, row.key, row.ballot)
@@ -71,52 +73,53 @@ def row_of(election: SealedElection, name: str, **changes: Any) -> BoardRow:
 
 
 def receipt_of(election: SealedElection, name: str, nodes: Sequence[int]) -> Receipt:
-    """Return a receipt for the ballot that she has on the board."""
+    """Return a receipt for a voter's ballot on the board."""
     return receipt_for(election, name, row_of(election, name).ballot, nodes)
 
 
 def receipt_for(
     election: SealedElection, name: str, ballot: bytes, nodes: Sequence[int]
 ) -> Receipt:
-    own = election.ballot_key(name)
-    d = election.definition
-    key = public(own)
-    c_0 = digest(ballot)
-    signature = own.sign(signed_messages.ballot(d.e, key, ballot))
-    leaves = [signed_messages.receipt_leaf(d.e, key, c_0, signature), b"another"]
+    """Return a receipt that these nodes sign for any ballot of a voter."""
+    ballot_key = election.ballot_key(name)
+    definition = election.definition
+    key = public(ballot_key)
+    ballot_hash = digest(ballot)
+    signature = ballot_key.sign(signed_messages.ballot(definition.e, key, ballot))
+    leaves = [signed_messages.receipt_leaf(definition.e, key, ballot_hash, signature), b"another"]
     head, paths = receipt_tree(leaves)
-    proof = Proof(
-        0, paths[0], signed(election, signed_messages.receipts(d.cluster, head), nodes), len(leaves)
-    )
-    return Receipt(c_0, d.e, key, (proof,), signature)
+    signatures = signed(election, signed_messages.receipts(definition.cluster, head), nodes)
+    proof = Proof(0, paths[0], signatures, len(leaves))
+    return Receipt(ballot_hash, definition.e, key, (proof,), signature)
 
 
-def act(town: SealedElection, what: str, at_us: int = OPENS, **said: object) -> bytes:
-    """Return the row of an officer's act."""
-    return row_for(town.act(what, b"", **said).act, at_us)
+def act(town: SealedElection, what: str, at_us: int = OPENS, **fields: object) -> bytes:
+    """Return the audit log row of a new action that the officer signs."""
+    return row_for(town.act(what, b"", **fields).act, at_us)
 
 
-def row_for(done: pb.Act, at_us: int = OPENS) -> bytes:
-    """Return the row that an act leaves."""
+def row_for(action: pb.Act, at_us: int = OPENS) -> bytes:
+    """Return the audit log row of an action."""
     return actions.encode_row(
         at_us=at_us,
-        by=done.by,
-        act_id=done.id,
-        act_object=done.object,
-        signature=done.signature,
-        what=done.what,
-        officer=done.officer,
+        by=action.by,
+        act_id=action.id,
+        act_object=action.object,
+        signature=action.signature,
+        what=action.what,
+        officer=action.officer,
     )
 
 
-def about(election: SealedElection, what: str, at_us: int = OPENS, **said: object) -> bytes:
-    return act(election, what, at_us, election=to_base64(election.definition.e), **said)
+def about(election: SealedElection, what: str, at_us: int = OPENS, **fields: object) -> bytes:
+    """Like `act`, for an action that names the election."""
+    return act(election, what, at_us, election=to_base64(election.definition.e), **fields)
 
 
-def own(election: SealedElection, what: str, at_us: int = OPENS, **said: object) -> bytes:
-    """Return a row as the cluster itself writes them."""
-    said["election"] = to_base64(election.definition.e)
-    written = to_json(said)
+def own(election: SealedElection, what: str, at_us: int = OPENS, **fields: object) -> bytes:
+    """Return an unsigned audit log row, as the cluster itself writes them."""
+    fields["election"] = to_base64(election.definition.e)
+    written = to_json(fields)
     return actions.encode_row(
         at_us=at_us, by=b"", act_id=b"", act_object=written, signature=b"", what=what
     )

@@ -1,6 +1,6 @@
-"""Alterations at random, by somebody who has no key, and knows how records are made.
+"""Random alterations of a record, by a forger who knows the format and has no key.
 
-Values are not made up: they come from other places of the record, so that many of them fit.
+New values come from elsewhere in the record, so that many of them look valid.
 """
 
 from collections.abc import Callable, Iterator, Mapping
@@ -15,7 +15,7 @@ from support.forgery.tampering import Altered
 
 Files = dict[str, bytes]
 _MOST = 3
-"""Things that are altered at once: one may hide what another has left."""
+"""One in this many alterations is the last. Several are combined, since one may hide another."""
 _LAYERS = (1, 2, 3, 4)
 _WEIGHTS = (1, 2, 3, 9)
 _NOTES = ("close", "here", "restored", "seen")
@@ -28,18 +28,22 @@ class Mutator:
         self._files = {name: data for name, data in files.items() if name != archive.CONTENTS}
         self._rng = rng
         self._e = Definition.read(files[archive.DEFINITION]).e
-        objects = [each for name in self._files for each in self._objects(self._files, name)]
-        self._values = [leaf for each in objects for leaf in _leaves(from_json(each))]
+        self._values = []
+        for name in self._files:
+            for written in self._objects(self._files, name):
+                self._values += _leaves(from_json(written))
 
     def altered(self) -> Altered:
         """Return the record with one thing altered, or a few."""
         files = dict(self._files)
-        told = list[str]()
+        descriptions = list[str]()
         ways = (self._drop, self._copy, self._note, *[self._rows, self._object] * 3)
         while files == self._files or self._rng.randrange(_MOST):
             way: Callable[[Files], str] = self._rng.choice(ways)
-            told.append(way(files))
-        return Altered("; ".join(told), {name: files[name] for name in archive.sort_names(files)})
+            descriptions.append(way(files))
+        return Altered(
+            "; ".join(descriptions), {name: files[name] for name in archive.sort_names(files)}
+        )
 
     def _drop(self, files: Files) -> str:
         """Take a file out. Without a definition there is nothing to judge."""
@@ -48,26 +52,28 @@ class Mutator:
         return f"{name} is gone"
 
     def _copy(self, files: Files) -> str:
-        """Put a layer's files where others belong, or none; they say that they belong there."""
+        """Copy a layer's files to another layer and weight, and relabel the account to match."""
         accounts = [archive.account_name(*place) for place in archive.layers_in(files)]
         if not accounts:
             return "no layer"
         name = self._rng.choice(accounts)
         layer = self._rng.choice(_LAYERS)
         weight = self._rng.choice(_WEIGHTS)
-        said: Any = from_json(files[name])
-        said |= {"by": self._rng.choice(_LAYERS), "layer": layer, "weight": weight}
-        files[archive.account_name(layer, weight)] = to_json(said)
+        fields: Any = from_json(files[name])
+        fields |= {"by": self._rng.choice(_LAYERS), "layer": layer, "weight": weight}
+        files[archive.account_name(layer, weight)] = to_json(fields)
         listed = files.get(name.replace(".json", ".list"), b"")
         files[archive.list_name(layer, weight)] = self._rng.choice((listed, b""))
-        return f"{name} as that of layer {layer}, weight {weight}, by {said['by']}"
+        return f"{name} as that of layer {layer}, weight {weight}, by {fields['by']}"
 
     def _note(self, files: Files) -> str:
-        """Put a row of the cluster's own somewhere: these have no signature."""
+        """Insert an audit log row in the cluster's name. Such rows have no signature."""
         what = self._rng.choice(_NOTES)
         rows = files.get(archive.ACTIONS, b"").splitlines()
-        said = to_json({"election": to_base64(self._e), "node": self._rng.randrange(1, 4)})
-        row = encode_row(at_us=2**50, by=b"", act_id=b"", act_object=said, signature=b"", what=what)
+        fields = to_json({"election": to_base64(self._e), "node": self._rng.randrange(1, 4)})
+        row = encode_row(
+            at_us=2**50, by=b"", act_id=b"", act_object=fields, signature=b"", what=what
+        )
         place = self._rng.randrange(len(rows) + 1)
         files[archive.ACTIONS] = _lines([*rows[:place], row, *rows[place:]])
         return f"a row {what!r} at {place}"
@@ -78,49 +84,49 @@ class Mutator:
         rows = files.get(name, b"").splitlines()
         if not rows:
             return "no rows"
-        at = self._rng.randrange(len(rows))
-        to = self._rng.randrange(len(rows))
-        row = rows[at] if self._rng.randrange(2) else rows.pop(at)
+        index = self._rng.randrange(len(rows))
+        target = self._rng.randrange(len(rows))
+        row = rows[index] if self._rng.randrange(2) else rows.pop(index)
         if self._rng.randrange(2):
-            rows.insert(to, row)
+            rows.insert(target, row)
         files[name] = _lines(rows)
-        return f"{name}: row {at} dropped, doubled or moved to {to}"
+        return f"{name}: row {index} dropped, doubled or moved to {target}"
 
     def _object(self, files: Files) -> str:
-        """Alter something in an object."""
+        """Alter one value in a JSON object."""
         name = self._rng.choice([name for name in files if not name.endswith(".list")])
         objects = self._objects(files, name)
         if not objects:
             return "no object"
-        at = self._rng.randrange(len(objects))
-        objects[at] = to_json(self._other(from_json(objects[at])))
+        index = self._rng.randrange(len(objects))
+        objects[index] = to_json(self._other(from_json(objects[index])))
         files[name] = _lines(objects) if name.endswith(".jsonl") else objects[0]
-        return f"{name}: something in object {at}"
+        return f"{name}: something in object {index}"
 
     def _other(self, value: Any) -> Any:
         """Return a value with one thing in it altered."""
         if isinstance(value, dict) and value:
-            said = cast("dict[str, Any]", value)
-            name = self._rng.choice(sorted(said))
-            return said | {name: self._other(said[name])}
+            fields = cast("dict[str, Any]", value)
+            name = self._rng.choice(sorted(fields))
+            return fields | {name: self._other(fields[name])}
         if isinstance(value, list) and value:
             listed = list(cast("list[object]", value))
-            at = self._rng.randrange(len(listed))
+            index = self._rng.randrange(len(listed))
             way = self._rng.randrange(4)
             if way == 0:
-                del listed[at]
+                del listed[index]
             elif way == 1:
-                listed.insert(at, listed[at])
+                listed.insert(index, listed[index])
             else:
-                listed[at] = self._other(listed[at])
+                listed[index] = self._other(listed[index])
             return listed
         return self._alike(cast("object", value))
 
     def _alike(self, value: object) -> object:
-        """Return a value of the same kind, and if it is a text, of the same length."""
-        alike = [each for each in self._values if type(each) is type(value)]
+        """Return a value from the record that has the same type, and for a text the same length."""
+        alike = [other for other in self._values if type(other) is type(value)]
         if isinstance(value, str):
-            alike = [each for each in alike if len(str(each)) == len(value)]
+            alike = [other for other in alike if len(str(other)) == len(value)]
         return self._rng.choice(alike or [value])
 
     @staticmethod
@@ -134,8 +140,8 @@ def _leaves(value: Any) -> Iterator[object]:
     if isinstance(value, dict):
         value = list(cast("dict[str, Any]", value).values())
     if isinstance(value, list):
-        for each in cast("list[object]", value):
-            yield from _leaves(each)
+        for item in cast("list[object]", value):
+            yield from _leaves(item)
     else:
         yield value
 

@@ -23,10 +23,11 @@ def motion(**rules: Any) -> Question:
 
 
 def context_of(ballots: Ballots, entitled: Headcount, sealed: Sequence[int] = ()) -> Context:
-    """`sealed` has the weights of withheld ballots."""
+    """Return the context of a count. `sealed` has the weights of withheld ballots."""
+    total_weight = sum(weight for _, weight in ballots) + sum(sealed)
     return Context(
         entitled=entitled,
-        voted=Headcount(len(ballots) + len(sealed), sum(w for _, w in ballots) + sum(sealed)),
+        voted=Headcount(len(ballots) + len(sealed), total_weight),
         weighted=True,
         heads=Counter(answer for answer, _ in ballots),
         invalid=sum(sealed),
@@ -52,7 +53,8 @@ def random_case(rng: random.Random) -> tuple[Question, Ballots, Headcount, list[
     bases = ("yes+no", "yes+no", "yes+no+invalid", "ballots", "entitled")
     casting_vote = rng.random() < 0.4
     shares = [HALF] if casting_vote else [HALF, {"at_least": "2/3"}, {"at_least": "1/3"}]
-    by_weight, by_heads = (rng.choice(shares) | {"of": rng.choice(bases)} for _ in range(2))
+    by_weight = rng.choice(shares) | {"of": rng.choice(bases)}
+    by_heads = rng.choice(shares) | {"of": rng.choice(bases)}
     question = motion(majority=by_weight, heads_majority=by_heads, casting_vote=casting_vote)
     answers = rng.choices(ANSWERS, (6, 3, 1, 1, 1), k=rng.randint(0, 9))
     ballots = [(answer, rng.choice((1, 1, 2, 5))) for answer in answers]

@@ -1,12 +1,14 @@
-"""A ballot with every kind of question, statements and photos; and texts that try to break out."""
+"""A ballot with every kind of question, statements and photos, and Markdown samples."""
 
 from hashlib import sha256
 
 from quorate_counting import Question
 from support.samples.photos import portrait
 
-PHOTO, LONG = portrait("teal"), b"## My plan\n\n" + b"Mend the **jetty**. " * 60
-PHOTO_HASH, LONG_HASH = (sha256(each).hexdigest() for each in (PHOTO, LONG))
+PHOTO = portrait("teal")
+LONG = b"## My plan\n\n" + b"Mend the **jetty**. " * 60
+PHOTO_HASH = sha256(PHOTO).hexdigest()
+LONG_HASH = sha256(LONG).hexdigest()
 FILES = {PHOTO_HASH: PHOTO, LONG_HASH: LONG}
 DESCRIPTION = "The *annual* meeting. Read [the report](https://example.org/report) first."
 PEOPLE = ["Ann", "Ben", "Cyn", "Dan"]
@@ -15,19 +17,59 @@ DETAILS = {
     "Ben": {"statement": "I want:\n\n- new boats\n- <script>alert(1)</script>"},
 }
 _FIELDS: list[dict[str, object]] = [
-    {"id": "fee", "text": "Raise the fee to 75 euros?", "method": "motion"}
-    | {"majority": {"at_least": "2/3"}, "quorum": {"at_least": "1/3"}}
-    | {"description": "It has been **60 euros** since 2019."},
-    {"id": "chair", "text": "Chair", "method": "plurality", "choices": PEOPLE, "details": DETAILS}
-    | {"shuffle": True, "none_of_the_above": True, "majority": {"more_than": "1/2"}},
-    {"id": "board", "text": "Board", "method": "meek", "choices": PEOPLE, "details": DETAILS}
-    | {"seats": 2, "min": 4},
-    {"id": "audit", "text": "Auditors", "method": "yes-no-abstain", "choices": PEOPLE[:2]}
-    | {"seats": 3, "details": DETAILS},
-    {"id": "lists", "text": "Council", "method": "dhondt", "choices": ["Red", "Blue"], "seats": 7}
-    | {"threshold": {"at_least": "5/100"}},
-    {"id": "rules", "text": "Statutes", "method": "schulze", "choices": ["A", "B"]}
-    | {"default_option": "Keep", "ratios": {"A": "3:1"}, "no_opinion": True, "option_quorum": 4},
+    {
+        "id": "fee",
+        "text": "Raise the fee to 75 euros?",
+        "method": "motion",
+        "majority": {"at_least": "2/3"},
+        "quorum": {"at_least": "1/3"},
+        "description": "It has been **60 euros** since 2019.",
+    },
+    {
+        "id": "chair",
+        "text": "Chair",
+        "method": "plurality",
+        "choices": PEOPLE,
+        "details": DETAILS,
+        "shuffle": True,
+        "none_of_the_above": True,
+        "majority": {"more_than": "1/2"},
+    },
+    {
+        "id": "board",
+        "text": "Board",
+        "method": "meek",
+        "choices": PEOPLE,
+        "details": DETAILS,
+        "seats": 2,
+        "min": 4,
+    },
+    {
+        "id": "audit",
+        "text": "Auditors",
+        "method": "yes-no-abstain",
+        "choices": PEOPLE[:2],
+        "seats": 3,
+        "details": DETAILS,
+    },
+    {
+        "id": "lists",
+        "text": "Council",
+        "method": "dhondt",
+        "choices": ["Red", "Blue"],
+        "seats": 7,
+        "threshold": {"at_least": "5/100"},
+    },
+    {
+        "id": "rules",
+        "text": "Statutes",
+        "method": "schulze",
+        "choices": ["A", "B"],
+        "default_option": "Keep",
+        "ratios": {"A": "3:1"},
+        "no_opinion": True,
+        "option_quorum": 4,
+    },
     {"id": "trip", "text": "Trip", "method": "star/2", "choices": ["Lake", "Sea"]},
 ]
 QUESTIONS = tuple(map(Question.from_json, _FIELDS))
@@ -53,6 +95,7 @@ HOSTILE = (
     "*" * 1999 + "a" + "*" * 1999,
     "*a _b " * 300 + "c" + " b_ a*" * 300,
 )
+"""Texts that try to inject markup, links or terminal escapes, or to overload the parser."""
 VERBATIM = (
     "Replace:\n\n3. Fees\n7. Dogs\n   a) on a lead\n12) Boats\n007. Keys",
     "1. Mai: Ansegeln\n1. Oktober: Absegeln\n2027.",

@@ -17,7 +17,7 @@ class Outcomes(Protocol):
 
 
 def outcome_name(outcomes: Outcomes, value: int) -> str:
-    """Return the outcome's name without the enum's: ELECTION_CLOSED; a newer one's number."""
+    """Return an outcome's name without its prefix, such as ELECTION_CLOSED, or else OUTCOME_7."""
     names = dict(zip(outcomes.values(), outcomes.keys(), strict=True))
     prefix = names[0].removesuffix("UNSPECIFIED")
     return names.get(value, f"OUTCOME_{value}").removeprefix(prefix)

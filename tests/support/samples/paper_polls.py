@@ -14,7 +14,8 @@ def asking(name, method="plurality", **more):
 
 
 def poll_of(questions, marks):
+    """Return a poll on these questions, in which `marks` voters are marked for paper."""
     definition = Definition(title="t", groups=("g",), questions=tuple(questions), ends_us=1)
     poll = Poll(None, None, Election(), definition)
-    vars(poll)["marks"] = [PaperMark(number=at, weight=1) for at in range(marks)]
+    vars(poll)["marks"] = [PaperMark(number=number, weight=1) for number in range(marks)]
     return poll

@@ -22,7 +22,7 @@ def counted(method, votes, *, withdrawn=(), **fields):
     question = Question.from_json({"id": "q", "text": text, "method": method, **choices, **fields})
     profile = Counter()
     for digits, times in votes.items():
-        answer = [[int(each)] if question.kind == "ranking" else int(each) for each in digits]
+        answer = [[int(digit)] if question.kind == "ranking" else int(digit) for digit in digits]
         profile[pack(question, answer)] += times
     context = Context(entitled=ELECTORATE, withdrawn=withdrawn)
     return question, count(question, profile, b"lot", context)
@@ -30,15 +30,19 @@ def counted(method, votes, *, withdrawn=(), **fields):
 
 def published(*pairs, title="Annual general meeting 2031", **facts):
     """Return the publication of counted questions."""
-    questions = tuple(replace(question, id=f"q{at}") for at, (question, _) in enumerate(pairs))
-    results = [result.as_json(each) for each, (_, result) in zip(questions, pairs, strict=True)]
+    questions = []
+    results = []
+    for index, (question, result) in enumerate(pairs):
+        renamed = replace(question, id=f"q{index}")
+        questions.append(renamed)
+        results.append(result.as_json(renamed))
     voted = max(result.valid + result.blank + result.void for _, result in pairs)
     content = rfc8785.dumps({"definition": "A" * 43, "questions": results, "voted": voted})
-    definition = Definition(title, questions, ("members",), 1_930_000_000_000_000)
-    read = Publication.read(
+    definition = Definition(title, tuple(questions), ("members",), 1_930_000_000_000_000)
+    publication = Publication.read(
         "agm", definition, content, committed=True, electorate=ELECTORATE, **facts
     )
-    return replace(read, opened_us=1_929_400_000_000_000)
+    return replace(publication, opened_us=1_929_400_000_000_000)
 
 
 _RANKINGS = {"012": 44, "102": 12, "123": 7, "231": 16, "321": 11, "3": 4}

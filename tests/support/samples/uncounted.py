@@ -15,7 +15,8 @@ def random_question(rng):
     method = rng.choice(list(METHODS.values()))
     choices = list("ABC" if method.is_motion else "ABCD"[: rng.choice([1, 2, 3, 3, 4, 4])])
     fields = {"id": "q", "text": "?", "choices": choices, "method": method.short_name}
-    fields |= {"grades": ["bad", "fair", "good"]} if method.scale == "grades" else {}
+    if method.scale == "grades":
+        fields["grades"] = ["bad", "fair", "good"]
     share = rng.choice([HALF, HALF, {"at_least": "2/3"}])
     options = {
         "seats": rng.choice([2, 2, 3]),
@@ -34,7 +35,7 @@ def random_question(rng):
     }
     for chance, group in ((0.45, options), (0.2, rare)):
         for name, value in group.items():
-            with suppress(QuestionError):
+            with suppress(QuestionError):  # the method does not allow this option
                 if rng.random() < chance and Question.from_json(fields | {name: value}):
                     fields[name] = value
     try:
@@ -50,12 +51,19 @@ def random_answer(rng, question):
     named = rng.sample(choices, rng.choice([1, question.max, rng.randint(1, question.max)]))
     if question.kind == "scoring":
         scores = [0, question.best, rng.randint(0, question.best)]
-        return pack(question, [rng.choice(scores) if each in named else -1 for each in choices])
-    return pack(question, [[it] for it in named] if question.kind == "ranking" else sorted(named))
+        answer = [rng.choice(scores) if choice in named else -1 for choice in choices]
+    elif question.kind == "ranking":
+        answer = [[choice] for choice in named]
+    else:
+        answer = sorted(named)
+    return pack(question, answer)
 
 
 class UncountedCase:
-    """`result` lacks the papers of the weights `papers`, and has those of `withheld` as void."""
+    """A random count with missing ballots. `papers` and `withheld` hold their weights.
+
+    `result` leaves the papers out, and counts the withheld ballots as void.
+    """
 
     def __init__(self, rng):
         self.question = question = random_question(rng)
@@ -64,8 +72,8 @@ class UncountedCase:
             for _ in range(rng.choice([0, 2, 3, 4, 4, 6, 6]))
         ]
         self.papers = [rng.randint(1, 2) for _ in range(rng.randint(1, 2))]
-        self.withheld = [1] * (rng.random() < 0.15)
-        self.withdrawn = [0] if question.candidates[1:] and rng.random() < 0.15 else []
+        self.withheld = [1] if rng.random() < 0.15 else []
+        self.withdrawn = [0] if len(question.candidates) > 1 and rng.random() < 0.15 else []
         weights = [weight for _, weight in self.ballots] + self.papers + self.withheld
         self.entitled = headcount(weights + [2] * rng.randint(0, 2))
         self.result = self._count(self.ballots, self.withheld, b"")
@@ -74,10 +82,13 @@ class UncountedCase:
 
     def completion(self, rng):
         """Return the result with every withheld ballot, and with some or all of the papers."""
-        weights = self.withheld + [each for each in self.papers if rng.random() < 0.9]
-        usual = random_answer(rng, self.question)
-        more = [(rng.choice([usual, usual, random_answer(rng, self.question)]), w) for w in weights]
-        return self._count(self.ballots + more, [], rng.randbytes(1))
+        weights = self.withheld + [weight for weight in self.papers if rng.random() < 0.9]
+        common_answer = random_answer(rng, self.question)
+        ballots = list(self.ballots)
+        for weight in weights:
+            other_answer = random_answer(rng, self.question)
+            ballots.append((rng.choice([common_answer, common_answer, other_answer]), weight))
+        return self._count(ballots, [], rng.randbytes(1))
 
     def _count(self, ballots, withheld, seed):
         profile = Counter()

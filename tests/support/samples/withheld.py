@@ -33,16 +33,17 @@ def random_question(rng):
 
 
 class WithheldCase:
-    """`result` is the count without the ballots of `weights`."""
+    """A random count with withheld ballots of the given `weights`. `result` leaves them out."""
 
     def __init__(self, rng):
         self.question = question = random_question(rng)
         choices = range(len(question.choices))
-        sizes = range(question.max + 1)
-        self.answers = [pack(question, each) for n in sizes for each in combinations(choices, n)]
+        self.answers = []
+        for size in range(question.max + 1):
+            self.answers += [pack(question, chosen) for chosen in combinations(choices, size)]
         self.profile = Counter({rng.choice(self.answers): rng.randint(1, 9) for _ in range(4)})
         self.weights = [rng.randint(1, 3) for _ in range(rng.randint(1, 2))]
-        self.withdrawn = [0] if question.candidates[1:] and rng.random() < 0.2 else []
+        self.withdrawn = [0] if len(question.candidates) > 1 and rng.random() < 0.2 else []
         self.cast = self.profile.total() + sum(self.weights) + rng.choice([0, 0, 2])
         self.entitled = Headcount(9, self.cast + rng.randint(0, 8))
         self.result = self._count(self.profile, b"")
@@ -53,7 +54,8 @@ class WithheldCase:
             profile = self.profile.copy()
             for answer, weight in zip(answers, self.weights, strict=True):
                 profile[answer] += weight
-            yield (result := self._count(profile, b""))
+            result = self._count(profile, b"")
+            yield result
             if any(tie.by == "lot" for tie in result.ties):
                 yield from (self._count(profile, bytes([seed])) for seed in range(20))
 

@@ -62,12 +62,12 @@ def xlsx(sheets: Sheets) -> bytes:
     names = ""
     links = ""
     for number, (name, rows) in enumerate(sheets.items(), 1):
-        data = "".join(
-            f'<row r="{line}">'
-            + "".join(cell(f"{chr(ord('A') + at)}{line}", value) for at, value in enumerate(row))
-            + "</row>"
-            for line, row in enumerate(rows, 1)
-        )
+        data = ""
+        for line, row in enumerate(rows, 1):
+            cells = [
+                cell(f"{chr(ord('A') + column)}{line}", value) for column, value in enumerate(row)
+            ]
+            data += f'<row r="{line}">{"".join(cells)}</row>'
         part = f"worksheets/sheet{number}.xml"
         parts[f"xl/{part}"] = f"<worksheet {_MAIN}><sheetData>{data}</sheetData></worksheet>"
         names += f'<sheet name="{name}" sheetId="{number}" r:id="r{number}"/>'
@@ -91,20 +91,24 @@ def ods(sheets: Sheets) -> bytes:
             kind = f'"boolean" office:boolean-value="{str(value).lower()}"'
         elif isinstance(value, Percent):
             kind = f'"percentage" office:value="{value}"'
+        elif isinstance(value, str):
+            kind = '"string"'
         else:
-            kind = '"string"' if isinstance(value, str) else f'"float" office:value="{value}"'
+            kind = f'"float" office:value="{value}"'
         text = f"<text:p>{escape(str(value))}</text:p>"
         return f"<table:table-cell office:value-type={kind}>{text}</table:table-cell>"
 
-    edge = '<table:table-cell table:number-columns-repeated="16000"/></table:table-row>'
-    tables = "".join(
-        f'<table:table table:name="{name}">'
-        + "".join(f"<table:table-row>{''.join(map(cell, row))}{edge}" for row in rows)
-        + f'<table:table-row table:number-rows-repeated="900000">{edge}</table:table>'
-        for name, rows in sheets.items()
-    )
+    # LibreOffice pads each row and each sheet with a repeated empty cell or row.
+    row_end = '<table:table-cell table:number-columns-repeated="16000"/></table:table-row>'
+    tables = ""
+    for name, rows in sheets.items():
+        tables += f'<table:table table:name="{name}">'
+        for row in rows:
+            tables += f"<table:table-row>{''.join(map(cell, row))}{row_end}"
+        tables += f'<table:table-row table:number-rows-repeated="900000">{row_end}</table:table>'
     spaces = " ".join(
-        f'xmlns:{n}="{_OASIS}:{n}:1.0"' for n in ("office", "table", "text", "calcext")
+        f'xmlns:{prefix}="{_OASIS}:{prefix}:1.0"'
+        for prefix in ("office", "table", "text", "calcext")
     )
     body = f"<office:body><office:spreadsheet>{tables}</office:spreadsheet></office:body>"
     return archive(
@@ -122,12 +126,12 @@ def xls(sheets: Sheets) -> bytes:
     for name, rows in sheets.items():
         sheet = book.add_sheet(name)
         for line, row in enumerate(rows):
-            for at, value in enumerate(row):
+            for column, value in enumerate(row):
                 if value == ERROR:
-                    sheet.row(line).set_cell_error(at, "#N/A!")
+                    sheet.row(line).set_cell_error(column, "#N/A!")
                 elif isinstance(value, Percent):
-                    sheet.write(line, at, float(value), xlwt.easyxf(num_format_str="0.0%"))
+                    sheet.write(line, column, float(value), xlwt.easyxf(num_format_str="0.0%"))
                 elif value is not None:
-                    sheet.write(line, at, value)
+                    sheet.write(line, column, value)
     book.save(file)
     return file.getvalue()

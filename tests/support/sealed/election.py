@@ -1,7 +1,11 @@
-"""From the first ballot to the last word."""
+"""A sealed election in memory, from the first ballot to the final attestation.
+
+A test calls `run`, or takes the steps one by one. `files` then returns the election's record.
+"""
 
 from collections import Counter
 from collections.abc import Callable, Mapping, Sequence
+from dataclasses import replace
 from typing import Any
 
 from quorate_counting import Headcount
@@ -36,7 +40,7 @@ Cheat = Callable[[LayerOutput], LayerOutput]
 
 
 class SealedElection(Town):
-    """One election, step by step. `run()` does all of them honestly."""
+    """An election with a method for each step. `run()` takes all steps honestly."""
 
     def __init__(self, voters: Mapping[str, int] = VOTERS, **more: Any) -> None:
         super().__init__(voters, **more)
@@ -56,10 +60,12 @@ class SealedElection(Town):
         self.wait(self.definition.opens_us)
 
     def run(self, votes: Mapping[str, Sequence[object]] | None = None) -> None:
-        """Hold the election; who has no vote here chooses by her number."""
+        """Hold the election. Voters who are not in `votes` choose by their number."""
         self.begin()
+        votes = votes or {}
         for name, number in self.numbers.items():
-            self.cast(name, *(votes or {}).get(name, [[number % 3]]))
+            answers = votes.get(name, [[number % 3]])
+            self.cast(name, *answers)
         self.close()
         for layer in range(1, len(self.trustees) + 1):
             self.open(layer)
@@ -73,11 +79,11 @@ class SealedElection(Town):
 
     def seal(self, name: str, *answers: object) -> SealedBallot:
         key = public(self.ballot_key(name))
-        own = seed("ballot", name, answers)
-        return seal_ballot(self.definition, self.weight(name), key, answers, own)
+        randomness = seed("ballot", name, answers)
+        return seal_ballot(self.definition, self.weight(name), key, answers, randomness)
 
     def casting(self, name: str, ballot: bytes, signature: bytes | None = None) -> pb.Command:
-        """Return a ballot on its way into the log, signed by its voter unless it is said."""
+        """Return the command that casts a ballot. Its voter signs it, unless one is given."""
         key = self.ballot_key(name)
         message = signed_messages.ballot(self.definition.e, public(key), ballot)
         cast = pb.CastSealed(
@@ -102,7 +108,7 @@ class SealedElection(Town):
         """Return the board as honest nodes make it."""
         election = self.state.sealed(self.definition.e)
         assert election is not None
-        found: list[BoardRow] = []
+        rows: list[BoardRow] = []
         for name, cast in election.participation.in_order():
             voter = self.signed.roll.get(name)
             assert voter is not None
@@ -111,11 +117,11 @@ class SealedElection(Town):
             signature = cast[:SIGNATURE_BYTES]
             ballot = cast[SIGNATURE_BYTES:]
             weight = self.definition.ballot_weight(voter.number, voter.weight)
-            found.append(BoardRow(voter.number, voter.ballot_key, ballot, signature, weight))
-        return sorted(found)
+            rows.append(BoardRow(voter.number, voter.ballot_key, ballot, signature, weight))
+        return sorted(rows)
 
     def close(self) -> None:
-        """Let the end come, and a majority sign the board."""
+        """Advance to the election's end, and let a majority sign the board."""
         self.wait(max(self.now_us, ENDS))
         self.board_rows = self.rows()
         ballots = Head.of(row.written for row in self.board_rows)
@@ -134,20 +140,21 @@ class SealedElection(Town):
 
     def weights(self, *, withheld: bool) -> list[int]:
         """Return the weights that are opened, or those that stay sealed."""
-        cast = Counter(row.weight for row in self.board_rows)
-        least = self.definition.min_cast
-        shut = {weight for weight in cast if cast[weight] < least}
-        shut = shut if self.definition.small == "withhold" else set[int]()
-        return sorted(shut if withheld else cast.keys() - shut)
+        ballot_counts = Counter(row.weight for row in self.board_rows)
+        sealed = set[int]()
+        if self.definition.small == "withhold":
+            minimum = self.definition.min_cast
+            sealed = {weight for weight, count in ballot_counts.items() if count < minimum}
+        return sorted(sealed if withheld else ballot_counts.keys() - sealed)
 
     def sealed_for(self, layer: int, weight: int) -> list[LayerInput]:
-        """Return what a trustee has to open."""
+        """Return the encrypted entries of one weight that a layer's trustee has to open."""
         if layer > 1:
             return [LayerInput(entry) for entry in self.lists[layer - 1, weight]]
         return [LayerInput(row.ballot, row.key) for row in self.board_rows if row.weight == weight]
 
     def open(self, layer: int, cheat: Cheat = lambda opened: opened) -> None:
-        """Take a layer off; `cheat` may change what came of it."""
+        """Decrypt a layer as its trustee. `cheat` may alter the output before it is signed."""
         keys = self.trustees[layer - 1]
         files = dict[str, bytes]()
         for weight in self.weights(withheld=False):
@@ -159,7 +166,7 @@ class SealedElection(Town):
         self.hand_in(layer, files)
 
     def hand_in(self, layer: int, files: Mapping[str, bytes]) -> None:
-        """Take a trustee's files into the log."""
+        """Commit the hashes of a trustee's files as the next step."""
         step = pb.PutStep(election=self.definition.e, layer=layer)
         for _, weight in archive.layers_in(files):
             entries = files[archive.list_name(layer, weight)]
@@ -181,11 +188,11 @@ class SealedElection(Town):
     def account(
         self, layer: int, weight: int, given: Sequence[LayerInput], opened: LayerOutput
     ) -> Opening:
-        """Return what a trustee signs about a list."""
+        """Return a trustee's signed account of decrypting one list."""
         account = Opening(
             layer=layer,
             weight=weight,
-            before=merkle.root(each.box for each in given),
+            before=merkle.root(entry.box for entry in given),
             after=merkle.root(opened.entries),
             taken=len(given),
             kept=len(opened.entries),
@@ -195,13 +202,13 @@ class SealedElection(Town):
             by=layer,
         )
         previous = self.accounts.get((layer - 1, weight), self.board.message(self.definition.e))
-        signed = self.trustees[layer - 1].signing.sign(account.message(self.definition.e, previous))
-        return Opening(**{name: getattr(account, name) for name in _PARTS}, signature=signed)
+        message = account.message(self.definition.e, previous)
+        return replace(account, signature=self.trustees[layer - 1].signing.sign(message))
 
     # ------------------------------------------------------------------ the outcome
 
     def circumstances(self) -> tally.Circumstances:
-        """Return what honest nodes count with, besides the ballots."""
+        """Return the facts that honest nodes need for the count, besides the ballots."""
         election = self.state.sealed(self.definition.e)
         assert election is not None
         return tally.Circumstances(
@@ -216,7 +223,9 @@ class SealedElection(Town):
         last = len(self.trustees)
         held = self.held
         assert held.counted_actions is not None
-        lists = {weight: found for (layer, weight), found in self.lists.items() if layer == last}
+        lists = {
+            weight: entries for (layer, weight), entries in self.lists.items() if layer == last
+        }
         standing = (held.counted_actions, held.step_hashes()[-1])
         self.counted = tally.tally(self.definition, lists, self.circumstances(), standing)
         self.attest(pb.Attest.KIND_OUTCOME, self.counted.hash)
@@ -274,8 +283,3 @@ def _signed(attested: Attested) -> tuple[Signed, ...]:
 
 def _lines(rows: Sequence[bytes]) -> bytes:
     return b"".join(row + b"\n" for row in rows)
-
-
-_PARTS = (
-    "layer", "weight", "before", "after", "taken", "kept", "surplus", "unopened", "copies", "by",
-)  # fmt: skip

@@ -1,4 +1,8 @@
-"""Records with an electorate that every party has validly signed: honest ones, and wrong ones."""
+"""Validly signed records of elections with an electorate, for tests of the auditors.
+
+`HONEST` lists records that keep the rules, and `WRONG` records that each break one. They are built
+with `forge`: see `insiders` for steps and deviations.
+"""
 
 from dataclasses import replace
 from typing import Any
@@ -63,9 +67,10 @@ def salt_of(name: str) -> bytes:
 
 
 class WithElectorate(Insiders):
-    """Numbers go from 1 for Ada to 9 for Ivy. Gil has his own keys, and Ada does not vote.
+    """Insiders with an electorate, numbered from 1 for Ada to 9 for Ivy.
 
-    The step "draft" plans the first `batches`, and "definition" signs them.
+    Gil has his own keys, and Ada does not vote. The step "draft" plans the first `batches`, and
+    "definition" signs them.
     """
 
     steps = ("draft", "definition", *STEPS)
@@ -96,7 +101,9 @@ class WithElectorate(Insiders):
         return super().add(name, kind)._replace(name=hidden)
 
     def newcomer(self, name: str, number: int, weight: int = 1, kind: str = "") -> Add:
-        self.voters[name], self.numbers[name], self.versions[name] = weight, number, 1
+        self.voters[name] = weight
+        self.numbers[name] = number
+        self.versions[name] = 1
         return self.add(name, kind)
 
     def rekey(self, name: str) -> Reissue:
@@ -105,8 +112,9 @@ class WithElectorate(Insiders):
         return Reissue(self.numbers[name], self.versions[name], *keys)
 
     def append(self, *changes: Act) -> None:
+        """Sign a batch of changes, and append it to the electorate's log."""
         key, certificate = officer()
-        acts = [each.write() for each in changes]
+        acts = [change.write() for change in changes]
         seq = len(self.entries) + 1
         before = self.before if self.entries else EMPTY_HASH
         message = electorate_message(CLUSTER, self.electorate_id, seq, before, acts)
@@ -150,15 +158,18 @@ class InMeeting(WithElectorate):
         super()._draft()
         self.batches.append([Remove(5), Change(6, MEMBER, 3), self.rekey("dan")])
         group = card_group(MEETING_ID)
-        cards = ((card_name(card), card, self.voters[name]) for name, card in CARDS.items())
-        self.batches.append([self.newcomer(*each, group) for each in cards])
+        cards = [
+            self.newcomer(card_name(card), card, self.voters[name], group)
+            for name, card in CARDS.items()
+        ]
+        self.batches.append(cards)
         self.terms: list[dict[str, Any]] = [{"max_proxies": 1}, {"max_proxies": 2}]
         self.before_opening: list[tuple[str, dict[str, Any]]] = []
 
     def settings(self) -> dict[str, Any]:
         proxies = tuple(Proxy(self.numbers[name], 1, card) for name, card in CARDS.items())
         totals = [(8, 14), (6, 10), (2, 4), (0, 0), (8, 14)]
-        presence = Presence(*(Headcount(*each) for each in totals))
+        presence = Presence(*(Headcount(*total) for total in totals))
         weights = {6: 3, 7: 3, 8: 3}
         entitled = EntitledSet(MEETING_ID, 8, (1, 2, 3, 4, 6, 7), proxies, (), presence, weights)
         return super().settings() | {
@@ -173,16 +184,24 @@ class InMeeting(WithElectorate):
     def _definition(self) -> None:
         del self.changes["questions"]
         super()._definition()
-        self.definition = d = sign_as_chair(self.definition, signing_key("chair"))
-        self.written[archive.DEFINITION] = d.written
-        settings = {"charter": Charter.of(d).written, "codes": "election", "audience": "members"}
-        usual = MeetingTerms(MEETING_ID, "AGM", ("members",), **settings)
+        self.definition = sign_as_chair(self.definition, signing_key("chair"))
+        self.written[archive.DEFINITION] = self.definition.written
+        base_terms = MeetingTerms(
+            MEETING_ID,
+            "AGM",
+            ("members",),
+            charter=Charter.of(self.definition).written,
+            codes="election",
+            audience="members",
+        )
         replaces = ""
-        for terms in (replace(usual, **each) for each in self.terms):
-            hashes = {"replaces": replaces, "terms": to_base64(terms.digest)}
-            self.log.append(act(self, "meeting", name="agm", **hashes))
-            replaces, self.written[archive.TERMS] = hashes["terms"], terms.written
-        for proxy in d.meeting.entitled.proxies:
+        for changes in self.terms:
+            terms = replace(base_terms, **changes)
+            terms_hash = to_base64(terms.digest)
+            self.log.append(act(self, "meeting", name="agm", replaces=replaces, terms=terms_hash))
+            self.written[archive.TERMS] = terms.written
+            replaces = terms_hash
+        for proxy in self.definition.meeting.entitled.proxies:
             self.on_meeting("meeting-proxy", **proxy._asdict())
         for what, fields in self.before_opening:
             self.on_meeting(what, **fields)
@@ -199,7 +218,9 @@ class InMeeting(WithElectorate):
         self.on_meeting("meeting-open", vote=vote, **hashes, **more)
 
     def ballot_of(self, name: str, *answers: object) -> Any:
-        return super().ballot_of(name, *answers or ([int(name in ("bob", "flo"))],))
+        """Return a ballot. By default, Bob and Flo vote no, and the others yes."""
+        choice = 1 if name in ("bob", "flo") else 0
+        return super().ballot_of(name, *(answers or [[choice]]))
 
     def _setup(self) -> None:
         self.accepts = []
@@ -212,11 +233,11 @@ class InMeeting(WithElectorate):
 def admits(*weights: int, kind: str = "") -> Deviation:
     """Add latecomers, in descending order of their numbers. The first one votes."""
 
-    def deviate(it: WithElectorate) -> None:
-        for at, weight in enumerate(weights):
-            it.append(it.newcomer(f"late{at}", 50 - at, weight, kind))
-        if not it.definition.meeting:
-            it.board_rows.append(it.ballot_of("late0"))
+    def deviate(election: WithElectorate) -> None:
+        for index, weight in enumerate(weights):
+            election.append(election.newcomer(f"late{index}", 50 - index, weight, kind))
+        if not election.definition.meeting:
+            election.board_rows.append(election.ballot_of("late0"))
 
     return deviate
 
@@ -224,55 +245,73 @@ def admits(*weights: int, kind: str = "") -> Deviation:
 def rekeys(name: str, *, votes: bool = True) -> Deviation:
     """Replace an entry's keys. With `votes`, the board has a ballot under the new key."""
 
-    def deviate(it: WithElectorate) -> None:
-        it.append(it.rekey(name))
+    def deviate(election: WithElectorate) -> None:
+        election.append(election.rekey(name))
         if votes:
-            others = [row for row in it.board_rows if row.number != it.numbers[name]]
-            it.board_rows = [*others, it.ballot_of(name)]
+            others = [row for row in election.board_rows if row.number != election.numbers[name]]
+            election.board_rows = [*others, election.ballot_of(name)]
 
     return deviate
 
 
 def each_of(*deviations: Deviation) -> Deviation:
-    return lambda it: [deviate(it) for deviate in deviations]
+    """Combine deviations into one that applies them in order."""
+
+    def deviate_all(election: Insiders) -> None:
+        for deviate in deviations:
+            deviate(election)
+
+    return deviate_all
 
 
 def appends(*changes: Act) -> Deviation:
-    return lambda it: it.append(*changes)
+    """Append a signed batch to the electorate now."""
+    return lambda election: election.append(*changes)
 
 
 def plans(change: Any) -> Deviation:
     """Add a batch before the definition's head. `change` may be a function of the election."""
-    return lambda it: it.batches.append([change(it) if callable(change) else change])
+    return lambda election: election.batches.append(
+        [change(election) if callable(change) else change]
+    )
 
 
 def logs(what: str, **fields: object) -> Deviation:
-    return lambda it: it.log.append(act(it, what, **fields))
+    """Log an officer's action, without naming the election in it."""
+    return lambda election: election.log.append(act(election, what, **fields))
 
 
 def has_file(name: str, content: bytes = b"") -> Deviation:
-    return lambda it: it.written.update({name: content})
+    return lambda election: election.written.update({name: content})
 
 
 def changes_terms(**changes: object) -> Deviation:
-    return lambda it: it.terms[-1].update(changes)
+    return lambda election: election.terms[-1].update(changes)
 
 
-def replaces_own_keys(it: WithElectorate) -> None:
-    old = it.ballot_key("ada")
-    reissue = it.rekey("ada")
+def replaces_own_keys(election: WithElectorate) -> None:
+    """Add a row in which Ada replaces her own keys, which only the roll allows."""
+    old = election.ballot_key("ada")
+    reissue = election.rekey("ada")
     keys = NewKeys(*reissue)
-    signers = old, it.login_key("ada"), it.ballot_key("ada")
-    it.more_rows.append(keys_row(keys, [each.sign(keys.message(CLUSTER)) for each in signers]))
+    signers = old, election.login_key("ada"), election.ballot_key("ada")
+    election.more_rows.append(
+        keys_row(keys, [signer.sign(keys.message(CLUSTER)) for signer in signers])
+    )
 
 
-def misses_ballot_of_former_key(it: WithElectorate) -> None:
-    it.versions["ada"] -= 1
-    misses_ballot(it)
+def misses_ballot_of_former_key(election: WithElectorate) -> None:
+    election.versions["ada"] -= 1
+    misses_ballot(election)
 
 
 def notices(count: int, text: str = NOTICE) -> Deviation:
     return each_of(*[signs("notice", text=text)] * count)
+
+
+def freezes_roll(election: WithElectorate) -> None:
+    roll = {"count": election.roll.count, "root": to_base64(election.roll.root)}
+    logs("freeze", id=to_base64(ELECTION_ID), roll=roll)(election)
 
 
 CORRECTS = each_of(admits(1, 3), rekeys("bob"), notices(1), signs("disputed", number=6))
@@ -280,160 +319,255 @@ OWN = {"by": WithElectorate}
 MEETING = {"by": InMeeting}
 ZERO = to_base64(bytes(32))
 FOREIGN = logs("draft", definition=ZERO, name="Expel X", replaces="")
-# fmt: off
 HONEST: dict[str, tuple[dict[str | int, Deviation], dict[str, Any]]] = {
     "corrections": ({"announcement": CORRECTS}, OWN),
     "many rekeys": ({"announcement": each_of(*[rekeys("bob")] * 6)}, OWN),
     "the most notices": ({"announcement": notices(20, "ä" * 250)}, OWN),
     "a dispute after the count": ({"publish": signs("disputed", number=2)}, OWN),
     "a dispute before the board": (
-        {"announcement": signs("disputed", number=50)}, OWN | {"until": "announcement"}),
+        {"announcement": signs("disputed", number=50)},
+        OWN | {"until": "announcement"},
+    ),
     "a receipt of a former key": (
         {"announcement": rekeys("ada", votes=False), "board": misses_ballot_of_former_key},
-        OWN | {"until": "board"}),
+        OWN | {"until": "board"},
+    ),
     "a meeting": ({}, MEETING),
     "corrections in a meeting": (
         {"announcement": each_of(admits(7), rekeys("bob"), rekeys(card_name(98)), notices(1))},
-        MEETING),
+        MEETING,
+    ),
     "a member returns to a meeting": (
-        {"draft": each_of(plans(Remove(6)), plans(Change(6, MEMBER, 3)))}, MEETING),
+        {"draft": each_of(plans(Remove(6)), plans(Change(6, MEMBER, 3)))},
+        MEETING,
+    ),
     "a revocation after the opening": (
-        {"definition": lambda it: it.on_meeting("meeting-revoke", card=98, member=8)}, MEETING),
+        {"definition": lambda election: election.on_meeting("meeting-revoke", card=98, member=8)},
+        MEETING,
+    ),
 }
 """The arguments of `forge` for records that keep the rules."""
 WRONG = {
     "batches of another electorate": Forgery(
-        "not signed by a registrar", "roll-wrong", {"draft": sets(electorate_id=bytes(16))}, OWN),
+        "not signed by a registrar", "roll-wrong", {"draft": sets(electorate_id=bytes(16))}, OWN
+    ),
     "a batch skips the one before": Forgery(
-        "not signed by a registrar", "roll-wrong",
-        {"announcement": each_of(sets(before=EMPTY_HASH), admits(1))}, OWN),
+        "not signed by a registrar",
+        "roll-wrong",
+        {"announcement": each_of(sets(before=EMPTY_HASH), admits(1))},
+        OWN,
+    ),
     "numbers descend": Forgery(
-        "ascending order", "roll-wrong", {"draft": lambda it: it.batches.reverse()}, OWN),
+        "ascending order", "roll-wrong", {"draft": lambda election: election.batches.reverse()}, OWN
+    ),
     "a group as the kind": Forgery(
-        "unknown kind", "roll-wrong", {"announcement": admits(1, kind="members")}, OWN),
+        "unknown kind", "roll-wrong", {"announcement": admits(1, kind="members")}, OWN
+    ),
     "a card outside a meeting": Forgery(
-        "unknown kind", "roll-wrong",
-        {"announcement": admits(1, kind=card_group(ELECTION_ID))}, OWN),
+        "unknown kind", "roll-wrong", {"announcement": admits(1, kind=card_group(ELECTION_ID))}, OWN
+    ),
     "a rekey before the announcement": Forgery(
-        "not just added", "roll-wrong", {"draft": plans(lambda it: it.rekey("bob"))}, OWN),
+        "not just added",
+        "roll-wrong",
+        {"draft": plans(lambda election: election.rekey("bob"))},
+        OWN,
+    ),
     "a voter's own row": Forgery("not a batch", "roll-wrong", {"draft": replaces_own_keys}, OWN),
     "classes of others": Forgery(
-        "do not match", "file-other", {},
-        OWN | {"classes": (WeightClass(1, 7), WeightClass(3, 3))}),
+        "do not match", "file-other", {}, OWN | {"classes": (WeightClass(1, 7), WeightClass(3, 3))}
+    ),
     "three latecomers": Forgery(
-        "more than 2", "roll-wrong", {"announcement": admits(1, 1, 1)}, OWN),
+        "more than 2", "roll-wrong", {"announcement": admits(1, 1, 1)}, OWN
+    ),
     "a latecomer's new weight": Forgery(
-        "nobody else has", "roll-wrong", {"announcement": admits(1, 2)}, OWN),
+        "nobody else has", "roll-wrong", {"announcement": admits(1, 2)}, OWN
+    ),
     "a second entry for a number": Forgery(
-        "assigned twice", "roll-wrong",
-        {"announcement": lambda it: it.append(it.newcomer("joe", 1))}, OWN),
+        "assigned twice",
+        "roll-wrong",
+        {"announcement": lambda election: election.append(election.newcomer("joe", 1))},
+        OWN,
+    ),
     "a latecomer before the board": Forgery(
-        "no board yet", "file-other", {"announcement": admits(1)}, OWN | {"until": "announcement"}),
+        "no board yet", "file-other", {"announcement": admits(1)}, OWN | {"until": "announcement"}
+    ),
     "latecomers are not in the base": Forgery(
-        "electorate", "outcome-wrong",
+        "electorate",
+        "outcome-wrong",
         {"announcement": admits(1), "count": counts(lambda _: {"electorate": Headcount(9, 15)})},
-        OWN),
+        OWN,
+    ),
     "an entry is struck": Forgery(
-        "after the announcement", "roll-wrong", {"announcement": appends(Remove(1))}, OWN),
+        "after the announcement", "roll-wrong", {"announcement": appends(Remove(1))}, OWN
+    ),
     "an entry's weight changes": Forgery(
-        "after the announcement", "roll-wrong", {"announcement": appends(Change(1, MEMBER, 3))},
-        OWN),
+        "after the announcement", "roll-wrong", {"announcement": appends(Change(1, MEMBER, 3))}, OWN
+    ),
     "own keys are replaced": Forgery(
-        "own keys", "roll-wrong", {"announcement": rekeys("gil")}, OWN),
+        "own keys", "roll-wrong", {"announcement": rekeys("gil")}, OWN
+    ),
     "a key version is skipped": Forgery(
-        "must have version", "roll-wrong",
-        {"announcement": each_of(lambda it: it.rekey("bob"), rekeys("bob"))}, OWN),
+        "must have version",
+        "roll-wrong",
+        {"announcement": each_of(lambda election: election.rekey("bob"), rekeys("bob"))},
+        OWN,
+    ),
     "a ballot under a former key": Forgery(
-        "not the current key", "ballot-invalid", {"announcement": rekeys("bob", votes=False)}, OWN),
+        "not the current key", "ballot-invalid", {"announcement": rekeys("bob", votes=False)}, OWN
+    ),
     "a lost ballot of a former key": Forgery(
-        "missing from the board", "ballots-lost",
-        {"announcement": rekeys("ada", votes=False), "board": misses_ballot_of_former_key}, OWN),
+        "missing from the board",
+        "ballots-lost",
+        {"announcement": rekeys("ada", votes=False), "board": misses_ballot_of_former_key},
+        OWN,
+    ),
     "a receipt of nobody's key": Forgery(
-        "no voter's", "action-wrong",
-        {"board": each_of(lambda it: it.rekey("ada"), misses_ballot)}, OWN | {"until": "board"}),
+        "no voter's",
+        "action-wrong",
+        {"board": each_of(lambda election: election.rekey("ada"), misses_ballot)},
+        OWN | {"until": "board"},
+    ),
     "a dispute without a ballot": Forgery(
-        "has no ballot", "action-wrong", {"announcement": signs("disputed", number=1)}, OWN),
+        "has no ballot", "action-wrong", {"announcement": signs("disputed", number=1)}, OWN
+    ),
     "a second dispute": Forgery(
-        "second dispute", "action-wrong", {1: each_of(*[signs("disputed", number=2)] * 2)}, OWN),
+        "second dispute", "action-wrong", {1: each_of(*[signs("disputed", number=2)] * 2)}, OWN
+    ),
     "a dispute after the annulment": Forgery(
-        "or annulled", "action-wrong", {"board": each_of(ANNULS, signs("disputed", number=2))},
-        OWN | {"until": "board"}),
+        "or annulled",
+        "action-wrong",
+        {"board": each_of(ANNULS, signs("disputed", number=2))},
+        OWN | {"until": "board"},
+    ),
     "nodes dispute a ballot": Forgery(
-        "must be signed", "action-wrong", {1: unsigned("disputed", number=2)}, OWN),
+        "must be signed", "action-wrong", {1: unsigned("disputed", number=2)}, OWN
+    ),
     "21 notices": Forgery("more than 20", "action-wrong", {"announcement": notices(21)}, OWN),
     "a long notice": Forgery("text", "action-wrong", {"announcement": notices(1, "ä" * 251)}, OWN),
     "a late notice": Forgery("has ended", "action-wrong", {"board": notices(1)}, OWN),
     "an early notice": Forgery(
-        "before the announcement", "action-wrong", {"setup": notices(1)}, OWN),
+        "before the announcement", "action-wrong", {"setup": notices(1)}, OWN
+    ),
     "a foreign row first": Forgery("does not belong", "action-wrong", {"setup": FOREIGN}, OWN),
     "a foreign row later": Forgery("does not belong", "action-wrong", {2: FOREIGN}, OWN),
-    "a freeze": Forgery(
-        "freezes the roll", "action-wrong",
-        {"announcement": lambda it: logs(
-            "freeze", id=to_base64(ELECTION_ID),
-            roll={"count": it.roll.count, "root": to_base64(it.roll.root)})(it)}, OWN),
+    "a freeze": Forgery("freezes the roll", "action-wrong", {"announcement": freezes_roll}, OWN),
     "an empty log": Forgery("lacks the announcement", "file-other", {}, OWN | {"until": "setup"}),
     "a roll too": Forgery("does not belong", "file-stray", {"final": has_file(archive.ROLL)}, OWN),
     "an electorate too": Forgery(
-        "does not belong", "file-stray", {"final": has_file(archive.ELECTORATE)}),
+        "does not belong", "file-stray", {"final": has_file(archive.ELECTORATE)}
+    ),
     "terms without a meeting": Forgery(
-        "does not belong", "file-stray", {"final": has_file(archive.TERMS, b"{}")}, OWN),
+        "does not belong", "file-stray", {"final": has_file(archive.TERMS, b"{}")}, OWN
+    ),
     "too many proxies": Forgery(
-        "holds 2 proxies", "entitled-wrong", {"draft": lambda it: it.terms.reverse()}, MEETING),
+        "holds 2 proxies",
+        "entitled-wrong",
+        {"draft": lambda election: election.terms.reverse()},
+        MEETING,
+    ),
     "no proxies allowed": Forgery(
-        "allow 0", "entitled-wrong", {"draft": changes_terms(max_proxies=0)}, MEETING),
+        "allow 0", "entitled-wrong", {"draft": changes_terms(max_proxies=0)}, MEETING
+    ),
     **{
         f"terms with other {name}": Forgery(
-            f"field {name}", "entitled-wrong", {"draft": changes_terms(**change)}, MEETING)
+            f"field {name}", "entitled-wrong", {"draft": changes_terms(**change)}, MEETING
+        )
         for name, change in {
-            "audience": {"audience": "public"}, "charter": {"charter": b"{}"},
-            "codes": {"codes": ""}, "groups": {"groups": ("board",)},
-            "id": {"meeting_id": bytes(16)}, "officers_see_voters": {"officers_see_voters": True},
+            "audience": {"audience": "public"},
+            "charter": {"charter": b"{}"},
+            "codes": {"codes": ""},
+            "groups": {"groups": ("board",)},
+            "id": {"meeting_id": bytes(16)},
+            "officers_see_voters": {"officers_see_voters": True},
         }.items()
     },
     "terms that nobody signed": Forgery(
-        "signed last", "entitled-wrong", {"final": has_file(archive.TERMS, b"{}")}, MEETING),
+        "signed last", "entitled-wrong", {"final": has_file(archive.TERMS, b"{}")}, MEETING
+    ),
     "a gap in the terms": Forgery(
-        "signed last", "entitled-wrong", {"setup": lambda it: it.log.pop(0)}, MEETING),
+        "signed last", "entitled-wrong", {"setup": lambda election: election.log.pop(0)}, MEETING
+    ),
     "no terms": Forgery(
-        "is missing", "file-missing", {"final": lambda it: it.written.pop(archive.TERMS)}, MEETING),
+        "is missing",
+        "file-missing",
+        {"final": lambda election: election.written.pop(archive.TERMS)},
+        MEETING,
+    ),
     "a revoked proxy": Forgery(
-        "was revoked", "entitled-wrong",
-        {"draft": sets(before_opening=[("meeting-revoke", {"card": 98, "member": 8})])}, MEETING),
+        "was revoked",
+        "entitled-wrong",
+        {"draft": sets(before_opening=[("meeting-revoke", {"card": 98, "member": 8})])},
+        MEETING,
+    ),
     "another vote's opening": Forgery(
-        "does not belong", "action-wrong", {"setup": lambda it: it.open_vote("fee")}, MEETING),
+        "does not belong",
+        "action-wrong",
+        {"setup": lambda election: election.open_vote("fee")},
+        MEETING,
+    ),
     "another meeting's proxy": Forgery(
-        "does not belong", "action-wrong",
-        {"setup": lambda it: it.on_meeting("meeting-proxy", meeting=to_base64(bytes(16)))},
-        MEETING),
+        "does not belong",
+        "action-wrong",
+        {
+            "setup": lambda election: election.on_meeting(
+                "meeting-proxy", meeting=to_base64(bytes(16))
+            )
+        },
+        MEETING,
+    ),
     "a meeting's row after the announcement": Forgery(
-        "does not belong", "action-wrong",
-        {1: lambda it: it.on_meeting("meeting-revoke", card=98, member=8)}, MEETING),
+        "does not belong",
+        "action-wrong",
+        {1: lambda election: election.on_meeting("meeting-revoke", card=98, member=8)},
+        MEETING,
+    ),
     "own keys become a code's": Forgery(
-        "changes its kind", "roll-wrong", {"draft": plans(Change(7, MEMBER, 3))}, MEETING),
+        "changes its kind", "roll-wrong", {"draft": plans(Change(7, MEMBER, 3))}, MEETING
+    ),
     "a card returns": Forgery(
-        "not on the roll", "roll-wrong",
+        "not on the roll",
+        "roll-wrong",
         {"draft": each_of(plans(Remove(99)), plans(Change(99, card_group(MEETING_ID), 1)))},
-        MEETING),
+        MEETING,
+    ),
     "a struck member gets new keys": Forgery(
-        "not on the roll", "roll-wrong", {"draft": plans(lambda it: it.rekey("eve"))}, MEETING),
+        "not on the roll",
+        "roll-wrong",
+        {"draft": plans(lambda election: election.rekey("eve"))},
+        MEETING,
+    ),
     "a member returns during the vote": Forgery(
-        "after the announcement", "roll-wrong", {"announcement": appends(Change(5, MEMBER, 1))},
-        MEETING),
+        "after the announcement",
+        "roll-wrong",
+        {"announcement": appends(Change(5, MEMBER, 1))},
+        MEETING,
+    ),
     "another meeting's card": Forgery(
-        "unknown kind", "roll-wrong",
-        {"draft": plans(lambda it: it.newcomer("joe", 70, 1, card_group(bytes(16))))}, MEETING),
+        "unknown kind",
+        "roll-wrong",
+        {"draft": plans(lambda election: election.newcomer("joe", 70, 1, card_group(bytes(16))))},
+        MEETING,
+    ),
     "a member is left out of the totals": Forgery(
-        "totals", "entitled-wrong", {"draft": plans(lambda it: it.newcomer("joe", 70))}, MEETING),
+        "totals",
+        "entitled-wrong",
+        {"draft": plans(lambda election: election.newcomer("joe", 70))},
+        MEETING,
+    ),
     "a member is struck during the vote": Forgery(
-        "after the announcement", "roll-wrong", {"announcement": appends(Remove(1))}, MEETING),
+        "after the announcement", "roll-wrong", {"announcement": appends(Remove(1))}, MEETING
+    ),
     "a new member votes": Forgery(
-        "not in the entitled set", "ballot-invalid",
-        {"announcement": each_of(
-            admits(1), lambda it: it.board_rows.append(it.ballot_of("late0")))},
-        MEETING | {"until": "board"}),
+        "not in the entitled set",
+        "ballot-invalid",
+        {
+            "announcement": each_of(
+                admits(1), lambda election: election.board_rows.append(election.ballot_of("late0"))
+            )
+        },
+        MEETING | {"until": "board"},
+    ),
 }
-# fmt: on
 
 
 def honest_record(name: str) -> bytes:

@@ -22,6 +22,7 @@ HALF = Quorum(Threshold(1, 2), counts="represented")
 
 
 def enroll(client: Client, electorate: bytes = b"") -> None:
+    """Put the members of `WEIGHTS` on the roll, or into this electorate."""
     cluster = client.get_roll_head().cluster
     changes = []
     for name, number in NUMBERS.items():
@@ -30,7 +31,9 @@ def enroll(client: Client, electorate: bytes = b"") -> None:
         add = Add(number, group, WEIGHTS[name], *keys, hash_name(name, number, bytes(16)))
         changes.append(RollChange(add, name))
     if electorate:
-        entries = [(each, VoterDetails(number=each.act.number, salt=bytes(16))) for each in changes]
+        entries = [
+            (change, VoterDetails(number=change.act.number, salt=bytes(16))) for change in changes
+        ]
         changed = client.change_electorate(electorate, entries)
     else:
         changed = client.change_roll(changes)
@@ -38,7 +41,7 @@ def enroll(client: Client, electorate: bytes = b"") -> None:
 
 
 class Hall:
-    """A meeting of the enrolled members. `folder` is the chair's."""
+    """A meeting of the enrolled members, already begun. `folder` holds the chair's files."""
 
     def __init__(self, client: Client, folder: Path, name: str, **settings) -> None:
         self.client = client
@@ -61,19 +64,19 @@ class Hall:
             assert self.client.set_attendance(self.name, NUMBERS[name])
 
     def give_proxy(self, member: str, holder: str) -> int:
-        """Return the card's number."""
+        """Let `holder` vote for `member`, and return the card's number."""
         numbers = NUMBERS[member], NUMBERS[holder]
         given = self.client.give_proxy(self.name, *numbers, holder_code=CODES[holder])
         assert given
         return given.card
 
     def prepare(self, question, **more) -> str:
-        """Return the name of a new secret vote."""
+        """Add a secret vote, and return its name."""
         draft = VoteDraft(question.text, (question,), secret=True, **more)
         return self.client.put_vote(self.name, draft).name
 
     def open(self, vote: str) -> bytes:
-        """Return the vote's hash."""
+        """Open a vote, and return its election hash."""
         assert secret.open_secret_vote(self.client, self.folder, self.name, vote)
         return self.client.get_election(vote).sealed
 

@@ -1,4 +1,9 @@
-"""Records that every party has validly signed, and that each break one rule."""
+"""Records that every party has validly signed, and that each break one rule.
+
+They test the auditors: valid signatures must not hide a broken rule. `forge` holds an election in
+`STEPS`, where a number is a trustee's layer. A deviation is a function that alters the election
+right after one step. `FORGERIES` pairs deviations with the finding that an audit must report.
+"""
 
 from collections.abc import Callable
 from dataclasses import replace
@@ -71,17 +76,21 @@ class Insiders(SealedElection):
         return Board.read(self.written[archive.BOARD])
 
     def step(self) -> bytes:
+        """Return the hash of the latest step of the count."""
         return step_hashes(read_record(self.files(), Report()))[-1]
 
     def take(self, step: str | int) -> None:
+        """Carry out one of `steps`."""
         if isinstance(step, int):
             self._open(step)
         else:
             getattr(self, f"_{step}")()
 
     def ballot_of(self, name: str, *answers: object) -> BoardRow:
+        """Return a voter's row of the board. The default answers depend on the voter's number."""
         number = self.numbers[name]
-        ballot = self.seal(name, *answers or ([number % 3], [0], [number % 2])).cast
+        default_answers = ([number % 3], [0], [number % 2])
+        ballot = self.seal(name, *(answers or default_answers)).cast
         cast = self.casting(name, ballot).cast_sealed
         return BoardRow(number, cast.key, ballot, cast.signature, self.weight(name))
 
@@ -92,8 +101,9 @@ class Insiders(SealedElection):
     def _announcement(self) -> None:
         self.log.append(about(self, "announce"))
         nodes = signed(self, signed_messages.announced(ELECTION_ID, self.definition.e), (1, 2))
-        parts = tuple(self.accepts), audit_log.read(self.log[-1]), tuple(self.checked), nodes
-        self.written[archive.ANNOUNCEMENT] = Announcement(*parts).written
+        action = audit_log.read(self.log[-1])
+        announcement = Announcement(tuple(self.accepts), action, tuple(self.checked), nodes)
+        self.written[archive.ANNOUNCEMENT] = announcement.written
 
     def _close(self) -> None:
         self.log.append(own(self, "close", self.closes_us))
@@ -104,16 +114,18 @@ class Insiders(SealedElection):
         self.written = sign_board(self, self.files())
 
     def _open(self, layer: int) -> None:
-        d = self.definition
+        definition = self.definition
         for weight in self.weights(withheld=False):
             given = self.sealed_for(layer, weight)
-            output = open_layer(d, layer, weight, self.trustees[layer - 1].opening, given)
+            output = open_layer(definition, layer, weight, self.trustees[layer - 1].opening, given)
             if layer in self.outputs and weight == 1:
-                output = self.outputs[layer](sorted(each.box for each in given), output.entries)
+                output = self.outputs[layer](sorted(entry.box for entry in given), output.entries)
             account = self.account(layer, weight, given, output)
             account = replace(account, **self.substitutes.get(layer, {}))
-            previous = self.accounts.get((layer - 1, weight), self.board.message(d.e))
-            signature = self.trustees[account.by - 1].signing.sign(account.message(d.e, previous))
+            previous = self.accounts.get((layer - 1, weight), self.board.message(definition.e))
+            signature = self.trustees[account.by - 1].signing.sign(
+                account.message(definition.e, previous)
+            )
             self.lists[layer, weight] = output.entries
             self.accounts[layer, weight] = replace(account, signature=signature).written
             self.written[archive.list_name(layer, weight)] = b"".join(output.entries)
@@ -151,7 +163,10 @@ def forge(
     by: type[Insiders] = Insiders,
     **changes: Any,
 ) -> bytes:
-    """Return the record with deviations after some steps. `changes` are the definition's."""
+    """Return the record of an election with a deviation `after` some of its steps.
+
+    The election stops after the step `until`. `changes` replace fields of its definition.
+    """
     insiders = by(**changes)
     for step in by.steps[: by.steps.index(until) + 1]:
         insiders.take(step)
@@ -161,21 +176,26 @@ def forge(
 
 
 def signs(what: str, at_us: int = OPENS, **fields: object) -> Deviation:
-    return lambda it: it.log.append(about(it, what, at_us, **fields))
+    """Log an officer's signed action on the election."""
+    return lambda election: election.log.append(about(election, what, at_us, **fields))
 
 
 def unsigned(what: str, **fields: object) -> Deviation:
-    return lambda it: it.log.append(own(it, what, **fields))
+    """Log a row in the cluster's name, which no officer has signed."""
+    return lambda election: election.log.append(own(election, what, **fields))
 
 
 def sets(**attributes: object) -> Deviation:
-    return lambda it: vars(it).update(attributes)
+    """Set attributes of the election."""
+    return lambda election: vars(election).update(attributes)
 
 
 def enrolls(*changes: Any) -> Deviation:
-    def deviate(it: Insiders) -> None:
-        batch = it.roll_batch(*changes).put_roll_batch
-        it.written[archive.ROLL] += lines(
+    """Append a signed batch to the roll."""
+
+    def deviate(election: Insiders) -> None:
+        batch = election.roll_batch(*changes).put_roll_batch
+        election.written[archive.ROLL] += lines(
             [batch_row(batch.acts, batch.by, batch.seq, batch.signature)]
         )
 
@@ -183,95 +203,142 @@ def enrolls(*changes: Any) -> Deviation:
 
 
 def counts(change: Callable[[Insiders], dict[str, Any]]) -> Deviation:
-    def deviate(it: Insiders) -> None:
-        it.counted = replace(it.counted, **change(it))
-        it.written[archive.OUTCOME] = it.counted.written
+    """Replace fields of the counted outcome with those that `change` returns."""
+
+    def deviate(election: Insiders) -> None:
+        election.counted = replace(election.counted, **change(election))
+        election.written[archive.OUTCOME] = election.counted.written
 
     return deviate
 
 
 def adds_false_signature(name: str, field: str) -> Deviation:
-    def deviate(it: Insiders) -> None:
-        document: Any = from_json(it.written[name])
+    def deviate(election: Insiders) -> None:
+        document: Any = from_json(election.written[name])
         document[field].append(document[field][0] | {"node": 3})
-        it.written[name] = to_json(document)
+        election.written[name] = to_json(document)
 
     return deviate
 
 
 def loses_all(layer: int) -> Deviation:
+    """Let a layer's trustee report every ballot of weight 1 as unopened."""
     return sets(outputs={layer: lambda taken, _: LayerOutput((), tuple(taken), ())})
 
 
 def goes_on(layer: int) -> Deviation:
-    return lambda it: signs("go-on", evidence=[], layer=layer, step=to_base64(it.step()))(it)
+    """Let an officer decide that the count goes on at this layer, despite losses."""
 
-
-def stands_in(*helpers: int) -> Deviation:
-    """The third trustee opens the second layer."""
-
-    def deviate(it: Insiders) -> None:
-        d = it.definition
-        step = it.step()
-        row_id = seed("lost")[:16]
-        offer = it.trustees[2].signing.sign(signed_messages.lost(d.e, 2, 3, step, row_id))
-        data = {"election": d.e, "signature": offer, "step": step}
-        fields = {name: to_base64(each) for name, each in data.items()} | {"by": 3, "layer": 2}
-        it.log.append(row_for(it.act_under(row_id, "lost", fields).act))
-        message = signed_messages.helps(d.e, 2, 3, audit_log.read(it.log[-1]).message(d.cluster))
-        helps = tuple(Signed(n, it.trustees[n - 1].signing.sign(message)) for n in helpers)
-        it.substitutes[2] = {"by": 3, "helpers": helps}
+    def deviate(election: Insiders) -> None:
+        step = to_base64(election.step())
+        signs("go-on", evidence=[], layer=layer, step=step)(election)
 
     return deviate
 
 
-def finds_key(it: Insiders) -> None:
+def stands_in(*helpers: int) -> Deviation:
+    """Let the third trustee open the second layer, with the help of these trustees."""
+
+    def deviate(election: Insiders) -> None:
+        definition = election.definition
+        step = election.step()
+        row_id = seed("lost")[:16]
+        offer = election.trustees[2].signing.sign(
+            signed_messages.lost(definition.e, 2, 3, step, row_id)
+        )
+        data = {"election": definition.e, "signature": offer, "step": step}
+        fields = {name: to_base64(value) for name, value in data.items()} | {"by": 3, "layer": 2}
+        election.log.append(row_for(election.act_under(row_id, "lost", fields).act))
+        message = signed_messages.helps(
+            definition.e, 2, 3, audit_log.read(election.log[-1]).message(definition.cluster)
+        )
+        helps = tuple(
+            Signed(number, election.trustees[number - 1].signing.sign(message))
+            for number in helpers
+        )
+        election.substitutes[2] = {"by": 3, "helpers": helps}
+
+    return deviate
+
+
+def finds_key(election: Insiders) -> None:
+    """Let the second trustee object that their key is not lost."""
     row_id = seed("lost")[:16]
-    signature = it.trustees[1].signing.sign(signed_messages.here(it.definition.e, 2, row_id))
-    unsigned("here", layer=2, lost=to_base64(row_id), signature=to_base64(signature))(it)
+    signature = election.trustees[1].signing.sign(
+        signed_messages.here(election.definition.e, 2, row_id)
+    )
+    unsigned("here", layer=2, lost=to_base64(row_id), signature=to_base64(signature))(election)
 
 
-def misses_ballot(it: Insiders) -> None:
-    fields: Any = from_json(differs(it, "ada").put_note.object)
+def misses_ballot(election: Insiders) -> None:
+    """Log that one node had a ballot of Ada's that the board lacks."""
+    fields: Any = from_json(differs(election, "ada").put_note.object)
     del fields["election"]
-    unsigned("differs", **fields)(it)
+    unsigned("differs", **fields)(election)
 
 
-def votes_for_ada(it: Insiders) -> None:
-    it.versions["ada"] = 2
-    keys = {"ballot_key": it.ballot_key("ada"), "login_key": it.login_key("ada")}
+def votes_for_ada(election: Insiders) -> None:
+    """Give Ada new keys without her signatures, and cast a ballot with them."""
+    election.versions["ada"] = 2
+    keys = {"ballot_key": election.ballot_key("ada"), "login_key": election.login_key("ada")}
     row = {name: to_base64(public(key)) for name, key in keys.items()}
     more = {"act": "replace-key", "number": 1, "signatures": ["A" * 86] * 3, "version": 2}
-    it.written[archive.ROLL] += lines([to_json(row | more)])
-    it.board_rows.append(it.ballot_of("ada"))
+    election.written[archive.ROLL] += lines([to_json(row | more)])
+    election.board_rows.append(election.ballot_of("ada"))
 
 
-def deposits_nothing(it: Insiders) -> None:
-    d = it.definition
-    first = it.accepts[0]
+def deposits_nothing(election: Insiders) -> None:
+    """Let the first trustee deposit no key shares, and all trustees sign that."""
+    definition = election.definition
+    first = election.accepts[0]
     first = replace(first, deposit=first.deposit._replace(boxes=()))
-    it.accepts[0] = replace(first, signature=it.trustees[0].signing.sign(first.message(d)))
-    message = signed_messages.checked_by(d.e, encode_accepts(it.accepts))
-    it.checked = [Signed(n, of.signing.sign(message(n))) for n, of in enumerate(it.trustees, 1)]
+    election.accepts[0] = replace(
+        first, signature=election.trustees[0].signing.sign(first.message(definition))
+    )
+    message = signed_messages.checked_by(definition.e, encode_accepts(election.accepts))
+    election.checked = [
+        Signed(number, keys.signing.sign(message(number)))
+        for number, keys in enumerate(election.trustees, 1)
+    ]
 
 
-def pads_a_number(it: Insiders) -> None:
-    rows = it.written[archive.BOARD_ROWS].replace(b'"number":2', b'"number":02')
-    it.written = sign_board(it, it.files() | {archive.BOARD_ROWS: rows})
+def pads_a_number(election: Insiders) -> None:
+    rows = election.written[archive.BOARD_ROWS].replace(b'"number":2', b'"number":02')
+    election.written = sign_board(election, election.files() | {archive.BOARD_ROWS: rows})
 
 
-def moves_a_seat(it: Insiders) -> dict[str, Any]:
-    *others, lists = it.counted.questions
+def moves_a_seat(election: Insiders) -> dict[str, Any]:
+    *others, lists = election.counted.questions
     return {"questions": (*others, {**lists, "elected": [1, 1, 1], "seats": [0, 3]})}
 
 
 def reissues(count: int) -> Deviation:
-    keys = ((digest(b"login %d" % n), digest(b"ballot %d" % n)) for n in range(count))
-    return enrolls(*(Reissue(1, version, *pair) for version, pair in enumerate(keys, 2)))
+    """Replace Ada's keys `count` times."""
+    changes = []
+    for index in range(count):
+        login_key = digest(b"login %d" % index)
+        ballot_key = digest(b"ballot %d" % index)
+        changes.append(Reissue(1, index + 2, login_key, ballot_key))
+    return enrolls(*changes)
+
+
+def holds_back_last_row(election: Insiders) -> None:
+    election.late = election.log.pop()
+
+
+def logs_held_back_row(election: Insiders) -> None:
+    election.log.append(election.late)
 
 
 class Forgery(NamedTuple):
-    """`finding` is a part of what `quorate audit` reports, and `code` what the browser does."""
+    """A forged record, and how the auditors must reject it.
+
+    Attributes:
+        finding: A part of the message of `quorate audit`.
+        code: The code of the finding in the browser.
+        after: The deviations for `forge`.
+        options: Further arguments of `forge`.
+    """
 
     finding: str
     code: str
@@ -294,104 +361,148 @@ ALLOWED: dict[str, dict[str | int, Deviation]] = {
     "early losses, overruled": {"board": loses_all(1), 1: goes_on(2)},
     "late losses, overruled": {"board": loses_all(3), "count": goes_on(4)},
 }
-"""The nearest records that keep the rules."""
-# fmt: off
+"""Deviations that come close to the forgeries, and keep the rules."""
 FORGERIES = {
     "false classes": Forgery(
-        "do not match the roll", "file-other", {},
-        {"classes": (WeightClass(1, 6), WeightClass(3, 9))}),
+        "do not match the roll",
+        "file-other",
+        {},
+        {"classes": (WeightClass(1, 6), WeightClass(3, 9))},
+    ),
     "a class below its minimum": Forgery(
-        "min_class", "file-wrong", {}, {"min_class": 4, "until": "board"}),
+        "min_class", "file-wrong", {}, {"min_class": 4, "until": "board"}
+    ),
     "no key shares": Forgery("invalid deposit", "file-wrong", {"setup": deposits_nothing}),
     "no freeze": Forgery("without a freeze", "action-wrong", {"setup": sets(log=[])}),
     "a non-voter is removed": Forgery("a remove", "roll-wrong", {"setup": enrolls(Remove(1))}),
     "a weight changes": Forgery(
-        "a change", "roll-wrong", {"setup": enrolls(Change(1, "members", 3))}),
+        "a change", "roll-wrong", {"setup": enrolls(Change(1, "members", 3))}
+    ),
     "three new letters": Forgery("letters replaced", "roll-wrong", {"setup": reissues(3)}),
     "nodes vote for a member": Forgery("new keys", "roll-wrong", {"setup": votes_for_ada}),
     "a member votes twice": Forgery(
-        "ascending order", "ballot-invalid",
-        {"setup": lambda it: it.board_rows.append(it.ballot_of("bob", [0], [1], [1]))}),
+        "ascending order",
+        "ballot-invalid",
+        {
+            "setup": lambda election: election.board_rows.append(
+                election.ballot_of("bob", [0], [1], [1])
+            )
+        },
+    ),
     "a row has two encodings": Forgery(
-        "canonical", "file-wrong", {"board": pads_a_number}, {"until": "board"}),
+        "canonical", "file-wrong", {"board": pads_a_number}, {"until": "board"}
+    ),
     "nobody withdraws the winner": Forgery(
-        "must be signed", "action-wrong", {"announcement": unsigned("withdraw-candidate", **ANN)}),
+        "must be signed", "action-wrong", {"announcement": unsigned("withdraw-candidate", **ANN)}
+    ),
     "a late withdrawal": Forgery(
-        "has ended", "action-wrong", {3: signs("withdraw-candidate", **ANN)}),
+        "has ended", "action-wrong", {3: signs("withdraw-candidate", **ANN)}
+    ),
     "a notice without an electorate": Forgery(
-        "no electorate", "action-wrong", {"announcement": signs("notice", text="Hello")}),
+        "no electorate", "action-wrong", {"announcement": signs("notice", text="Hello")}
+    ),
     "a dispute without an electorate": Forgery(
-        "no electorate", "action-wrong", {"announcement": signs("disputed", number=2)}),
+        "no electorate", "action-wrong", {"announcement": signs("disputed", number=2)}
+    ),
     "an unknown action": Forgery("not an action", "action-wrong", {1: signs("dance")}),
     "an earlier end": Forgery(
-        "later time", "action-wrong", {"announcement": signs("extend", ends=ENDS - 1)}),
+        "later time", "action-wrong", {"announcement": signs("extend", ends=ENDS - 1)}
+    ),
     "nodes close early": Forgery(
-        "before its end", "action-wrong", {"setup": sets(closes_us=ENDS - 1)}),
+        "before its end", "action-wrong", {"setup": sets(closes_us=ENDS - 1)}
+    ),
     "an officer closes early": Forgery(
-        "does not allow", "action-wrong", {"announcement": signs("close-early")}),
+        "does not allow", "action-wrong", {"announcement": signs("close-early")}
+    ),
     "no close": Forgery(
-        "when the election closed", "step-misplaced", {"close": lambda it: it.log.pop()}),
+        "when the election closed", "step-misplaced", {"close": lambda election: election.log.pop()}
+    ),
     "a board after the annulment": Forgery(
-        "signed after", "step-misplaced", {"announcement": ANNULS}, {"until": "board"}),
+        "signed after", "step-misplaced", {"announcement": ANNULS}, {"until": "board"}
+    ),
     "a missing ballot": Forgery("missing from the board", "ballots-lost", {"board": misses_ballot}),
     "early losses": Forgery("lost many", "ballots-lost", {"board": loses_all(1)}),
     "late losses": Forgery("lost many", "ballots-lost", {"board": loses_all(3)}),
     "losses are overruled afterwards": Forgery(
-        "lost many", "ballots-lost",
-        {"board": loses_all(1), 1: goes_on(2), 2: lambda it: sets(late=it.log.pop())(it),
-         "count": lambda it: it.log.append(it.late)}),
+        "lost many",
+        "ballots-lost",
+        {"board": loses_all(1), 1: goes_on(2), 2: holds_back_last_row, "count": logs_held_back_row},
+    ),
     "an invented unopened ballot": Forgery(
-        "as unopened", "opening-wrong",
-        {"board": sets(outputs={3: lambda _, kept: LayerOutput(kept[1:], (b"x",), ())})}),
+        "as unopened",
+        "opening-wrong",
+        {"board": sets(outputs={3: lambda _, kept: LayerOutput(kept[1:], (b"x",), ())})},
+    ),
     "an invented copy": Forgery(
-        "names copies", "opening-wrong",
-        {"board": sets(outputs={3: lambda _, kept: LayerOutput(kept[1:], (), ((b"x", 2),))})}),
+        "names copies",
+        "opening-wrong",
+        {"board": sets(outputs={3: lambda _, kept: LayerOutput(kept[1:], (), ((b"x", 2),))})},
+    ),
     "a substitute without a loss": Forgery(
-        "without a loss", "opening-forbidden", {1: sets(substitutes={2: {"by": 3}})}),
+        "without a loss", "opening-forbidden", {1: sets(substitutes={2: {"by": 3}})}
+    ),
     "a substitute without help": Forgery("enough help", "opening-forbidden", {1: stands_in(3)}),
     "a loss is declared afterwards": Forgery(
-        "without a loss", "opening-forbidden",
-        {1: stands_in(1, 3), 2: lambda it: sets(late=it.log.pop())(it),
-         "count": lambda it: it.log.append(it.late)}),
+        "without a loss",
+        "opening-forbidden",
+        {1: stands_in(1, 3), 2: holds_back_last_row, "count": logs_held_back_row},
+    ),
     "an objection is ignored": Forgery(
-        "without a loss", "opening-forbidden", {1: stands_in(1, 3), 2: finds_key}),
+        "without a loss", "opening-forbidden", {1: stands_in(1, 3), 2: finds_key}
+    ),
     "an objection after the count": Forgery(
-        "found after", "action-wrong", {1: stands_in(1, 3), "count": finds_key}),
+        "found after", "action-wrong", {1: stands_in(1, 3), "count": finds_key}
+    ),
     "a seat moves": Forgery("counted wrongly", "count-wrong", {"count": counts(moves_a_seat)}),
     "a seat moves before publishing": Forgery(
-        "counted wrongly", "count-wrong", {"count": counts(moves_a_seat)}, UNPUBLISHED),
+        "counted wrongly", "count-wrong", {"count": counts(moves_a_seat)}, UNPUBLISHED
+    ),
     "a count of other lists": Forgery(
-        "different lists", "file-other",
-        {"count": counts(lambda _: {"step": bytes(32)})}, UNPUBLISHED),
+        "different lists",
+        "file-other",
+        {"count": counts(lambda _: {"step": bytes(32)})},
+        UNPUBLISHED,
+    ),
     "a smaller electorate": Forgery(
-        "electorate", "outcome-wrong",
-        {"count": counts(lambda _: {"electorate": Headcount(8, 14)})}),
+        "electorate", "outcome-wrong", {"count": counts(lambda _: {"electorate": Headcount(8, 14)})}
+    ),
     "a count before the close": Forgery(
-        "before the election had closed", "step-misplaced",
-        {"count": counts(lambda it: {"actions": Head.of(it.log[:2])})}),
+        "before the election had closed",
+        "step-misplaced",
+        {"count": counts(lambda election: {"actions": Head.of(election.log[:2])})},
+    ),
     "a count after the annulment": Forgery(
-        "counted after", "step-misplaced", {3: ANNULS}, UNPUBLISHED),
+        "counted after", "step-misplaced", {3: ANNULS}, UNPUBLISHED
+    ),
     "a second outcome": Forgery(
-        "second outcome", "action-wrong", {"count": signs("outcome", hash=to_base64(bytes(32)))}),
+        "second outcome", "action-wrong", {"count": signs("outcome", hash=to_base64(bytes(32)))}
+    ),
     "a casting vote without a tie": Forgery(
-        "not tied", "casting-vote-wrong",
-        {"publish": signs("casting-vote", question="fee", vote="no")}),
+        "not tied",
+        "casting-vote-wrong",
+        {"publish": signs("casting-vote", question="fee", vote="no")},
+    ),
     "no time for complaints": Forgery(
-        "complaints may", "action-wrong", {"publish": sets(confirms_us=ENDS)}),
+        "complaints may", "action-wrong", {"publish": sets(confirms_us=ENDS)}
+    ),
     "a confirmation after the annulment": Forgery(
-        "not the first action", "act-other", {"publish": ANNULS}),
+        "not the first action", "act-other", {"publish": ANNULS}
+    ),
     **{
         f"a false signature in {name}": Forgery(
-            "are invalid", "signature-invalid", {"final": adds_false_signature(name, field)})
+            "are invalid", "signature-invalid", {"final": adds_false_signature(name, field)}
+        )
         for name, field in (
-            (archive.ANNOUNCEMENT, "nodes"), (archive.BOARD, "signatures"),
-            (archive.OUTCOME_SIGNED, "nodes"), (archive.FINAL, "nodes"))
+            (archive.ANNOUNCEMENT, "nodes"),
+            (archive.BOARD, "signatures"),
+            (archive.OUTCOME_SIGNED, "nodes"),
+            (archive.FINAL, "nodes"),
+        )
     },
 }
-# fmt: on
 
 REVOCATIONS = {"ignored": False, "heeded": True, "given again": True, "after the opening": True}
-"""By what becomes of a revocation, whether the record is valid."""
+"""For each `how` of `with_revoked_proxy`, whether the record is valid."""
 
 
 def with_revoked_proxy(how: str) -> bytes:
@@ -413,5 +524,5 @@ def with_revoked_proxy(how: str) -> bytes:
     else:
         vote.begin()
     entitled = vote.definition.meeting.entitled.voters
-    vote.vote({name: each for name, each in VOTES.items() if vote.numbers[name] in entitled})
+    vote.vote({name: choice for name, choice in VOTES.items() if vote.numbers[name] in entitled})
     return vote.finish()

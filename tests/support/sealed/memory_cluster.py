@@ -1,4 +1,4 @@
-"""A cluster in memory, with officers, voters and trustees who have keys."""
+"""A state machine with officers, voters, nodes and trustees who all have real keys."""
 
 from collections.abc import Mapping, Sequence
 from typing import Any
@@ -22,7 +22,7 @@ from quorate_record.formats.ballots import head_json
 from quorate_record.formats.definition import Definition, WeightClass
 from quorate_record.formats.setup import Accept, encode_accepts
 from quorate_record.formats.signed_messages import Head, Signed, Signer, signatures_json
-from quorate_replication.state.ballot_box import sealed as kept
+from quorate_replication.state.ballot_box.sealed import SealedBox
 from quorate_replication.state.roll.signed import SignedRoll
 from support.clubs.registrar import SALT
 from support.sealed.people import authority, officer, public, seed, signing_key
@@ -40,10 +40,10 @@ class Town(Machine):
     """A cluster with a signed roll, and one election up to its announcement.
 
     Args:
-        voters: their weights, by name; numbers go from 1 in this order.
-        trustees: how many.
-        nodes: how many.
-        changes: of the definition.
+        voters: The voters' weights by name. They are numbered from 1 in this order.
+        trustees: The number of trustees.
+        nodes: The number of nodes.
+        changes: Fields that replace those of the default definition.
     """
 
     electorate_id = b""
@@ -62,19 +62,22 @@ class Town(Machine):
         self.numbers = {name: number for number, name in enumerate(voters, 1)}
         self.versions = dict.fromkeys(voters, 1)
         self.trustees = [
-            derive_keys(seed("trustee", n), ELECTION_ID) for n in range(1, trustees + 1)
+            derive_keys(seed("trustee", number), ELECTION_ID) for number in range(1, trustees + 1)
         ]
-        self.nodes = [signing_key("node", n) for n in range(1, nodes + 1)]
+        self.nodes = [signing_key("node", number) for number in range(1, nodes + 1)]
         self.changes = changes
         self.now_us = NOON
-        self.seq, self.before = self._next = 1, digest(b"")
+        # The position of the roll's next batch: its number, and the hash of the one before.
+        self.seq = 1
+        self.before = digest(b"")
+        self._next = (self.seq, self.before)
         self._acts = 0
         self.give(self.enter_signer())
 
     # ------------------------------------------------------------------ the log
 
     def give(self, *commands: pb.Command) -> None:
-        """Apply what must be accepted, now."""
+        """Apply commands at the current time. Each must be accepted."""
         for command in commands:
             outcome = self.do(command, at_us=self.now_us)
             assert outcome.is_acceptance, outcome.name
@@ -90,35 +93,37 @@ class Town(Machine):
         signer = pb.EnterSigner(certificate=certificate, key=point, roles=[role])
         return pb.Command(enter_signer=signer)
 
-    def act(self, what: str, attachment: bytes = b"", **said: object) -> pb.Command:
-        """Return what an officer has signed."""
+    def act(self, what: str, attachment: bytes = b"", **fields: object) -> pb.Command:
+        """Return an action that the officer has signed, under a new id."""
         self._acts += 1
-        return self.act_under(seed("act", self._acts)[:16], what, said, attachment)
+        return self.act_under(seed("act", self._acts)[:16], what, fields, attachment)
 
     def act_under(
         self, act_id: bytes, what: str, said: Mapping[str, object], attachment: bytes = b""
     ) -> pb.Command:
-        """Return an act whose id somebody else has dealt."""
+        """Return a signed action with a given id. `said` has the fields of its object."""
         key, certificate = officer()
         written = to_json(said)
-        named = "Zoë" if what in ("announce", "lost", "outcome") else ""  # as at a hosted desk
-        message = action_message(CLUSTER, act_id, what, written, named)
+        officer_name = (
+            "Zoë" if what in ("announce", "lost", "outcome") else ""
+        )  # as at a hosted desk
+        message = action_message(CLUSTER, act_id, what, written, officer_name)
         signature = key.sign(message, ECDSA(SHA256(), deterministic_signing=True))
-        wish = pb.Act(
+        action = pb.Act(
             id=act_id,
             what=what,
             object=written,
             signature=signature,
             attachment=attachment,
             by=signer_of(certificate),
-            officer=named,
+            officer=officer_name,
         )
-        return pb.Command(act=wish)
+        return pb.Command(act=action)
 
-    def about(self, what: str, **said: object) -> pb.Command:
-        """Return an act about the election."""
-        said["election"] = to_base64(self.definition.e)
-        return self.act(what, b"", **said)
+    def about(self, what: str, **fields: object) -> pb.Command:
+        """Return a signed action that names the election."""
+        fields["election"] = to_base64(self.definition.e)
+        return self.act(what, b"", **fields)
 
     # ------------------------------------------------------------------ the roll
 
@@ -133,14 +138,15 @@ class Town(Machine):
         return signing_key("login", name, self.versions[name])
 
     def roll_batch(self, *acts: Act, names: Sequence[str] = ()) -> pb.Command:
-        """Return the registrar's next batch; `taken` when it was accepted."""
+        """Return the registrar's next batch. Call `taken` once it is accepted."""
         key, certificate = officer()
         written = [act.write() for act in acts]
-        message = batch_message(CLUSTER, self.seq, self.before, written)
         if self.electorate_id:
             message = electorate_message(
                 CLUSTER, self.electorate_id, self.seq, self.before, written
             )
+        else:
+            message = batch_message(CLUSTER, self.seq, self.before, written)
         batch = pb.PutRollBatch(
             cluster=CLUSTER,
             seq=self.seq,
@@ -154,6 +160,7 @@ class Town(Machine):
         return pb.Command(put_roll_batch=batch)
 
     def taken(self) -> None:
+        """Advance past the batch that `roll_batch` returned last."""
         self.seq, self.before = self._next
 
     def add(self, name: str, group: str = "") -> Add:
@@ -177,13 +184,15 @@ class Town(Machine):
         self.give(self.act("freeze", id=to_base64(ELECTION_ID), roll=roll))
 
     def define(self) -> None:
-        held = self.signed.roll.groups.weights(["members", MEMBER])
+        voters_by_weight = self.signed.roll.groups.weights(["members", MEMBER])
         if self.changes.get("by_heads"):
-            held = {1: sum(held.values())}
-        usual: dict[str, Any] = {
+            voters_by_weight = {1: sum(voters_by_weight.values())}
+        defaults: dict[str, Any] = {
             "auditors": (Signer("aude", public(signing_key("auditor", 1))),),
             "ca": certificates.read(certificates.write(authority()[1], [])).authority,
-            "classes": tuple(WeightClass(weight, held[weight]) for weight in sorted(held)),
+            "classes": tuple(
+                WeightClass(weight, voters_by_weight[weight]) for weight in sorted(voters_by_weight)
+            ),
             "cluster": CLUSTER,
             "complaints_s": 60,
             "election_id": ELECTION_ID,
@@ -192,7 +201,9 @@ class Town(Machine):
             "late_roll": True,
             "min_cast": 2,
             "min_class": 1,
-            "nodes": tuple(Signer(f"n{n}", public(key)) for n, key in enumerate(self.nodes, 1)),
+            "nodes": tuple(
+                Signer(f"n{number}", public(key)) for number, key in enumerate(self.nodes, 1)
+            ),
             "opening_days": 7,
             "opens_us": OPENS,
             "padded": 128,
@@ -203,30 +214,35 @@ class Town(Machine):
             "salt": bytes(16),
             "small": "accept",
             "title": "Board 2027",
-            "trustees": tuple(keys.public(f"t{n}") for n, keys in enumerate(self.trustees, 1)),
+            "trustees": tuple(
+                keys.public(f"t{number}") for number, keys in enumerate(self.trustees, 1)
+            ),
             "wait_board_s": 60,
             "wait_last_s": 60,
         }
-        self.definition = Definition(**usual | self.changes)
+        self.definition = Definition(**defaults | self.changes)
 
     def accept(self) -> None:
-        d = self.definition
+        """Let every trustee accept the definition, and then sign all acceptances."""
+        definition = self.definition
         self.accepts: list[Accept] = []
         for number, keys in enumerate(self.trustees, 1):
-            bare = Accept(number, b"", trustee_keys.make_deposit(d, number, keys))
-            signature = keys.signing.sign(bare.message(d))
+            bare = Accept(number, b"", trustee_keys.make_deposit(definition, number, keys))
+            signature = keys.signing.sign(bare.message(definition))
             self.accepts.append(Accept(number, signature, bare.deposit))
         everything = encode_accepts(self.accepts)
         self.checked = [
-            Signed(number, keys.signing.sign(signed_messages.checked(d.e, number, everything)))
+            Signed(
+                number, keys.signing.sign(signed_messages.checked(definition.e, number, everything))
+            )
             for number, keys in enumerate(self.trustees, 1)
         ]
 
     def announcement(self) -> bytes:
-        """Return what comes with the officer's act."""
+        """Return the attachment of the action that announces the election."""
         return to_json(
             {
-                "accepts": [each.as_json() for each in self.accepts],
+                "accepts": [accept.as_json() for accept in self.accepts],
                 "checked": signatures_json(self.checked, "trustee"),
                 "definition": from_json(self.definition.written),
             }
@@ -237,23 +253,23 @@ class Town(Machine):
         self.give(self.act("announce", self.announcement(), election=e))
 
     def attest(self, kind: int, subject: bytes = b"", nodes: Sequence[int] = (1, 2)) -> None:
-        """Let some nodes sign."""
+        """Let these nodes sign an attestation of this kind."""
         message = self.held.message(kind, subject)
         assert message is not None, "there is nothing to sign"
         for node in nodes:
             signature = self.nodes[node - 1].sign(message)
-            wish = pb.Attest(
+            attestation = pb.Attest(
                 election=self.definition.e,
                 kind=kind,  # type: ignore[arg-type]
                 node=node,
                 subject=subject,
                 signature=signature,
             )
-            self.give(pb.Command(attest=wish))
+            self.give(pb.Command(attest=attestation))
 
     @property
-    def held(self) -> kept.SealedBox:
-        """What the state has of the election besides its ballots."""
+    def held(self) -> SealedBox:
+        """The election's `SealedBox`: its state apart from the ballots."""
         election = self.state.sealed(self.definition.e)
         assert election is not None
         return election.box

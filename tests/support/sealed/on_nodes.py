@@ -1,4 +1,4 @@
-"""A sealed election on real nodes: enrolled, frozen and announced by their clients' own methods."""
+"""Holds a sealed election on real nodes, through the client's public methods."""
 
 import secrets
 import time
@@ -48,7 +48,7 @@ VOTING_S = 20.0
 
 @dataclass(frozen=True, slots=True)
 class Announced:
-    """An election that is open, and everybody's keys. `numbers`: the voters', by name."""
+    """An open election, with the keys of its voters and trustees, and the voters' numbers."""
 
     definition: Definition
     voters: dict[str, VoterKey]
@@ -64,7 +64,7 @@ def announce(
     seconds: float,
     questions: Sequence[Question] = (CHAIR,),
 ) -> Announced:
-    """Let some new voters vote for so long. `client`: with the registrar's certificate."""
+    """Enroll new voters, and open an election for `seconds`. `client` must be a registrar's."""
     voters = {
         name: VoterKey(name, Ed25519PrivateKey.generate(), Ed25519PrivateKey.generate())
         for name in names
@@ -74,7 +74,7 @@ def announce(
     return hold(client, title, voters, numbers, seconds=seconds, questions=questions)
 
 
-def hold(  # noqa: PLR0913 - an election has that many sides
+def hold(  # noqa: PLR0913 - one argument for each setting
     client: Client,
     title: str,
     voters: dict[str, VoterKey],
@@ -85,7 +85,7 @@ def hold(  # noqa: PLR0913 - an election has that many sides
     description: str = "",
     close_by_hand: bool = False,
 ) -> Announced:
-    """Let voters who are on the roll vote for so long."""
+    """Open an election for `seconds`, for voters who are already on the roll."""
     ends = client.cluster_clock() + timedelta(seconds=seconds)
     ends_us = validation.timestamp(ends, "ends").ToMicroseconds()
     terms = SealedTerms(TRUSTEES, min_cast=1, min_class=1, wait_board=0, wait_last=0, complaints=0)
@@ -107,19 +107,19 @@ def hold(  # noqa: PLR0913 - an election has that many sides
 
 
 def enroll(client: Client, voters: dict[str, VoterKey], numbers: dict[str, int]) -> None:
-    """Put voters with such keys and numbers on the roll, as staff."""
-    added = [
-        Add(numbers[name], "staff", 1, *by.public_pair, hash_name(name, numbers[name], bytes(16)))
-        for name, by in voters.items()
-    ]
-    changes = [RollChange(act, name) for act, name in zip(added, voters, strict=True)]
+    """Put these voters on the roll, in the group "staff"."""
+    changes = []
+    for name, key in voters.items():
+        number = numbers[name]
+        add = Add(number, "staff", 1, *key.public_pair, hash_name(name, number, bytes(16)))
+        changes.append(RollChange(add, name))
     assert client.change_roll(changes).outcome == PutRollBatchOutcome.DONE
 
 
 def accepted(
     definition: Definition, trustees: Sequence[TrusteeKeys]
 ) -> tuple[list[Accept], list[Signed]]:
-    """Return what every trustee signs: that she accepts, and that she has checked it all."""
+    """Return each trustee's signed acceptance, and their signatures on all acceptances."""
     accepts: list[Accept] = []
     for number, keys in enumerate(trustees, 1):
         bare = Accept(number, b"", trustee_keys.make_deposit(definition, number, keys))
@@ -133,9 +133,9 @@ def accepted(
 
 
 def await_trustees(client: Client, title: str, folder: Path) -> Announced:
-    """Hold an election with one ballot, and wait until its trustees are to open that.
+    """Hold an election with one ballot, and wait until the trustees can open it.
 
-    `folder`: for the ballot's file.
+    The ballot's file is written to `folder`.
     """
     held = announce(client, title, [title], seconds=VOTING_S)
     election = client.get_sealed_election(title, e=held.definition.e)
@@ -150,24 +150,24 @@ def await_trustees(client: Client, title: str, folder: Path) -> Announced:
 
 
 def at_desk(definition: Definition, keys: TrusteeKeys) -> TrusteeSession:
-    """Return a trustee with her keys, who remembers what she has accepted."""
-    desk = TrusteeSession(keys, definition.election_id, SigningLog())
-    desk.signing_log.record_once(MADE, b"")
-    desk.signing_log.record_once(DEFINITION, definition.written)
-    return desk
+    """Return the session of a trustee who has made these keys and accepted the definition."""
+    session = TrusteeSession(keys, definition.election_id, SigningLog())
+    session.signing_log.record_once(MADE, b"")
+    session.signing_log.record_once(DEFINITION, definition.written)
+    return session
 
 
 def opened(
     definition: Definition, keys: TrusteeKeys, layer: int, record: bytes
 ) -> dict[str, bytes]:
-    """Let a trustee open her layer."""
-    desk = at_desk(definition, keys)
-    visit = DecryptionContext(
-        desk, AuditedRecord.read(archive.read(record), definition), time.time_ns() // 1000
+    """Let a trustee open their layer of a record, and return the files that they hand in."""
+    session = at_desk(definition, keys)
+    context = DecryptionContext(
+        session, AuditedRecord.read(archive.read(record), definition), time.time_ns() // 1000
     )
-    require_ready(visit, layer)
-    begin(visit, layer)
-    return open_ballots(visit, LayerKey(layer, desk.keys.opening))
+    require_ready(context, layer)
+    begin(context, layer)
+    return open_ballots(context, LayerKey(layer, session.keys.opening))
 
 
 def fetch(cluster: LocalCluster, held: Announced, node: str) -> bytes:
@@ -179,21 +179,26 @@ def fetch(cluster: LocalCluster, held: Announced, node: str) -> bytes:
 
 
 def same_record(cluster: LocalCluster, held: Announced) -> bytes:
-    """Return the record that every node has, and no auditor finds a flaw in."""
+    """Check that all nodes have the same record and that it passes the audit. Return it."""
     first, *others = cluster.processes
 
-    def at_one_time() -> set[bytes]:  # a node with a new disk tells of it when it gets round to it
+    def distinct_records() -> set[bytes]:
+        # A node with a new disk adds a note to the record some time later. So the fetches count
+        # only if the first node's record did not change meanwhile.
         before = fetch(cluster, held, first)
-        theirs = {fetch(cluster, held, name) for name in others}
-        return {before, *theirs} if fetch(cluster, held, first) == before else set()
+        other_records = {fetch(cluster, held, name) for name in others}
+        if fetch(cluster, held, first) != before:
+            return set()
+        return {before, *other_records}
 
-    [whole] = eventually(at_one_time, "the record stands still")
-    report, _ = audit(archive.read(whole), e=held.definition.e)
+    [record] = eventually(distinct_records, "the record stands still")
+    report, _ = audit(archive.read(record), e=held.definition.e)
     assert report.findings == []
-    return whole
+    return record
 
 
 def set_peers(client: Client, title: str, stage: SealedStage) -> None:
+    """Wait until the election has reached this stage."""
     eventually(lambda: client.get_sealed_election(title).stage == stage, f"it is {stage.name}", 90)
 
 
@@ -201,9 +206,7 @@ def publish(client: Client, held: Announced) -> None:
     """Let an officer publish what the nodes have counted, and confirm it."""
     title = held.definition.title
     set_peers(client, title, SealedStage.COUNTED)
-    for said in (publication, confirmation):
-        assert (
-            client.submit_action_once(*said(client.get_sealed_election(title))).outcome
-            == ActionOutcome.DONE
-        )
+    for make_action in (publication, confirmation):
+        action = make_action(client.get_sealed_election(title))
+        assert client.submit_action_once(*action).outcome == ActionOutcome.DONE
     set_peers(client, title, SealedStage.FINAL)

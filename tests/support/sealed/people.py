@@ -1,4 +1,4 @@
-"""The people of a sealed election, and their keys: always the same ones."""
+"""Deterministic keys and certificates for the people of a sealed election."""
 
 from datetime import UTC, datetime
 from functools import cache
@@ -16,13 +16,13 @@ from cryptography.hazmat.primitives.serialization import Encoding
 from quorate_proto.signing.encoding import digest
 
 
-def seed(*of: object) -> bytes:
-    """Return 32 bytes that belong to something."""
-    return digest(repr(of).encode())
+def seed(*labels: object) -> bytes:
+    """Return 32 bytes that depend only on these labels."""
+    return digest(repr(labels).encode())
 
 
-def signing_key(*of: object) -> Ed25519PrivateKey:
-    return Ed25519PrivateKey.from_private_bytes(seed(*of))
+def signing_key(*labels: object) -> Ed25519PrivateKey:
+    return Ed25519PrivateKey.from_private_bytes(seed(*labels))
 
 
 def public(key: Ed25519PrivateKey) -> bytes:
@@ -42,6 +42,7 @@ def officer(name: str = "olga", role: str = "registrar") -> tuple[EllipticCurveP
 
 
 def _certificate(name: str, secret: int, role: str | None) -> tuple[EllipticCurvePrivateKey, bytes]:
+    """Return a key and its certificate: an officer's, or the CA's own if `role` is None."""
     key = derive_private_key(secret, SECP256R1())
     begin = datetime(2020, 1, 1, tzinfo=UTC)
     end = datetime(2100, 1, 1, tzinfo=UTC)

@@ -1,4 +1,4 @@
-"""Honest elections in which more happens than has to."""
+"""Honest sealed elections with unusual events, and the commands that cause those."""
 
 from dataclasses import replace
 
@@ -14,10 +14,10 @@ from support.state.state_commands import set_creators
 
 
 def eventful(**changes: int) -> SealedElection:
-    """An election with a row of every kind that an honest one can have.
+    """Return an election whose audit log has every kind of row that an honest one can have.
 
-    One node alone had a ballot when voting closed, and said so; officers let it go. Somebody took a
-    trustee's key for lost, and she had it.
+    Only one node had Ada's ballot when voting closed. It reported that, and the officers went on.
+    A trustee's key was declared lost, and the trustee objected.
     """
     election = SealedElection(**changes)
     call = set_creators(request_id=b"creators")
@@ -43,7 +43,7 @@ def eventful(**changes: int) -> SealedElection:
 
 
 def annulled() -> SealedElection:
-    """An election that ended when one layer was off. Few had one of the weights."""
+    """Return an election that was annulled after one layer. One weight has too few ballots."""
     election = SealedElection(small="withhold", min_cast=4)
     election.begin()
     for name in election.voters:
@@ -57,15 +57,18 @@ def annulled() -> SealedElection:
 
 def by_heads(*, late_roll: bool = False) -> SealedElection:
     """One vote each on a roll with rare weights: 5 yes, 4 no, and a latecomer's yes if allowed."""
-    voters = {f"voter {at}": weight for at, weight in enumerate((40, 2, 2, 1, 1, 1, 1, 1, 1))}
+    voters = {f"voter {index}": weight for index, weight in enumerate((40, 2, 2, 1, 1, 1, 1, 1, 1))}
     rules = {"small": "withhold", "min_cast": 3, "late_roll": late_roll}
     election = SealedElection(
         voters, by_heads=True, questions=(replace(FEE, weighted=False),), **rules
     )
     election.begin()
-    for at, name in enumerate(voters):
-        election.cast(name, [int(at >= 5)])
-    election.voters["kim"], election.numbers["kim"], election.versions["kim"] = 7, 20, 1
+    for index, name in enumerate(voters):
+        choice = 0 if index < 5 else 1
+        election.cast(name, [choice])
+    election.voters["kim"] = 7
+    election.numbers["kim"] = 20
+    election.versions["kim"] = 1
     election.give(election.roll_batch(election.add("kim"), names=["kim"]))
     election.taken()
     election.cast("kim", [0])
@@ -77,14 +80,14 @@ def by_heads(*, late_roll: bool = False) -> SealedElection:
     return election
 
 
-def note(election: SealedElection, what: str, number: int = 0, **said: object) -> pb.Command:
-    """Return a row of the cluster's own on its way into the log."""
-    said["election"] = to_base64(election.definition.e)
-    return pb.Command(put_note=pb.PutNote(what=what, object=to_json(said), number=number))
+def note(election: SealedElection, what: str, number: int = 0, **fields: object) -> pb.Command:
+    """Return the command for an audit log row that the cluster writes, and no officer signs."""
+    fields["election"] = to_base64(election.definition.e)
+    return pb.Command(put_note=pb.PutNote(what=what, object=to_json(fields), number=number))
 
 
 def differs(election: SealedElection, name: str) -> pb.Command:
-    """Return what says that the third node alone had somebody's ballot."""
+    """Return the note that only the third node had this voter's ballot."""
     ballot = election.seal(name, [1])
     receipt = receipt_for(election, name, ballot.cast, (3,))
     return note(
@@ -100,33 +103,34 @@ def differs(election: SealedElection, name: str) -> pb.Command:
 
 
 def lost(election: SealedElection, layer: int, by: int) -> pb.Command:
-    """Return an officer's act: a trustee has lost her key, and another one opens for her."""
+    """Return the action that declares a layer's key lost. Trustee `by` opens it instead."""
     e = election.definition.e
     step = election.held.step_hashes()[-1]
     act_id = seed("lost")[:16]
-    takes = election.trustees[by - 1].signing.sign(signed_messages.lost(e, layer, by, step, act_id))
-    said = {
+    offer = election.trustees[by - 1].signing.sign(signed_messages.lost(e, layer, by, step, act_id))
+    fields = {
         "by": by,
         "election": to_base64(e),
         "layer": layer,
-        "signature": to_base64(takes),
+        "signature": to_base64(offer),
         "step": to_base64(step),
     }
-    return election.act_under(act_id, "lost", said)
+    return election.act_under(act_id, "lost", fields)
 
 
 def _see(election: SealedElection) -> None:
+    """Let an auditor sign that they have seen the board."""
     step = election.held.step_hashes()[0]
     time_us = election.now_us
     signature = signing_key("auditor", 1).sign(
         signed_messages.seen(election.definition.e, step, time_us)
     )
-    said = {"signature": to_base64(signature), "step": to_base64(step), "time": time_us}
-    election.give(note(election, "seen", 0, auditor=1, **said))
+    fields = {"signature": to_base64(signature), "step": to_base64(step), "time": time_us}
+    election.give(note(election, "seen", 0, auditor=1, **fields))
 
 
 def _miss_a_key(election: SealedElection) -> None:
-    """Declare a key lost that its trustee has."""
+    """Declare the second trustee's key lost, and let that trustee object."""
     declared = lost(election, 2, 3)
     election.give(declared)
     message = signed_messages.here(election.definition.e, 2, declared.act.id)

@@ -36,7 +36,7 @@ class SecretVote(SealedElection):
     """Of eight members, five are present. Ada represents Hal (weight 3), and Cyd is excluded."""
 
     settings = ()
-    """More fields of the terms, as pairs."""
+    """Further fields of the meeting's terms, as pairs of name and value. Subclasses set them."""
 
     def __init__(self, *, excluded=(3,), **options) -> None:
         super().__init__()
@@ -49,8 +49,12 @@ class SecretVote(SealedElection):
             chair=public(self.chair),
             cluster=CLUSTER,
             meeting_id=MEETING_ID,
-            nodes=tuple(Signer(f"n{n}", public(key)) for n, key in enumerate(self.nodes, 1)),
-            trustees=tuple(keys.public(f"t{n}") for n, keys in enumerate(self.trustees, 1)),
+            nodes=tuple(
+                Signer(f"n{number}", public(key)) for number, key in enumerate(self.nodes, 1)
+            ),
+            trustees=tuple(
+                keys.public(f"t{number}") for number, keys in enumerate(self.trustees, 1)
+            ),
         )
         self.terms = MeetingTerms(
             MEETING_ID, "AGM", ("members",), max_proxies=2, charter=self.charter.written
@@ -67,8 +71,8 @@ class SecretVote(SealedElection):
         self.arrive("ada", "bob", "cyd", "flo", "gil")
         self.give_proxy("hal", "ada", CARD)
 
-    def on_meeting(self, what, attachment=b"", **said) -> None:
-        self.give(self.act(what, attachment, meeting=to_base64(MEETING_ID), name="agm", **said))
+    def on_meeting(self, what, attachment=b"", **fields) -> None:
+        self.give(self.act(what, attachment, meeting=to_base64(MEETING_ID), name="agm", **fields))
 
     def arrive(self, *names) -> None:
         for name in names:
@@ -77,14 +81,16 @@ class SecretVote(SealedElection):
 
     def give_proxy(self, member, holder, card) -> None:
         name = card_name(card)
-        self.voters[name], self.numbers[name], self.versions[name] = self.voters[member], card, 1
+        self.voters[name] = self.voters[member]
+        self.numbers[name] = card
+        self.versions[name] = 1
         self.give(self.roll_batch(self.add(name, card_group(MEETING_ID)), names=[name]))
         self.taken()
         link = {"member": self.numbers[member], "holder": self.numbers[holder], "card": card}
         self.on_meeting("meeting-proxy", **link)
 
     def open_vote(self, name):
-        """Fix who is entitled, and return that set."""
+        """Open a vote, and return the set of entitled members that this fixes."""
         meeting = self.state.meetings.get("agm")
         entitled = meetings.entitled_set(self.state, meeting, self.draft.excluded)
         hashes = {"draft": to_base64(self.draft.digest), "entitled": to_base64(entitled.digest)}
@@ -96,12 +102,12 @@ class SecretVote(SealedElection):
         """Open the vote, and let the chair sign the definition."""
         entitled = self.open_vote("boat")
         log = self.signed.log
-        asked = self.draft.definition(self.terms, 0)
+        plain_definition = self.draft.definition(self.terms, 0)
         facts = VoteFacts(Head(len(log.rows), log.root), self.now_us)
         unsigned = build_secret_vote(
             self.charter,
             "boat",
-            asked,
+            plain_definition,
             entitled,
             facts,
             count_every_ballot=self.draft.count_every_ballot,
@@ -148,13 +154,15 @@ def _totals(entitled, **changes):
 
 
 FALSE_SETS = {
-    "not a member": lambda it: replace(it, present=(*it.present, CARD), proxies=()),
-    "not a voting card": lambda it: replace(it, proxies=(Proxy(8, 1, 4),)),
-    "for member 8 alone": lambda it: replace(it, proxies=(Proxy(8, 2, CARD),)),
-    "other weights": lambda it: replace(it, weights={**it.weights, 1: 3}),
-    "totals": lambda it: _totals(it, members=Headcount(6, 12)),
+    "not a member": lambda entitled: replace(
+        entitled, present=(*entitled.present, CARD), proxies=()
+    ),
+    "not a voting card": lambda entitled: replace(entitled, proxies=(Proxy(8, 1, 4),)),
+    "for member 8 alone": lambda entitled: replace(entitled, proxies=(Proxy(8, 2, CARD),)),
+    "other weights": lambda entitled: replace(entitled, weights={**entitled.weights, 1: 3}),
+    "totals": lambda entitled: _totals(entitled, members=Headcount(6, 12)),
 }
-"""By a part of the audit's finding, how nodes and an officer change the entitled set."""
+"""False entitled sets that nodes and an officer sign. The key is a part of the audit's finding."""
 CHEATS = (*FALSE_SETS, "not in the entitled set", "no officer has opened", "chair's key")
 
 
@@ -164,7 +172,11 @@ def cheated_record(cheat: str) -> bytes:
     honest = meetings.entitled_set
     votes = {"ada": 0, "bob": 1, "flo": 0}
     if cheat in FALSE_SETS:
-        with patch.object(meetings, "entitled_set", lambda *of: FALSE_SETS[cheat](honest(*of))):
+
+        def false_set(*arguments):
+            return FALSE_SETS[cheat](honest(*arguments))
+
+        with patch.object(meetings, "entitled_set", false_set):
             vote.begin()
     elif cheat == "chair's key":
         vote.chair = signing_key("somebody else")
