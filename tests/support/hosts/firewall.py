@@ -1,4 +1,4 @@
-"""Whether this machine's iptables is there, and ours to change."""
+"""Helpers for tests that change this machine's iptables rules."""
 
 import os
 import subprocess
@@ -24,5 +24,5 @@ needs_iptables = pytest.mark.skipif(
 
 def lines_about(chain: str) -> list[str]:
     """Return every line of the machine's rules that names a chain."""
-    ran = subprocess.run(["iptables", "-w", "-S"], capture_output=True, text=True, check=True)
-    return [line for line in ran.stdout.splitlines() if chain in line.split()]
+    process = subprocess.run(["iptables", "-w", "-S"], capture_output=True, text=True, check=True)
+    return [line for line in process.stdout.splitlines() if chain in line.split()]

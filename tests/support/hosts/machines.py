@@ -1,8 +1,8 @@
-"""Machines of a test's own, of Linux namespaces: each with files, a network, processes and systemd.
+"""Test machines made of Linux namespaces, each with its own files, network, processes and systemd.
 
-The files are this machine's with a layer in memory on top: whatever is installed or deleted there
-is seen by nobody outside, and gone in the end. A switch connects the machines, and nothing else
-does. Its user has the desk, from which the internet can be reached as well.
+A machine's files are the host's, under an overlay in memory. So its changes are invisible outside,
+and gone at the end. The machines are connected only by a switch. The operator's computer, called
+the desk here, is on that switch too, and can also reach the internet.
 """
 
 import ctypes
@@ -74,7 +74,7 @@ systemctl start ssh
 
 
 def why_not() -> str:
-    """Say why no machines can be made here; nothing if they can."""
+    """Return why machines cannot be made here, or "" if they can."""
     if os.geteuid() != 0:
         return "needs root"
     if missing := [tool for tool in TOOLS if shutil.which(tool, path=PATH) is None]:
@@ -82,13 +82,13 @@ def why_not() -> str:
     if not SYSTEMD.exists() or not _hierarchies():
         return "needs systemd and its control groups"
     with tempfile.TemporaryDirectory() as folder:
-        tried = ["unshare", "--mount", "bash", "-c", FILES, folder]
-        ran = subprocess.run(tried, check=False, capture_output=True, text=True)
-    return f"no namespaces: {ran.stderr.strip()}" if ran.returncode else ""
+        command = ["unshare", "--mount", "bash", "-c", FILES, folder]
+        process = subprocess.run(command, check=False, capture_output=True, text=True)
+    return f"no namespaces: {process.stderr.strip()}" if process.returncode else ""
 
 
 class Place:
-    """A process that stands for a machine: what is run there shares its namespaces."""
+    """A machine, known by its first process. Scripts run in that process's namespaces."""
 
     def __init__(self, pid: int, *namespaces: str) -> None:
         self.pid = pid
@@ -96,11 +96,15 @@ class Place:
         self.files = Path(f"/proc/{pid}/root")
 
     def run(self, script: str, *, internet: bool = False, **variables: str) -> str:
-        """Run a script as root, in its home; return what it printed. Fails where a line fails."""
-        inside = [each for each in self._namespaces if not (internet and each == "--net")]
-        enter = ["nsenter", f"--target={self.pid}", "--root", "--wdns=/root", *inside]
-        ours = {name: it for name, it in os.environ.items() if name.startswith(FOR_PACKAGES)}
-        ran = subprocess.run(
+        """Run a script as root in /root, and return its output. A failing line fails the test."""
+        namespaces = list(self._namespaces)
+        if internet and "--net" in namespaces:
+            namespaces.remove("--net")
+        enter = ["nsenter", f"--target={self.pid}", "--root", "--wdns=/root", *namespaces]
+        package_sources = {
+            name: value for name, value in os.environ.items() if name.startswith(FOR_PACKAGES)
+        }
+        process = subprocess.run(
             [*enter, "bash", "-exc", script],
             check=False,
             stdin=subprocess.DEVNULL,
@@ -112,12 +116,12 @@ class Place:
                 "HOME": "/root",
                 "TERM": "dumb",
                 "LANG": "C.UTF-8",
-                **ours,
+                **package_sources,
                 **variables,
             },
         )
-        assert ran.returncode == 0, ran.stdout
-        return ran.stdout
+        assert process.returncode == 0, process.stdout
+        return process.stdout
 
     def output(self, script: str) -> str:
         """Run a script, and return what it printed, without the trace of its commands."""
@@ -125,14 +129,14 @@ class Place:
 
     @contextmanager
     def networking(self) -> Generator[None]:
-        """Put the sockets that this thread opens, and the threads that it starts, in this place."""
-        with Path("/proc/thread-self/ns/net").open("rb") as own:
-            with Path(f"/proc/{self.pid}/ns/net").open("rb") as there:
-                _enter_network(there.fileno())
+        """Move this thread, and those that it starts, into the machine's network for the block."""
+        with Path("/proc/thread-self/ns/net").open("rb") as host_network:
+            with Path(f"/proc/{self.pid}/ns/net").open("rb") as machine_network:
+                _enter_network(machine_network.fileno())
             try:
                 yield
             finally:
-                _enter_network(own.fileno())
+                _enter_network(host_network.fileno())
 
 
 def _enter_network(descriptor: int) -> None:
@@ -159,7 +163,7 @@ class Network:
         )
 
     def add(self, name: str) -> Place:
-        """Boot a bare machine, which all know by this name."""
+        """Boot a bare machine, which the desk and all machines can reach by this name."""
         machine = self._boot(name, len(self.addresses) + 1)
         machine.run(SSHD, KEY=(self.desk.files / "root/.ssh/id_ed25519.pub").read_text())
         return machine
@@ -168,6 +172,8 @@ class Network:
         """Cut a machine's power, and boot it from its disk. The enabled units start."""
         number = int(self.addresses[name].rpartition(".")[2])
         pid = self.machines[name].pid
+        # The parent is `unshare`. Its command line names the folder with the machine's overlay,
+        # and the open descriptor keeps that overlay alive after the power is cut.
         outside = Path("/proc", Path(f"/proc/{pid}/stat").read_text().split()[3])
         folder = (outside / "cmdline").read_text().split("\0")[-3]
         layer = os.open(f"{outside}/root{folder}/upper", os.O_RDONLY)
@@ -198,12 +204,14 @@ class Network:
     def point(self, name: str, *addresses: str) -> None:
         """Let the desk and all machines find a name at these addresses."""
         self._names[name] = list(addresses)
-        lines = [f"{at} {each}\n" for each, found in self._names.items() for at in found]
+        hosts = "127.0.0.1 localhost\n"
+        for host, host_addresses in self._names.items():
+            for address in host_addresses:
+                hosts += f"{address} {host}\n"
         for place in (self.desk, *self.machines.values()):
-            (new := place.files / "etc/hosts.new").write_text(
-                f"127.0.0.1 localhost\n{''.join(lines)}"
-            )
-            new.replace(place.files / "etc/hosts")
+            new_file = place.files / "etc/hosts.new"
+            new_file.write_text(hosts)
+            new_file.replace(place.files / "etc/hosts")
 
 
 @contextmanager
@@ -213,18 +221,8 @@ def network() -> Generator[Network]:
     with ExitStack() as stack:
         _do("ip", "netns", "add", switch)
         stack.callback(_do, "ip", "netns", "delete", switch)
-        _do(
-            "ip",
-            "-n",
-            switch,
-            "link",
-            "add",
-            "bridge",
-            "address",
-            "02:00:00:00:00:fe",
-            "type",
-            "bridge",
-        )
+        bridge = ["bridge", "address", "02:00:00:00:00:fe", "type", "bridge"]
+        _do("ip", "-n", switch, "link", "add", *bridge)
         _do("ip", "-n", switch, "address", "add", NETWORK.format(254), "dev", "bridge")
         _do("ip", "-n", switch, "link", "set", "bridge", "up")
         yield Network(switch, stack)
@@ -232,36 +230,47 @@ def network() -> Generator[Network]:
 
 @contextmanager
 def _desk(switch: str) -> Generator[Place]:
-    """Its processes have a namespace too, so that those in the background end with it."""
-    apart = ["unshare", "--mount", "--pid", "--fork", "--kill-child"]
-    with _started(["ip", "netns", "exec", switch, *apart], SIT) as outside:
+    """Start the desk. It has a pid namespace too, so its background processes end with it."""
+    namespace_options = ["unshare", "--mount", "--pid", "--fork", "--kill-child"]
+    with _started(["ip", "netns", "exec", switch, *namespace_options], SIT) as outside:
         desk = Place(_first_process(outside, "sleep"), "--mount", "--net", "--pid")
-        desk.run("ip link set lo up")  # without it gRPC does without IPv6
+        desk.run("ip link set lo up")  # otherwise gRPC disables IPv6
         yield desk
 
 
 @contextmanager
 def _machine(name: str, layer: str) -> Generator[Place]:
     groups = [place / name for place in _hierarchies()]
-    apart = ["--cgroup", "--ipc", "--mount", "--net", "--pid", "--uts"]
+    namespace_options = ["--cgroup", "--ipc", "--mount", "--net", "--pid", "--uts"]
     for group in groups:
         group.mkdir()
     try:
         with _started(
-            ["unshare", *apart, "--fork", "--kill-child"], BOOT, *groups, layer=layer
+            ["unshare", *namespace_options, "--fork", "--kill-child"], BOOT, *groups, layer=layer
         ) as outside:
-            yield Place(_first_process(outside, "systemd"), *apart)
+            yield Place(_first_process(outside, "systemd"), *namespace_options)
     finally:
         for group in groups:
             eventually(partial(_removed, group), f"{name} has ended")
 
 
 @contextmanager
-def _started(apart: list[str], script: str, *groups: Path, layer: str = "") -> Generator[int]:
+def _started(
+    namespace_options: list[str], script: str, *groups: Path, layer: str = ""
+) -> Generator[int]:
     """Yield the pid of a script that runs in namespaces of its own, and in control groups."""
     join = "".join(f"echo $$ >{group}/cgroup.procs; " for group in groups)
     with tempfile.TemporaryDirectory() as folder:
-        command = ["setpriv", "--pdeathsig=KILL", *apart, "bash", "-c", script, folder, layer]
+        command = [
+            "setpriv",
+            "--pdeathsig=KILL",
+            *namespace_options,
+            "bash",
+            "-c",
+            script,
+            folder,
+            layer,
+        ]
         process = subprocess.Popen(["bash", "-c", f'{join}exec "$@"', "bash", *command])
         try:
             yield process.pid
@@ -281,15 +290,25 @@ def _first_process(outside: int, program: str) -> int:
 
 def _plug_in(switch: str, port: str, machine: Place, address: str) -> None:
     # With no hardware address of its own, udev (where it is installed) gives all machines the same.
-    own = f"02:00:00:00:00:{int(port.removeprefix('port')):02x}"
-    ends = ["type", "veth", "peer", "name", "eth0", "address", own, "netns", str(machine.pid)]
+    hardware_address = f"02:00:00:00:00:{int(port.removeprefix('port')):02x}"
+    ends = [
+        "type",
+        "veth",
+        "peer",
+        "name",
+        "eth0",
+        "address",
+        hardware_address,
+        "netns",
+        str(machine.pid),
+    ]
     _do("ip", "-n", switch, "link", "add", port, *ends)
     _do("ip", "-n", switch, "link", "set", port, "master", "bridge", "up")
     machine.run(f"ip link set lo up; ip link set eth0 up; ip address add {address} dev eth0")
 
 
 def _boots(machine: Place) -> bool:
-    """Tell whether systemd has done what there is to do at a boot."""
+    """Return whether systemd has finished booting."""
     return machine.run("systemctl is-system-running || true").strip().endswith("running")
 
 
@@ -301,7 +320,7 @@ def _program(pid: int) -> str:
 
 
 def _hierarchies() -> list[Path]:
-    """Return where a machine needs control groups of its own, or its units would be shared."""
+    """Return the cgroup hierarchies. A machine needs its own group in each, or shares units."""
     places = (CGROUPS, CGROUPS / "systemd", CGROUPS / "unified")
     return [place for place in places if (place / "cgroup.procs").exists()]
 

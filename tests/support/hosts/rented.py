@@ -51,7 +51,7 @@ choices = ["Ann", "Ben"]
 
 
 class Rented(Servers):
-    """The network's desk has Pebble, an SFTP server and the officer's browser."""
+    """Servers that are set up by hand. The desk runs Pebble, an SFTP server and the browser."""
 
     def __init__(self, network: Network) -> None:
         super().__init__(network)
@@ -76,13 +76,16 @@ printf 'you ALL=NOPASSWD: ALL\\nDefaults !fqdn, env_keep += "UV_* QUORATE_*"\\n'
         return machine
 
     def rent_member(self, node: str, alias: str) -> None:
-        """Rent one of several servers, with its own name, and the one that the manual calls it."""
+        """Rent one of several servers. It gets its own name, and the manual's name `alias`."""
         self.rent(node)
         for name in (alias, f"{node}.{SITE}"):
             self.point(name, node)
 
     def with_recovery(self, command: str, node: str = "") -> str:
-        """Run a command on a server or the laptop, and type the words. An agent has the SSH key."""
+        """Run a command with the recovery file, on a server or the desk, and type its passphrase.
+
+        On a server, an SSH agent holds the desk's key.
+        """
         place = self[node] if node else self.network.desk
         (place.files / RECOVERY).write_bytes(self.recovery)
         agent = """{ eval $(ssh-agent); trap 'kill $SSH_AGENT_PID' EXIT; ssh-add - <<<"$KEY"; }"""
@@ -100,13 +103,13 @@ printf 'you ALL=NOPASSWD: ALL\\nDefaults !fqdn, env_keep += "UV_* QUORATE_*"\\n'
         self.network.point(name, *(self.network.addresses[self.hosts[node]] for node in nodes))
 
     def console(self, script: str, place: Place | None = None, **variables: str) -> str:
-        """Type at n1's console, and write down any new words."""
-        told = (place or self["n1"]).run(script, **ENVIRONMENT, **variables)
-        print(told)  # noqa: T201 - for `pytest -rP`
-        self.words = [self.words, *re.findall(r"^  ((?:[a-z]+ ){7}[a-z]+)$", told, re.MULTILINE)][
-            -1
-        ]
-        return told
+        """Run a script at n1's console or in `place`. Keep any new passphrase in `words`."""
+        output = (place or self["n1"]).run(script, **ENVIRONMENT, **variables)
+        print(output)  # noqa: T201 - for `pytest -rP`
+        passphrases = re.findall(r"^  ((?:[a-z]+ ){7}[a-z]+)$", output, re.MULTILINE)
+        if passphrases:
+            self.words = passphrases[-1]
+        return output
 
     def save_recovery(self, officer: HostedOfficer) -> None:
         assert "recovery file" in officer.open("/")
@@ -114,10 +117,12 @@ printf 'you ALL=NOPASSWD: ALL\\nDefaults !fqdn, env_keep += "UV_* QUORATE_*"\\n'
         assert "recovery file" not in officer.open("/")
 
     def announce(self) -> None:
-        """Import members of the weights 1 and 2 by turns, and open `plain` and `secret`."""
+        """Import members with alternating weights 1 and 2, and open `plain` and `secret`."""
         folder = self["n1"].files / "var/lib/quorate-desk/files"
         ends = datetime.now(UTC) + timedelta(days=1)
-        rows = "".join(f"Member {n:02},m{n}@club.example,{1 + n % 2}\n" for n in range(12))
+        rows = "".join(
+            f"Member {number:02},m{number}@club.example,{1 + number % 2}\n" for number in range(12)
+        )
         (folder / "members.csv").write_text(f"name,email,weight\n{rows}")
         for name, kind in (
             ("plain", "sealed = false\nweighted = true"),
@@ -129,17 +134,19 @@ printf 'you ALL=NOPASSWD: ALL\\nDefaults !fqdn, env_keep += "UV_* QUORATE_*"\\n'
 {AT_DESK} election announce plain --yes
 {AT_DESK} election announce secret.toml --yes""")
         with (folder / "letters.csv").open(encoding="utf-8-sig") as file:
-            self.codes = [
-                row["code"] for row in sorted(csv.DictReader(file), key=lambda row: row["name"])
-            ]
+            letters = sorted(csv.DictReader(file), key=lambda row: row["name"])
+        self.codes = [letter["code"] for letter in letters]
 
     def vote(self, election: str, *members: int, at: str = "n1") -> None:
         """Have members vote for Ann."""
         command = f"quorate --cluster /var/lib/quorate-web vote {election} Ann --code-from -"
         if election == "secret":
-            shown = self[at].run(f"{AT_DESK} election show secret")
-            command += " --fingerprint " + re.findall(r"(?:[A-Z2-7]{4}-){7}[A-Z2-7]{4}", shown)[0]
-        self[at].run("".join(f"cd $(mktemp -d); {command} <<<{self.codes[n]}\n" for n in members))
+            details = self[at].run(f"{AT_DESK} election show secret")
+            command += " --fingerprint " + re.findall(r"(?:[A-Z2-7]{4}-){7}[A-Z2-7]{4}", details)[0]
+        script = "".join(
+            f"cd $(mktemp -d); {command} <<<{self.codes[member]}\n" for member in members
+        )
+        self[at].run(script)
 
     def votes_for_ann(self, election: str, at: str = "n1") -> int:
         result = self[at].run(f"{AT_DESK} election result {election} --wait")
@@ -152,8 +159,8 @@ printf 'you ALL=NOPASSWD: ALL\\nDefaults !fqdn, env_keep += "UV_* QUORATE_*"\\n'
             self.network.desk.run("".join(f"{curl} https://{name}/ready\n" for name in NAMES))
 
     def nodes(self, at: str = "n1") -> dict[str, dict]:
-        found = json.loads(self[at].output("quorate status --json 2>/dev/null || true"))
-        return {node["name"]: node for node in found["nodes"]}
+        status = json.loads(self[at].output("quorate status --json 2>/dev/null || true"))
+        return {node["name"]: node for node in status["nodes"]}
 
     def version(self, node: str = "n1") -> str:
         return self[node].output("dpkg-query -W -f '${Version}' quorate")
@@ -164,6 +171,6 @@ def days_left(node: dict) -> int:
 
 
 def invitation_in(told: str) -> str:
-    """Return the token of the link with which a command has ended."""
+    """Return the token of the invitation link at the end of a command's output."""
     [token] = re.findall(rf"https://{DESK}/invitation#(\S+)\s*$", told)
     return token

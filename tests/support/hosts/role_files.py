@@ -8,8 +8,13 @@ from pathlib import Path
 
 DEPLOY = Path(__file__).parents[3] / "deploy"
 ROLE = DEPLOY / "ansible/roles/quorate"
-FILES = {"Caddyfile": "Caddyfile", "sites.caddy": "quorate-sites.caddy", "web.toml": "web.toml"}
-FILES["quorate-desk"] = "quorate-desk"
+FILES = {
+    "Caddyfile": "Caddyfile",
+    "sites.caddy": "quorate-sites.caddy",
+    "web.toml": "web.toml",
+    "quorate-desk": "quorate-desk",
+}
+"""The name of each rendered file, by that of its template."""
 
 
 def render(folder: Path, addresses: Mapping[str, str], **variables: object) -> None:
@@ -33,9 +38,13 @@ def render(folder: Path, addresses: Mapping[str, str], **variables: object) -> N
         shutil.copy(DEPLOY / "caddy/snippets", folder / name / "quorate-snippets")
     variables = {"desk_nodes": [], "machine": {"other_addresses": ""}} | variables
     command = ["ansible-playbook", "-i", "hosts.json", "-e", json.dumps(variables), "play.json"]
-    ran = subprocess.run(command, cwd=folder, input="", capture_output=True, text=True, check=False)
-    assert ran.returncode == 0, ran.stdout + ran.stderr
-    for file in (folder / node / name for node in hosts for name in FILES.values()):
-        text = file.read_text()
-        own = str(file.parent)
-        file.write_text(text.replace("/etc/caddy", own).replace("/var/lib/caddy", own))
+    process = subprocess.run(
+        command, cwd=folder, input="", capture_output=True, text=True, check=False
+    )
+    assert process.returncode == 0, process.stdout + process.stderr
+    for node in hosts:
+        node_folder = str(folder / node)
+        for name in FILES.values():
+            file = folder / node / name
+            text = file.read_text().replace("/etc/caddy", node_folder)
+            file.write_text(text.replace("/var/lib/caddy", node_folder))

@@ -48,7 +48,7 @@ ar ra debian-binary quorate_*.deb control.tar
 
 
 def why_not(*more: str) -> str:
-    """Say why the guide cannot be followed here; nothing if it can."""
+    """Return why the guide cannot be followed here, or "" if it can."""
     missing = [tool for tool in TOOLS + more if shutil.which(tool, path=machines.PATH) is None]
     return f"needs {missing[0]}" if missing else machines.why_not()
 
@@ -57,9 +57,9 @@ def commands(heading: str) -> str:
     """Return the commands below a heading, which must occur once in the operations guides."""
     pages = "".join(map(Path.read_text, GUIDES.rglob("*.md")))
     sections = re.split(r"^#+ ", pages, flags=re.MULTILINE)
-    below = (each for each in sections if each.startswith(f"{heading}\n"))
-    [found] = filter(None, map(_commands_in, below))
-    return found
+    matching = [section for section in sections if section.startswith(f"{heading}\n")]
+    [script] = filter(None, map(_commands_in, matching))
+    return script
 
 
 def _commands_in(section: str) -> str:
@@ -76,7 +76,7 @@ class Servers:
         self.hosts = {f"n{number}": f"vote{number}.example.org" for number in (1, 2, 3)}
         self.checkout = network.desk.files / "root/quorate"
         self.installation = ""
-        """What the five commands printed."""
+        """The output of the installation's commands."""
 
     def __getitem__(self, node: str) -> Place:
         return self.network.machines[self.hosts[node]]
@@ -111,7 +111,7 @@ class Servers:
         )
 
     def _reuse_venv(self) -> str:
-        """`make` would take long to set up an environment, and the tests have one."""
+        """Return a command that reuses the tests' environment, which `make` would build slowly."""
         if (self.network.desk.files / sys.prefix[1:] / "bin/activate").exists():
             return f"ln -s '{sys.prefix}' .venv; touch .venv/ready"
         return ""
@@ -128,8 +128,10 @@ class Servers:
         return [self.network.addresses[host] for host in self.hosts.values()]
 
     def with_hosts(self, script: str) -> str:
-        """Put the present machines in the place of those that the guides name."""
-        return re.sub(r"vote([123])\.example\.org", lambda it: self.hosts[f"n{it[1]}"], script)
+        """Replace the guides' host names in a script with those of the current machines."""
+        return re.sub(
+            r"vote([123])\.example\.org", lambda match: self.hosts[f"n{match[1]}"], script
+        )
 
     def replace(self, node: str) -> str:
         """Put a new machine in the place of a destroyed one. The CA sends its challenges to n3."""
@@ -148,22 +150,25 @@ class Servers:
         return self.network.desk.output(f"cd quorate\n{_RAISE_VERSION}dpkg-deb -f *.deb Version")
 
     def status(self) -> dict[str, dict]:
-        """Return what `quorate status` says of each node."""
+        """Return each node's entry of `quorate status --json`, by name."""
         document = json.loads(self.network.desk.output(f"{_BEGIN}quorate status --json"))
         return {node["name"]: node for node in document["nodes"]}
 
     def processes(self) -> dict[tuple[str, str], str]:
         """Return the id of each service's current run, by node and service."""
-        found = {}
+        run_ids = {}
         for node in self.hosts:
             units = [f"quorate-node@{node}", "quorate-web", "quorate-backup", "caddy"]
-            units += ["quorate-desk"] if node in DESK_NODES else []
-            ids = self[node].output(f"systemctl show -P InvocationID {' '.join(units)}")
-            found |= {(node, unit): id_ for unit, id_ in zip(units, ids.split(), strict=True)}
-        return found
+            if node in DESK_NODES:
+                units.append("quorate-desk")
+            output = self[node].output(f"systemctl show -P InvocationID {' '.join(units)}")
+            for unit, run_id in zip(units, output.split(), strict=True):
+                run_ids[node, unit] = run_id
+        return run_ids
 
 
 def not_copied(folder: str, names: list[str]) -> set[str]:
+    """Return the names that `copytree` skips when it copies the checkout."""
     if Path(folder) == ROOT:
         return _NOT_COPIED(folder, names)
     return {"__pycache__"} & set(names)
@@ -180,29 +185,31 @@ class _AnyAddress(httpx2.HTTPTransport):
         self.node = "n1"
 
     def handle_request(self, request: httpx2.Request) -> httpx2.Response:
-        named = request.url
+        original_url = request.url
         servers = self._servers
-        request.extensions["sni_hostname"] = named.host
+        request.extensions["sni_hostname"] = original_url.host
         for node in dict.fromkeys([self.node, *reversed(servers.hosts)]):
             self.node = node
-            request.url = named.copy_with(host=servers.network.addresses[servers.hosts[self.node]])
+            request.url = original_url.copy_with(
+                host=servers.network.addresses[servers.hosts[self.node]]
+            )
             try:
                 with servers.network.desk.networking():
                     return super().handle_request(request)
             except (httpx2.ConnectError, httpx2.ConnectTimeout):
                 continue
             finally:
-                request.url = named
+                request.url = original_url
         raise AssertionError("no address answers")
 
 
-def _browser(domain: str, way: _AnyAddress) -> httpx2.Client:
+def _browser(domain: str, transport: _AnyAddress) -> httpx2.Client:
     return httpx2.Client(
         base_url=f"https://{domain}",
         headers={"Origin": f"https://{domain}"},
         follow_redirects=True,
         timeout=httpx2.Timeout(60, connect=2),
-        transport=way,
+        transport=transport,
     )
 
 
@@ -213,7 +220,7 @@ def ask_for_link(servers: Servers, address: str) -> str:
 
 
 class HostedOfficer(Officer):
-    """The first officer, in a browser on the operator's desk. `way.node` is her way in."""
+    """The first officer, in a browser on the desk. `way.node` is the server that it uses."""
 
     def __init__(self, servers: Servers, desk: str = DESK) -> None:
         self.way = _AnyAddress(servers)
@@ -240,7 +247,7 @@ class HostedOfficer(Officer):
 
     @property
     def desk(self) -> str | None:
-        """The node whose desk took her last form."""
+        """The node whose desk took the officer's last form."""
         return self.browser.cookies.get("__Host-desk-at")
 
 
@@ -255,7 +262,7 @@ class Voters:
         servers.type(f"python -m {voters} {self._stop.name} >{self._log.name} 2>&1 &")
 
     def lines(self, first_word: str) -> list[str]:
-        """Return the lines of their report that begin so."""
+        """Return the lines of the voters' report that start with this word."""
         report = self._log.read_text()
         assert "Traceback" not in report, report.replace("acknowledged\n", "")
         return [line for line in report.splitlines() if line.startswith(first_word)]

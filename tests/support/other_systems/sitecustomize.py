@@ -4,8 +4,8 @@ Quorate's modules see that system's `sys.platform`, and miss the modules and fun
 lacks. The libraries are builds for Linux, so they keep seeing Linux.
 
 On Windows an open file can be neither renamed, replaced nor deleted, a folder cannot be opened,
-some characters are not allowed in names, and event loops have no signal handlers. What would
-silently damage data there is an error here: text mode, and the locale's encoding.
+some characters are not allowed in names, and event loops have no signal handlers. Text mode and
+the locale's encoding would silently damage data there, so they are errors here.
 """
 
 import asyncio
@@ -29,6 +29,7 @@ MISSING = object()
 
 
 def is_ours(frame):
+    """Return whether a stack frame belongs to one of Quorate's modules."""
     spec = frame.f_globals.get("__spec__")
     return spec is not None and spec.name.startswith("quorate_")
 
@@ -36,9 +37,10 @@ def is_ours(frame):
 def override(module, values):
     """Change attributes of a module, for Quorate's code alone."""
 
-    def attribute(name, ours):
+    def attribute(name, simulated):
         def get(_):
-            value = ours if is_ours(sys._getframe(1)) else vars(module).get(name, MISSING)  # noqa: SLF001
+            caller = sys._getframe(1)  # noqa: SLF001
+            value = simulated if is_ours(caller) else vars(module).get(name, MISSING)
             if value is MISSING:
                 raise AttributeError(name)
             return value
@@ -58,6 +60,7 @@ def refuse(path):
 
 
 def check_closed(path):
+    """Refuse a path that is open in this process, or has an open file below it."""
     wanted = Path(path).absolute()
     for descriptor in list(Path("/proc/self/fd").iterdir()):
         opened = Path()
@@ -73,6 +76,7 @@ def check_name(path):
 
 
 def check_files(event, arguments):
+    """An audit hook that applies Windows' rules for file names and open files."""
     if event == "os.rename":
         check_name(arguments[1])
         check_closed(arguments[0])

@@ -25,8 +25,8 @@ _ONE_CHARACTER = ("LITERAL", "NOT_LITERAL", "ANY", "IN")
 
 
 def slow_line(pattern: re.Pattern, method: str, most_chars: int = LONG_LINE_CHARS) -> str | None:
-    """Return how to build a line on which the method takes too long, or None."""
-    former = signal.signal(signal.SIGVTALRM, _interrupt)
+    """Return a recipe for a line on which the pattern's method takes too long, or None."""
+    former_handler = signal.signal(signal.SIGVTALRM, _interrupt)
     try:
         for (start, repeated), ending in product(_Lines(pattern).recipes(), _ENDINGS):
             parts = [start, repeated, ending]
@@ -35,7 +35,7 @@ def slow_line(pattern: re.Pattern, method: str, most_chars: int = LONG_LINE_CHAR
             if _is_slow(getattr(pattern, method), parts, most_chars):
                 return f"{start!r} + {repeated!r} * n + {ending!r}"
     finally:
-        signal.signal(signal.SIGVTALRM, former)
+        signal.signal(signal.SIGVTALRM, former_handler)
     return None
 
 
@@ -67,7 +67,7 @@ def _cpu_seconds(apply: Callable, line: str | bytes) -> float:
 
 
 class _Lines:
-    """Makes texts for one pattern, from its own punctuation and a few usual characters."""
+    """Builds test lines for one pattern, from its punctuation and a few common characters."""
 
     def __init__(self, pattern: re.Pattern) -> None:
         self._tree = _parser.parse(pattern.pattern, pattern.flags)
@@ -131,13 +131,14 @@ def _literals(tree) -> Iterator[str]:
         operation, argument = item
         if operation.name in ("LITERAL", "NOT_LITERAL"):
             yield chr(argument)
-        for subtree in [argument] if operation.name == "IN" else _subtrees(item):
+        children = [argument] if operation.name == "IN" else _subtrees(item)
+        for subtree in children:
             yield from _literals(subtree)
 
 
 @cache
 def _characters(item, alphabet: str) -> list[str]:
-    """Return the characters of the alphabet that one position accepts, or else any that it does."""
+    """Return the alphabet's characters that an item matches, or else the first in Unicode."""
     accepts = _compiler.compile(_parser.SubPattern(_parser.State(), [item]), re.UNICODE).match
     accepted = [character for character in alphabet if accepts(character)]
     return accepted or [next(filter(accepts, map(chr, range(0x110000))))]

@@ -17,7 +17,7 @@ SEARCHING = ("search", "sub", "subn", "split", "findall", "finditer")
 _FLAGS_POSITION = {"compile": 1, "sub": 4, "subn": 4, "split": 3}  # the others have them third
 _RELEVANT = (ast.Assign, ast.Attribute, ast.Call, ast.For, ast.FunctionDef, ast.comprehension)
 _STAND_IN = "7"
-"""For a part of a pattern that is known only at run time. It fits into `[...]` and `{...}` too."""
+"""Replaces a part of a pattern that is known only at run time. It fits `[...]` and `{...}` too."""
 
 
 class Use(NamedTuple):
@@ -49,6 +49,8 @@ def find_uses() -> list[Use]:
 
 
 class _Module:
+    """The syntax tree and the imported names of one source file."""
+
     def __init__(self, file: Path, source: str, methods: dict[str, set[str]]) -> None:
         self._path = file.relative_to(REPOSITORY)
         self._source = source
@@ -58,6 +60,7 @@ class _Module:
         self._names = vars(import_module(name))
 
     def uses(self) -> Iterator[Use]:
+        """Yield the patterns of this module's calls to `re`."""
         for node in self._nodes:
             match node:
                 case ast.Call(ast.Attribute(ast.Name("re"), function), [pattern, *_]) if (
@@ -67,7 +70,8 @@ class _Module:
                     flags = self._flags(node, function)
                     patterns = [re.compile(text, flags) for text in self._values(pattern)]
                     for method in self._methods_of(node, function):
-                        yield from (Use(place, compiled, method) for compiled in patterns or [None])
+                        for compiled in patterns or [None]:
+                            yield Use(place, compiled, method)
 
     def vocabulary_uses(self) -> Iterator[Use]:
         """Yield the patterns that this module's constants build from the vocabulary."""
@@ -99,7 +103,7 @@ class _Module:
         return {method for method in self._methods[name] if f"{name}.{method}" in self._source}
 
     def _values(self, expression: ast.expr) -> list[str | bytes]:
-        """Return what an expression can be. The list is empty if that is unknown."""
+        """Return the possible values of an expression, or an empty list if they are unknown."""
         with suppress(NameError):
             return [self._evaluate(expression)]
         match expression:
@@ -132,7 +136,8 @@ class _Module:
                         with suppress(NameError):
                             rows = self._evaluate(values)
                             column = variables.index(name)
-                            cells = [row[column] for row in rows] if variables[1:] else rows
+                            is_unpacked = len(variables) > 1
+                            cells = [row[column] for row in rows] if is_unpacked else rows
                             yield from filter(_is_text, cells)
 
     def _arguments(self, function: str, position: int) -> Iterator[str | bytes]:

@@ -21,7 +21,7 @@ from support.processes.programs import kill_group
 CLIENT_ID = "quorate"
 _SCHEMA = Path("/usr/share/dbconfig-common/data/glewlwyd/install/sqlite3")
 _SHARE = Path("/usr/share/glewlwyd")
-_ADMIN = {"username": "admin", "password": "password"}  # what the schema begins with
+_ADMIN = {"username": "admin", "password": "password"}  # the schema's initial account
 _CHEAP_HASHES = """
 UPDATE g_user_module_instance
 SET gumi_parameters = json_set(gumi_parameters, '$.pbkdf2-iterations', 1)
@@ -62,8 +62,12 @@ _AS_INSTALLED = {
     "code-duration": 600,
     "refresh-token-rolling": True,
     "allow-non-oidc": False,
-    **{f"auth-type-{each}-enabled": True for each in ("code", "token", "id-token", "none")},
-    **{f"auth-type-{each}-enabled": True for each in ("client", "refresh")},
+    "auth-type-code-enabled": True,
+    "auth-type-token-enabled": True,
+    "auth-type-id-token-enabled": True,
+    "auth-type-none-enabled": True,
+    "auth-type-client-enabled": True,
+    "auth-type-refresh-enabled": True,
     "auth-type-password-enabled": False,
     "secret-type": "pairwise",
     "name-claim": "on-demand",
@@ -71,7 +75,7 @@ _AS_INSTALLED = {
     "allowed-scope": ["openid"],
     "pkce-allowed": False,
 }
-"""What Glewlwyd's administration page proposes for a new OpenID Connect plugin."""
+"""The defaults of Glewlwyd's administration page for a new OpenID Connect plugin."""
 _TYPE_AND_PRESS = """fields => {
   for (const [id, text] of Object.entries(fields)) {
     document.getElementById(id).select();
@@ -93,7 +97,8 @@ class Glewlwyd:
         self._redirect_address = redirect_address
         self._port = free_ports(1)
         self.url = f"http://127.0.0.1:{self._port}"
-        self.issuer, self.secret = f"{self.url}/api/oidc", secrets.token_urlsafe(24)
+        self.issuer = f"{self.url}/api/oidc"
+        self.secret = secrets.token_urlsafe(24)
         self._plugin = _AS_INSTALLED | {"iss": self.issuer} | _new_key() | plugin
 
     def __enter__(self) -> Self:
@@ -104,10 +109,17 @@ class Glewlwyd:
         try:
             plugin = {"module": "oidc", "name": "oidc", "parameters": self._plugin}
             self._administer("POST", "mod/plugin/", plugin)
-            client = {"client_id": CLIENT_ID, "name": "Quorate", "enabled": True, "scope": []}
-            client |= {"confidential": True, "client_secret": self.secret}
-            client |= {"redirect_uri": [self._redirect_address], "authorization_type": ["code"]}
-            client["token_endpoint_auth_method"] = ["client_secret_basic"]
+            client = {
+                "client_id": CLIENT_ID,
+                "name": "Quorate",
+                "enabled": True,
+                "scope": [],
+                "confidential": True,
+                "client_secret": self.secret,
+                "redirect_uri": [self._redirect_address],
+                "authorization_type": ["code"],
+                "token_endpoint_auth_method": ["client_secret_basic"],
+            }
             self._administer("POST", "client/", client)
         except BaseException:
             self.stop()
@@ -143,7 +155,7 @@ class Glewlwyd:
         return False
 
     def stop(self) -> None:
-        """Kill it."""
+        """Kill the provider."""
         kill_group(self._process)
 
     def authorize(self, url: str, name: str) -> str:

@@ -12,7 +12,7 @@ HANG_UP = "hang up"
 
 
 class MailServer:
-    """Keeps what it accepts in `mails`.
+    """Stores the mails that it accepts in `mails`.
 
     `script[step, address]` lists what happens instead of success, once each: a reply, HANG_UP, or
     a function that is called and returns one of these or None. The steps are MAIL (with an empty
@@ -42,30 +42,34 @@ class MailServer:
 
     def to(self, address):
         """Return the parsed mails to an address."""
-        found = (content for recipient, content in self.mails if recipient == address)
-        return [message_from_bytes(content, policy=policy.default) for content in found]
+        contents = (content for recipient, content in self.mails if recipient == address)
+        return [message_from_bytes(content, policy=policy.default) for content in contents]
 
     def _scripted(self, server, step, address=""):
         script = self.script[step, address]
         action = script.pop(0) if script else None
-        action = action() if callable(action) else action
+        if callable(action):
+            action = action()
         if action == HANG_UP:
             server.transport.abort()
         return action
 
     async def handle_MAIL(self, server, _session, envelope, address, _options):  # noqa: N802
-        if not (reply := self._scripted(server, "MAIL")):
+        reply = self._scripted(server, "MAIL")
+        if not reply:
             envelope.mail_from = address
         return reply or "250 OK"
 
     async def handle_RCPT(self, server, _session, envelope, address, _options):  # noqa: N802
-        if not (reply := self._scripted(server, "RCPT", address)):
+        reply = self._scripted(server, "RCPT", address)
+        if not reply:
             envelope.rcpt_tos.append(address)
         return reply or "250 OK"
 
     async def handle_DATA(self, server, _session, envelope):  # noqa: N802
         [recipient] = envelope.rcpt_tos
-        if (reply := self._scripted(server, "DATA", recipient)) in {None, HANG_UP}:
+        reply = self._scripted(server, "DATA", recipient)
+        if reply in {None, HANG_UP}:
             self.mails.append((recipient, envelope.original_content))
         return reply or "250 2.0.0 queued"
 

@@ -27,7 +27,8 @@ USER = "ida@club.example.org"
 SMTP_OFF = (
     "535 5.7.139 Authentication unsuccessful, SmtpClientAuthentication is disabled for the Mailbox."
 )
-_SEND, _READ = (f"https://outlook.office.com/{it}" for it in ("SMTP.Send", "IMAP.AccessAsUser.All"))
+_SEND = "https://outlook.office.com/SMTP.Send"
+_READ = "https://outlook.office.com/IMAP.AccessAsUser.All"
 _DEVICE_GRANT = "urn:ietf:params:oauth:grant-type:device_code"
 
 
@@ -40,18 +41,19 @@ class Microsoft:
     """One tenant with one application and one user.
 
     Attributes:
-        answer: what the user does with a code: None (nothing yet), USER, or a `refusal`.
-        is_down: Entra answers 503.
-        smtp_refusal: the reply to every login at the SMTP server, if any.
-        lifetime_s: that of new access tokens.
-        issued: every token that was ever issued.
-        renewals: how many refresh tokens were redeemed.
-        inbox: the messages that IMAP finds.
+        answer: The user's response to a device code: None (none yet), USER, or a `refusal`.
+        is_down: Whether Entra answers 503.
+        smtp_refusal: If set, the reply to every login at the SMTP server.
+        lifetime_s: The lifetime of new access tokens.
+        issued: Every token that was ever issued.
+        renewals: How many refresh tokens were redeemed.
+        inbox: The messages that IMAP finds.
     """
 
     def __init__(self, folder):
         write_certificate(folder, ["localhost"])
-        self._ca, self.tls = str(folder / "web.pem"), ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        self._ca = str(folder / "web.pem")
+        self.tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         self.tls.load_cert_chain(self._ca, folder / "web.key")
         self.answer = USER
         self.is_down = False
@@ -67,10 +69,15 @@ class Microsoft:
     def __enter__(self):
         with ExitStack() as stack:
             self.smtp = stack.enter_context(_Smtp(self))
-            entra, imap = (stack.enter_context(_Server(self, it)) for it in (_Entra, _Imap))
+            entra = stack.enter_context(_Server(self, _Entra))
+            imap = stack.enter_context(_Server(self, _Imap))
             self._stack = stack.pop_all()
-        ports = {"https": entra.port, "smtp": self.smtp.port, "imaps": imap.port}
-        self.cloud = Cloud(*(f"{it}://localhost:{port}" for it, port in ports.items()), self._ca)
+        self.cloud = Cloud(
+            f"https://localhost:{entra.port}",
+            f"smtp://localhost:{self.smtp.port}",
+            f"imaps://localhost:{imap.port}",
+            self._ca,
+        )
         return self
 
     def __exit__(self, *_):
@@ -82,7 +89,7 @@ class Microsoft:
         self.refresh_tokens.clear()
 
     def accepts(self, response, scope):
-        """Judge an XOAUTH2 response."""
+        """Return whether an XOAUTH2 response has the user's unexpired token for this scope."""
         user, bearer, *_ = response.decode().split("\1")
         scopes, expires = self.access_tokens.get(bearer.removeprefix("auth=Bearer "), ((), 0))
         return user == f"user={USER}" and scope in scopes and time.time() < expires
@@ -102,9 +109,15 @@ class Microsoft:
         if form["client_id"] != APPLICATION:
             return refusal("unauthorized_client", 700016)
         if endpoint == "oauth2/v2.0/devicecode":
-            self._codes[code := secrets.token_urlsafe()] = form["scope"].split()
-            shown = {"user_code": "F7KQ2XJ9B", "verification_uri": f"{base}/devicelogin"}
-            return shown | {"device_code": code, "expires_in": 900, "interval": 1}
+            code = secrets.token_urlsafe()
+            self._codes[code] = form["scope"].split()
+            return {
+                "user_code": "F7KQ2XJ9B",
+                "verification_uri": f"{base}/devicelogin",
+                "device_code": code,
+                "expires_in": 900,
+                "interval": 1,
+            }
         return self._redeem(form)
 
     def _redeem(self, form):
@@ -112,7 +125,9 @@ class Microsoft:
             if self.answer != USER:
                 return self.answer or refusal("authorization_pending", 70016)
             return self._issue(self._codes.pop(form["device_code"]))
-        if not {*form["scope"].split()} <= {*self.refresh_tokens.get(form["refresh_token"], ())}:
+        requested = set(form["scope"].split())
+        granted = self.refresh_tokens.get(form["refresh_token"], ())
+        if not requested.issubset(granted):
             return refusal("invalid_grant", 700082)
         self.renewals += 1
         return self._issue(form["scope"].split())
@@ -124,19 +139,23 @@ class Microsoft:
         self.access_tokens[access] = scopes, time.time() + self.lifetime_s
         self.refresh_tokens[refresh] = scopes
         claims = {"aud": APPLICATION, "sub": "1", "tid": TENANT, "preferred_username": USER}
-        return {
+        tokens = {
             "token_type": "Bearer",
             "scope": " ".join(scopes),
             "expires_in": self.lifetime_s,
             "access_token": access,
             "id_token": f"e30.{urlsafe_b64encode(json.dumps(claims).encode()).decode()}.",
-        } | ({"refresh_token": refresh} if "offline_access" in scopes else {})
+        }
+        if "offline_access" in scopes:
+            tokens["refresh_token"] = refresh
+        return tokens
 
 
 class _Server(ThreadingTCPServer):
     def __init__(self, microsoft, handler):
         super().__init__(("127.0.0.1", 0), handler)
-        self.microsoft, self.port = microsoft, self.server_address[1]
+        self.microsoft = microsoft
+        self.port = self.server_address[1]
         self.socket = microsoft.tls.wrap_socket(self.socket, server_side=True)
         Thread(target=self.serve_forever, args=(0.02,), daemon=True).start()
 
@@ -147,14 +166,16 @@ class _Server(ThreadingTCPServer):
 
 class _Entra(BaseHTTPRequestHandler):
     def do_POST(self):
-        form = dict(parse_qsl(self.rfile.read(int(self.headers["Content-Length"] or 0)).decode()))
+        body = self.rfile.read(int(self.headers["Content-Length"] or 0))
+        form = dict(parse_qsl(body.decode()))
         microsoft = self.server.microsoft
         if microsoft.is_down:
             self.send_error(503)
             return
         answer = microsoft.respond(self.path, form)
         self.send_response(400 if "error" in answer else 200)
-        self.send_header("Content-Length", str(len(content := json.dumps(answer).encode())))
+        content = json.dumps(answer).encode()
+        self.send_header("Content-Length", str(len(content)))
         self.end_headers()
         self.wfile.write(content)
 
@@ -182,9 +203,10 @@ class _Imap(StreamRequestHandler):
             answers = {
                 b"CAPABILITY": b"* CAPABILITY IMAP4rev1 AUTH=PLAIN AUTH=XOAUTH2\r\n",
                 b"EXAMINE": b"* %d EXISTS\r\n" % len(inbox),
-                b"SEARCH": b"* SEARCH%s\r\n" % b"".join(b" %d" % at for at, _ in inbox),
+                b"SEARCH": b"* SEARCH%s\r\n" % b"".join(b" %d" % number for number, _ in inbox),
                 b"FETCH": b"".join(
-                    b"* %d FETCH (BODY[]<0> {%d}\r\n%s)\r\n" % (at, len(it), it) for at, it in inbox
+                    b"* %d FETCH (BODY[]<0> {%d}\r\n%s)\r\n" % (number, len(mail), mail)
+                    for number, mail in inbox
                 ),
                 b"LOGOUT": b"* BYE\r\n",
             }

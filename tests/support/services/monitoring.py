@@ -1,4 +1,4 @@
-"""A real Prometheus, and what nodes show to it."""
+"""Runs a real Prometheus against a cluster, and reads the nodes' metrics."""
 
 import json
 import re
@@ -20,7 +20,7 @@ NEEDED = "needs Debian's package prometheus"
 
 
 def get(cluster: LocalCluster, name: str, path: str) -> tuple[int, str]:
-    """Return what a node answers to monitoring: the status and the body."""
+    """Return the status and body of a GET to a node's metrics port."""
     address = next(node.metrics for node in cluster.plan.nodes if node.name == name)
     assert address is not None
     connection = HTTPConnection(address, timeout=10)
@@ -33,14 +33,18 @@ def get(cluster: LocalCluster, name: str, path: str) -> tuple[int, str]:
 
 
 def dashboard_expressions() -> list[str]:
-    """Return what the Grafana dashboard asks for, with its variables filled in."""
-    board = json.loads((DEPLOY / "grafana/quorate.json").read_text())
-    found = [target["expr"] for panel in board["panels"] for target in panel.get("targets", ())]
-    return [each.replace("$__rate_interval", "1m").replace("$cluster", ".*") for each in found]
+    """Return the Grafana dashboard's queries, with its variables filled in."""
+    dashboard = json.loads((DEPLOY / "grafana/quorate.json").read_text())
+    expressions = []
+    for panel in dashboard["panels"]:
+        for target in panel.get("targets", ()):
+            expression = target["expr"].replace("$__rate_interval", "1m")
+            expressions.append(expression.replace("$cluster", ".*"))
+    return expressions
 
 
 def alert_expressions() -> list[str]:
-    """Return what the alerts ask for."""
+    """Return the expressions of the alerting rules."""
     rules = (DEPLOY / "prometheus/quorate.rules.yml").read_text()
     return re.findall(r"expr: (?:>-\n)?(.*?)\n +(?:for|labels):", rules, re.DOTALL)
 
@@ -53,31 +57,31 @@ def samples(cluster: LocalCluster, name: str) -> dict[str, float]:
 
 
 class Prometheus:
-    """One that runs; `url` is where it answers."""
+    """A client of the running Prometheus at `url`."""
 
     def __init__(self, url: str) -> None:
         self.url = url
 
     def query(self, expression: str) -> list[dict[str, Any]]:
-        """Return what an expression gives now; raises HTTPError if it is wrong."""
-        where = f"{self.url}/api/v1/query?{urlencode({'query': expression})}"
-        with urllib.request.urlopen(where, timeout=10) as answer:  # noqa: S310 - ours
-            found: list[dict[str, Any]] = json.load(answer)["data"]["result"]
-            return found
+        """Return an expression's current series. Raise HTTPError if it is invalid."""
+        url = f"{self.url}/api/v1/query?{urlencode({'query': expression})}"
+        with urllib.request.urlopen(url, timeout=10) as answer:  # noqa: S310 - ours
+            series: list[dict[str, Any]] = json.load(answer)["data"]["result"]
+            return series
 
     def answers(self, expression: str) -> bool:
-        """Tell whether an expression finds anything now."""
+        """Return whether an expression has any series now."""
         return self.query(expression) != []
 
     def fires(self, alert: str, **labels: str) -> bool:
-        """Tell whether an alert with these labels fires."""
+        """Return whether an alert with these labels fires."""
         match = "".join(f', {name}="{value}"' for name, value in labels.items())
         return self.answers(f'ALERTS{{alertstate="firing", alertname="{alert}"{match}}}')
 
 
 @contextmanager
 def prometheus(cluster: LocalCluster, folder: Path) -> Generator[Prometheus]:
-    """Run the deployed configuration against a cluster, hastily: what is wrong fires at once."""
+    """Run the deployed configuration against a cluster, with fast scrapes and no alert delays."""
     targets = json.dumps([node.metrics for node in cluster.plan.nodes])
     config = (DEPLOY / "prometheus/prometheus.yml").read_text()
     config = re.sub(r"targets: \[.*\]", f"targets: {targets}", config.replace("15s", "500ms"))

@@ -15,18 +15,20 @@ from quorate_operations.backups.off_site import check_target
 from quorate_operations.backups.target import Target
 from support.nodes.cluster import eventually, free_ports
 
-USER, PASSWORD = "club", "s3cr/t+ $#?&:é\"'"
+USER = "club"
+PASSWORD = "s3cr/t+ $#?&:é\"'"  # noqa: S105 - of servers on loopback
 
 
 class Server:
-    """A context manager. `url` is the off-site setting, and `root` the folder with its files."""
+    """A storage server for `with`. `url` is the off-site setting, and `root` holds its files."""
 
     def __init__(self, folder, command, port, url, environment=None):
         self.host = "127.0.0.1"
         self.url = url
         self.port = port
         self.root = folder / "files/backups"
-        self._folder, self._command = folder, list(map(str, command))
+        self._folder = folder
+        self._command = list(map(str, command))
         self._environment = {"PATH": os.environ["PATH"], "HOME": str(folder), **(environment or {})}
         self.process = None
         (folder / "files").mkdir(parents=True, exist_ok=True)
@@ -71,30 +73,37 @@ class SeaweedServer(Server):
 def s3_server(folder):
     _require("rclone", "Debian's package rclone")
     _require("weed", "conda-forge's package seaweedfs")
-    first = free_ports(8)
+    first_port = free_ports(8)
     secret = "s3cr/t+Key"  # noqa: S105 - of a server on loopback
     login = {"accessKey": "AKCLUB", "secretKey": secret}
     identity = {"name": USER, "credentials": [login], "actions": ["Admin", "Read", "Write", "List"]}
     folder.mkdir(parents=True, exist_ok=True)
     (folder / "s3.json").write_text(json.dumps({"identities": [identity]}))
-    ports = (
-        f"-{part}.port{kind}"
-        for part in ("s3", "master", "volume", "filer")
-        for kind in ("", ".grpc")
-    )
-    command = (
-        *("weed", "server", "-dir=files", "-ip=127.0.0.1", "-ip.bind=127.0.0.1", "-s3"),
-        *("-s3.config=s3.json", "-s3.port.iceberg=0", "-master.telemetry=false"),
-        *("-master.volumeSizeLimitMB=64", "-volume.max=32", "-volume.minFreeSpace=0"),
-        *("-master.raftHashicorp", "-master.electionTimeout=1s"),
-        *(f"{flag}={port}" for port, flag in enumerate(ports, first)),
-    )
-    url = f"s3+http://AKCLUB:{secret}@127.0.0.1:{first}/club/backups"
-    return SeaweedServer(folder, command, first, url)
+    command = [
+        "weed",
+        "server",
+        "-dir=files",
+        "-ip=127.0.0.1",
+        "-ip.bind=127.0.0.1",
+        "-s3",
+        "-s3.config=s3.json",
+        "-s3.port.iceberg=0",
+        "-master.telemetry=false",
+        "-master.volumeSizeLimitMB=64",
+        "-volume.max=32",
+        "-volume.minFreeSpace=0",
+        "-master.raftHashicorp",
+        "-master.electionTimeout=1s",
+    ]
+    for index, part in enumerate(("s3", "master", "volume", "filer")):
+        port = first_port + 2 * index
+        command += [f"-{part}.port={port}", f"-{part}.port.grpc={port + 1}"]
+    url = f"s3+http://AKCLUB:{secret}@127.0.0.1:{first_port}/club/backups"
+    return SeaweedServer(folder, command, first_port, url)
 
 
 def sftp_server(folder, *flags, host="127.0.0.1"):
-    """Its host key is made at the first start, under `folder / ".cache"`."""
+    """Return an SFTP server. Its first start makes its host key, under `folder / ".cache"`."""
     _require("ssh-keyscan", "Debian's package openssh-client")
     return _rclone_server(folder, "sftp", "sftp", flags, host)
 

@@ -45,5 +45,5 @@ def direct(network: Network, domain: str, machine: str) -> None:
     record = json.dumps({"host": domain, "addresses": [network.addresses[machine]]})
     post = "curl --retry 60 --retry-delay 1 --retry-connrefused -fsS --data"
     network.desk.run(
-        "".join(f"{post} '{record}' 127.0.0.1:8055/{to}-a\n" for to in ("clear", "add"))
+        f"{post} '{record}' 127.0.0.1:8055/clear-a\n{post} '{record}' 127.0.0.1:8055/add-a\n"
     )

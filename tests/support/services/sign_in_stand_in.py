@@ -42,9 +42,10 @@ class _Handler(BaseHTTPRequestHandler):
         self.send_header("Date", self.date_time_string(time.time() + date_s))
         if age_s:
             self.send_header("Age", str(age_s))
-        self.send_header(
-            *(("Location", content) if status == 302 else ("Content-Type", "application/json"))
-        )
+        if status == 302:
+            self.send_header("Location", content)
+        else:
+            self.send_header("Content-Type", "application/json")
         self.send_header("Content-Length", str(len(written)))
         self.end_headers()
         self.wfile.write(written)
@@ -63,9 +64,8 @@ class _Server:
         if tls:
             self._server.socket = tls.wrap_socket(self._server.socket, server_side=True)
         self._server.stand_in = self
-        self.url = (
-            f"{'https://localhost' if tls else 'http://127.0.0.1'}:{self._server.server_port}"
-        )
+        origin = "https://localhost" if tls else "http://127.0.0.1"
+        self.url = f"{origin}:{self._server.server_port}"
         self.requests = Counter()
         self.is_down = False
         self.asked = {}
@@ -82,26 +82,32 @@ class _Server:
         self._server.server_close()
 
     def _authorize(self, fields):
-        self.asked, code = fields, token_urlsafe(16)
+        self.asked = fields
+        code = token_urlsafe(16)
         self._codes[code] = fields, self._signed_in()
-        return (
-            302,
-            f"{fields['redirect_uri']}?{urlencode({'code': code, 'state': fields['state']})}",
-        )
+        query = urlencode({"code": code, "state": fields["state"]})
+        return 302, f"{fields['redirect_uri']}?{query}"
 
     def _signed_in(self):
         return dict(self.user)
 
     def _redeem(self, fields):
-        """Return the request and the user of a code that is unused and has its PKCE verifier."""
+        """Use up a code, and return its request and user.
+
+        The user is None unless the PKCE verifier and the redirect address match the request.
+        """
         asked, user = self._codes.pop(fields.get("code"), ({}, None))
         digest = sha256(fields.get("code_verifier", "").encode()).digest()
-        given = urlsafe_b64encode(digest).decode().rstrip("="), fields.get("redirect_uri")
-        is_right = given == (asked.get("code_challenge"), asked.get("redirect_uri"))
-        return asked, user if is_right else None
+        challenge = urlsafe_b64encode(digest).decode().rstrip("=")
+        has_verifier = challenge == asked.get("code_challenge")
+        has_redirect = fields.get("redirect_uri") == asked.get("redirect_uri")
+        if has_verifier and has_redirect:
+            return asked, user
+        return asked, None
 
     def _access_token(self, user):
-        self._tokens[f"Bearer {(token := token_urlsafe(16))}"] = user
+        token = token_urlsafe(16)
+        self._tokens[f"Bearer {token}"] = user
         return token
 
 
@@ -114,8 +120,13 @@ class StandIn(_Server):
 
     def __init__(self, tls=None):
         super().__init__(tls)
-        self.user = {"sub": "1", "preferred_username": "ada", "name": "Ada Lovelace"}
-        self.user |= {"email": "ada@example.org", "email_verified": True}
+        self.user = {
+            "sub": "1",
+            "preferred_username": "ada",
+            "name": "Ada Lovelace",
+            "email": "ada@example.org",
+            "email_verified": True,
+        }
         self.claims = {}
         self.userinfo = {}
         self.metadata = {"code_challenge_methods_supported": ["S256"]}
@@ -142,11 +153,14 @@ class StandIn(_Server):
 
     def answer(self, path, fields, authorization):
         if path == "/.well-known/openid-configuration":
-            names = ("authorization_endpoint", "token_endpoint", "jwks_uri", "userinfo_endpoint")
-            urls = (f"{self.url}/{each}" for each in ("authorize", "token", "keys", "userinfo"))
-            return 200, _set(
-                {"issuer": self.url, **dict(zip(names, urls, strict=True))} | self.metadata
-            )
+            discovery = {
+                "issuer": self.url,
+                "authorization_endpoint": f"{self.url}/authorize",
+                "token_endpoint": f"{self.url}/token",
+                "jwks_uri": f"{self.url}/keys",
+                "userinfo_endpoint": f"{self.url}/userinfo",
+            }
+            return 200, _without_none(discovery | self.metadata)
         if path == "/keys":
             return 200, {"keys": [{"kty": "AKP"}, self.key.as_dict(private=False)]}
         if path == "/authorize":
@@ -164,16 +178,24 @@ class StandIn(_Server):
         if self.needs_client_id and "client_id" not in fields:
             return 400, {"error": "invalid_request", "error_description": "no client_id"}
         if authorization and self.takes_basic:
-            client = [*map(unquote, b64decode(authorization.split()[1]).decode().split(":"))]
+            credentials = b64decode(authorization.split()[1]).decode()
+            client = [unquote(part) for part in credentials.split(":")]
         if client != [CLIENT, SECRET]:
             return 401, {"error": "invalid_client"}
         asked, user = self._redeem(fields)
         if user is None:
             return 400, {"error": "invalid_grant"}
         now = int(time.time())
-        claims = {"iss": self.url, "aud": CLIENT, "nonce": asked["nonce"]}
-        claims |= {"iat": now, "auth_time": now, "exp": now + 300}
-        self.last_token = (self.forge or self.sign)(_set(claims | user | self.claims))
+        claims = {
+            "iss": self.url,
+            "aud": CLIENT,
+            "nonce": asked["nonce"],
+            "iat": now,
+            "auth_time": now,
+            "exp": now + 300,
+        }
+        make_token = self.forge or self.sign
+        self.last_token = make_token(_without_none(claims | user | self.claims))
         return 200, {"id_token": self.last_token, "access_token": self._access_token(user)}
 
 
@@ -204,13 +226,19 @@ class GitHubStandIn(_Server):
             if (fields.get("client_id"), fields.get("client_secret")) != (CLIENT, SECRET):
                 return 200, {"error": "incorrect_client_credentials"}
             _, user = self._redeem(fields)
-            refused = {"error": "bad_verification_code"}
-            return 200, {"access_token": self._access_token(user)} if user else refused
+            if not user:
+                return 200, {"error": "bad_verification_code"}
+            return 200, {"access_token": self._access_token(user)}
         if path in {"/api/v3/user", "/api/v3/user/emails"}:
-            found = self._tokens.get(authorization)
-            return (200, found[path.endswith("emails")]) if found else (401, {})
+            return self._account(path, authorization)
         return 404, {}
 
+    def _account(self, path, authorization):
+        if authorization not in self._tokens:
+            return 401, {}
+        user, emails = self._tokens[authorization]
+        return 200, emails if path.endswith("emails") else user
 
-def _set(fields):
+
+def _without_none(fields):
     return {name: value for name, value in fields.items() if value is not None}

@@ -1,4 +1,4 @@
-"""An S3 bucket on loopback, with the habits of providers that no local server has."""
+"""A stand-in for an S3 bucket on loopback, with provider behaviours that no local server has."""
 
 from email.utils import formatdate
 from hashlib import md5
@@ -55,10 +55,14 @@ class _Handler(BaseHTTPRequestHandler):
 
 
 class Bucket:
-    """A context manager. It answers 501 to the query parameters in `unknown`."""
+    """A bucket for `with`. It answers 501 to the query parameters in `unknown`.
+
+    With `keeps_versions`, a deleted file moves from `files` to `hidden`.
+    """
 
     def __init__(self, *, keeps_versions=False, unknown=()):
-        self.keeps_versions, self.unknown = keeps_versions, set(unknown)
+        self.keeps_versions = keeps_versions
+        self.unknown = set(unknown)
         self.files = {}
         self.hidden = {}
         self._server = ThreadingHTTPServer(("127.0.0.1", 0), _Handler)
@@ -74,6 +78,7 @@ class Bucket:
         self._server.server_close()
 
     def describe(self, query):
+        """Return the XML of a query on the bucket: its versioning, old versions, or files."""
         if "versioning" in query:
             status = "<Status>Enabled</Status>" if self.keeps_versions else ""
             return f"<VersioningConfiguration>{status}</VersioningConfiguration>"

@@ -1,4 +1,4 @@
-"""Parameters of which the gate takes only some."""
+"""Marks test parameters as `extended`, so that the gate runs only the first few."""
 
 import pytest
 
@@ -9,5 +9,8 @@ def first_in_gate(values, count=1):
     A plain tuple has the values of several arguments.
     """
     values = list(values)
-    further = (each if type(each) is tuple else [each] for each in values[count:])
-    return [*values[:count], *(pytest.param(*it, marks=pytest.mark.extended) for it in further)]
+    parameters = values[:count]
+    for value in values[count:]:
+        arguments = value if type(value) is tuple else [value]
+        parameters.append(pytest.param(*arguments, marks=pytest.mark.extended))
+    return parameters

@@ -12,6 +12,7 @@ tests/conftest.py registers this plugin where QUORATE_SECOND_TRY is set, as `.ci
 
 import subprocess
 from collections.abc import Generator, Iterator
+from itertools import chain
 
 import pytest
 from _pytest.runner import runtestprotocol
@@ -38,7 +39,8 @@ def pytest_runtest_protocol(item: pytest.Item, nextitem: pytest.Item | None) -> 
     failed = [report for report in reports if report.failed]
     if failed and not item.stash.get(IS_VERDICT, False):
         item.user_properties += [(REPORT, _text(report)) for report in failed]
-        if not (errors := _tear_down_shared_fixtures(item)):
+        errors = _tear_down_shared_fixtures(item)
+        if not errors:
             return item.ihook.pytest_runtest_protocol(item=item, nextitem=nextitem)
         failed[0].sections += [("teardown of shared fixtures", error) for error in errors]
     for report in reports:
@@ -86,14 +88,14 @@ def _tear_down_shared_fixtures(item: pytest.Item) -> list[str]:
     try:
         item.session._setupstate.teardown_exact(None)  # noqa: SLF001
     except Exception as error:  # noqa: BLE001 - reported with the first try, which then stands
-        return [_line(each) for each in _errors(error)]
+        return [_line(inner) for inner in _errors(error)]
     return []
 
 
 def _errors(error: BaseException) -> Iterator[BaseException]:
     if isinstance(error, BaseExceptionGroup):
-        for each in error.exceptions:
-            yield from _errors(each)
+        for inner in error.exceptions:
+            yield from _errors(inner)
     else:
         yield error
 
@@ -109,14 +111,12 @@ def _text(report: pytest.TestReport) -> str:
 
 def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:
     """Report every first try that was followed by a second: in full, then in a line."""
-    reports = [report for reports in terminalreporter.stats.values() for report in reports]
-    first_tries = [
-        (report.nodeid, kind, text)
-        for report in reports
-        if isinstance(report, pytest.TestReport) and report.when == "setup"
-        if REPORT in dict(report.user_properties)  # only the setup of a second try has one
-        for kind, text in report.user_properties
-    ]
+    first_tries = []
+    for report in chain.from_iterable(terminalreporter.stats.values()):
+        is_setup = isinstance(report, pytest.TestReport) and report.when == "setup"
+        # Only the setup of a second try has a report of the first.
+        if is_setup and REPORT in dict(report.user_properties):
+            first_tries += [(report.nodeid, kind, text) for kind, text in report.user_properties]
     for name, kind, text in first_tries:
         if kind == REPORT:
             terminalreporter.section(f"first try of {name}", "_")

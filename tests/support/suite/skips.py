@@ -22,8 +22,10 @@ def summary(reasons: Sequence[str]) -> str:
         return "No test was skipped."
     packages = sorted({name for reason in reasons for name in PACKAGE.findall(reason)})
     causes = [f"missing {', '.join(packages)}"] if packages else []
-    causes += sorted({" ".join(each.split()) for each in reasons if not PACKAGE.search(each)})
-    line = f"Skipped {len(reasons)} test{'s' * (len(reasons) > 1)}: {'; '.join(causes)}."
+    other_reasons = [reason for reason in reasons if not PACKAGE.search(reason)]
+    causes += sorted({" ".join(reason.split()) for reason in other_reasons})
+    noun = "tests" if len(reasons) > 1 else "test"
+    line = f"Skipped {len(reasons)} {noun}: {'; '.join(causes)}."
     if packages:
         line += f" To install: scripts/install-test-tools {' '.join(packages)}"
     return line

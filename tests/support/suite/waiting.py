@@ -2,4 +2,4 @@
 
 
 class NeverHappenedError(AssertionError):
-    """A condition did not come true in time. In the body of a test, that is a verdict."""
+    """A condition did not come true in time. In a test's body, this gets no second try."""
