@@ -128,7 +128,7 @@ async def _start_session(ctx: DeskContext, passkey_id: str, *, is_sign_in: bool)
 
 @_public
 async def sign_in_page(ctx: DeskContext) -> Response:
-    """Offer to sign in. The gate shows this in place of any page that needs a session."""
+    """Offer to sign in. `gate.py` shows this in place of any page that needs a session."""
     is_unsent = getattr(ctx.request.state, "is_unsent", False)
     return ctx.render_page(SignInPage(is_unsent=is_unsent), 403)
 

@@ -1,7 +1,7 @@
 """The wording of errors about paper ballots.
 
-Each text replaces, on the pages, that of the message with this code. Its placeholders are that
-message's parameters.
+The keys are the codes of messages. Pages show these texts in place of the messages' own, and fill
+the placeholders with the messages' parameters.
 """
 
 from quorate_web.server.i18n import lazy
