@@ -22,9 +22,9 @@ Rule 6. A browser keeps up to MAX_LOGINS logins that way, for people who share a
 Rule 7. Where servers have names below the site's, a ballot's pages give the login to their script,
         which posts it to `/resume` at the server that it moves to. A cookie for the whole domain
         would reach the desk. The login is in no form, so the history cannot send it again.
-Rule 8. A member who has signed in has a token for each of their elections, in a cookie `all-…` of
-        their own. A request uses that of the election which it names. The cookie ends with their
-        login, also when they log in again with a code.
+Rule 8. A member who has *signed in*, with an account in place of a code, has a token for each of
+        their elections, in a cookie `all-…` of their own. A request uses the token of the election
+        that it names. The cookie ends with their login, also when they log in again with a code.
 
 Forms without these fields are accepted: programs and older web servers send them.
 """
@@ -34,7 +34,7 @@ import re
 import time
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime
 from email.utils import format_datetime
 from hashlib import sha256
@@ -49,8 +49,8 @@ from quorate_web.server.settings import Settings
 LEFT_COOKIE = "left"
 """A cookie that scripts set to void all others: see rule 4."""
 ADDING_COOKIE = "adding"
+"""It lets one more voter join (rule 5). The booth reads and sets it too."""
 ADDING_S = 600
-"""See rule 5. The booth reads and sets it too."""
 BOOTH_COOKIE = "booth"
 """Scripts keep the key to the booth's logins in it."""
 MAX_COOKIE_CHARS = 3000  # browsers keep 4096 bytes
@@ -77,7 +77,7 @@ class Session:
     """A voter who has logged in. `voter` is their login id."""
 
     voter: str
-    token: bytes
+    token: bytes = field(repr=False)
     ends: datetime
     shown_as: str = ""
     """The display name, if it differs from the login id. It serves only to greet the voter."""

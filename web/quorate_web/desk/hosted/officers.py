@@ -89,7 +89,7 @@ class InvitationLinkPage(Page):
     template = "desk/hosted/link.html"
 
     invitation: Invitation
-    link: str
+    link: str = field(repr=False)
 
 
 @dataclass(frozen=True, kw_only=True)

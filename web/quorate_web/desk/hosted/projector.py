@@ -5,7 +5,7 @@ a cookie. The accounts keep its hash, so it works at every desk that shares them
 """
 
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from urllib.parse import urlencode
 
 from starlette.responses import Response
@@ -30,7 +30,7 @@ class ProjectorLinkPage(Page):
 
     template = "desk/hosted/projector_link.html"
 
-    link: str
+    link: str = field(repr=False)
     meeting: Meeting
 
 

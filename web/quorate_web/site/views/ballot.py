@@ -11,7 +11,7 @@ Rule 5. After a withdrawal or a notice that its review page lacked, a ballot is 
 """
 
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from datetime import UTC
 from typing import NamedTuple
 
@@ -74,7 +74,7 @@ class BallotPage(Page):
     now: ElectionDetails
     """The election as it stands now."""
     left_ms: int
-    read_token: str
+    read_token: str = field(repr=False)
     asked: tuple[BallotQuestion, ...]
     statements: Mapping[str, str]
     """The candidates' long statements, by their hash."""
@@ -94,7 +94,7 @@ class ReviewPage(Page):
 
     election: Election
     left_ms: int
-    read_token: str
+    read_token: str = field(repr=False)
     answers: Sequence[AnswerSummary]
     withdrawn: Withdrawn
     carried: FormFields

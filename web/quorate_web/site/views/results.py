@@ -1,7 +1,7 @@
 """An election's result as a page, a certificate or a file, or why there is none yet."""
 
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from datetime import UTC, datetime
 
 from starlette.responses import Response
@@ -42,7 +42,7 @@ class ResultPage(Page):
     election: Election | None
     election_hash: str
     """In base64. It is empty unless the election is sealed."""
-    read_token: str
+    read_token: str = field(repr=False)
     """In base64. It is empty unless the election is for members only."""
     restored: GetSealedElectionResponse.Restored | None
 
