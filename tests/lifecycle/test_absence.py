@@ -118,10 +118,11 @@ class Planned:
 @pytest.fixture
 def planned():
     with closing(Story()) as story:
-        assert not story.play[
+        steps = [
             found(seed=1, setting=ELECTORATES, mishap="none"),
             Step("call_for_proxies", seed=1, mishap="none"),
         ]
+        assert not story.play(steps)
         with portal_of(story.world.installation) as portal:
             yield Planned(story.world, portal)
 
