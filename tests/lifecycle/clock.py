@@ -16,6 +16,7 @@ from quorate_web.server.middleware.rate_limit import Rate
 SPAN_DAYS = 770
 """A certificate lasts 825 days, and warnings begin 42 days before its end."""
 _GRPC_MODULES = ("grpc.aio._utils", "grpc._cython.cygrpc")
+"""These compute deadlines for gRPC's core, so they keep the real clock."""
 _HURRIED = {
     "quorate_cli.commands.meeting.chair._POLL_S": 0.02,
     "quorate_cli.commands.status.POLL_INTERVAL_S": 0.02,
@@ -38,6 +39,7 @@ _HURRIED = {
     "quorate_web.site.views.login.LOGINS_PER_NAME": Rate(1e9, 1e9),
     "quorate_web.site.views.sealed_api.CACHE_S": 0,
 }
+"""The product's pauses and rate limits, with the values that they have in a story."""
 
 
 @contextmanager

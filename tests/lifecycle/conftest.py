@@ -1,3 +1,5 @@
+"""Pins each lifecycle test to one core."""
+
 import os
 from contextlib import suppress
 from pathlib import Path
@@ -6,6 +8,7 @@ import pytest
 
 
 def _run_on(cores):
+    """Move every thread of this process. Linux keeps an affinity for each, and some may end."""
     for thread in Path("/proc/self/task").iterdir():
         with suppress(ProcessLookupError):
             os.sched_setaffinity(int(thread.name), cores)

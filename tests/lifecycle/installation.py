@@ -22,41 +22,48 @@ WAIT_S = 30
 _NO_TLS = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
 """The default would load every authority at each start of the desk."""
 _REFUSING_STATUSES = {2, 3, 4, 6, 7, 8}
+"""The exit statuses of an orderly refusal. Any other but 0 is a violation."""
 
 
 class RefusedError(Exception):
     """The product said no, in an orderly way."""
 
 
-def until(is_so, what):
-    """Wait for a condition. `what` describes it, or is a function that does."""
+def wait_until(condition, description):
+    """Wait until a function returns true. `description` is a text, or a function that gives one."""
     deadline = time.monotonic() + WAIT_S
-    while not is_so():
-        assert time.monotonic() < deadline, (
-            f"waited in vain until {what() if callable(what) else what}"
-        )
+    while not condition():
+        if time.monotonic() >= deadline:
+            awaited = description() if callable(description) else description
+            raise AssertionError(f"waited in vain until {awaited}")
         time.sleep(0.02)
 
 
-def quorate(folder, *words, shown=None):
+def _captured_stream():
+    return io.TextIOWrapper(io.BytesIO(), "utf-8", write_through=True)
+
+
+def quorate(folder, *words, messages=None):
     """Run a command in a folder, and return its standard output. Raises RefusedError.
 
-    Its refusal and its warnings are added to the list `shown`.
+    Its refusal and its warnings are added to the list `messages`.
     """
     words = [str(word) for word in words]
-    out, err = (io.TextIOWrapper(io.BytesIO(), "utf-8", write_through=True) for _ in range(2))
+    stdout = _captured_stream()
+    stderr = _captured_stream()
     with (
         chdir(folder),
-        redirect_stdout(out),
-        redirect_stderr(err),
+        redirect_stdout(stdout),
+        redirect_stderr(stderr),
         patch("sys.stdin", io.StringIO()),
         Program("command line").running(),
     ):
         status = program.run(words)
-    printed, errors = (each.buffer.getvalue().decode() for each in (out, err))
+    printed = stdout.buffer.getvalue().decode()
+    errors = stderr.buffer.getvalue().decode()
     report = f"`quorate {' '.join(words)}` ended with {status}: {printed}{errors}"
-    if shown is not None:
-        shown.append(errors + printed * bool(status))
+    if messages is not None:
+        messages.append(errors + printed if status else errors)
     if status in _REFUSING_STATUSES:
         raise RefusedError(report)
     assert status == 0, report
@@ -64,9 +71,15 @@ def quorate(folder, *words, shown=None):
 
 
 class Installation(ExitStack):
-    """An officer's `folder`, with the cluster in it. `public` has a voter's files of that.
+    """An officer's folder, with a running cluster, voting site and desk. `close` stops them.
 
-    `nodes` is None, unless there are three.
+    Attributes:
+        cluster: the cluster's folder, with the officer's certificate.
+        public: a folder with only those files of the cluster that a voter has.
+        nodes: controls the nodes' outages. It is None unless there are three.
+        client: an officer's client of the cluster.
+        site: the connection to the voting site.
+        browser: an HTTP client that is logged in at the desk.
     """
 
     def __init__(self, folder, size=1):
@@ -77,24 +90,27 @@ class Installation(ExitStack):
         self.cluster = folder / "cluster"
         self.public = folder.with_suffix(".public")
 
-    def start(self, *making):
+    def start(self, *command):
         """Make the cluster with `init` or `restore`, and run it."""
         kinds = ("client", "officer", "peer", "metrics")
         ports = [f"--{kind}-port={self._reserve_ports()}" for kind in kinds]
-        quorate(self.folder.parent, *making, self.cluster, f"--nodes={self._size}", *ports)
+        quorate(self.folder.parent, *command, self.cluster, f"--nodes={self._size}", *ports)
         self.public.mkdir()
         shutil.copy(self.cluster / "ca.pem", self.public)
         profile = (self.cluster / "cluster.toml").read_text()
-        (self.public / "cluster.toml").write_text(profile.partition("[officers")[0])
-        loop = self._loop = self.enter_context(servers.event_loop())
+        public_profile, _, _ = profile.partition("[officers")
+        (self.public / "cluster.toml").write_text(public_profile)
+        self._loop = self.enter_context(servers.event_loop())
         if self._size == 1:
-            self.enter_context(servers.node(loop, self.cluster / "nodes/n1/node.toml"))
+            self.enter_context(servers.node(self._loop, self.cluster / "nodes/n1/node.toml"))
         else:
             self.nodes = Nodes(self.cluster)
+            # Pushed before it starts, so that a failed start still stops the earlier nodes.
             self.push(self.nodes).__enter__()
         self.client = self.enter_context(Client(self.cluster))
-        until(self.is_ready, "the node is ready")
-        self.site = Site(self.enter_context(servers.site(loop, self.public)), WAIT_S)
+        wait_until(self.is_ready, "the node is ready")
+        site_address = self.enter_context(servers.site(self._loop, self.public))
+        self.site = Site(site_address, WAIT_S)
         self.callback(self.site.close)
         self._desk = self.enter_context(ExitStack())
         self.start_desk()
@@ -110,11 +126,11 @@ class Installation(ExitStack):
         )
         self.browser.post("/open", data={"secret": secret}, follow_redirects=False)
 
-    def wipe(self, kept):
-        """Stop the desk, and delete its files but `kept`. The node and the keys stay."""
+    def wipe(self, spared):
+        """Stop the desk, and delete its files except `spared`. The node and the keys stay."""
         self._desk.close()
         for path in self.folder.iterdir():
-            if path in kept:
+            if path in spared:
                 continue
             if path.is_file():
                 path.unlink()
@@ -122,7 +138,7 @@ class Installation(ExitStack):
                 shutil.rmtree(path)
 
     def _reserve_ports(self):
-        """Return the first of a port for each node."""
+        """Reserve consecutive ports, one for each node, and return the first."""
         while True:
             first = self._reserve_port(0)
             with suppress(OSError):
@@ -145,11 +161,13 @@ class Installation(ExitStack):
         return self.nodes.absent if self.nodes else ""
 
     def is_ready(self):
-        nodes = [each for each in self.client.cluster_status().nodes if each.name != self.absent]
-        return all(each.ready and each.leader_name != self.absent for each in nodes)
+        """Return whether all nodes but the absent one are ready, and none follows that one."""
+        nodes = [node for node in self.client.cluster_status().nodes if node.name != self.absent]
+        return all(node.ready and node.leader_name != self.absent for node in nodes)
 
-    def run(self, *words, shown=None):
-        return quorate(self.folder, *words, shown=shown)
+    def run(self, *words, messages=None):
+        """Run a command in the officer's folder, and return its output."""
+        return quorate(self.folder, *words, messages=messages)
 
-    def ask(self, *words):
+    def run_json(self, *words):
         return json.loads(self.run(*words, "--json"))

@@ -9,8 +9,8 @@ Rule 2. A killed program still unwinds, but every later point raises too. So its
 Rule 3. In a race, one officer runs at a time. Turns change at points, and at a lock that is taken.
 Rule 4. Only commands, forms and the jobs that forms start draw choices. Periodic jobs do not, so a
         seed replays.
-Rule 5. Those jobs take the code list's lock at any time, and a command that only reads then leaves
-        open changes to them. So the reading that is checked waits for that lock.
+Rule 5. Periodic jobs take the code list's lock at any time. A command that only reads then leaves
+        unfinished changes to them. So a reading that the invariants check waits for that lock.
 Rule 6. In Python 3.11, all objects of a class share the lock of a `cached_property`. Two programs
         would not, so it is taken away.
 """
@@ -26,7 +26,7 @@ import threading
 import weakref
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import ExitStack, contextmanager, nullcontext, suppress
+from contextlib import ExitStack, contextmanager, nullcontext
 from contextvars import Context, ContextVar
 from functools import cached_property
 from itertools import count
@@ -43,6 +43,7 @@ _WRITING = os.O_WRONLY | os.O_RDWR
 _TEMPORARY = re.compile(r"\.\w+\.tmp$")
 _CACHED = re.compile(r"\.(pyc|cache)\b")  # written only by the first run that needs them
 _running = ContextVar("running", default=(None, False))
+"""The running `Program`, or None, and whether the officer has asked for this work (rule 4)."""
 _in_transaction = ContextVar("in_transaction", default=False)
 _awaits_code_list = ContextVar("awaits_code_list", default=False)
 
@@ -71,13 +72,18 @@ class Program:
 
 
 class Kill:
-    """Kills a program at one of its points, or at none. `victim` and `point` say which."""
+    """Kills a program at one of its points, or at none. `victim` and `point` say which.
+
+    As a context manager, it swallows the error that the victim's death causes in the block.
+    """
 
     def __init__(self, choose):
-        self._choose, self._serial = choose, count()
-        self._chance = choose.one("chance of a kill", [0.6, 0.3, 0.1])
-        self._is_due = choose.chance("also before the cluster has acted")
-        self.victim = self.point = None
+        self._choose = choose
+        self._serial = count()
+        self._chance = choose.pick("chance of a kill", [0.6, 0.3, 0.1])
+        self._is_armed = choose.chance("also before the cluster has acted")
+        self.victim = None
+        self.point = None
 
     def __enter__(self):
         Program.plan = self
@@ -88,30 +94,38 @@ class Kill:
         return bool(self.victim) and kind is not None and issubclass(kind, Exception)
 
     def reach(self, program, point, *, changes):
-        self._is_due |= point.startswith("after the call")
-        may_die = changes and self._is_due and not self.victim
+        """Decide whether a program dies at a point. `changes` is false for a call that reads."""
+        if point.startswith("after the call"):
+            self._is_armed = True
+        may_die = changes and self._is_armed and not self.victim
         if may_die and self._choose.chance(f"kill {next(self._serial)}", self._chance):
-            self.victim = program
-            self.point = point
-            program.is_dead = True
-            logging.disable()  # until `resume_logging`
+            self._kill(program, point)
+
+    def _kill(self, program, point):
+        self.victim = program
+        self.point = point
+        program.is_dead = True
+        logging.disable()  # until `resume_logging`
 
 
 class KillAtNewPoint(Kill):
-    """Kills a program at its first point that `used` lacks, and adds that."""
+    """Kills a program at its first point that is not in the list `used`, and adds it there.
+
+    That list has each point with the number of times that the program had reached it.
+    """
 
     def __init__(self, used):
-        self._used, self._reached = used, Counter()
-        self.victim = self.point = None
+        self._used = used
+        self._reached = Counter()
+        self.victim = None
+        self.point = None
 
     def reach(self, program, point, *, changes):
         self._reached[point] += 1
-        if changes and not self.victim and (key := (point, self._reached[point])) not in self._used:
-            self._used.append(key)
-            self.victim = program
-            self.point = point
-            program.is_dead = True
-            logging.disable()
+        visit = point, self._reached[point]
+        if changes and not self.victim and visit not in self._used:
+            self._used.append(visit)
+            self._kill(program, point)
 
 
 def resume_logging():
@@ -123,9 +137,10 @@ class Race:
     """Lets an officer at the command line and one at the desk take turns."""
 
     def __init__(self, choose):
-        self._choose, self._serial = choose, {"command line": count(), "desk": count()}
-        self._chance = choose.one("chance of a turn", [0.6, 0.3, 0.15])
-        self._turn = choose.one("first", self._serial)
+        self._choose = choose
+        self._serial = {"command line": count(), "desk": count()}
+        self._chance = choose.pick("chance of a turn", [0.6, 0.3, 0.15])
+        self._turn = choose.pick("first", self._serial)  # None once either has finished
         self._changed = threading.Condition()
         self.turns = 1
 
@@ -149,11 +164,13 @@ class Race:
                 self._changed.notify_all()
 
     def reach(self, program, _point, **_):
+        """Return a function that waits until the program may go on from this point."""
         place = program.place
         gives_way = self._choose.chance(f"{place} {next(self._serial[place])}", self._chance)
         return lambda: self._await_turn(place, gives_way=gives_way)
 
-    def is_blocked(self, program):
+    def give_way(self, program):
+        """Let the other officer go on, since they hold a lock that this program needs."""
         self._await_turn(program.place, gives_way=True)
 
     def _await_turn(self, place, *, gives_way):
@@ -167,49 +184,69 @@ class Race:
 
 
 def _reach(point, *, changes=True):
-    """Raise KilledError if the running program is dead now. Return what waits for its turn."""
-    (program, is_asked), plan, wait = _running.get(), Program.plan, None
-    if program and plan and is_asked and not program.is_dead:
+    """Raise KilledError if the running program is dead now.
+
+    In a race, return the function that waits for the program's turn. Otherwise return None.
+    """
+    program, is_asked = _running.get()
+    if program is None:
+        return None
+    plan = Program.plan
+    wait = None
+    if plan and is_asked and not program.is_dead:
         wait = plan.reach(program, point, changes=changes)
-    if program and program.is_dead:
+    if program.is_dead:
         raise KilledError(point)
     return wait
 
 
-def _unless_killed(report):
-    """A killed program's threads end with it, such as the one that renews a lease."""
-    return lambda error: error.exc_type is KilledError or report(error)
+def _unless_killed(excepthook):
+    """A killed program's threads end silently with it, such as the one that renews a lease."""
+
+    def report(error):
+        if error.exc_type is not KilledError:
+            excepthook(error)
+
+    return report
 
 
 def _may_wait():
     """A turn cannot end in a transaction, nor on an event loop, which the node may share."""
-    with suppress(RuntimeError):
-        return not asyncio.get_running_loop()
-    return not _in_transaction.get()
+    try:
+        asyncio.get_running_loop()
+    except RuntimeError:
+        return not _in_transaction.get()
+    return False
 
 
 def _pass(point):
-    if (wait := _reach(point)) and _may_wait():
+    wait = _reach(point)
+    if wait and _may_wait():
         wait()
 
 
 def _calling(run):
+    """Put a point before each call to the cluster, and one after each call that changes it."""
+
     async def at_points(self, route, method, request, *, mutates, **options):
         name = type(request).__name__.removesuffix("Request")
         may_wait = name not in _STORE_CALLS  # they hold the store's lock
-        if (wait := _reach(f"before the call {name}", changes=mutates)) and may_wait:
+        wait = _reach(f"before the call {name}", changes=mutates)
+        if wait and may_wait:
             assert not _in_transaction.get(), "a transaction waits for the cluster"
             await asyncio.to_thread(wait)
         answer = await run(self, route, method, request, mutates=mutates, **options)
-        if mutates and (wait := _reach(f"after the call {name}")) and may_wait:
-            await asyncio.to_thread(wait)
+        if mutates:
+            wait = _reach(f"after the call {name}")
+            if wait and may_wait:
+                await asyncio.to_thread(wait)
         return answer
 
     return at_points
 
 
 def _casting(cast):
-    """Sealed papers go in a stream, which is no `Call`."""
+    """Put points around the casting of sealed papers. They go in a stream, which is no `Call`."""
 
     def at_points(*arguments, **options):
         _pass("before the call CastSealedBallots")
@@ -221,10 +258,11 @@ def _casting(cast):
 
 
 def _transacting(transaction):
+    """Put a point before each outermost transaction of a store on disk."""
+
     @contextmanager
     def at_points(self, **options):
-        is_seen = self.is_on_disk and not _in_transaction.get()
-        if is_seen:
+        if self.is_on_disk and not _in_transaction.get():
             _pass("before a transaction")
         token = _in_transaction.set(True)
         try:
@@ -237,6 +275,8 @@ def _transacting(transaction):
 
 
 def _in_a_transaction(function):
+    """Let a function count as a transaction, in which no turn ends."""
+
     def marked(*arguments):
         token = _in_transaction.set(True)
         try:
@@ -248,14 +288,30 @@ def _in_a_transaction(function):
 
 
 def _changing(function, verb, is_change=lambda *_, **__: True):
+    """Put a point before each call of a function for which `is_change` is true.
+
+    Its first argument is the subject, which is usually a path. `is_change` gets the others.
+    """
+
     def at_point(subject, *arguments, **options):
-        if _running.get()[0] and is_change(*arguments, **options):
+        program, _ = _running.get()
+        if program and is_change(*arguments, **options):
             name = Path(subject).name if isinstance(subject, str | Path) else ""
-            if not isinstance(subject, int) and not _CACHED.search(name):
-                _pass(f"before {verb} {_TEMPORARY.sub('.tmp', name)}".strip())
+            is_descriptor = isinstance(subject, int)
+            if not is_descriptor and not _CACHED.search(name):
+                stable_name = _TEMPORARY.sub(".tmp", name)  # without its random part
+                _pass(f"before {verb} {stable_name}".strip())
         return function(subject, *arguments, **options)
 
     return at_point
+
+
+def _is_writing_mode(mode="r", *_, **__):
+    return any(letter in mode for letter in "wax+")
+
+
+def _has_writing_flag(flags, *_, **__):
+    return bool(flags & _WRITING)
 
 
 @contextmanager
@@ -269,15 +325,21 @@ def awaiting_code_list():
 
 
 def _locking(flock):
+    """Let a racing program give way at a lock that is taken. Otherwise both would wait."""
+
     def giving_way(descriptor, operation):
         if _awaits_code_list.get() and _name_of(descriptor) == ".letters.csv.lock":
             return flock(descriptor, operation & ~fcntl.LOCK_NB)
-        while (program := _running.get()[0]) and isinstance(plan := Program.plan, Race):
+        program, _ = _running.get()
+        while program:
+            plan = Program.plan
+            if not isinstance(plan, Race):
+                break
             try:
                 return flock(descriptor, operation | fcntl.LOCK_NB)
             except BlockingIOError:
                 if _may_wait():
-                    plan.is_blocked(program)
+                    plan.give_way(program)
                 if operation & fcntl.LOCK_NB:
                     raise
         return flock(descriptor, operation)
@@ -301,7 +363,7 @@ def _finalizing(finalize):
 @contextmanager
 def points():
     """Put the points into the running code."""
-    opening = _changing(io.open, "writing", lambda mode="r", *_, **__: bool({*mode} & {*"wax+"}))
+    opening = _changing(io.open, "writing", _is_writing_mode)
     replacements = [
         (Call, "run", _calling(Call.run)),
         (Client, "cast_sealed_ballots", _casting(Client.cast_sealed_ballots)),
@@ -312,14 +374,17 @@ def points():
         (fcntl, "flock", _locking(fcntl.flock)),
         (weakref.finalize, "__call__", _finalizing(weakref.finalize.__call__)),
         (io, "open", opening),
-        (os, "open", _changing(os.open, "writing", lambda flags, *_, **__: flags & _WRITING)),
-        *((os, it, _changing(getattr(os, it), "renaming")) for it in ("replace", "rename", "link")),
-        *((os, it, _changing(getattr(os, it), "deleting")) for it in ("unlink", "rmdir")),
+        (os, "open", _changing(os.open, "writing", _has_writing_flag)),
+        (os, "replace", _changing(os.replace, "renaming")),
+        (os, "rename", _changing(os.rename, "renaming")),
+        (os, "link", _changing(os.link, "renaming")),
+        (os, "unlink", _changing(os.unlink, "deleting")),
+        (os, "rmdir", _changing(os.rmdir, "deleting")),
     ]
     with ExitStack() as stack:
-        for each in replacements:
-            stack.enter_context(patch.object(*each))
-        no_lock = property(lambda _: nullcontext(), lambda *_: None)
+        for owner, name, replacement in replacements:
+            stack.enter_context(patch.object(owner, name, replacement))
+        no_lock = property(lambda _: nullcontext(), lambda *_: None)  # rule 6
         stack.enter_context(patch.object(cached_property, "lock", no_lock, create=True))
         stack.enter_context(patch("builtins.open", opening))
         stack.enter_context(patch("threading.excepthook", _unless_killed(threading.excepthook)))

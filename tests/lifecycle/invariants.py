@@ -1,4 +1,8 @@
-"""What must hold after every step. `World` checks that a refusal changes nothing."""
+"""The invariants that must hold after every step. `World` checks that a refusal changes nothing.
+
+A story has no time to repeat every check after every step. So most checks name the state that they
+depend on, and run only when `_is_new` has not seen that state.
+"""
 
 import io
 import json
@@ -22,8 +26,12 @@ from quorate_operations.backups.keys import load_identity
 from quorate_proto.signing.encoding import to_base64
 from quorate_record.formats.definition import format_fingerprint
 
+_PUBLIC_PATHS = ("/", "/result", "/result.json", "/certificate", "/small-print")
+
 
 class Invariants:
+    """Compares the product with the model."""
+
     def __init__(self, world):
         self._world = world
         self._checked = set()
@@ -34,18 +42,18 @@ class Invariants:
         world.post.deliver()
         self.check_members()
         if world.club.has_electorates:
-            self._a_code_is_for_one_election()
-            self._strangers_read_nothing()
+            self._check_codes_open_one_occasion()
+            self._check_strangers_read_nothing()
         else:
-            self._exactly_the_entitled_can_vote()
-        self._the_desk_lists_the_proxies()
-        for each in world.club.elections:
-            if each.has_result:
-                self._the_result_is_the_count_for_ever(each)
-            if each.is_sealed and not each.is_deleted:
-                self._the_record_passes_the_audit(each)
-        self._minutes_never_change()
-        self._erased_names_are_nowhere()
+            self._check_lasting_codes()
+        self._check_listed_proxies()
+        for election in world.club.elections:
+            if election.has_result:
+                self._check_result(election)
+            if election.is_sealed and not election.is_deleted:
+                self._check_record(election)
+        self._check_past_minutes()
+        self._check_erased_names_are_nowhere()
 
     def _is_new(self, *state):
         """Return whether this installation is seen in such a state for the first time."""
@@ -55,18 +63,24 @@ class Invariants:
         return is_new
 
     def check_members(self):
+        """Check that the roll has exactly the model's members, and remember their entries."""
         world = self._world
         fields = ("display_name", "email", "member_number", "group", "weight")
         roll = world.read_roll()
-        listed = {tuple(entry[field] for field in fields): entry for entry in roll}
-        lines = {each.line for each in world.club.members}
-        assert listed.keys() == lines, (
-            f"the roll has {listed.keys() - lines}, and lacks {lines - listed.keys()}"
+        listed = {}
+        for entry in roll:
+            row = tuple(entry[field] for field in fields)
+            listed[row] = entry
+        expected = {member.row for member in world.club.members}
+        assert listed.keys() == expected, (
+            f"the roll has {listed.keys() - expected}, and lacks {expected - listed.keys()}"
         )
-        assert len(roll) == len(lines), "somebody is on the roll twice"
-        world.entries |= {each.id: listed[each.line] for each in world.club.members}
-        for each in world.club.members:
-            assert listed[each.line].get("language", "") == each.language, f"{each}: wrong language"
+        assert len(roll) == len(expected), "somebody is on the roll twice"
+        world.entries |= {member.id: listed[member.row] for member in world.club.members}
+        for member in world.club.members:
+            assert listed[member.row].get("language", "") == member.language, (
+                f"{member}: wrong language"
+            )
         self.check_codes(roll)
 
     def check_codes(self, roll):
@@ -74,196 +88,242 @@ class Invariants:
         world = self._world
         client = world.installation.client
         rows = world.read_codes() if roll else {}
-        voters = {each.name: each for each in client.list_voters()}
-        assert voters.keys() == {each["login_id"] for each in roll}, "the roll is listed wrongly"
+        voters = {voter.name: voter for voter in client.list_voters()}
+        assert voters.keys() == {entry["login_id"] for entry in roll}, "the roll is listed wrongly"
         for login, voter in voters.items():
             assert login in rows, f"{login} is on the roll, and not in the code list"
-            if self._is_new(code := rows[login]["code"], login, voter.public_key):
+            code = rows[login]["code"]
+            if self._is_new(code, login, voter.public_key):
                 keys = VoterKey.from_code(login, code, client.get_roll_head().cluster)
                 assert keys.public_bytes == voter.public_key, (
                     f"the roll does not accept the listed code of {login}"
                 )
 
-    def _exactly_the_entitled_can_vote(self):
-        """Try each code again whenever its owner's entry or ballots, or the open votes, change."""
+    def _check_lasting_codes(self):
+        """Check that exactly the entitled can vote, and that a former code does not log in."""
         world = self._world
-        club = self._world.club
-        people = {each.id: each for each in club.people}
+        people = {person.id: person for person in world.club.people}
         for voter in world.post.voters.values():
             person = people.get(voter.owner)
             entry = str(world.entries.get(voter.owner))
-            if person is None or person.code != voter.issue:
-                assert not self._is_new(voter, entry) or voter.offered() is None, (
-                    f"a former code of {person} still logs in"
-                )
-                continue
-            elections = {it.name: bool(it.uncast(person)) for it in club.open if not it.meeting}
-            if club.occasions and self._is_new(voter, entry, str(elections)):
-                offered = voter.offered()
-                due = set(filter(elections.get, elections))
-                assert offered is not None, f"the code of {person} does not log in"
-                assert offered == due, (
-                    f"{person} is offered a ballot in {offered}, and has one in {due}"
-                )
-            for vote in (each for each in club.open if each.meeting):
-                meeting = vote.meeting
-                due = [*vote.uncast(person)]
-                if self._is_new(
-                    voter, entry, vote, len(due), person in meeting.present, str(meeting.proxies)
-                ):
-                    ballots = len(voter.meeting_ballots(meeting))
-                    assert ballots == len(due), (
-                        f"{person} is offered {ballots} ballots in {vote}, and votes for {due}"
-                    )
+            if person is not None and person.code == voter.issue:
+                self._check_offered_elections(voter, person, entry)
+                self._check_offered_meeting_ballots(voter, person, entry)
+            elif self._is_new(voter, entry):
+                assert voter.offered() is None, f"a former code of {person} still logs in"
 
-    def _a_code_is_for_one_election(self):
-        world = self._world
+    def _check_offered_elections(self, voter, person, entry):
         club = self._world.club
-        people = {each.id: each for each in club.people}
-        occasions = {it.name: it for it in (*club.elections, club.meeting) if it}
-        for voter in world.post.voters.values():
-            person, [name] = people.get(voter.owner), voter.links
-            if name in {each.name for each in club.past_meetings}:
+        can_vote_in = {
+            election.name: bool(election.uncast(person)) for election in club.open_outside_meetings
+        }
+        if club.occasions and self._is_new(voter, entry, str(can_vote_in)):
+            offered = voter.offered()
+            expected = {name for name, can_vote in can_vote_in.items() if can_vote}
+            assert offered is not None, f"the code of {person} does not log in"
+            assert offered == expected, (
+                f"{person} is offered a ballot in {offered}, and has one in {expected}"
+            )
+
+    def _check_offered_meeting_ballots(self, voter, person, entry):
+        for vote in self._world.club.open_elections:
+            meeting = vote.meeting
+            if not meeting:
                 continue
+            members = list(vote.uncast(person))
+            is_present = person in meeting.present
+            if self._is_new(voter, entry, vote, len(members), is_present, str(meeting.proxies)):
+                ballots = len(voter.meeting_ballots(meeting))
+                assert ballots == len(members), (
+                    f"{person} is offered {ballots} ballots in {vote}, and votes for {members}"
+                )
+
+    def _check_codes_open_one_occasion(self):
+        """Check that an electorate's code votes only there, and a former one does not log in."""
+        world = self._world
+        club = world.club
+        people = {person.id: person for person in club.people}
+        occasions = {election.name: election for election in club.elections}
+        if club.meeting:
+            occasions[club.meeting.name] = club.meeting
+        past_meetings = {meeting.name for meeting in club.past_meetings}
+        for voter in world.post.voters.values():
+            [name] = voter.links
+            if name in past_meetings:
+                continue
+            person = people.get(voter.owner)
             occasion = occasions.get(name)
             is_valid = person and occasion and world.code_of(person, occasion) == voter.issue
             is_election = occasion is not club.meeting
             if not is_valid or (is_election and occasion.is_deleted):
-                assert not self._is_new(voter) or voter.offered() is None, (
-                    f"a former code of {person} for {name} still logs in"
-                )
+                if self._is_new(voter):
+                    assert voter.offered() is None, (
+                        f"a former code of {person} for {name} still logs in"
+                    )
                 continue
-            due = {name} if is_election and occasion.uncast(person) else set()
-            if self._is_new(voter, str(due), str(club.open)) and (
-                not is_election or occasion.stage != "annulled"
-            ):
+            expected = {name} if is_election and occasion.uncast(person) else set()
+            is_annulled = is_election and occasion.stage == "annulled"
+            if self._is_new(voter, str(expected), str(club.open_elections)) and not is_annulled:
                 offered = voter.offered()
-                assert offered == due, f"the code of {person} for {name} votes in {offered}"
+                assert offered == expected, f"the code of {person} for {name} votes in {offered}"
 
-    def _strangers_read_nothing(self):
-        club = self._world.club
+    def _check_strangers_read_nothing(self):
+        """Check that the site answers a stranger as if the election did not exist."""
         site = self._world.installation.site
-        for each in club.elections:
-            if self._is_new("strangers", each.id, each.stage):
-                self._world.read_site(f"/result?name={each.name}", each)  # fills the caches
-                for path in ("/", "/result", "/result.json", "/certificate", "/small-print"):
-                    answer = site.request(f"{path}?name={each.name}", None, {}, {})
-                    unknown = site.request(f"{path}?name=x{each.name}", None, {}, {})
-                    assert answer[0] == unknown[0], f"{path} tells a stranger of {each}"
-                    assert QUESTION not in answer[1], f"a stranger reads {each} at {path}"
+        for election in self._world.club.elections:
+            if not self._is_new("strangers", election.id, election.stage):
+                continue
+            self._world.read_site(f"/result?name={election.name}", election)  # fills the caches
+            for path in _PUBLIC_PATHS:
+                status, page = site.request(f"{path}?name={election.name}", None, {}, {})
+                status_if_unknown, _ = site.request(f"{path}?name=x{election.name}", None, {}, {})
+                assert status == status_if_unknown, f"{path} tells a stranger of {election}"
+                assert QUESTION not in page, f"a stranger reads {election} at {path}"
 
-    def _the_desk_lists_the_proxies(self):
-        if meeting := self._world.club.meeting:
-            counting = sum(of is not by for of, (by, _) in meeting.entitled(None).items())
-            if self._is_new(meeting, due := (len(meeting.proxies), counting)):
-                page = self._world.installation.browser.get(f"/meeting/proxies?name={meeting.name}")
-                shown = tuple(map(words_of(page.text).split().count, ("Revoke", "Counts")))
-                assert shown == due, f"the proxies, and those that count, are {shown} and not {due}"
-
-    def _the_result_is_the_count_for_ever(self, election):
-        if self._is_new(election.id, election.is_deleted):
-            check_every_form(self._world, election)
-        served = self._world.installation.client.get_results(election.name)
-        if not self._is_new(
-            election.id,
-            election.is_deleted,
-            election.stage,
-            str(served),
-            str([(each.group, each.weight) for each in self._world.club.members]),
-        ):
+    def _check_listed_proxies(self):
+        """Check how many proxies the desk lists, and how many of them it says count."""
+        meeting = self._world.club.meeting
+        if not meeting:
             return
-        now = json.loads(self._world.read_site(f"/result.json?name={election.name}", election))
-        now.pop("about_sealed", None)  # says whether it is final yet
-        now.pop("corrections", None)  # a dispute may follow, and older nodes state none
-        first = election.announced.setdefault("json", now)
-        assert now == first, f"the published result of {election} has changed from {first} to {now}"
+        entitled = meeting.entitled(excluded=None)
+        represented = [member for member, (caster, _) in entitled.items() if caster is not member]
+        expected = len(meeting.proxies), len(represented)
+        if self._is_new(meeting, expected):
+            page = self._world.installation.browser.get(f"/meeting/proxies?name={meeting.name}")
+            words = words_of(page.text).split()
+            listed = words.count("Revoke"), words.count("Counts")
+            assert listed == expected, (
+                f"the proxies, and those that count, are {listed} and not {expected}"
+            )
 
-    def _the_record_passes_the_audit(self, election):
+    def _check_result(self, election):
+        """Check that a result is the model's count, and stays as it was first published."""
         world = self._world
-        here = self._world.installation
-        e = world.definition(election).e
-        record = world.read_site(f"/sealed/record?e={to_base64(e)}", election)
+        if self._is_new(election.id, election.is_deleted):
+            check_every_form(world, election)
+        served = str(world.installation.client.get_results(election.name))
+        roll = str([(member.group, member.weight) for member in world.club.members])
+        if not self._is_new(election.id, election.is_deleted, election.stage, served, roll):
+            return
+        current = json.loads(world.read_site(f"/result.json?name={election.name}", election))
+        current.pop("about_sealed", None)  # says whether it is final yet
+        current.pop("corrections", None)  # a dispute may follow, and older nodes state none
+        first = election.announced.setdefault("json", current)
+        assert current == first, (
+            f"the published result of {election} has changed from {first} to {current}"
+        )
+
+    def _check_record(self, election):
+        """Check that a sealed election's record passes the audit, and save it for a restore."""
+        world = self._world
+        election_hash = world.definition(election).e
+        record = world.read_site(f"/sealed/record?e={to_base64(election_hash)}", election)
         if not self._is_new(record, election.stage):
             return
-        file = world.kept(election, f"{election.stage}.qrecord")
+        file = world.kept_file(election, f"{election.stage}.qrecord")
         file.write_bytes(record)
-        report = here.ask("audit", file, f"--fingerprint={format_fingerprint(e)}")
+        fingerprint = format_fingerprint(election_hash)
+        report = world.installation.run_json("audit", file, f"--fingerprint={fingerprint}")
         assert report["good"], f"the record of {election} fails the audit: {report['findings']}"
         if election.has_electorate:
-            others = {it.id for it in world.club.elections if not it.meeting} - {election.id}
             rest = record.replace(election.id.encode(), b"")  # a repeat's name has the first one's
-            assert not [it for it in others if it.encode() in rest], f"{election} names others"
-        for each in report["outcomes"] if election.has_result else ():
-            check_text(election, each["sentence"], "the audit", has_votes=False)
+            for other in world.club.elections:
+                if not other.meeting and other.id != election.id:
+                    assert other.id.encode() not in rest, f"{election} names others"
+        if election.has_result:
+            for outcome in report["outcomes"]:
+                check_text(election, outcome["sentence"], "the audit", has_votes=False)
 
-    def _minutes_never_change(self):
-        """Read them again whenever the members or the elections have changed."""
-        world = self._world
+    def _check_past_minutes(self):
+        """Check that minutes stay the same, whenever the members or the elections have changed."""
         club = self._world.club
-        erased = {each.id: each for each in club.people if each.is_erased}
+        erased = {person.id: person for person in club.people if person.is_erased}
+        people = str([(person.row, person.code) for person in club.people])
         for meeting in club.past_meetings:
-            votes = [each for each in club.elections if each.meeting is meeting]
-            deleted = [each.id for each in votes if each.is_deleted]
+            votes = [vote for vote in club.elections if vote.meeting is meeting]
+            deleted = [vote.id for vote in votes if vote.is_deleted]
             if votes and len(deleted) == len(votes):
                 continue  # the attendance goes with the last vote
-            if not self._is_new(
-                meeting.name, str([(it.line, it.code) for it in club.people]), *erased, *deleted
-            ):
-                continue
-            now = read_minutes(world, meeting)
-            since = erased.keys() - meeting.erased
-            roll_calls = [each for each in votes if each.is_roll_call and each.has_result]
-            check_roll_calls(world, meeting, roll_calls, has_names=False)
-            if (gone := sum(each.is_deleted for each in roll_calls)) > meeting.deleted_roll_calls:
-                meeting.minutes, meeting.deleted_roll_calls = now, gone  # their names have gone
-            for form, first in meeting.minutes.items():
-                check_same_minutes(first, now[form], [erased[it] for it in since], form)
-            meeting.minutes, meeting.erased = now, set(erased)
+            if self._is_new(meeting.name, people, *erased, *deleted):
+                self._compare_minutes(meeting, votes, erased)
 
-    def _erased(self):
+    def _compare_minutes(self, meeting, votes, erased):
+        """Compare a meeting's minutes with their last reading. `erased` has people by their id."""
+        minutes = read_minutes(self._world, meeting)
+        roll_calls = [vote for vote in votes if vote.is_roll_call and vote.has_result]
+        check_roll_calls(self._world, meeting, roll_calls, has_names=False)
+        deleted_roll_calls = len([vote for vote in roll_calls if vote.is_deleted])
+        if deleted_roll_calls > meeting.deleted_roll_calls:
+            # A deleted roll call takes its names along, so the comparison starts afresh.
+            meeting.minutes = minutes
+            meeting.deleted_roll_calls = deleted_roll_calls
+        newly_erased = [erased[person_id] for person_id in erased.keys() - meeting.erased]
+        for form, earlier in meeting.minutes.items():
+            check_same_minutes(earlier, minutes[form], newly_erased, form)
+        meeting.minutes = minutes
+        meeting.erased = set(erased)
+
+    def _erased_details(self):
         """Return the names and addresses that only erased people have had."""
-        details = {True: set(), False: {""}}
-        for each in self._world.club.people:
-            details[each.is_erased] |= {each.name, each.email, *each.former_details}
-        return frozenset(details[True] - details[False])
+        erased = set()
+        remaining = {""}
+        for person in self._world.club.people:
+            details = {person.name, person.email, *person.former_details}
+            if person.is_erased:
+                erased |= details
+            else:
+                remaining |= details
+        return frozenset(erased - remaining)
 
-    def _search(self, files):
-        spellings = {
-            form.encode()
-            for it in self._erased()
-            for form in (it, quote(it), json.dumps(it)[1:-1], it.replace("'", "&#39;"))
-        }
+    def _check_no_erased_details_in(self, files):
+        """Search pairs of a name and its content, also for details in URLs, JSON and HTML."""
+        spellings = set()
+        for detail in self._erased_details():
+            in_json = json.dumps(detail)[1:-1]
+            in_html = detail.replace("'", "&#39;")
+            spellings |= {detail, quote(detail), in_json, in_html}
         for name, content in files:
-            folded = content.lower()
-            for each in spellings:
-                assert each.lower() not in folded, f"the erased {each.decode()!r} is in {name}"
+            lowered = content.lower()
+            for spelling in spellings:
+                assert spelling.encode().lower() not in lowered, (
+                    f"the erased {spelling!r} is in {name}"
+                )
 
-    def _erased_names_are_nowhere(self):
-        if not (erased := self._erased()):
+    def _check_erased_names_are_nowhere(self):
+        erased = self._erased_details()
+        if not erased:
             return
-        here = self._world.installation
-        away = Path("cluster/nodes", here.absent or "none")  # it purges when it is back
-        self._search(each for each in _files_in(here.folder) if away not in each[0].parents)
+        installation = self._world.installation
+        # An absent node purges its disk when it is back.
+        absent_node = Path("cluster/nodes", installation.absent or "none")
+        self._check_no_erased_details_in(
+            (path, content)
+            for path, content in _files_in(installation.folder)
+            if absent_node not in path.parents
+        )
         if self._is_new(erased):
-            meetings = {each.meeting.name for each in self._world.club.elections if each.meeting}
-            pages = ["/roll/former", "/log", *(f"/meeting/minutes?name={it}" for it in meetings)]
-            self._search(
-                (path, here.browser.get(path).raise_for_status().content) for path in pages
+            meetings = {vote.meeting.name for vote in self._world.club.elections if vote.meeting}
+            paths = ["/roll/former", "/log"]
+            paths += [f"/meeting/minutes?name={name}" for name in meetings]
+            self._check_no_erased_details_in(
+                (path, installation.browser.get(path).raise_for_status().content) for path in paths
             )
 
     def check_backup(self, file):
-        if self._erased():
-            key = load_identity(self._world.installation.cluster / "backup.key")
-            with (
-                Path(file).open("rb") as encrypted,
-                zipfile.ZipFile(io.BytesIO(b"".join(age.decrypt(key, encrypted)))) as archive,
-            ):
-                self._search(
-                    (f"a new backup's {it}", archive.read(it)) for it in archive.namelist()
-                )
+        """Check that a new backup has no erased name or address."""
+        if not self._erased_details():
+            return
+        key = load_identity(self._world.installation.cluster / "backup.key")
+        with Path(file).open("rb") as encrypted:
+            decrypted = b"".join(age.decrypt(key, encrypted))
+        with zipfile.ZipFile(io.BytesIO(decrypted)) as archive:
+            self._check_no_erased_details_in(
+                (f"a new backup's {name}", archive.read(name)) for name in archive.namelist()
+            )
 
 
 def _files_in(folder):
+    """Yield the relative path and the content of each file. Running servers may delete some."""
     for path in folder.rglob("*"):
         with suppress(FileNotFoundError, IsADirectoryError):
             yield path.relative_to(folder), path.read_bytes()

@@ -24,7 +24,7 @@ from lifecycle.story import Story
 DRAWS = 42
 """About 30 of these find something to do. Three nodes are slower, and get the first half."""
 NAMES = st.sampled_from(
-    [step.__name__ for step, often in FREQUENCIES.items() for _ in range(often)]
+    [step.__name__ for step, frequency in FREQUENCIES.items() for _ in range(frequency)]
 )
 NUMBERS = st.integers(0, 99_999)
 """0 is no step, so that the simplest example is the empty story."""
@@ -38,13 +38,20 @@ class ViolationError(AssertionError):
 
 
 class Search:
-    """The verdicts on one seed's story and its shorter versions. `failure` is the shortest."""
+    """The verdicts on one seed's story and its shorter versions.
+
+    Attributes:
+        verdicts: for each sequence of steps that was judged, its failure or None.
+        story: the first story that was played, which is the seed's whole one.
+        failure: the shortest failure so far, or None.
+    """
 
     def __init__(self, mishap, nodes):
         self.mishap = mishap
         self.nodes = nodes
         self.verdicts = {}
-        self.story = self.failure = None
+        self.story = None
+        self.failure = None
 
     def admits(self, steps, step):
         """Return whether a step may follow these."""
@@ -56,25 +63,35 @@ class Search:
         return all(wanted in remaining for wanted in (*steps, step))
 
     def judge(self, story, steps):
-        """Raise ViolationError if the last of these steps fails as the first failure did."""
+        """Return whether these steps pass.
+
+        Raises ViolationError if the last one fails at the same check as the first failure did.
+        """
         if steps not in self.verdicts:
-            self.story = self.story or story
+            if self.story is None:
+                self.story = story
             self.verdicts[steps] = story.play(steps[story.offered :])
         failure = self.verdicts[steps]
-        if failure and failure.origin == (self.failure or failure).origin:
-            self.failure = failure
-            self.verdicts |= {failure.steps[:length]: None for length in range(len(failure.steps))}
-            self.verdicts[failure.steps] = failure
-            raise ViolationError
-        return not failure
+        if failure is None:
+            return True
+        if self.failure and failure.origin != self.failure.origin:
+            return False
+        self.failure = failure
+        for length in range(len(failure.steps)):
+            self.verdicts[failure.steps[:length]] = None
+        self.verdicts[failure.steps] = failure
+        raise ViolationError
 
 
 def kind_of_story(number):
-    """Return what a seed adds to the number of its first step. One in four has the old roll."""
-    return (ELECTORATES, OFFLINE_VOTES, OLD_ROLL, OFFLINE_VOTES)[number % 4]
+    """Return the setting of a seed's story. One in four has the old roll."""
+    settings_in_turn = (ELECTORATES, OFFLINE_VOTES, OLD_ROLL, OFFLINE_VOTES)
+    return settings_in_turn[number % len(settings_in_turn)]
 
 
 class Lifecycle(RuleBasedStateMachine):
+    """Takes the steps that Hypothesis draws, until one fails."""
+
     def __init__(self, search):
         super().__init__()
         self._search = search
@@ -84,14 +101,17 @@ class Lifecycle(RuleBasedStateMachine):
 
     @initialize(number=NUMBERS)
     def found(self, number):
-        kind = kind_of_story(SeededProvider.seed) + THREE_NODES * (self._search.nodes == 3)
-        self.step("found", number and number + kind)
-        self._goes_on = self._goes_on and bool(self._steps)
+        setting = kind_of_story(SeededProvider.seed)
+        if self._search.nodes == 3:
+            setting += THREE_NODES
+        if number:
+            self.step("found", number + setting)
+        if not self._steps:
+            self._goes_on = False
         if SeededProvider.seed >= 1000 and SeededProvider.seed % 8 == 0:
-            for place, name in enumerate(ABSENCE, 1):
-                self._take(
-                    Step(name, number + place, "none" if place == 1 else self._search.mishap)
-                )
+            for position, name in enumerate(ABSENCE, 1):
+                mishap = "none" if position == 1 else self._search.mishap
+                self._take(Step(name, number + position, mishap))
 
     @rule(name=NAMES, number=NUMBERS)
     def step(self, name, number):
@@ -127,6 +147,7 @@ class SeededProvider(PrimitiveProvider):
         return self._generators[max_value].randint(min_value, max_value)
 
     def draw_boolean(self, p=0.5):
+        """Be true only where Hypothesis forces it."""
         return p == 1
 
     def _unused(self, *_, **__):
@@ -142,19 +163,19 @@ def explore(number, *, shrink=True, mishap="", nodes=1):
     """Play a seed's story, and return the `Search`. With `mishap`, every step has that."""
     search = Search(mishap, nodes)
     SeededProvider.seed = number
-    chosen = settings(
+    search_settings = settings(
         backend="lifecycle",
         database=None,
         deadline=None,
         max_examples=2,  # the first is the simplest
-        phases=[Phase.generate, *[Phase.shrink] * shrink],
+        phases=[Phase.generate, Phase.shrink] if shrink else [Phase.generate],
         report_multiple_bugs=False,
         stateful_step_count=DRAWS if nodes == 1 else DRAWS // 2,
         suppress_health_check=list(HealthCheck),
         verbosity=Verbosity.quiet,
     )
     with suppress(ViolationError):
-        run_state_machine_as_test(seed(number)(lambda: Lifecycle(search)), settings=chosen)
+        run_state_machine_as_test(seed(number)(lambda: Lifecycle(search)), settings=search_settings)
     assert search.failure or search.story.taken[-1] == WIND_UP, (
         "the story was not played to its end"
     )

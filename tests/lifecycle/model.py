@@ -1,6 +1,15 @@
 """The oracle: people, their ballots, and the rules as the manual states them.
 
 It imports nothing of the product, and knows no login ids, roll numbers or keys.
+
+Terms of the whole harness:
+
+- An *occasion* is an election or a meeting: something that people are invited to.
+- A *lasting code* lets a member log in to every occasion. An occasion with its own *electorate*
+  has its own list of voters instead, and gives each a code that works only there.
+- The model never sees a real code. A serial number stands for each.
+- A *sealed* election is a secret one. Its key is the officer's, or the trustees share it.
+- A *mark* records that a member votes on paper, and so cannot vote online.
 """
 
 from collections import Counter
@@ -12,9 +21,12 @@ MOTION = ("Yes", "No", "Abstain")
 CANDIDATES = ("Oak", "Elm", "Fir")
 GROUPS = ("members", "youth")
 MIN_BALLOTS = 3
+"""A sealed election withholds the ballots of a weight that fewer ballots than this have."""
 MAX_NEW_CODES = 5
+"""The number of lasting codes that may be replaced while a sealed election freezes the roll."""
 MAX_PROXIES = 2
 LATECOMERS = 2
+"""The number of members who may be added to an electorate after the announcement."""
 PAPER_DAYS = 14
 GUESTS = "guests"
 """The group of those who hold proxies, and are no members."""
@@ -22,7 +34,14 @@ GUESTS = "guests"
 
 @dataclass(eq=False)
 class Person:
-    """`code` stands for their valid lasting code, and is None once they have left."""
+    """A member, a former member or a guest.
+
+    Attributes:
+        number: their membership number.
+        code: stands for their valid lasting code. It is None once they have left.
+        former_details: the names and addresses that they have had.
+        language: the language of their mail, or "" for the organisation's.
+    """
 
     id: str
     name: str
@@ -36,35 +55,61 @@ class Person:
     language: str = ""
 
     @property
-    def line(self):
+    def row(self):
+        """Their row in a list of members."""
         return self.name, self.email, self.number, self.group, self.weight
+
+    def loses_address(self, edited):
+        """Return whether an edited copy no longer has the address that their codes went to."""
+        return bool(self.email) and self.email != edited.email
 
     def __repr__(self):
         return f"{self.name} (no. {self.number})"
 
 
 class Paper(NamedTuple):
-    """A paper ballot. `choice` is None if it is spoilt."""
+    """A paper ballot. `choice` is None if it is spoilt.
+
+    `Choices` shuffles papers by their repr, so another name for a field changes the stories.
+    """
 
     member: Person
     choice: str | None
     weight: int
 
 
+def personal_ballots(members, groups):
+    """Return an `Election.fixed` in which each member of these groups casts their own ballot."""
+    return {member: (member, member.weight) for member in members if member.group in groups}
+
+
 @dataclass(eq=False, repr=False)
 class Election:
     """An election, or a meeting's vote.
 
-    `kind` is plain, secret or trustees. `stage` is open, awaiting (its papers), closed, published,
-    final or annulled.
-    `fixed` has, for each member whose vote was fixed at the opening, who casts it and its weight.
-    `ballots` has the choice and the weight of each acknowledged ballot, by member.
-    `announced` has the result as it was first published.
-    `is_hit`: the last restore may have lost ballots, and officers have not made up for it.
-    With `has_electorate`, it is `fixed` for good, and `codes` stands for its own codes, by member.
-    `style` is that of the club's shares. `uncounted` has the marks that the deadline has overtaken.
-    With `paper_days` it takes papers, until so long after its end. `marks` has the weight of each
-    member who votes on paper. Counted papers, and the hands of a show of hands, are `ballots` too.
+    Attributes:
+        id: names it in the story. `name` is the product's name for it.
+        kind: plain, secret (the officer has the key) or trustees.
+        counts_every_ballot: whether ballots of rare weights are counted, and not withheld.
+        stage: open, awaiting (its papers), closed, published, final or annulled.
+        new_codes: the number of lasting codes that were replaced while it froze the roll.
+        fixed: by member, who casts their ballot and its weight, as fixed at the opening.
+            It is None if the right to vote follows the current roll.
+        ballots: by member, the choice and the weight of each acknowledged ballot.
+            Counted papers, and the hands of a show of hands, are ballots too.
+        announced: the result as it was first published.
+        has_electorate: whether it has its own electorate. A removal then leaves `fixed` as it is.
+        codes: by member, what stands for their code in that electorate.
+        added: the number of latecomers.
+        rekeyed: the number of codes that were replaced in the electorate.
+        disputed: the members who say that somebody else has cast their ballot.
+        withdrawn: the candidates who have withdrawn.
+        paper_days: for how long after its end it takes papers. With 0, it takes none.
+        marks: by member, the weight of each who votes on paper.
+        uncounted: the marks whose papers were not entered before the deadline.
+        late_marks: the number of marks that were made after online voting had ended.
+        needs_making_up: the last restore may have lost ballots, and officers have yet to react.
+        style: how the club writes shares, as one of `notation.STYLES`.
     """
 
     id: str
@@ -96,7 +141,7 @@ class Election:
     uncounted: dict = field(default_factory=dict)
     late_marks: int = 0
     is_restored: bool = False
-    is_hit: bool = False
+    needs_making_up: bool = False
     is_roll_call: bool = False
     is_by_hands: bool = False
     style: str = "whole"
@@ -106,6 +151,7 @@ class Election:
 
     @property
     def title(self):
+        """The title in its mails. A plain repeat has the name "repeat-" and the first one's."""
         return self.name.replace("repeat-", "Repeat: ")
 
     @property
@@ -118,15 +164,23 @@ class Election:
 
     def rights(self, person):
         """Return the weight of each ballot that is this person's to cast, by member."""
-        if not person.code and not (self.has_electorate and not person.is_erased):
+        keeps_place = self.has_electorate and not person.is_erased
+        if not person.code and not keeps_place:
             return {}
         if self.fixed is None:
             return {person: person.weight} if person.group in self.groups else {}
-        return {of: weight for of, (by, weight) in self.fixed.items() if by is person}
+        return {
+            member: weight for member, (caster, weight) in self.fixed.items() if caster is person
+        }
 
     def uncast(self, person):
+        """Return those of a person's `rights` that they can still use online."""
         rights = self.rights(person) if self.stage == "open" else {}
-        return {of: weight for of, weight in rights.items() if self._is_unused(of)}
+        return {member: weight for member, weight in rights.items() if self._is_unused(member)}
+
+    def counted_weight(self, weight):
+        """Return the number of votes that a member of this weight has here."""
+        return weight if self.weighted else 1
 
     def _is_unused(self, member):
         return member not in self.ballots and member not in self.marks
@@ -140,7 +194,7 @@ class Election:
 
     @property
     def paper(self):
-        """The numbers that its result states."""
+        """The numbers that its result states about paper ballots."""
         papers = len(self.marks.keys() & self.ballots.keys())
         return {"ballots": papers, "late_marks": self.late_marks, "marks": len(self.marks)}
 
@@ -150,14 +204,18 @@ class Election:
         return 0 if self.is_by_hands and self.weighted else len(self.ballots)
 
     def end_voting(self, when):
-        """Only a meeting's vote without marks does not wait for papers that it allows."""
+        """End online voting, and wait for papers if it takes any.
+
+        A meeting's vote waits only if somebody is marked.
+        """
         self.ends = when
         self.stage = "awaiting"
         if not self.paper_days or (self.meeting and not self.marks):
             self.finish_paper([])
 
     def finish_paper(self, papers):
-        self.ballots |= {each.member: (each.choice, each.weight) for each in papers}
+        for paper in papers:
+            self.ballots[paper.member] = paper.choice, paper.weight
         self.stage = "closed" if self.is_sealed else "published"
 
     def allows_new_code(self, person):
@@ -168,57 +226,82 @@ class Election:
         """A secret vote needs enough people, and of each weight if rare ones stay secret."""
         if not self.is_sealed:
             return self.fixed != {}
-        casters = {(by, weight if self.weighted else 1) for by, weight in self.fixed.values()}
+        casters = {(caster, self.counted_weight(weight)) for caster, weight in self.fixed.values()}
         if self.counts_every_ballot:
-            return len({by for by, _ in casters}) >= (MIN_BALLOTS if self.meeting else 1)
-        return min(Counter(weight for _, weight in casters).values(), default=0) >= MIN_BALLOTS
+            people = {caster for caster, _ in casters}
+            people_needed = MIN_BALLOTS if self.meeting else 1
+            return len(people) >= people_needed
+        casters_by_weight = Counter(weight for _, weight in casters)
+        return min(casters_by_weight.values(), default=0) >= MIN_BALLOTS
 
     def count(self):
         """Return the votes for each choice, and the votes that are withheld."""
-        votes, withheld = self._open()
-        return {each: votes[each] for each in self.choices}, withheld
+        votes, withheld = self._tally()
+        return {choice: votes[choice] for choice in self.choices}, withheld
 
     @property
     def void(self):
         """The votes on spoilt papers, and for withdrawn candidates."""
-        return self._open()[0][None]
+        votes, _ = self._tally()
+        return votes[None]
 
-    def _open(self):
-        cast = [
-            (choice, weight if self.weighted else 1) for choice, weight in self.ballots.values()
+    def _tally(self):
+        """Return the votes by choice, with the void ones under None, and the withheld votes."""
+        ballots = [
+            (choice, self.counted_weight(weight)) for choice, weight in self.ballots.values()
         ]
-        sharing = Counter(weight for _, weight in cast)
-        least = MIN_BALLOTS if self.is_sealed and not self.counts_every_ballot else 0
+        ballots_by_weight = Counter(weight for _, weight in ballots)
+        withholds_rare_weights = self.is_sealed and not self.counts_every_ballot
         votes = Counter()
-        for choice, weight in cast:
-            counts_for = None if choice in self.withdrawn else choice
-            votes[counts_for] += weight if sharing[weight] >= least else 0
-        return votes, sum(weight for _, weight in cast) - sum(votes.values())
+        withheld = 0
+        for choice, weight in ballots:
+            if withholds_rare_weights and ballots_by_weight[weight] < MIN_BALLOTS:
+                withheld += weight
+            elif choice in self.withdrawn:
+                votes[None] += weight
+            else:
+                votes[choice] += weight
+        return votes, withheld
 
     def outcomes(self):
         """Return the outcomes that may be announced: one, unless the lot decides.
 
-        It is the one that all ballots give, whatever the withheld and the uncounted ones say.
+        It is "No decision" if the withheld and the uncounted ballots could change the outcome.
         """
-        votes, unknown = self.count()
-        unknown += sum(self.uncounted.values()) if self.weighted else len(self.uncounted)
-        trials = (_decide(votes | {each: votes[each] + unknown}) for each in votes)
-        return _decide(votes) if all(each == _decide(votes) for each in trials) else {"No decision"}
+        votes, withheld = self.count()
+        unknown = withheld + sum(map(self.counted_weight, self.uncounted.values()))
+        outcomes = _decide(votes)
+        for choice in votes:
+            if _decide(votes | {choice: votes[choice] + unknown}) != outcomes:
+                return {"No decision"}
+        return outcomes
 
 
 def _decide(votes):
+    """Return the outcome of these votes, or all candidates who tie for the lead."""
     if tuple(votes) == MOTION:
         return {"Adopted" if votes["Yes"] > votes["No"] else "Rejected"}
-    return {each for each in votes if votes[each] == max(votes.values()) > 0} or {"Nobody"}
+    most_votes = max(votes.values())
+    if most_votes == 0:
+        return {"Nobody"}
+    return {candidate for candidate in votes if votes[candidate] == most_votes}
 
 
 @dataclass(eq=False, repr=False)
 class Meeting:
-    """`proxies` has the holder of each member's proxy.
+    """A general meeting. Its votes are `Election`s.
 
-    `minutes` has their words in each form, as of the meeting's end and the `erased` people.
-    `guests` hold proxies, and are not among the club's people.
-    `instructions` has each absent member's choices in the planned votes of the `agenda`.
+    Attributes:
+        has_key: whether the desk has the key for secret votes. A restore loses it.
+        proxies: by member, the holder of their proxy.
+        minutes: by form, the words of the minutes when they were last read.
+        erased: the ids of the people who had been erased by then.
+        deleted_roll_calls: the number of its roll calls that had been deleted by then.
+        codes: by member, what stands for their code in its electorate.
+        rekeyed: the number of those codes that were replaced.
+        guests: the holders of proxies who are not among the club's people.
+        agenda: the votes that were planned before it began.
+        instructions: by absent member, their choices in those votes.
     """
 
     name: str
@@ -245,19 +328,22 @@ class Meeting:
         return self.name
 
     def rights(self, person):
+        """Return whether a person is one of its members."""
         return bool(person.code) and person.group in self.groups
 
     def allows_new_code(self, _person):
-        """With an electorate, a story closes each vote at once."""
+        """Always allow it. With an electorate, a story closes each vote before the next step."""
         return True
 
     def end_proxies(self, person):
+        """End the proxies that a person has given or holds."""
         self.proxies = dict(pair for pair in self.proxies.items() if person not in pair)
 
     def involves(self, person):
         return self.rights(person) or any(person in pair for pair in self.proxies.items())
 
     def arrive(self, person):
+        """Check a person in. That ends the proxy that they have given."""
         if person not in self.present:
             self.proxies.pop(person, None)
         self.present.add(person)
@@ -268,21 +354,30 @@ class Meeting:
         return not is_chain and member not in self.proxies and holders.count(holder) < MAX_PROXIES
 
     def entitled(self, excluded):
-        here = {each: each for each in self.present}
-        casters = {of: by for of, by in self.proxies.items() if by in here} | here
-        return {
-            of: (by, of.weight)
-            for of, by in casters.items()
-            if self.rights(of) and (self.rights(by) or by in self.guests)
-            if excluded not in {of, by}
+        """Return `Election.fixed` for a vote that opens now, without the person `excluded`."""
+        casters = {
+            member: holder for member, holder in self.proxies.items() if holder in self.present
         }
+        casters |= {person: person for person in self.present}
+        fixed = {}
+        for member, caster in casters.items():
+            may_cast = self.rights(caster) or caster in self.guests
+            if self.rights(member) and may_cast and excluded not in {member, caster}:
+                fixed[member] = caster, member.weight
+        return fixed
 
 
 @dataclass
 class Club:
-    """All that a backup holds, and a restore brings back.
+    """The organisation: all that a backup holds, and a restore brings back.
 
-    `replaced` has the codes for one election or meeting that must never be sent again.
+    Attributes:
+        people: its members, and those who have left or been erased.
+        meeting: the meeting that is planned or in progress.
+        mailed: the occasion's name, the code and the address of each invitation that was sent.
+        has_electorates: whether each occasion has its own electorate.
+        has_offline_votes: whether it uses paper, shows of hands, roll calls and guests.
+        replaced: the codes for one occasion that must never be sent again.
     """
 
     people: list = field(default_factory=list)
@@ -296,50 +391,68 @@ class Club:
 
     @property
     def members(self):
-        return [each for each in self.people if each.code]
+        return [person for person in self.people if person.code]
 
     @property
-    def open(self):
-        return [each for each in self.elections if each.stage == "open"]
+    def open_elections(self):
+        """The elections and the meeting's votes that are open."""
+        return [election for election in self.elections if election.stage == "open"]
 
     @property
-    def freezes(self):
-        return [each for each in self.open if each.is_sealed and not each.has_electorate]
+    def open_outside_meetings(self):
+        return [election for election in self.open_elections if not election.meeting]
+
+    @property
+    def freezing_elections(self):
+        """The open sealed elections with lasting codes. They freeze the roll."""
+        return [
+            election
+            for election in self.open_elections
+            if election.is_sealed and not election.has_electorate
+        ]
 
     @property
     def occasions(self):
         """The elections and the meeting that people are invited to."""
-        return [each for each in self.open if not each.meeting] + [self.meeting] * bool(
-            self.meeting
-        )
+        occasions = self.open_outside_meetings
+        if self.meeting:
+            occasions.append(self.meeting)
+        return occasions
 
     def has_weights(self, groups):
-        return any(each.weight > 1 for each in self.members if each.group in groups)
+        return any(member.weight > 1 for member in self.members if member.group in groups)
 
     def remove(self, person):
-        """Somebody who returns has no place in the meeting yet, and no second ballot."""
+        """Remove a member. If they return, they are not checked in, and get no second ballot."""
         person.code = None
-        if meeting := self.meeting:
-            meeting.present.discard(person)
-            meeting.end_proxies(person)
-            self.replaced.add(meeting.codes.pop(person, None))
-        for each in self.open:
-            if each.fixed and not each.has_electorate:
-                each.fixed = {of: it for of, it in each.fixed.items() if it[0] is not person}
+        if self.meeting:
+            self.meeting.present.discard(person)
+            self.meeting.end_proxies(person)
+            self.replaced.add(self.meeting.codes.pop(person, None))
+        for election in self.open_elections:
+            if election.fixed and not election.has_electorate:
+                election.fixed = {
+                    member: (caster, weight)
+                    for member, (caster, weight) in election.fixed.items()
+                    if caster is not person
+                }
 
     def replace_code(self, occasion, person):
         self.replaced.add(occasion.codes.pop(person, None))
         occasion.rekeyed += 1
 
     def replace_unused_codes(self, person):
-        """A new code or a corrected address replaces their codes for single elections too.
+        """Replace a person's code in each electorate in which they have not voted.
 
-        The desk then sends all their invitations again.
+        A new lasting code or a corrected address does that. The desk then sends all their
+        invitations again.
         """
-        for each in self.occasions if self.has_electorates else ():
-            if each.rights(person) and each.allows_new_code(person):
-                self.replace_code(each, person)
-            self.mailed.discard((each.name, each.codes.get(person), person.email))
+        if not self.has_electorates:
+            return
+        for occasion in self.occasions:
+            if occasion.rights(person) and occasion.allows_new_code(person):
+                self.replace_code(occasion, person)
+            self.mailed.discard((occasion.name, occasion.codes.get(person), person.email))
 
     def regroup(self, person, group, weight):
         person.group = group
@@ -348,10 +461,12 @@ class Club:
             self.meeting.end_proxies(person)
 
     def allows_new_code(self, person):
-        return not any(
-            each.new_codes >= MAX_NEW_CODES or person in each.ballots.keys() & each.rights(person)
-            for each in self.freezes
-        )
+        """A frozen roll takes only a few new codes, and none for somebody who has voted."""
+        for election in self.freezing_elections:
+            has_voted = person in election.ballots and person in election.rights(person)
+            if has_voted or election.new_codes >= MAX_NEW_CODES:
+                return False
+        return True
 
     def codes_of(self, person):
         """Return how many codes a new one replaces: each proxy that they hold has its own."""
@@ -359,14 +474,21 @@ class Club:
         return 1 + sum(holder is person for holder in proxies.values())
 
     def has_codes_left(self, *people):
-        """If not, the manual has the officer enter their proxies again after the secret vote."""
+        """Return whether a frozen roll still takes all codes that these people's new ones replace.
+
+        If not, the manual has the officer enter their proxies again after the secret vote.
+        """
         needed = sum(map(self.codes_of, people))
-        return all(each.new_codes + needed <= MAX_NEW_CODES for each in self.freezes)
+        return all(
+            election.new_codes + needed <= MAX_NEW_CODES for election in self.freezing_elections
+        )
 
     def allows_erasure(self, person):
-        running = [each for each in self.elections if each.takes_marks]
-        takes_part = any(each.rights(person) or person in each.ballots for each in running)
-        is_needed = self.freezes or (self.meeting and self.meeting.involves(person))
+        running = [election for election in self.elections if election.takes_marks]
+        takes_part = any(
+            election.rights(person) or person in election.ballots for election in running
+        )
+        is_needed = self.freezing_elections or (self.meeting and self.meeting.involves(person))
         return not takes_part and not (person.code and is_needed)
 
     def allows_deletion(self, election):
@@ -375,21 +497,34 @@ class Club:
         return election.stage in finished and not in_meeting
 
     def pass_time(self, now):
-        for each in self.elections:
-            if each.stage == "open" and each.ends <= now:
-                each.end_voting(each.ends)
-            if each.stage == "awaiting" and each.ends + timedelta(days=each.paper_days) <= now:
-                each.uncounted = dict(each.marks)
-                each.finish_paper([])
+        """End the voting, and the waiting for papers, whose time is over."""
+        for election in self.elections:
+            if election.stage == "open" and election.ends <= now:
+                election.end_voting(election.ends)
+            if (
+                election.stage == "awaiting"
+                and election.ends + timedelta(days=election.paper_days) <= now
+            ):
+                election.uncounted = dict(election.marks)
+                election.finish_paper([])
 
     def restore(self, now, open_until=None):
-        """Continue from a backup. Later ballots are lost, so open sealed elections are annulled."""
-        for each in self.elections:
-            each.is_hit = each.takes_marks and not each.meeting
-            if open_until and each.is_hit and each.stage == "open" and not each.is_sealed:
-                each.ends = max(each.ends, open_until)
-            each.stage = "annulled" if each.is_sealed and each.takes_marks else each.stage
-            each.is_restored = True
+        """Continue from a backup. Later ballots are lost, so running sealed elections are annulled.
+
+        With `open_until`, the open plain elections outside meetings last at least until then.
+        """
+        for election in self.elections:
+            election.needs_making_up = election.takes_marks and not election.meeting
+            if (
+                open_until
+                and election.needs_making_up
+                and election.stage == "open"
+                and not election.is_sealed
+            ):
+                election.ends = max(election.ends, open_until)
+            if election.is_sealed and election.takes_marks:
+                election.stage = "annulled"
+            election.is_restored = True
         if self.meeting:
             self.meeting.has_key = False
         self.pass_time(now)

@@ -20,6 +20,7 @@ _HURRIED = {
     "quorate_node.sealed.attestation.COMPARE_TIMEOUT_S": 2,
     "quorate_node.sealed.attestation.POLL_S": 0.2,
 }
+"""Shorter timeouts, so that the others notice an outage soon."""
 
 
 class Nodes(ExitStack):
@@ -43,15 +44,17 @@ class Nodes(ExitStack):
         return self
 
     def _start(self, name):
+        """Start a node, and remember its two event loops: its own, and that of its Raft thread."""
         stack = self._running[name]
-        loops = self._loops[name] = [stack.enter_context(servers.event_loop())]
+        loops = [stack.enter_context(servers.event_loop())]
+        self._loops[name] = loops
 
-        def engine(*arguments, **options):
-            made = RaftEngine(*arguments, **options)
-            loops.append(made._loop)  # noqa: SLF001
-            return made
+        def make_engine(*arguments, **options):
+            engine = RaftEngine(*arguments, **options)
+            loops.append(engine._loop)  # noqa: SLF001
+            return engine
 
-        with patch("quorate_node.process.RaftEngine", engine):
+        with patch("quorate_node.process.RaftEngine", make_engine):
             settings = self._cluster / "nodes" / name / "node.toml"
             stack.enter_context(servers.node(loops[0], settings, _RAFT))
 
@@ -62,7 +65,8 @@ class Nodes(ExitStack):
 
     def freeze(self, name):
         """Block the node's loop and its Raft thread. Its sockets stay open."""
-        self.absent, self._thawed = name, threading.Event()
+        self.absent = name
+        self._thawed = threading.Event()
         for loop in self._loops[name]:
             loop.call_soon_threadsafe(self._thawed.wait)
 
@@ -74,6 +78,7 @@ class Nodes(ExitStack):
             self._start(name)
 
     def bring_back(self):
+        """Thaw the absent node, or start it again if it is dead."""
         self._thawed.set()
         if self.absent not in self._loops:
             self._start(self.absent)

@@ -15,6 +15,7 @@ from support.samples.workbooks import Percent, xlsx
 STYLES = ("whole", "percent", "tenths", "thousandths")
 """What the weight 7 is in a club's list: 7, a workbook's 7%, 0.7, or 7/1000."""
 UNITS = {"percent": "0.01", "tenths": "0.1", "thousandths": "1/1000"}
+"""The share that the weight 1 stands for, as `roll import --weight-unit` takes it."""
 _HEADINGS = (
     ("name", "email", "member number", "group", "weight"),
     ("Full name", "E-mail address", "Membership No.", "Group", "Voting weight"),
@@ -26,6 +27,7 @@ _SHARES = {
     "tenths": ("{tenths}", "{tenths}0", "{comma}", "{comma}0"),
     "thousandths": ("{n}/1000", "{n} / 1000", "{tenths}%", "{comma} %"),
 }
+"""The ways to write a share, by style. In each table of forms, the first is the plain one."""
 _LANGUAGES = {
     "": ("",),
     "de": ("de", "German", "de_CH"),
@@ -37,11 +39,16 @@ _SHOWN = {
     "tenths": r"\b(\d+)\.(\d)\b(?!%)",
     "thousandths": r"\b(\d+)()/1000\b",
 }
+"""How the product shows a share, by style. The digits of both groups together are the weight."""
+_FILE_FORMATS = ((",", "utf-8"), (";", "utf-8-sig"), ("\t", "utf-16"), None)
+"""The delimiter and the encoding of a CSV file, or None for a workbook."""
 
 
 def as_weights(text, style):
     """Return a text of the product, with whole weights in place of the shares that it shows."""
-    return re.sub(_SHOWN.get(style, "(?!)"), lambda it: str(int(it[1] + it[2])), text)
+    if style not in _SHOWN:
+        return text
+    return re.sub(_SHOWN[style], lambda match: str(int(match[1] + match[2])), text)
 
 
 class Notation(NamedTuple):
@@ -50,13 +57,16 @@ class Notation(NamedTuple):
     style: str = "whole"
     choose: object = None
 
-    def _one(self, label, forms):
-        return forms[self.choose.one(label, range(len(forms))) if self.choose else 0]
+    def _pick_form(self, label, forms):
+        if not self.choose:
+            return forms[0]
+        return forms[self.choose.pick(label, range(len(forms)))]
 
     def share(self, weight, *, is_share=True):
-        """Return a weight, or a total. In a vote by heads, it is no share."""
+        """Write a weight, or a total. In a vote by heads, it is no share."""
+        style = self.style if is_share else "whole"
         tenths = f"{weight / 10:.1f}"
-        return self._one("share", _SHARES[self.style if is_share else "whole"]).format(
+        return self._pick_form("share", _SHARES[style]).format(
             n=weight,
             hundredths=f"{weight / 100:.2f}",
             tenths=tenths,
@@ -66,53 +76,80 @@ class Notation(NamedTuple):
     def member_list(self, people, *, is_first):
         """Return a file's ending and content. The first list sets the scale of shares."""
         in_workbook = self.style == "percent" and (is_first or not self.choose)
-        share = Notation(self.style).share if is_first else self.share
-        rows = [
-            (*each.line[:4], Percent(each.weight / 100) if in_workbook else share(each.weight))
-            for each in people
-        ]
-        heading = self._one("headings", _HEADINGS)
+        share_notation = Notation(self.style) if is_first else self
+        heading = self._pick_form("headings", _HEADINGS)
         if self.style != "whole" and heading != _HEADINGS[0]:
-            heading = (*heading[:4], "Share")
-        order = self.choose.shuffled("columns", range(5)) if self.choose else range(5)
-        table = [[row[at] for at in order] for row in (heading, *rows)]
-        if any(each.language for each in people):
-            cells = (self._one("language", _LANGUAGES[each.language]) for each in people)
-            table = [[*row, it] for row, it in zip(table, ("Language", *cells), strict=True)]
-        return self._saved(table, in_workbook=in_workbook)
+            heading = (*heading[:-1], "Share")
+        rows = [heading]
+        for person in people:
+            if in_workbook:
+                share = Percent(person.weight / 100)
+            else:
+                share = share_notation.share(person.weight)
+            rows.append((person.name, person.email, person.number, person.group, share))
 
-    def paper_sheet(self, election, question, papers, login):
-        """Return a file's ending and content. A spoilt paper may be written as its two crosses."""
-        choices = election.choices
-        layout = self._one("layout", ("name", "name", "initial", "ticks"))
-        mark = self._one("mark", ("x", "1", "Y", "X"))
-        short = self._one("answers", ("YNA", "YNA", ("Pour", "Contre", "Abstention")))
-        has_crosses = self._one("spoilt", (False, True))
+        columns = range(len(heading))
+        if self.choose:
+            columns = self.choose.shuffled("columns", columns)
+        table = [_reordered(row, columns) for row in rows]
+        if any(person.language for person in people):
+            table[0].append("Language")
+            for row, person in zip(table[1:], people, strict=True):
+                row.append(self._pick_form("language", _LANGUAGES[person.language]))
+        return self._save(table, in_workbook=in_workbook)
 
-        def answer(choice):
-            chosen = [choice] if choice else choices[:2] if has_crosses else ["spoilt"]
-            if layout == "ticks" and chosen != ["spoilt"]:
-                return [mark * (each in chosen) for each in choices]
-            if layout == "initial" and choices == MOTION and choice:
-                return [short[MOTION.index(choice)]]
-            return chosen
-
-        def whose(paper):
+    def paper_sheet(self, election, question, papers, login_of):
+        """Return the ending and the content of a file with a row for each paper."""
+        layout = self._pick_form("layout", ("name", "name", "initial", "ticks"))
+        number_heading = self._pick_form("numbers", ("", "No", "Ballot no."))
+        voter_heading = "member" if election.is_roll_call else "weight"
+        answer_headings = election.choices if layout == "ticks" else [question]
+        rows = [[number_heading, voter_heading, *answer_headings]]
+        for number, paper in enumerate(papers, 1):
             if election.is_roll_call:
-                return login(paper.member)
-            return self.share(paper.weight, is_share=election.weighted)
+                voter = login_of(paper.member)
+            else:
+                voter = self.share(paper.weight, is_share=election.weighted)
+            answer = self._answer_cells(layout, election.choices, paper.choice)
+            rows.append([str(number), voter, *answer])
 
-        number = self._one("numbers", ("", "No", "Ballot no."))
-        asked = choices if layout == "ticks" else [question]
-        rows = [[number, "member" if election.is_roll_call else "weight", *asked]]
-        rows += ([str(at), whose(it), *answer(it.choice)] for at, it in enumerate(papers, 1))
-        width = max(map(len, rows))
-        return self._saved([[*row, *[""] * (width - len(row))][not number :] for row in rows])
+        width = max(len(row) for row in rows)
+        for row in rows:
+            row.extend([""] * (width - len(row)))
+        if not number_heading:
+            rows = [row[1:] for row in rows]
+        return self._save(rows)
 
-    def _saved(self, rows, *, in_workbook=False):
-        form = self._one("saved", ((",", "utf-8"), (";", "utf-8-sig"), ("\t", "utf-16"), None))
-        if in_workbook or form is None:
-            return ".xlsx", xlsx({"Sheet1": [[cell or None for cell in row] for row in rows]})
+    def _answer_cells(self, layout, choices, choice):
+        """Write one paper's answer. A spoilt paper may be written as its two crosses."""
+        if choice:
+            crossed = [choice]
+        elif self._pick_form("spoilt", (False, True)):
+            crossed = choices[:2]
+        else:
+            return ["spoilt"]
+        if layout == "ticks":
+            mark = self._pick_form("mark", ("x", "1", "Y", "X"))
+            return [mark if option in crossed else "" for option in choices]
+        if layout == "initial" and choices == MOTION and choice:
+            answers = self._pick_form("answers", ("YNA", "YNA", ("Pour", "Contre", "Abstention")))
+            return [answers[MOTION.index(choice)]]
+        return crossed
+
+    def _save(self, rows, *, in_workbook=False):
+        file_format = self._pick_form("saved", _FILE_FORMATS)
+        if in_workbook or file_format is None:
+            return ".xlsx", xlsx({"Sheet1": [_workbook_cells(row) for row in rows]})
+        delimiter, encoding = file_format
         text = io.StringIO()
-        csv.writer(text, delimiter=form[0]).writerows(rows)
-        return ".csv", text.getvalue().encode(form[1])
+        csv.writer(text, delimiter=delimiter).writerows(rows)
+        return ".csv", text.getvalue().encode(encoding)
+
+
+def _reordered(row, columns):
+    return [row[column] for column in columns]
+
+
+def _workbook_cells(row):
+    """A workbook has no cell where a CSV file has an empty one."""
+    return [cell or None for cell in row]

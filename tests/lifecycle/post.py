@@ -16,44 +16,75 @@ from quorate_office.letters.wording import TEXTS, Wording
 from quorate_office.mail import Mailer
 from support.services.mail_server import text_of
 
+_DESK_SUBJECTS = "%(name)s votes on paper: %(title)s", "Your proxy: %(title)s"
+"""Subjects that gettext translates. The others have keys in the letters' `TEXTS`."""
+_SUBJECT_KEY = re.compile(r"(mail\.\w+|repeat)\.subject")
+_PAPER_ALERTS = "Count the paper", "Paper ballots were not counted"
+_NO_INVITATION = re.compile("Reminder|More time|Change to the|check your vote")
+"""The subjects of mails that have a link, and may follow an invitation."""
 
-def _said_by(link):
+
+def _parameters_of(link):
+    """Return the parameters in a link's query and in its fragment."""
     parts = urlsplit(link)
     return dict(parse_qsl(f"{parts.query}&{parts.fragment}"))
 
 
 def _english_subject(mail):
+    """Return a mail's subject, translated back into English."""
     subject = " ".join(mail["Subject"].split())
     language = mail["Content-Language"]
-    notes = "%(name)s votes on paper: %(title)s", "Your proxy: %(title)s"
-    forms = {keyed_form(translations(language).gettext(it)): keyed_form(it) for it in notes}
-    for key in filter(re.compile(r"(mail\.\w+|repeat)\.subject").fullmatch, TEXTS):
-        forms[translate_keyed(language, f"letter:{key}", TEXTS[key])] = TEXTS[key]
-    for form in sorted(forms, key=len, reverse=True) if language != "en" else ():
-        pattern = re.sub(r"\\{(\w+)\\}", r"(?P<\1>.*)", re.escape(" ".join(form.split())))
-        if found := re.search(pattern, subject):
-            return forms[form].format_map(found.groupdict())
+    if language == "en":
+        return subject
+    templates = _english_templates(language)
+    for translated in sorted(templates, key=len, reverse=True):  # the most specific comes first
+        escaped = re.escape(" ".join(translated.split()))
+        pattern = re.sub(r"\\{(\w+)\\}", r"(?P<\1>.*)", escaped)  # each {name} becomes a group
+        match = re.search(pattern, subject)
+        if match:
+            return templates[translated].format_map(match.groupdict())
     return subject
 
 
+def _english_templates(language):
+    """Return the English template of each subject, by its translation."""
+    templates = {}
+    for english in _DESK_SUBJECTS:
+        translated = translations(language).gettext(english)
+        templates[keyed_form(translated)] = keyed_form(english)
+    for key, english in TEXTS.items():
+        if _SUBJECT_KEY.fullmatch(key):
+            templates[translate_keyed(language, f"letter:{key}", english)] = english
+    return templates
+
+
 def _notice_of(election, member):
-    """A meeting has one mail about all of a member's papers."""
-    return election.meeting.title if election.meeting else election.id, member.id
+    """Identify the mail about a mark. A meeting has one mail about all of a member's papers."""
+    title = election.meeting.title if election.meeting else election.id
+    return title, member.id
 
 
 class Post:
-    """`voters` has a browser for every code that ever reached somebody. A restore leaves them."""
+    """Reads all mail and letters, checks them, and gives each link to its person.
+
+    `voters` has a browser for every code that ever reached somebody. A restore leaves them.
+    A *notice* here is the mail that tells a member that they are marked for paper.
+    """
 
     def __init__(self, world, server):
         self._world = world
         self.server = server
         self.voters = {}
-        self._closed, self._delivered, self._copies = {""}, set(), 0
-        self._guests, self._marked, self._notices = {}, set(), set()
+        self._guests = {}
+        self._closed = {""}  # a person without an address gets no mail either
+        self._message_ids = set()
+        self._allowed_copies = 0
+        self._expected_notices = set()
+        self._received_notices = set()
 
     def allow_copies(self, mails):
-        """A sender that was killed cannot know whether its last mails have left."""
-        self._copies += mails
+        """Let so many mails come twice. A killed sender cannot know if its last ones have left."""
+        self._allowed_copies += mails
 
     def close_mailbox(self, address):
         self._closed.add(address)
@@ -62,96 +93,138 @@ class Post:
     def reaches(self, person):
         return person.email not in self._closed
 
+    def online_voters(self, election):
+        """Return the people who have a ballot, are not marked for paper, and get mail."""
+        return [
+            person
+            for person in self._world.club.people
+            if election.rights(person) and person not in election.marks and self.reaches(person)
+        ]
+
     def voter(self, person, occasion=None):
-        """Return the browser with a person's valid code, if they have it, and this invitation."""
+        """Return the browser with a person's valid code and a link to this occasion, or None."""
         if person.group == GUESTS:
             return self._guests[person.id]
         issue = self._world.code_of(person, occasion)
-        own = (it for it in self.voters.values() if (it.owner, it.issue) == (person.id, issue))
-        return next((it for it in own if occasion is None or occasion.name in it.links), None)
+        for voter in self.voters.values():
+            has_valid_code = voter.owner == person.id and voter.issue == issue
+            if has_valid_code and (occasion is None or occasion.name in voter.links):
+                return voter
+        return None
 
     def voter_in(self, person, election):
         """Like `voter`. A lasting code needs no invitation to this election or meeting's vote."""
-        return self.voter(person, election.meeting or election if election.has_electorate else None)
+        if not election.has_electorate:
+            return self.voter(person)
+        return self.voter(person, election.meeting or election)
 
     def hand_to_guest(self, guest, meeting, link):
-        said = _said_by(link)
-        self._guests[guest.id] = voter = Voter(self._world, said["code"], guest, guest.code)
-        voter.links[meeting.name] = said
+        parameters = _parameters_of(link)
+        voter = Voter(self._world, parameters["code"], guest, guest.code)
+        voter.links[meeting.name] = parameters
+        self._guests[guest.id] = voter
 
     def expect_notice(self, election, member, *, allowed):
         """Only those who are marked for paper may get a mail that says so."""
         if allowed:
-            self._marked.add(_notice_of(election, member))
+            self._expected_notices.add(_notice_of(election, member))
 
     def has_notice(self, election, member):
         """Do what the desk does every ten seconds, and return whether that mail has come."""
         self.deliver()
-        if _notice_of(election, member) not in self._notices:
-            here = self._world.installation
-            mailer = Mailer(here.folder, run_command=command_output)
-            follow_up(here.client, here.folder, lambda: mailer)
+        if _notice_of(election, member) not in self._received_notices:
+            installation = self._world.installation
+            mailer = Mailer(installation.folder, run_command=command_output)
+            follow_up(installation.client, installation.folder, lambda: mailer)
             self.deliver()
-        return _notice_of(election, member) in self._notices
+        return _notice_of(election, member) in self._received_notices
 
     def _read_notice(self, address, name, title):
-        people = self._world.club.people
-        readers = {(title, it.id) for it in people if (it.name, it.email) == (name, address)}
-        assert readers & self._marked, f"{name} is told of a mark in {title}, and has none"
-        self._notices |= readers
+        notices = {
+            (title, person.id)
+            for person in self._world.club.people
+            if person.name == name and person.email == address
+        }
+        assert notices & self._expected_notices, (
+            f"{name} is told of a mark in {title}, and has none"
+        )
+        self._received_notices |= notices
 
     def _addressees(self):
-        """Somebody who leaves keeps their place in an electorate."""
+        """Return who may get mail. Somebody who leaves keeps their place in an electorate."""
         club = self._world.club
-        return [it for it in club.people if it.code or (club.has_electorates and not it.is_erased)]
+        if club.has_electorates:
+            return [person for person in club.people if person.code or not person.is_erased]
+        return club.members
 
     def deliver(self):
-        """Hand each new mail to the member at that address whom it greets. Return both."""
-        club = self._world.club
+        """Hand each new mail to the member at that address whom it greets. Return those pairs."""
         delivered = []
         while self.server.mails:
             address, content = self.server.mails.pop(0)
             mail = message_from_bytes(content, policy=policy.default)
-            if self._copies and mail["Message-ID"] in self._delivered:
-                self._copies -= 1
+            if self._allowed_copies and mail["Message-ID"] in self._message_ids:
+                self._allowed_copies -= 1
                 continue
-            self._delivered.add(mail["Message-ID"])
-            text = text_of(mail)
+            self._message_ids.add(mail["Message-ID"])
             subject = _english_subject(mail)
-            say = Wording(mail["Content-Language"]).plain
-            if notice := re.fullmatch("(.*) votes on paper: (.*)", subject):
-                self._read_notice(address, *notice.groups())
-            if notice or subject.startswith(("Count the paper", "Paper ballots were not counted")):
+            if self._read_if_notification(address, subject, text_of(mail)):
                 continue
-            if subject.startswith("Your proxy:"):
-                assert not re.search(rf"\b({'|'.join(MOTION + CANDIDATES)})\b", text), (
-                    "a mail has a choice"
-                )
-                continue
-            if address == "vote@club.test" and text.startswith("The voting site does not answer"):
-                continue  # a true alert to the officers: nothing serves the links' address
-            readers = [
-                it
-                for it in self._addressees()
-                if it.email == address and say("mail.greeting", name=it.name) in text
-            ]
-            assert len(readers) == 1, f"no member reads {text.splitlines()[0]!r} at {address}"
-            [person] = readers
-            assert mail["Content-Language"] == (person.language or "en"), f"{person} cannot read it"
-            if link := re.search(r"https://\S+#\S*code=\S+", text):
-                titled = subject.replace("Please vote again: ", "Repeat: ")
-                [occasion] = [it for it in club.occasions if it.title in titled]
-                self.hand_over(person, occasion, link[0], text, words_of(text_of(mail, "html")))
-                if not re.search("Reminder|More time|Change to the|check your vote", subject):
-                    sent = occasion.name, self._world.code_of(person, occasion), address
-                    assert sent not in club.mailed, f"{person} is invited to {occasion} twice"
-                    club.mailed.add(sent)
+            person = self._reader_of(address, mail)
+            self._follow_link(person, subject, mail)
             delivered.append((person, mail))
-        self._copies = 0
+        self._allowed_copies = 0
         return delivered
 
+    def _read_if_notification(self, address, subject, text):
+        """Check a mail about a mark or a proxy, or an alert. Return whether it is one of those."""
+        notice = re.fullmatch("(.*) votes on paper: (.*)", subject)
+        if notice:
+            self._read_notice(address, *notice.groups())
+            return True
+        if subject.startswith("Your proxy:"):
+            choices = "|".join(MOTION + CANDIDATES)
+            assert not re.search(rf"\b({choices})\b", text), "a mail has a choice"
+            return True
+        # This alert to the officers is true: nothing serves the address of the links.
+        is_site_alert = address == "vote@club.test" and text.startswith(
+            "The voting site does not answer"
+        )
+        return is_site_alert or subject.startswith(_PAPER_ALERTS)
+
+    def _reader_of(self, address, mail):
+        """Return the one person at an address whom a mail greets."""
+        text = text_of(mail)
+        language = mail["Content-Language"]
+        wording = Wording(language)
+        readers = [
+            person
+            for person in self._addressees()
+            if person.email == address and wording.plain("mail.greeting", name=person.name) in text
+        ]
+        assert len(readers) == 1, f"no member reads {text.splitlines()[0]!r} at {address}"
+        [person] = readers
+        assert language == (person.language or "en"), f"{person} cannot read it"
+        return person
+
+    def _follow_link(self, person, subject, mail):
+        """Give a person the link in their mail, if it has one. No invitation may come twice."""
+        club = self._world.club
+        text = text_of(mail)
+        link = re.search(r"https://\S+#\S*code=\S+", text)
+        if not link:
+            return
+        with_title = subject.replace("Please vote again: ", "Repeat: ")
+        [occasion] = [occasion for occasion in club.occasions if occasion.title in with_title]
+        self.hand_over(person, occasion, link[0], text, words_of(text_of(mail, "html")))
+        if not _NO_INVITATION.search(subject):
+            invitation = occasion.name, self._world.code_of(person, occasion), person.email
+            assert invitation not in club.mailed, f"{person} is invited to {occasion} twice"
+            club.mailed.add(invitation)
+
     def deliver_letters(self, occasion, table, pages):
-        members = {(each.name, each.email): each for each in self._addressees()}
+        """Hand out printed letters. `table` is their mail-merge file, and `pages` their HTML."""
+        members = {(person.name, person.email): person for person in self._addressees()}
         for row in csv.DictReader(io.StringIO(table.removeprefix("\ufeff"))):
             person = members.get((row["display_name"], row["email"]))
             assert person, f"the letter for {row['display_name']} is for no member"
@@ -162,25 +235,25 @@ class Post:
         """Give a person a link, which must be theirs. The texts must have its code."""
         assert occasion.rights(person), f"{person} is invited to {occasion}, and may not vote"
         parts = urlsplit(link)
-        said = _said_by(link)
+        parameters = _parameters_of(link)
         if occasion is self._world.club.meeting:
-            leads_there = (parts.path, said.get("meeting")) == ("/", occasion.name)
+            leads_there = (parts.path, parameters.get("meeting")) == ("/", occasion.name)
         elif occasion.is_sealed:  # the fingerprint names it, which `Voter` compares
             leads_there = parts.path == "/booth/"
         else:
-            leads_there = (parts.path, said.get("next")) == ("/", occasion.name)
+            leads_there = (parts.path, parameters.get("next")) == ("/", occasion.name)
         assert leads_there, f"the link of {person} does not lead to {occasion}"
         for text in texts:
             printed = re.sub(r"https://\S+|[-\s]", "", text)
-            assert said["code"] in printed, f"{person} reads another code than their link has"
+            assert parameters["code"] in printed, f"{person} reads another code than their link has"
         club = self._world.club
         issue = self._world.code_of(person, occasion)
         voter = self.voters.setdefault(
-            said["code"], Voter(self._world, said["code"], person, issue)
+            parameters["code"], Voter(self._world, parameters["code"], person, issue)
         )
         if club.has_electorates and voter.issue not in club.replaced:
             assert voter.links.keys() <= {occasion.name}, f"{person} gets one code for two things"
             voter.issue = issue  # after a restore, a lost replacement is made again
         assert voter.owner == person.id, f"{person} is sent somebody else's code"
         assert voter.issue == issue, f"{person} is sent a code that was replaced"
-        voter.links[occasion.name] = said
+        voter.links[occasion.name] = parameters

@@ -1,4 +1,8 @@
-"""The real node, voting site and desk on one event loop. gRPC wakes every loop for every call."""
+"""The real node, voting site and desk, run in this process.
+
+They share one event loop, since gRPC wakes every loop for every call. A server reports that it has
+started by putting the function that stops it into a queue, `stoppers`.
+"""
 
 import asyncio
 import signal
@@ -37,6 +41,7 @@ class _Loop(uvloop.Loop):
 
 @contextmanager
 def event_loop():
+    """Yield an event loop that runs in a thread of its own."""
     loop = _Loop()
     stop = asyncio.Event()
 
@@ -54,10 +59,13 @@ def event_loop():
 
 @contextmanager
 def _serving(loop, running, stoppers):
-    """Wait until a server has started, and put the function that stops it. Raise its errors."""
+    """Wait until a server has started, and stop it after the block. Raise its errors.
+
+    `running` is the future of its whole run.
+    """
     running.add_done_callback(stoppers.put)
     stop = stoppers.get()
-    assert stop is not running, running.result()
+    assert stop is not running, running.result()  # it has ended before it started
     try:
         yield
     finally:
@@ -67,17 +75,23 @@ def _serving(loop, running, stoppers):
 
 @contextmanager
 def node(loop, settings, raft=_RAFT):
+    """Run the node whose `node.toml` is `settings`."""
     stoppers = SimpleQueue()
     config = load_config(settings, {"raft": raft, **_BELIEVE_LEAPS})
     # A node tunes its process before it starts, and the collector once it listens.
-    own = {"prepare_process": lambda: None, "freeze_gc": lambda: stoppers.put(loop.terminate)}
+    # Neither may happen to the tests' process, and the second tells that the node has started.
     with ExitStack() as stack:
-        with patch.multiple("quorate_node.process", **own):
+        with (
+            patch("quorate_node.process.prepare_process", lambda: None),
+            patch("quorate_node.process.freeze_gc", lambda: stoppers.put(loop.terminate)),
+        ):
             stack.enter_context(_serving(loop, loop.submit(serve(config)), stoppers))
         yield
 
 
 def _server_class(loop, stoppers, program=None):
+    """Return a uvicorn server class that serves on `loop`, and whose requests run as `program`."""
+
     class Server(uvicorn.server.Server):
         def run(self, sockets):
             app = self.config.app
@@ -110,7 +124,8 @@ def site(loop, cluster):
             config = uvicorn.Config(
                 app, ws="none", lifespan="off", log_config=None, access_log=False
             )
-            await _server_class(loop, stoppers)(config).serve([listener])
+            server_class = _server_class(loop, stoppers)
+            await server_class(config).serve([listener])
 
     with listener, _serving(loop, loop.submit(run()), stoppers):
         yield f"http://127.0.0.1:{listener.getsockname()[1]}"

@@ -5,6 +5,8 @@ from urllib.parse import urlencode, urlsplit
 
 
 class Site:
+    """The connection to the voting site. Each voter brings their own cookies."""
+
     def __init__(self, address, timeout_s):
         self._address = address
         self._connection = HTTPConnection(urlsplit(address).netloc, timeout=timeout_s)
@@ -22,10 +24,7 @@ class Site:
         """Get a page or post a form, keep cookies and follow redirects. Return status and text."""
         cookie = "; ".join(f"{name}={value}" for name, value in cookies.items())
         response, body = self._send(path, form, headers | {"Cookie": cookie})
-        for line in response.headers.get_all("Set-Cookie", ()):
-            name, _, cookies[name] = line.partition(";")[0].partition("=")
-            if "Max-Age=0" in line:
-                del cookies[name]
+        _update_cookies(cookies, response)
         if response.status == 303:
             return self.request(response.headers["Location"], None, cookies, headers)
         assert response.status < 500, f"{path} answers {response.status}"
@@ -37,17 +36,24 @@ class Site:
                 "Origin": self._address,
                 "Content-Type": "application/x-www-form-urlencoded",
             }
-        request = (
-            "GET" if form is None else "POST",
-            path.replace(" ", "+"),  # in the name of an election
-            form and urlencode(form, doseq=True),
-            headers,
-        )
+        method = "GET" if form is None else "POST"
+        path = path.replace(" ", "+")  # in the name of an election
+        body = urlencode(form, doseq=True) if form else form
         try:
-            self._connection.request(*request)
+            self._connection.request(method, path, body, headers)
             response = self._connection.getresponse()
         except ConnectionError:  # the server closes an idle connection
             self.close()
-            self._connection.request(*request)
+            self._connection.request(method, path, body, headers)
             response = self._connection.getresponse()
         return response, response.read()
+
+
+def _update_cookies(cookies, response):
+    for header in response.headers.get_all("Set-Cookie", ()):
+        cookie, _, _ = header.partition(";")
+        name, _, value = cookie.partition("=")
+        if "Max-Age=0" in header:
+            cookies.pop(name, None)
+        else:
+            cookies[name] = value

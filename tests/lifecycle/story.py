@@ -79,9 +79,9 @@ def _origin(error):
 
 def _draw_mishap(choose):
     if choose.chance("unlucky", 0.2):
-        return choose.one("mishap", ["refused", "repeated"])
+        return choose.pick("mishap", ["refused", "repeated"])
     if choose.chance("cut", 0.3):
-        return choose.one("interruption", ["killed", "raced"])
+        return choose.pick("interruption", ["killed", "raced"])
     return "none"
 
 
@@ -173,7 +173,7 @@ class Story:
         world.officer = Desk(world) if is_at_desk else CommandLine(world)
         mishap = step.mishap or _draw_mishap(choose)
         world.mishap = None if mishap == "none" else mishap
-        world.luck = choose.about("luck")
+        world.mishap_choices = choose.about("luck")
         world.actions = count()
         world.allowed = []
         if mishap == "raced":

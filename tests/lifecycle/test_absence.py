@@ -8,7 +8,7 @@ from unittest.mock import Mock
 
 import pytest
 
-from lifecycle.installation import RefusedError, until
+from lifecycle.installation import RefusedError, wait_until
 from lifecycle.officers.desk import Desk
 from lifecycle.script import ELECTORATES, OFFLINE_VOTES, Step, found
 from lifecycle.steps.absence import Absentee
@@ -48,7 +48,7 @@ def test_instructions_are_followed_behind_an_item_without_a_vote():
     ]
     story = play(steps)
     assert not story.failure, story.failure.report()
-    assert any("begins with a report" in each for each in story.lines)
+    assert any("begins with a report" in line for line in story.lines)
 
 
 @pytest.mark.extended
@@ -75,28 +75,38 @@ def test_instructions_survive_mishaps(setting, seed, mishap):
 
 
 class Planned:
-    """A meeting that has not begun. `member` has the form open, and `desk` is an officer."""
+    """A meeting that has not begun, and three of its members: `person`, `holder` and `other`.
+
+    `member` is `person` at the portal, with the form open. `desk` is an officer at the desk.
+    """
 
     def __init__(self, world, portal):
-        self.world, self.here, self.name = world, world.installation, world.club.meeting.name
-        people = [each for each in world.club.members if each.email and not each.language]
-        self.person, self.holder, self.other, *self.rest = people
-        self.member, self.desk = Absentee(world, portal, self.person), Officer(self.here.browser)
+        self.world = world
+        self.installation = world.installation
+        self.name = world.club.meeting.name
         self.portal = portal
+        people = [member for member in world.club.members if member.email and not member.language]
+        self.person, self.holder, self.other, *_ = people
+        self.member = Absentee(world, portal, self.person)
+        self.desk = Officer(self.installation.browser)
 
     def run(self, command, *words):
-        return self.here.run("meeting", command, self.name, *words)
+        """Run a `quorate meeting` command on this meeting."""
+        return self.installation.run("meeting", command, self.name, *words)
 
     def requests(self):
+        """Open the desk's list of requests, and return its text."""
         return self.desk.open(f"/meeting/requests?name={self.name}")
 
     def accept(self):
+        """Accept the request of `person`, with `holder` as the holder."""
         Desk(self.world).accept_request(self.world.club.meeting, self.person, self.holder)
 
     def give(self, member, holder):
         self.run("proxy", member.number, f"--to={holder.number}")
 
     def instructions(self, holder):
+        """Return the number of instructions that a holder is shown."""
         meeting = self.world.club.meeting
         by_giver = self.world.post.voter(holder, meeting).instructions(self.portal, meeting)
         return sum(map(len, by_giver.values()))
@@ -104,15 +114,18 @@ class Planned:
     def await_mail(self, text):
         server = self.world.post.server
         address = self.person.email
-        until(lambda: any(text in text_of(it) for it in server.to(address)), "it is mailed")
+        wait_until(
+            lambda: any(text in text_of(mail) for mail in server.to(address)), "it is mailed"
+        )
 
     @property
     def meeting(self):
-        return self.here.client.get_meeting(self.name, numbers=True)
+        return self.installation.client.get_meeting(self.name, numbers=True)
 
     @property
     def stored(self):
-        return [*read_requests(self.here.folder, self.meeting).values()]
+        """The requests in the office's store."""
+        return [*read_requests(self.installation.folder, self.meeting).values()]
 
 
 @pytest.fixture
@@ -127,7 +140,7 @@ def planned():
             yield Planned(story.world, portal)
 
 
-def test_nobody_decides_on_what_they_have_not_seen(planned):
+def test_request_or_decision_on_an_outdated_page_is_refused(planned):
     member = planned.member
     desk = planned.desk
     holder = planned.holder.name
@@ -137,7 +150,7 @@ def test_nobody_decides_on_what_they_have_not_seen(planned):
     assert not planned.stored
     member.send(holder)
     [first] = planned.stored
-    assert [each.answers for each in first.instructions.values()] == [[[1]], [[2]]]
+    assert [instruction.answers for instruction in first.instructions.values()] == [[[1]], [[2]]]
     member.send(holder)
     assert planned.stored[0].at_us == first.at_us
 
@@ -171,17 +184,20 @@ def test_instructions_go_with_the_proxy_and_end_with_their_vote(planned):
     planned.accept()
     *_, last = planned.stored[0].instructions.values()
     planned.run("reword", 3, "--secret", "--one-vote-each")
-    grep = ["grep", "-l", last.wording, *planned.here.folder.glob("office.sqlite*")]
-    assert not subprocess.run(grep, capture_output=True, check=False).stdout  # keeps our file locks
+    # Another process reads the files, since closing one here would release our locks on it.
+    grep = ["grep", "-l", last.wording, *planned.installation.folder.glob("office.sqlite*")]
+    assert not subprocess.run(grep, capture_output=True, check=False).stdout
     assert len(planned.stored[0].instructions) == 2
     planned.run("revoke-proxy", planned.person.number)
     assert "Proxy has ended" in planned.requests()
     planned.await_mail("Nobody holds your proxy")
     planned.run("proxy", planned.person.number, f"--to={planned.other.number}")
     meeting = planned.world.club.meeting
-    former, new = (planned.world.post.voter(it, meeting) for it in (planned.holder, planned.other))
+    former = planned.world.post.voter(planned.holder, meeting)
+    new = planned.world.post.voter(planned.other, meeting)
     assert not former.instructions(planned.portal, meeting)
-    assert [*map(len, new.instructions(planned.portal, meeting).values())] == [2]
+    by_card = new.instructions(planned.portal, meeting)
+    assert [len(instructions) for instructions in by_card.values()] == [2]
     assert planned.portal.post("/proxy/instructions", data={"session": "x"}).status_code == 403
 
     planned.run("begin")
@@ -194,8 +210,8 @@ def test_instructions_go_with_the_proxy_and_end_with_their_vote(planned):
         "hands", 1, f"--total={meeting.agenda[0].choices[0]}={planned.other.weight}", "--yes"
     )
     planned.run("open")
-    planned.here.client.close_election(meeting.agenda[1].name)
-    until(lambda: not planned.stored[0].instructions, "the desk deletes them")
+    planned.installation.client.close_election(meeting.agenda[1].name)
+    wait_until(lambda: not planned.stored[0].instructions, "the desk deletes them")
     counts = re.findall(r"(\w+) with instructions: (\d)", planned.run("minutes"))
     assert counts == [("members", "1"), ("ballots", "0")]
     planned.run("end", "--yes")
@@ -203,7 +219,7 @@ def test_instructions_go_with_the_proxy_and_end_with_their_vote(planned):
 
 
 @pytest.mark.extended
-def test_a_request_goes_with_its_code_its_member_and_its_meeting(planned):
+def test_request_lapses_with_its_code_and_is_deleted_with_its_member_or_meeting(planned):
     world = planned.world
     member = planned.member
     member.send(f"Dr {planned.holder.name}", 0)
@@ -224,11 +240,11 @@ def test_a_request_goes_with_its_code_its_member_and_its_meeting(planned):
     assert not planned.stored[0].instructions
     meeting = planned.meeting
     planned.run("delete", "--yes")
-    assert not read_requests(planned.here.folder, meeting)
+    assert not read_requests(planned.installation.folder, meeting)
 
 
 @pytest.mark.extended
-def test_a_proxy_from_before_a_request_stays_until_that_is_accepted(planned):
+def test_earlier_proxy_stays_until_a_new_request_is_accepted(planned):
     member = planned.member
     holder = planned.holder
     other = planned.other
@@ -262,36 +278,42 @@ def test_a_proxy_from_before_a_request_stays_until_that_is_accepted(planned):
 
 
 @pytest.mark.extended
-def test_the_list_promises_no_more_than_holds(planned, monkeypatch):
+def test_list_of_requests_reflects_proxy_limit_chair_and_unsent_mail(planned, monkeypatch):
     monkeypatch.setattr(Mailer, "has_account", lambda *_: False)
-    people = [it for it in planned.world.club.members if it not in {planned.holder, planned.other}]
-    second, third, *_ = (it for it in people if it is not planned.person)
-    for each in (planned.person, second, third):
-        Absentee(planned.world, planned.portal, each).send("", 0)
+    named = {planned.person, planned.holder, planned.other}
+    second, third, *_ = (member for member in planned.world.club.members if member not in named)
+    for member in (planned.person, second, third):
+        Absentee(planned.world, planned.portal, member).send("", 0)
     assert re.search(r"With all waiting requests ?: 2 of", planned.requests())
     for member, holder, chair in (
         (planned.person, planned.holder, planned.holder.name),
         (second, planned.other, ""),
     ):
         planned.give(member, holder)
-        page = Reader(planned.here.browser.get(f"/meeting/requests?name={planned.name}").text)
-        assert [it.fields["chair"] for it in page.forms if "chair" in it.fields] == [[chair]]
+        page = Reader(
+            planned.installation.browser.get(f"/meeting/requests?name={planned.name}").text
+        )
+        assert [form.fields["chair"] for form in page.forms if "chair" in form.fields] == [[chair]]
         assert planned.instructions(holder) == 1
     planned.requests()
     planned.desk.follow(f"Change or refuse: {planned.person.name}")
     planned.desk.press("Refuse the request", {"reason": "Not signed."})
     assert len(planned.meeting.proxies) == 1
-    until(lambda: "Tell them yourself" in planned.requests(), "the mail is given up")
-    planned.here.run("meeting", "begin", planned.name, shown=(shown := []))
-    assert "requests for a proxy that wait: 1" in shown[0]
+    wait_until(lambda: "Tell them yourself" in planned.requests(), "the mail is given up")
+    messages = []
+    planned.installation.run("meeting", "begin", planned.name, messages=messages)
+    assert "requests for a proxy that wait: 1" in messages[0]
 
 
 @pytest.mark.extended
 def test_an_absent_members_request_waits_again_once_its_proxy_has_ended(planned):
     def warned():
-        pages = (f"/meeting{it}?name={planned.name}" for it in ("", "/door", "/proxies"))
-        planned.here.run("meeting", "begin", planned.name, shown=(shown := []))
-        return {"for a proxy that wait: 1" in it for it in (*shown, *map(planned.desk.open, pages))}
+        """Return the set of answers whether the command and each of three pages warn."""
+        messages = []
+        planned.installation.run("meeting", "begin", planned.name, messages=messages)
+        paths = "/meeting", "/meeting/door", "/meeting/proxies"
+        messages += [planned.desk.open(f"{path}?name={planned.name}") for path in paths]
+        return {"for a proxy that wait: 1" in message for message in messages}
 
     planned.member.send(planned.holder.name, 0)
     planned.accept()
@@ -342,13 +364,19 @@ def test_a_restored_proxy_does_not_accept_a_newer_request(planned, then, tmp_pat
         member.post(withdraw="yes")
     if then == "asks again":
         member.send("", 2)
-    [before], folder = planned.stored, tmp_path  # the club's store is shared, and would go back too
+    [before] = planned.stored
+    folder = tmp_path  # the club's store is shared, and would go back too
     copied = {before.member: lambda _: before}
-    change_requests(planned.here.client, folder, planned.meeting, copied, login=before.login)
-    planned.here.close()
-    world.installation = restored = world.new_installation()
+    change_requests(
+        planned.installation.client, folder, planned.meeting, copied, login=before.login
+    )
+    planned.installation.close()
+    restored = world.new_installation()
+    world.installation = restored
     restored.folder.mkdir()
-    restored.start("restore", f"--key={planned.here.cluster / 'backup.key'}", world.backup[0])
+    restored.start(
+        "restore", f"--key={planned.installation.cluster / 'backup.key'}", world.backup[0]
+    )
     [old] = restored.client.get_meeting(planned.name, numbers=True).proxies
     meeting, requests = settle(restored.client, folder, planned.name)
     assert not meeting.proxies
@@ -361,8 +389,8 @@ def test_a_restored_proxy_does_not_accept_a_newer_request(planned, then, tmp_pat
 @pytest.mark.extended
 def test_an_edited_request_lapses_with_its_code_and_a_paper_in_its_place_does_not(planned):
     desk = planned.desk
-    for each in (planned.person, planned.other):
-        Absentee(planned.world, planned.portal, each).send("Tim", 0)
+    for person in (planned.person, planned.other):
+        Absentee(planned.world, planned.portal, person).send("Tim", 0)
     planned.requests()
     desk.follow(f"Change or refuse: {planned.person.name}")
     assert "Either choose the chair" in desk.press("Save the form", {"holder": ""})
@@ -370,21 +398,26 @@ def test_an_edited_request_lapses_with_its_code_and_a_paper_in_its_place_does_no
     desk.follow("Type in a paper form")
     desk.press("Save the form", {"member": planned.other.number, "holder": "Tam"})
     desk.press("Save the form")
-    for each in (planned.person, planned.other):
-        Desk(planned.world).new_code(each)
+    for person in (planned.person, planned.other):
+        Desk(planned.world).new_code(person)
     planned.requests()
-    assert [(it.state, it.holder) for it in planned.stored] == [("lapsed", ""), ("waiting", "Tam")]
+    assert [(request.state, request.holder) for request in planned.stored] == [
+        ("lapsed", ""),
+        ("waiting", "Tam"),
+    ]
 
 
 def save_agenda(planned, *items):
     """Replace the agenda by a file. An item is a motion's text, and then any further keys."""
-    file = planned.world.drawer / "meeting.toml"
-    text = file.read_text().partition("\n[[questions]]")[0]
-    for title, _, keys in (each.partition(", ") for each in items):
+    file = planned.world.scratch / "meeting.toml"
+    text, _, _ = file.read_text().partition("\n[[questions]]")
+    for item in items:
+        title, _, keys = item.partition(", ")
         text += f'\n[[questions]]\ntext = "{title}"\n{keys}'
-        text += '\nmethod = "motion"' * (keys != "vote = false")
+        if keys != "vote = false":
+            text += '\nmethod = "motion"'
     file.write_text(text)
-    planned.here.run("meeting", "create", file, "--replace")
+    planned.installation.run("meeting", "create", file, "--replace")
 
 
 @pytest.mark.extended
@@ -393,13 +426,14 @@ def test_a_file_may_amend_a_vote_with_instructions_but_not_shift_it(planned):
     planned.member.post()
     planned.member.send("", 0)
     before = planned.meeting.agenda, planned.stored[0].instructions
+    # In a string, each letter is one item.
     for items in ("XABC", "BC", "BAC", "XYBC", ["X, vote = false"], ["X", "A, description = 'Y'"]):
         with pytest.raises(RefusedError, match=f"{planned.name}-1, for which.*at the desk"):
             save_agenda(planned, *items)
         assert (planned.meeting.agenda, planned.stored[0].instructions) == before
     for items in ("ACB", "YCBD"):
         save_agenda(planned, *items)
-        assert [each.draft.title for each in planned.meeting.agenda] == [*items]
+        assert [item.draft.title for item in planned.meeting.agenda] == [*items]
         assert planned.stored[0].instructions == before[1]
 
 

@@ -289,7 +289,7 @@ def test_a_failing_seed_shrinks_to_the_steps_that_matter():
     assert len(search.story.taken) > len(search.failure.steps)
 
 
-def test_kills_and_turns_follow_from_the_numbers():
+def test_same_steps_give_the_same_kills_and_turns():
     steps = [
         found(seed=7, mishap="killed"),
         Step("new_code", seed=2, mishap="killed"),
@@ -302,7 +302,7 @@ def test_kills_and_turns_follow_from_the_numbers():
     assert first.lines == second.lines
 
 
-def test_only_what_has_happened_counts_as_a_kind():
+def test_kinds_leave_out_skipped_steps_refused_steps_and_missed_mishaps():
     """The vote is skipped, the erasure refused, and a backup has no point to be killed at."""
     steps = [
         found(seed=10, setting=OFFLINE_VOTES, mishap="none"),
@@ -318,7 +318,10 @@ def test_only_what_has_happened_counts_as_a_kind():
 
 
 def test_the_model_imports_only_the_standard_library():
-    nodes = list(ast.walk(ast.parse(Path(model.__file__).read_text())))
-    imported = {each.module for each in nodes if isinstance(each, ast.ImportFrom)}
-    imported |= {it.name for each in nodes if isinstance(each, ast.Import) for it in each.names}
+    imported = set()
+    for node in ast.walk(ast.parse(Path(model.__file__).read_text())):
+        if isinstance(node, ast.ImportFrom):
+            imported.add(node.module)
+        elif isinstance(node, ast.Import):
+            imported.update(alias.name for alias in node.names)
     assert imported <= sys.stdlib_module_names

@@ -24,23 +24,22 @@ def test_the_desk_offers_a_mail_after_each_notice(kind):
         world.officer = Desk(world)
         scene = Scene(world)
         scene.club.has_electorates = True
-        invite(world, CHOOSE, election := scene.announce("board", kind))
-        for each in scene.people[:2]:
-            world.shown.clear()
-            post_notice(world, Choices(each.name))
-            assert "The ballot has changed. Tell the members" in " ".join(
-                " ".join(world.shown).split()
-            )
+        election = scene.announce("board", kind)
+        invite(world, CHOOSE, election)
+        for member in scene.people[:2]:
+            world.messages.clear()
+            post_notice(world, Choices(member.name))
+            assert "The ballot has changed. Tell the members" in scene.messages
             after = world.installation.browser.get("/election", params={"name": election.name})
             assert "The ballot has changed" not in after.text
-            scene.vote(election, [each])
+            scene.vote(election, [member])
         scene.check()
 
 
 @pytest.mark.long
 @pytest.mark.extended
 @pytest.mark.parametrize(("kind", "officer"), [("plain", Desk), ("secret", CommandLine)])
-def test_the_leading_candidate_withdraws(kind, officer):
+def test_votes_for_a_withdrawn_candidate_are_void(kind, officer):
     with closing(World()) as world:
         world.start(lambda _: None)
         world.officer = officer(world)

@@ -65,10 +65,12 @@ REPETITIONS = {"a guest votes in a roll call, and hands replace a vote"}
 """The gate has these events in its seeds and in the scenarios of `test_interfaces.py`."""
 
 
-@pytest.mark.parametrize(
-    "name", [pytest.param(it, marks=[pytest.mark.extended] * (it in REPETITIONS)) for it in STORIES]
-)
-def test_a_story_keeps_every_promise(name):
+def story_case(name):
+    return pytest.param(name, marks=[pytest.mark.extended] if name in REPETITIONS else [])
+
+
+@pytest.mark.parametrize("name", [story_case(name) for name in STORIES])
+def test_story_with_offline_votes_keeps_the_invariants(name):
     steps, events = STORIES[name]
     story = play(steps)
     assert not story.failure, story.failure.report()
@@ -92,12 +94,16 @@ def test_every_paper_counts_once_wherever_its_sender_is_killed(announcement):
         world = story.world
         used = []
         [election] = world.club.elections
-        world.officer = officer = CommandLine(world)
-        for each in [*filter(election.allows_mark, election.fixed)][:2]:
-            try_mark(world, election, each)
+        officer = CommandLine(world)
+        world.officer = officer
+        unmarked = [member for member in election.fixed if election.allows_mark(member)]
+        for member in unmarked[:2]:
+            try_mark(world, election, member)
         officer.close(election)
         election.end_voting(world.now)
-        papers = [Paper(it, election.choices[0], weight) for it, weight in election.marks.items()]
+        choice = election.choices[0]
+        papers = [Paper(member, choice, weight) for member, weight in election.marks.items()]
+        # Each attempt is killed at a point where no earlier one was, until none is left.
         while True:
             with KillAtNewPoint(used) as kill, suppress(RefusedError):
                 officer.count_papers(election, papers, as_totals=False)

@@ -39,7 +39,7 @@ STORIES = {
 
 
 @pytest.mark.parametrize("name", STORIES)
-def test_a_story_keeps_every_promise(name):
+def test_story_with_a_restore_keeps_the_invariants(name):
     steps, events = STORIES[name]
     story = play(steps)
     assert not story.failure, story.failure.report()

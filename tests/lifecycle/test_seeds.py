@@ -24,7 +24,7 @@ GATE = {
     506: "old-roll new_code fresh_codes fresh-codes confirm end_meeting killed raced",
 }
 """The gate's seeds, and the kinds that each must really take."""
-FURTHER = [each for each in range(1, 16) if each not in GATE]
+FURTHER = [seed for seed in range(1, 16) if seed not in GATE]
 GATE_ON_THREE_NODES = {391: f"secret-count {' '.join(OUTAGES)}"}
 FURTHER_ON_THREE_NODES = [339, 456]
 
@@ -32,9 +32,9 @@ FURTHER_ON_THREE_NODES = [339, 456]
 @pytest.mark.long
 @pytest.mark.timeout(900)
 @pytest.mark.parametrize(
-    "seed", [*GATE, *(pytest.param(each, marks=pytest.mark.extended) for each in FURTHER)]
+    "seed", [*GATE, *(pytest.param(seed, marks=pytest.mark.extended) for seed in FURTHER)]
 )
-def test_a_seed_keeps_every_promise(seed):
+def test_story_of_a_seed_keeps_the_invariants(seed):
     _play(seed, 1, GATE)
 
 
@@ -44,10 +44,10 @@ def test_a_seed_keeps_every_promise(seed):
     "seed",
     [
         *GATE_ON_THREE_NODES,
-        *(pytest.param(each, marks=pytest.mark.extended) for each in FURTHER_ON_THREE_NODES),
+        *(pytest.param(seed, marks=pytest.mark.extended) for seed in FURTHER_ON_THREE_NODES),
     ],
 )
-def test_a_majority_of_three_nodes_keeps_every_promise(seed):
+def test_story_on_three_nodes_with_outages_keeps_the_invariants(seed):
     _play(seed, 3, GATE_ON_THREE_NODES)
 
 
@@ -60,8 +60,11 @@ def test_a_high_seed_begins_with_absent_members(monkeypatch):
 
 
 def _play(seed, nodes, kinds):
+    """Play a seed's story. `kinds` has, by seed, the kinds that it must take."""
     story = explore(seed, shrink=False, nodes=nodes).story
-    replay = f"to replay and shrink: make lifecycle SEED={seed}" + " NODES=3" * (nodes == 3)
+    replay = f"to replay and shrink: make lifecycle SEED={seed}"
+    if nodes == 3:
+        replay += " NODES=3"
     if story.failure:
         pytest.fail(f"{story.failure.report()}\n{replay}", pytrace=False)
     missing = set(kinds.get(seed, "").split()) - story.kinds
@@ -79,19 +82,21 @@ def test_script_is_read_back_from_the_command_that_repeats_it():
 
 
 def test_the_gate_takes_every_kind_of_step_and_mishap():
-    scripted = {each.__name__ for each in SCRIPTED}
+    scripted = {step.__name__ for step in SCRIPTED}
     assert set(" ".join(GATE.values()).split()) == KINDS - scripted
-    stories = [test_sign_in.STEPS, *(steps for steps, _ in test_restores.STORIES.values())]
-    stories.append(test_absence.STEPS)
-    stories += test_wrong_clock.STORIES.values()
-    assert scripted <= {step.name for steps in stories for step in steps}
+    written_steps = [*test_sign_in.STEPS, *test_absence.STEPS]
+    for steps, _ in test_restores.STORIES.values():
+        written_steps += steps
+    for steps in test_wrong_clock.STORIES.values():
+        written_steps += steps
+    assert scripted <= {step.name for step in written_steps}
 
 
 @pytest.mark.parametrize(
     "seeds", [GATE, FURTHER, range(2**30, 2**30 + 20)], ids=["gate", "further", "soak"]
 )
 def test_most_seeds_use_the_desks_defaults(seeds):
-    kinds = [kind_of_story(each) for each in seeds]
+    kinds = [kind_of_story(seed) for seed in seeds]
     assert 0 < kinds.count(OLD_ROLL) < len(kinds) / 3
     assert {ELECTORATES, OFFLINE_VOTES} <= set(kinds)
 
@@ -102,8 +107,8 @@ def test_most_seeds_use_the_desks_defaults(seeds):
 def test_the_command_plays_a_seed_and_lists_its_kinds():
     command = [sys.executable, "-m", "lifecycle.run", "--seeds=1", "--first=20", "--trace"]
     env = os.environ | {"PYTHONPATH": str(Path(__file__).parents[1])}
-    done = subprocess.run(command, env=env, capture_output=True, text=True, check=False)
-    assert done.returncode == 0, done.stdout + done.stderr
-    *_, kinds, _, summary = done.stdout.splitlines()
+    process = subprocess.run(command, env=env, capture_output=True, text=True, check=False)
+    assert process.returncode == 0, process.stdout + process.stderr
+    *_, kinds, _, summary = process.stdout.splitlines()
     assert {"kinds:", "found", "announce"} <= set(kinds.split())
     assert summary.startswith("1 seeds")

@@ -19,9 +19,10 @@ STEPS = [
     Step("erase", seed=1, mishap="none"),
 ]
 EVENTS = ("link, shared", "with a new code", "on-paper", "papers in", "erase:")
+"""Patterns for the events that the story is kept for, in order."""
 
 
-def test_sign_ins_keep_every_promise():
+def test_story_with_sign_ins_keeps_the_invariants():
     story = play(STEPS)
     assert not story.failure, story.failure.report()
     assert story.taken == STEPS

@@ -31,10 +31,11 @@ STORIES = {
     ],
 }
 EVENTS = r"(\w+): secret,(?s:.*)days ahead, and ends .*\1(?s:.*) \1 should be"
+"""A secret ballot is announced, is ended by the wrong clock, and gets its result."""
 
 
 @pytest.mark.parametrize("name", first_in_gate(STORIES))
-def test_a_story_keeps_every_promise(name):
+def test_story_with_a_wrong_clock_keeps_the_invariants(name):
     steps = STORIES[name]
     story = play(steps)
     assert not story.failure, story.failure.report()

@@ -1,9 +1,13 @@
-"""People at the voting site, with nothing but what their mail or letter gave them."""
+"""People at the voting site, with nothing but what their mail or letter gave them.
+
+In a meeting, a *card* is the right to cast one member's ballot. A proxy's holder has several.
+"""
 
 import json
 import re
 import secrets
 from base64 import b32encode
+from functools import partial
 from urllib.parse import unquote_plus
 
 from quorate_client import VoterKey
@@ -17,11 +21,16 @@ from quorate_record.meetings import card_name
 from support.pages.parsing import Reader
 from support.pages.scriptless_voter import CAST, CHECK
 
+_COUNTED = re.compile("Your ballot is counted(?! without)")
+
 
 class Voter:
-    """A browser with one code. `owner` and `issue` are the model's `Person.id` and code.
+    """A browser with one code.
 
-    `links` has what the link for each election or meeting said.
+    Attributes:
+        owner: the `Person.id` of the person who got the code.
+        issue: the serial number that stands for the code in the model.
+        links: by the name of an election or a meeting, the parameters of the link to it.
     """
 
     def __init__(self, world, code, owner, issue):
@@ -31,29 +40,33 @@ class Voter:
         self.issue = issue
         self.links = {}
         self._cookies = {}
-        self._seen = None
+        self._last_login = None
 
     def _log_in(self):
-        if self._seen != (self._world.installation, self._world.now.date()):
+        """Log in again after a restore, or on another day."""
+        if self._last_login != (self._world.installation, self._world.now.date()):
             assert self.offered() is not None, "a valid code does not log in"
 
     def _request(self, path, form=None, **headers):
         return self._world.installation.site.request(path, form, self._cookies, headers)
 
-    def _press(self, page, button, given):
-        [form] = [each for each in Reader(page).forms if button in each.buttons]
-        return self._request(form.buttons[button], form.filled(given))
+    def _press(self, page, button, fields):
+        [form] = [form for form in Reader(page).forms if button in form.buttons]
+        return self._request(form.buttons[button], form.filled(fields))
 
     def offered(self):
         """Log in if need be. Return the elections with a button "Vote", or None if refused."""
-        status, page = self._request("/elections") if self._cookies else (403, "")
+        page = ""
+        status = 403
+        if self._cookies:
+            status, page = self._request("/elections")
         if "<h1>My elections" not in page:
             self._cookies.clear()
             status, page = self._request("/login", {"code": self._code})
         if status == 403:
             return None
         assert "<h1>My elections" in page, Reader(page).text
-        self._seen = self._world.installation, self._world.now.date()
+        self._last_login = self._world.installation, self._world.now.date()
         names = re.findall(r'class="button" href="/(?:ballot|booth/)\?name=([^"]+)"', page)
         return set(map(unquote_plus, names))
 
@@ -61,103 +74,144 @@ class Voter:
         """Return the forms of the ballots that the meeting's page has."""
         self._log_in()
         _, page = self._request(f"/meeting?name={meeting.name}")
-        forms = Reader(page).forms if "/meeting/cast" in page else ()
-        ballots = (each for each in forms if each.action == "/meeting/cast")
-        return [each for each in ballots if len(each.fields["card"]) == 1]  # not the one for all
+        if "/meeting/cast" not in page:
+            return []
+        ballots = [form for form in Reader(page).forms if form.action == "/meeting/cast"]
+        # A holder also has a form that casts all their cards at once.
+        return [form for form in ballots if len(form.fields["card"]) == 1]
 
     def instructions(self, portal, meeting):
+        """Return the instructions for this holder's proxies, by card and then by vote."""
         self._log_in()
         form = {"meeting": meeting.name, "session": self._cookies["quorate"]}
         return portal.post("/proxy/instructions", data=form).json()
 
     def cast_as_instructed(self, portal, vote):
         """Do what the page's script does, and return how many ballots it has cast."""
-        known = self.instructions(portal, vote.meeting)
+        instructions = self.instructions(portal, vote.meeting)
         cast = 0
         for form in self.meeting_ballots(vote.meeting):
-            if fields := known.get(form.fields["card"][0], {}).get(vote.name, {}).get("fields"):
-                cast += self._outcome("/meeting/cast", form.filled(fields)) == "COUNTED"
+            [card] = form.fields["card"]
+            instruction = instructions.get(card, {}).get(vote.name, {})
+            fields = instruction.get("fields")
+            if fields and self._cast_in_meeting(form.filled(fields)):
+                cast += 1
         return cast
 
     def check_in(self, meeting, *, present):
-        """Return whether it was acknowledged."""
+        """Check in or out on the phone. Return whether that was acknowledged."""
         self._log_in()
         form = {"meeting": meeting.name, "present": int(present)}
         return self._outcome("/meeting/attendance", form) == "DONE"
 
     def _outcome(self, path, form):
-        return json.loads(self._request(path, form, Accept="application/json")[1])["outcome"]
+        _, answer = self._request(path, form, Accept="application/json")
+        return json.loads(answer)["outcome"]
+
+    def _cast_in_meeting(self, fields):
+        return self._outcome("/meeting/cast", fields) == "COUNTED"
+
+    def _status(self, election):
+        """Return what the script of an open ballot polls for."""
+        if election.is_sealed:
+            path = f"/sealed/now?e={to_base64(self._world.definition(election).e)}"
+        else:
+            path = f"/time-left?name={election.name}"
+        _, status = self._request(path, **self._world.authorization(election))
+        return json.loads(status)
 
     def notices(self, election):
         """Return the notices that an open ballot's script would fetch."""
-        path = f"/time-left?name={election.name}"
-        if election.is_sealed:
-            path = f"/sealed/now?e={to_base64(self._world.definition(election).e)}"
-        return json.loads(self._request(path, **self._world.authorization(election))[1])["notices"]
+        return self._status(election)["notices"]
 
     def sees_withdrawal(self, election):
-        """Return whether a newly loaded ballot has one."""
-        if not election.is_sealed:
-            return "has withdrawn" in self._request(f"/ballot?name={election.name}")[1]
-        path = f"/sealed/now?e={to_base64(self._world.definition(election).e)}"
-        _, status = self._request(path, **self._world.authorization(election))
-        return bool(json.loads(status)["withdrawn"])
+        """Return whether a newly loaded ballot shows that a candidate has withdrawn."""
+        if election.is_sealed:
+            return bool(self._status(election)["withdrawn"])
+        _, page = self._request(f"/ballot?name={election.name}")
+        return "has withdrawn" in page
 
     def fill_in(self, election, choice):
         """Return a function for each ballot at hand, which casts it and says if it was counted."""
         self._log_in()
-        at = election.choices.index(choice)
+        index = election.choices.index(choice)
+        fields = {"q0": str(index)}
         if election.meeting:
             forms = self.meeting_ballots(election.meeting)
             if election.is_sealed:
-                return [self._seal(election, at, int(each.fields["card"][0])) for each in forms]
-            filled = [each.filled({"q0": str(at)}) for each in forms]
-            return [lambda it=it: self._outcome("/meeting/cast", it) == "COUNTED" for it in filled]
+                cards = [int(form.fields["card"][0]) for form in forms]
+                return [self._seal(election, index, card) for card in cards]
+            return [partial(self._cast_in_meeting, form.filled(fields)) for form in forms]
         if election.is_sealed:
-            return [self._seal(election, at)]
+            return [self._seal(election, index)]
         _, page = self._request(f"/ballot?name={election.name}")
         if CHECK not in page:
             return []
-        _, review = self._press(page, CHECK, {"q0": str(at)})
-        counted = re.compile("Your ballot is counted(?! without)")
-        return [lambda: bool(counted.search(self._press(review, CAST, {})[1]))]
+        _, review_page = self._press(page, CHECK, fields)
+        return [partial(self._cast_reviewed, review_page)]
 
-    def _seal(self, election, choice, card=0):
-        """Do what the booth's script does, but without asking whether one may vote."""
+    def _cast_reviewed(self, review_page):
+        _, page = self._press(review_page, CAST, {})
+        return bool(_COUNTED.search(page))
+
+    def _seal(self, election, choice_index, card=0):
+        """Do what the booth's script does, but without asking whether one may vote.
+
+        Return the function that casts the sealed ballot.
+        """
         definition = self._world.definition(election)
-        mine = json.loads(self._request("/sealed/mine")[1])
-        for each in mine["elections"]:
-            mine |= (each["name"] == election.name and each.get("entry")) or {}
-        if link := self.links.get(election.name):
+        entry = self._entry_in(election)
+        self._check_link(election, definition, entry)
+        if card:
+            number = card
+            login = card_name(card)
+            code = derive_card_code(self._code, card)
+        else:
+            number = entry["number"]
+            first_link = next(iter(self.links.values()))
+            login = first_link["name"]
+            code = self._code
+        weight = definition.ballot_weight(number, entry["weight"])
+        keys = VoterKey.from_code(login, code, definition.cluster)
+        key = keys.public_pair[1]
+        seed = secrets.token_bytes(32)
+        ballot = seal_ballot(definition, weight, key, [[choice_index]], seed).cast
+        signature = keys.ballot_key.sign(signed_messages.ballot(definition.e, key, ballot))
+        form = {
+            "election": to_base64(definition.e),
+            "key": to_base64(key),
+            "ballot": to_base64(ballot),
+            "signature": to_base64(signature),
+            "number": number,
+            "seen": len(election.notices) + len(election.withdrawn),
+        }
+        return partial(self._cast_sealed, form, self._world.authorization(election))
+
+    def _entry_in(self, election):
+        """Return the voter's number and weight: those in this election, or else on the roll."""
+        _, answer = self._request("/sealed/mine")
+        entry = json.loads(answer)
+        for listing in entry["elections"]:
+            if listing["name"] == election.name and listing.get("entry"):
+                entry |= listing["entry"]
+        return entry
+
+    def _check_link(self, election, definition, entry):
+        """Check the fingerprint in the voter's link, if they have one to this occasion."""
+        link = self.links.get(election.name)
+        if link:
             assert b32encode(definition.e).decode().startswith(link["e"]), "a wrong fingerprint"
-            assert link["number"] == str(mine["number"]), "the link has another's number"
+            assert link["number"] == str(entry["number"]), "the link has another's number"
         elif election.meeting:
             terms = self._world.installation.client.get_meeting(election.meeting.name).terms
             fingerprint = Charter.read(terms.charter).fingerprint.replace("-", "")
             link = self.links.get(election.meeting.name)
             assert not link or link["m"] == fingerprint, "a wrong fingerprint"
-        name = next(iter(self.links.values()))["name"]
-        code = self._code
-        number = card or mine["number"]
-        if card:
-            name = card_name(card)
-            code = derive_card_code(code, card)
-        weight = definition.ballot_weight(number, mine["weight"])
-        keys = VoterKey.from_code(name, code, definition.cluster)
-        key = keys.public_pair[1]
-        seed = secrets.token_bytes(32)
-        ballot = seal_ballot(definition, weight, key, [[choice]], seed).cast
-        signature = keys.ballot_key.sign(signed_messages.ballot(definition.e, key, ballot))
-        fields = {"election": definition.e, "key": key, "ballot": ballot, "signature": signature}
-        form = {name: to_base64(value) for name, value in fields.items()} | {"number": number}
-        form["seen"] = len(election.notices) + len(election.withdrawn)
-        headers = self._world.authorization(election)
 
-        def cast():
-            answers = json.loads(self._request("/sealed/cast", form, **headers)[1])["answers"]
-            if not answers:  # the ballot has changed
-                return False
-            [outcome] = {each["outcome"] for each in answers}  # one for each node that was asked
-            return outcome == CAST_SEALED_BALLOT_OUTCOME_ACCEPTED
-
-        return cast
+    def _cast_sealed(self, form, headers):
+        _, response = self._request("/sealed/cast", form, **headers)
+        answers = json.loads(response)["answers"]  # one for each node that was asked
+        if not answers:  # the ballot has changed
+            return False
+        [outcome] = {answer["outcome"] for answer in answers}
+        return outcome == CAST_SEALED_BALLOT_OUTCOME_ACCEPTED

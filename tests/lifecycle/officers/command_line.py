@@ -4,6 +4,7 @@ import json
 import secrets
 import shutil
 from collections import Counter
+from functools import partial
 
 from lifecycle.installation import RefusedError, quorate
 from lifecycle.model import GUESTS, LATECOMERS, MAX_PROXIES, MIN_BALLOTS, MOTION
@@ -14,28 +15,67 @@ TRUSTEES = ("first", "second")
 TELLERS = ("Tess Teller", "Tom Tally")
 QUESTION = "Who shall it be?"
 ACCESS = {"codes": "election", "audience": "members"}
+"""The settings that give an election or a meeting its own electorate."""
+_HAND_OPTIONS = {"Yes": "--for", "No": "--against", "Abstain": "--abstain"}
 
 
 def _toml(**settings):
     return "".join(f"{name} = {json.dumps(value)}\n" for name, value in settings.items())
 
 
+def _flag(option, is_set):
+    """Return the words for an option without a value: the option, or none."""
+    return [option] if is_set else []
+
+
 def _confirmation(election, papers):
+    """Return the options with which the tellers confirm a count of papers."""
     missing = max(0, len(election.marks) - len(papers))
-    tellers = (f"--teller={each}" for each in TELLERS)
-    return [*tellers, f"--missing={missing}", *["--compared"] * election.is_restored, "--yes"]
+    tellers = [f"--teller={teller}" for teller in TELLERS]
+    return [*tellers, f"--missing={missing}", *_flag("--compared", election.is_restored), "--yes"]
+
+
+def _election_file(election):
+    """Return the TOML text that defines an election."""
+    terms = {"name": election.name, "groups": election.groups, "weighted": election.weighted}
+    if election.kind == "plain":
+        terms |= {"sealed": False, "title": election.name}
+    elif election.kind == "secret":
+        terms["key_holder"] = "officer"
+    else:
+        terms |= {"wait_board": 0, "wait_last": 0, "complaints": 0}
+        terms |= {"trustees": TRUSTEES, "min_class": MIN_BALLOTS, "min_cast": MIN_BALLOTS}
+    if election.counts_every_ballot:
+        terms |= {"small": "accept", "min_class": 1}
+    if election.has_electorate:
+        terms |= ACCESS | {"latecomers": LATECOMERS}
+        if election.officers_see_voters:
+            terms["officers_see_voters"] = True
+    if election.paper_days:
+        terms["paper"] = f"{election.paper_days}d"
+    terms["close_by_hand"] = True
+    if election.choices == MOTION:
+        question = _toml(text=QUESTION, method="motion")
+    else:
+        question = _toml(text=QUESTION, choices=election.choices)
+    return f"{_toml(**terms)}ends = {election.ends.isoformat()}\n[[questions]]\n{question}"
 
 
 class CommandLine:
+    """Does each action by typing the commands that the manual gives for it."""
+
     def __init__(self, world):
         self.world = world
 
-    def _type(self, *words, **options):
-        """Type a command. Its mishap is to be typed with a voter's files, which permit nothing."""
-        here = self.world.installation
+    def _run(self, *words, **options):
+        """Run a command. `options` are those of `World.submit`.
+
+        The mishap "refused" first runs it with a voter's files, which permit nothing.
+        """
+        installation = self.world.installation
         return self.world.submit(
-            lambda: here.run(*words, shown=self.world.shown),
-            spoiled=lambda: here.run(f"--cluster={here.public}", *words),
+            lambda: installation.run(*words, messages=self.world.messages),
+            spoiled=lambda: installation.run(f"--cluster={installation.public}", *words),
             **options,
         )
 
@@ -43,9 +83,12 @@ class CommandLine:
         return self.world.entry(person)["login_id"]
 
     def _details(self, person):
-        options = ("email", "member-number", "group", "weight")
-        values = (*person.line[1:4], self.world.notation.share(person.weight))
-        return [f"--{name}={value}" for name, value in zip(options, values, strict=True)]
+        return [
+            f"--email={person.email}",
+            f"--member-number={person.number}",
+            f"--group={person.group}",
+            f"--weight={self.world.notation.share(person.weight)}",
+        ]
 
     def _share(self, election, weight):
         return self.world.notation.share(weight, is_share=election.weighted)
@@ -53,19 +96,25 @@ class CommandLine:
     # Members
 
     def import_list(self, file, people, *, remove, replace_codes, are_new=True):
-        options = ["--remove-absent"] * remove + ["--replace-readdressed-codes"] * replace_codes
-        options += ["--map=language=Language"] * any(each.language for each in people)
-        if unit := UNITS.get(self.world.notation.style):
+        has_languages = any(person.language for person in people)
+        options = [
+            *_flag("--new-people", are_new),
+            *_flag("--remove-absent", remove),
+            *_flag("--replace-readdressed-codes", replace_codes),
+            *_flag("--map=language=Language", has_languages),
+        ]
+        unit = UNITS.get(self.world.notation.style)
+        if unit:
             options.append(f"--weight-unit={unit}")
-        self._type("roll", "import", file, CODES, "--yes", *["--new-people"] * are_new, *options)
+        self._run("roll", "import", file, CODES, "--yes", *options)
 
     def add(self, person, *, is_namesake, is_doubtful=False):
         """With `is_doubtful`, they share a detail with a removed member, and are another person."""
-        options = ["--namesake"] * (is_namesake or is_doubtful)
-        self._type("roll", "add", person.name, CODES, *self._details(person), *options)
+        options = _flag("--namesake", is_namesake or is_doubtful)
+        self._run("roll", "add", person.name, CODES, *self._details(person), *options)
 
     def edit(self, person, edited, *, replace_code):
-        self._type(
+        self._run(
             "roll",
             "edit",
             self._login(person),
@@ -77,45 +126,48 @@ class CommandLine:
             self.new_code(person)
 
     def remove(self, person):
-        self._type("roll", "remove", self._login(person))
+        self._run("roll", "remove", self._login(person))
 
     def new_code(self, person):
         words = "code", "reissue", self._login(person), CODES
-        self._type(*words, repeatable=False, again=self._unless_recoded(person, self._type, *words))
+        again = self._unless_recoded(person, self._run, *words)
+        self._run(*words, repeatable=False, again=again)
 
     def _unless_recoded(self, person, action, *arguments):
         """Return what to do after a kill: look up the code, and act only if it is the old one."""
 
-        def code():
+        def listed_code():
             return self.world.read_codes()[self._login(person)]
+
+        old_code = listed_code()
 
         def again():
             self.world.invariants.check_codes(self.world.read_roll())
-            if code() == old:
+            if listed_code() == old_code:
                 action(*arguments)
 
-        old = code()
         return again
 
     def erase(self, person):
-        self._type("roll", "erase", self._login(person), CODES, "--yes")
+        self._run("roll", "erase", self._login(person), CODES, "--yes")
 
     # Mail
 
     def mail(self, occasion, kind):
         command = {"invitation": "invite", "reminder": "remind"}.get(kind, kind)
-        self._type("mail", command, occasion.name, "--yes")
+        self._run("mail", command, occasion.name, "--yes")
 
     def resend(self, occasion, person):
-        self._type("mail", "resend", occasion.name, self._login(person), "--yes", repeatable=False)
+        self._run("mail", "resend", occasion.name, self._login(person), "--yes", repeatable=False)
 
     def invite_with_fresh_codes(self, occasion):
+        words = "mail", "invite", occasion.name, "--fresh-codes", "--again", "--yes"
+
         def again():
             self.world.post.server.mails.clear()  # people use the later mail
-            self._type(*words)
+            self._run(*words)
 
-        words = "mail", "invite", occasion.name, "--fresh-codes", "--again", "--yes"
-        self._type(*words, repeatable=False, again=again)
+        self._run(*words, repeatable=False, again=again)
 
     def print_letters(self, occasion):
         """Return the table and the pages of the letters for those whom mail misses."""
@@ -128,235 +180,223 @@ class CommandLine:
     # Elections
 
     def announce(self, election):
-        name = election.name
         file = self.world.installation.folder / f"{election.name}.toml"
-        terms = {
-            "plain": {"sealed": False, "title": name},
-            "secret": {"key_holder": "officer"},
-            "trustees": dict.fromkeys(("wait_board", "wait_last", "complaints"), 0)
-            | {"trustees": TRUSTEES, "min_class": MIN_BALLOTS, "min_cast": MIN_BALLOTS},
-        }[election.kind]
-        if election.counts_every_ballot:
-            terms |= {"small": "accept", "min_class": 1}
-        if election.has_electorate:
-            terms |= ACCESS | {"latecomers": LATECOMERS}
-            terms |= {"officers_see_voters": True} if election.officers_see_voters else {}
-        if election.paper_days:
-            terms["paper"] = f"{election.paper_days}d"
-        question = (
-            {"method": "motion"} if election.choices == MOTION else {"choices": election.choices}
-        )
-        file.write_text(
-            _toml(name=name, groups=election.groups, weighted=election.weighted, **terms)
-            + f"close_by_hand = true\nends = {election.ends.isoformat()}\n[[questions]]\n"
-            + _toml(text=QUESTION, **question)
-        )
+        file.write_text(_election_file(election))
         if election.kind == "plain":
-            self._type("election", "draft", file)
+            self._run("election", "draft", file)
         if election.kind == "trustees":
             self._set_up_with_trustees(election, file)
-        self._type("election", "announce", file if election.is_sealed else name, "--yes")
+        self._run("election", "announce", file if election.is_sealed else election.name, "--yes")
 
     def _set_up_with_trustees(self, election, file):
-        def everybody(command, paper, answer, *options):
+        """Carry the files of the three rounds between the officer and the trustees."""
+
+        def ask_trustees(command, request_ending, answer_ending, *options):
+            request = file.with_suffix(request_ending)
             for name in TRUSTEES:
-                home = self._trustee(election, name, command, file.with_suffix(paper), *options)
-                shutil.copy(home / f"{name}{answer}", file.with_name(f"{file.stem}-{name}{answer}"))
+                home = self._run_as_trustee(election, name, command, request, *options)
+                answer = f"{name}{answer_ending}"
+                shutil.copy(home / answer, file.with_name(f"{file.stem}-{answer}"))
 
         self.world.installation.run("election", "draft", file)
-        everybody("new", ".draft.json", ".keys.json")
-        self._type("election", "freeze", file, "--yes")
-        everybody("accept", ".definition.json", ".accept.json", "--yes")
+        ask_trustees("new", ".draft.json", ".keys.json")
+        self._run("election", "freeze", file, "--yes")
+        ask_trustees("accept", ".definition.json", ".accept.json", "--yes")
         self.world.installation.run("election", "collect", file)
-        everybody("check", ".accepts.json", ".checked.json")
+        ask_trustees("check", ".accepts.json", ".checked.json")
 
-    def _trustee(self, election, name, command, *words):
-        """Run a trustee's command in their own folder, and return that."""
-        home = self.world.drawer / f"{election.name}-{name}"
+    def _run_as_trustee(self, election, name, command, *words):
+        """Run a trustee's command in their own folder, and return that folder."""
+        home = self.world.scratch / f"{election.name}-{name}"
         if command == "new":
             home.mkdir()
-            made = quorate(home, "trustee", "new", *words, f"--as={name}", "--json")
-            (home / "words").write_text(json.loads(made)["words"])
+            printed = quorate(home, "trustee", "new", *words, f"--as={name}", "--json")
+            (home / "words").write_text(json.loads(printed)["words"])
         else:
             quorate(home, "trustee", command, *words, "--words-from=words")
         return home
 
     def close(self, election):
-        self._type("election", "close", election.name, "--yes")
+        self._run("election", "close", election.name, "--yes")
 
     def extend(self, election, ends):
-        self._type("election", "extend", election.name, f"--end={ends.isoformat()}")
+        self._run("election", "extend", election.name, f"--end={ends.isoformat()}")
 
     def open_ballots(self, election):
-        words, backup = (self.world.kept(election, each) for each in ("words", "key"))
-        options = [f"--words-from={words}"] * words.exists()
+        words = self.world.kept_file(election, "words")  # exists if it was announced at the desk
+        backup = self.world.kept_file(election, "key")
+        options = _flag(f"--words-from={words}", words.exists())
         if election.name in self.world.lost_keys:
             options += [f"--key={backup}", "--never-opened"]
-        self._type("election", "open", election.name, "--yes", *options)
+        self._run("election", "open", election.name, "--yes", *options)
 
     def carry_to_trustees(self, election):
-        record = self.world.kept(election, "carried")
+        record = self.world.kept_file(election, "carried")
         run = self.world.installation.run
         for name in TRUSTEES:
             record.unlink(missing_ok=True)
             run("record", "fetch", election.name, "-o", record)
-            opening = self._trustee(election, name, "open", record, "--yes") / f"{name}.qopening"
-            self.world.submit(lambda file=opening: run("election", "hand-in", file))
+            home = self._run_as_trustee(election, name, "open", record, "--yes")
+            self.world.submit(partial(run, "election", "hand-in", home / f"{name}.qopening"))
 
     def publish(self, election):
-        self._type("election", "publish", election.name)
+        self._run("election", "publish", election.name)
 
     def confirm(self, election):
-        self._type("election", "confirm", election.name, "--yes")
+        self._run("election", "confirm", election.name, "--yes")
 
     def set_clock_back(self):
-        self._type("clock", "set-back", "--yes")
+        self._run("clock", "set-back", "--yes")
 
     def annul(self, election):
-        self._type("election", "annul", election.name, "--reason=a mistake", "--yes")
+        self._run("election", "annul", election.name, "--reason=a mistake", "--yes")
 
     def delete(self, election):
-        self._type("election", "delete", election.name, "--yes")
+        self._run("election", "delete", election.name, "--yes")
 
     def resume(self, records):
-        self._type(
-            "election", "resume", *(f"--record={each}" for each in records), "--no-record", "--yes"
-        )
+        options = [f"--record={record}" for record in records]
+        self._run("election", "resume", *options, "--no-record", "--yes")
 
     # Corrections
 
     def admit(self, election, person):
-        self._type("election", "admit", election.name, self._login(person), "--yes")
+        self._run("election", "admit", election.name, self._login(person), "--yes")
 
     def replace_code(self, occasion, person):
         words = "election", "replace-code", occasion.name, self._login(person)
-        again = self._unless_rekeyed(occasion, person, self._type, *words)
-        self._type(*words, repeatable=False, again=again)
+        again = self._unless_rekeyed(occasion, person, self._run, *words)
+        self._run(*words, repeatable=False, again=again)
 
     def replaces_every_code(self, _occasion):
+        """Return whether `replace_code` also replaces the person's codes for other occasions."""
         return False
 
     def _unless_rekeyed(self, occasion, person, action, *arguments):
-        old = self.world.entry_in(occasion, person)
-        return lambda: self.world.entry_in(occasion, person) != old or action(*arguments)
+        """Return what to do after a kill: act only if the electorate still has the old entry."""
+        old_entry = self.world.entry_in(occasion, person)
+
+        def again():
+            if self.world.entry_in(occasion, person) == old_entry:
+                action(*arguments)
+
+        return again
 
     def dispute(self, election, person):
-        self._type("election", "dispute", election.name, self._login(person), "--yes")
+        self._run("election", "dispute", election.name, self._login(person), "--yes")
 
     def withdraw_candidate(self, election, name):
-        self._type("election", "withdraw-candidate", election.name, name, "--yes")
+        self._run("election", "withdraw-candidate", election.name, name, "--yes")
 
     def post_notice(self, election, text):
-        self._type("election", "notice", election.name, text, "--yes")
+        self._run("election", "notice", election.name, text, "--yes")
 
     # Paper
 
     def mark(self, election, member):
-        self._type("paper", "mark", election.name, self._login(member))
+        self._run("paper", "mark", election.name, self._login(member))
 
     def count_papers(self, election, papers, *, as_totals):
         """Enter the papers, and finish. After a kill, only the second half may be left."""
         if as_totals and not election.is_roll_call:
-            totals = Counter(
-                (it.choice or "spoilt", self._share(election, it.weight)) for it in papers
-            )
-            given = [f"--total={choice}={n}@{weight}" for (choice, weight), n in totals.items()]
+            source = self._total_options(election, papers)
         else:
-            given = [self._write_sheet(election, papers)]
-        words = "paper", "enter", election.name, *given, *_confirmation(election, papers)
-
+            source = [self._write_sheet(election, papers)]
+        words = "paper", "enter", election.name, *source, *_confirmation(election, papers)
+        again = partial(self.count_papers, election, papers, as_totals=as_totals)
         try:
-            self._type(
-                *words, again=lambda: self.count_papers(election, papers, as_totals=as_totals)
-            )
+            self._run(*words, again=again)
         except RefusedError as refusal:
             if "`quorate paper finish` completes it" not in str(refusal):
                 raise
-            self._type("paper", "finish", election.name, "--yes")
+            self._run("paper", "finish", election.name, "--yes")
+
+    def _total_options(self, election, papers):
+        totals = Counter()
+        for paper in papers:
+            totals[paper.choice or "spoilt", self._share(election, paper.weight)] += 1
+        return [f"--total={choice}={total}@{share}" for (choice, share), total in totals.items()]
 
     def _write_sheet(self, election, papers):
         question = election.id.removeprefix("Repeat: ") if election.meeting else QUESTION
         ending, content = self.world.notation.paper_sheet(election, question, papers, self._login)
-        file = (self.world.drawer / "papers").with_suffix(ending)
+        file = (self.world.scratch / "papers").with_suffix(ending)
         file.write_bytes(content)
         return file
 
     def finish_paper(self, election, papers):
         """Confirm the papers that were typed at the desk, or that there are none."""
-        self._type("paper", "finish", election.name, *_confirmation(election, papers))
+        self._run("paper", "finish", election.name, *_confirmation(election, papers))
 
     # Meetings
 
     def create_meeting(self, meeting):
         self.plan_meeting(meeting)
-        self._type("meeting", "begin", meeting.name)
+        self._run("meeting", "begin", meeting.name)
 
     def plan_meeting(self, meeting):
-        file = self.world.drawer / "meeting.toml"
-        file.write_text(
-            _toml(
-                name=meeting.name,
-                groups=meeting.groups,
-                weighted=meeting.weighted,
-                max_proxies=MAX_PROXIES,
-                **ACCESS if self.world.club.has_electorates else {},
-                **{"paper": True} if meeting.takes_paper else {},
-            )
-        )
-        self._type("meeting", "create", file)
-        self._type("meeting", "key", meeting.name)
+        terms = {
+            "name": meeting.name,
+            "groups": meeting.groups,
+            "weighted": meeting.weighted,
+            "max_proxies": MAX_PROXIES,
+        }
+        if self.world.club.has_electorates:
+            terms |= ACCESS
+        if meeting.takes_paper:
+            terms["paper"] = True
+        file = self.world.scratch / "meeting.toml"
+        file.write_text(_toml(**terms))
+        self._run("meeting", "create", file)
+        self._run("meeting", "key", meeting.name)
 
     def check_in(self, meeting, people, *, present):
-        numbers = [each.number for each in people]
-        self._type("meeting", "check-in" if present else "check-out", meeting.name, *numbers)
+        numbers = [person.number for person in people]
+        self._run("meeting", "check-in" if present else "check-out", meeting.name, *numbers)
 
     def give_proxy(self, meeting, member, holder):
-        options = [f"--to={holder.number}", *["--guest"] * self._is_new_guest(holder)]
-        self._type("meeting", "proxy", meeting.name, member.number, *options)
+        options = [f"--to={holder.number}", *_flag("--guest", self._is_new_guest(holder))]
+        self._run("meeting", "proxy", meeting.name, member.number, *options)
 
     def _is_new_guest(self, holder):
         return holder.group == GUESTS and not self.world.knows(holder)
 
     def show_link(self, meeting, guest):
-        return self.world.installation.ask("meeting", "link", meeting.name, guest.name)["link"]
+        return self.world.installation.run_json("meeting", "link", meeting.name, guest.name)["link"]
 
     def revoke_proxy(self, meeting, member):
-        self._type("meeting", "revoke-proxy", meeting.name, member.number)
+        self._run("meeting", "revoke-proxy", meeting.name, member.number)
 
     def add_vote(self, vote, excluded):
-        options = [f"--candidate={each}" for each in vote.choices if vote.choices != MOTION]
-        options += ["--secret"] * vote.is_sealed + [
-            "--count-every-ballot"
-        ] * vote.counts_every_ballot
+        options = []
+        if vote.choices != MOTION:
+            options += [f"--candidate={candidate}" for candidate in vote.choices]
+        options += _flag("--secret", vote.is_sealed)
+        options += _flag("--count-every-ballot", vote.counts_every_ballot)
         if vote.weighted != vote.meeting.weighted:
             options.append("--weighted" if vote.weighted else "--one-vote-each")
-        options += ["--roll-call"] * vote.is_roll_call
+        options += _flag("--roll-call", vote.is_roll_call)
         if excluded:
             options.append(f"--exclude={excluded.number}")
-        self._type(
-            "meeting",
-            "add",
-            vote.meeting.name,
-            vote.id,
-            *options,
-            f"--request-id={secrets.token_hex(16)}",
-        )
+        # With this, a command that is typed again adds no second vote.
+        options.append(f"--request-id={secrets.token_hex(16)}")
+        self._run("meeting", "add", vote.meeting.name, vote.id, *options)
 
     def open_vote(self, vote):
-        self._type("meeting", "open", vote.meeting.name, vote.name)
+        self._run("meeting", "open", vote.meeting.name, vote.name)
 
     def enter_hands(self, vote, totals):
-        flags = dict(zip(MOTION, ("--for", "--against", "--abstain"), strict=True))
-        given = (
-            f"{flags.get(it, f'--total={it}')}={self._share(vote, n)}" for it, n in totals.items()
-        )
-        self._type("meeting", "hands", vote.meeting.name, vote.name, *given, "--yes")
+        options = []
+        for choice, total in totals.items():
+            option = _HAND_OPTIONS.get(choice, f"--total={choice}")
+            options.append(f"{option}={self._share(vote, total)}")
+        self._run("meeting", "hands", vote.meeting.name, vote.name, *options, "--yes")
 
     def repeat_vote(self, vote):
-        self._type("meeting", "repeat", vote.meeting.name, vote.name)
+        self._run("meeting", "repeat", vote.meeting.name, vote.name)
 
     def close_vote(self, vote):
-        self._type("meeting", "close", vote.meeting.name, vote.name, "--yes")
+        self._run("meeting", "close", vote.meeting.name, vote.name, "--yes")
 
     def end_meeting(self, meeting):
-        self._type("meeting", "end", meeting.name, "--yes")
+        self._run("meeting", "end", meeting.name, "--yes")

@@ -8,15 +8,17 @@ import re
 from collections import Counter
 from functools import partial
 
-from lifecycle.installation import RefusedError, until
+from lifecycle.installation import RefusedError, wait_until
 from lifecycle.model import LATECOMERS, MAX_PROXIES, MOTION
 from lifecycle.officers.command_line import QUESTION, TELLERS, CommandLine
 from support.pages.scriptless_officer import DeskPage
 
 _REFUSALS = ("That was not done", "The import was interrupted", 'class="notice answer bad"')
+"""Texts by which a page refuses, whatever its status."""
 _BROWSER_INSISTS = ("/roll/begin", "/voter/reissue")
 """Forms whose box to confirm only the browser checks."""
 _PREVIEW = {"repeatable": False}
+"""Options of `World.submit` for a form that is not sent twice, and not killed."""
 
 
 def _tick(is_ticked):
@@ -24,31 +26,41 @@ def _tick(is_ticked):
 
 
 def _access(election):
-    """The form preselects codes for this election, and members only."""
-    chosen = {"officers_see_voters": _tick(election.officers_see_voters)}
+    """Return the fields that say who votes and how. The form preselects an own electorate."""
+    fields = {"officers_see_voters": _tick(election.officers_see_voters)}
     if election.paper_days:
-        chosen |= {"paper": "yes", "paper_days": str(election.paper_days)}
+        fields |= {"paper": "yes", "paper_days": str(election.paper_days)}
     if election.has_electorate:
-        return chosen | {"latecomers": str(LATECOMERS)}
-    return chosen | {"codes": [], "audience": "public", "latecomers": ""}
+        return fields | {"latecomers": str(LATECOMERS)}
+    return fields | {"codes": [], "audience": "public", "latecomers": ""}
 
 
 def _question(election, text):
-    names = {} if election.choices == MOTION else {"q0.choices": "\n".join(election.choices)}
-    return {"q0.text": text, **names}
+    fields = {"q0.text": text}
+    if election.choices != MOTION:
+        fields["q0.choices"] = "\n".join(election.choices)
+    return fields
+
+
+def _has_values(form, values):
+    return all(form.fields.get(name) == [value] for name, value in values.items())
 
 
 class Desk(CommandLine):
+    """Does each action by opening a page and sending its form. It remembers the current page."""
+
     @property
     def _browser(self):
         return self.world.installation.browser
 
     def _show(self, response):
+        """Make a response the current page, and return it. Raises RefusedError."""
         assert response.status_code < 500, f"{response.url.path}: {response.text}"
         if response.headers["Content-Type"].startswith("text/html"):
-            self._html, self._page = response.text, DeskPage(response.text)
-            self.world.shown.append(self._page.text)
-            if response.is_error or any(each in self._html for each in _REFUSALS):
+            self._html = response.text
+            self._page = DeskPage(response.text)
+            self.world.messages.append(self._page.text)
+            if response.is_error or any(refusal in self._html for refusal in _REFUSALS):
                 raise RefusedError(f"{response.url.path}: {self._text}")
         return response
 
@@ -60,85 +72,107 @@ class Desk(CommandLine):
         self._show(self._browser.get(path, params=query))
 
     def _forms(self, action, **hidden):
-        forms = (each for each in self._page.forms if each.action == action and each.buttons)
-        return [it for it in forms if all(it.fields.get(k) == [v] for k, v in hidden.items())]
+        """Return the current page's forms for an action that have a button and these values."""
+        forms = [form for form in self._page.forms if form.action == action and form.buttons]
+        return [form for form in forms if _has_values(form, hidden)]
 
-    def _send(self, action, given=(), *, if_asked=(), button=(), files=None, then=(), **hidden):  # noqa: PLR0913
-        """Fill in a form and send it. Its mishap is that the box to confirm is not ticked.
+    def _send(self, action, given=(), *, if_asked=(), button=(), files=None, submit=(), **hidden):  # noqa: PLR0913
+        """Fill in a form of the current page, and send it.
 
-        `then` has further options of `World.submit`.
+        The mishap "refused" first sends it without the tick that confirms it.
+
+        Args:
+            action: the path that the form posts to.
+            given: values for fields that the form must have.
+            if_asked: values for fields that it may lack.
+            button: values that are sent as they are, such as those of the pressed button.
+            files: the files to upload.
+            submit: further options of `World.submit`.
+            hidden: the values that tell this form from others with the same action.
         """
-        if not (forms := self._forms(action, **hidden)):
+        forms = self._forms(action, **hidden)
+        if not forms:
             raise RefusedError(f"{action} is not offered: {self._text}")
+        form = forms[0]
         optional = {"sure": "yes", **dict(if_asked)}
-        asked = {name: value for name, value in optional.items() if name in forms[0].offered}
-        data = forms[0].filled(asked | dict(given)) | dict(button)
+        asked = {name: value for name, value in optional.items() if name in form.offered}
+        data = form.filled(asked | dict(given)) | dict(button)
 
         def post(fields):
-            return self._browser.post(action, data=fields, files=files)
+            return self._show(self._browser.post(action, data=fields, files=files))
 
-        def unconfirmed():
-            self._show(post(data | {"sure": []}))
-
-        response = self.world.submit(
-            lambda: self._show(post(data)),
-            spoiled=unconfirmed if "sure" in asked and action not in _BROWSER_INSISTS else None,
-            **dict(then),
-        )
+        unconfirmed = None
+        if "sure" in asked and action not in _BROWSER_INSISTS:
+            unconfirmed = partial(post, data | {"sure": []})
+        response = self.world.submit(partial(post, data), spoiled=unconfirmed, **dict(submit))
         if response and self.world.mishap == "repeated":
-            self._show(response)
+            self._show(response)  # the current page may be the repetition's refusal
 
     def _has_mailed(self, occasions, kind="invitation"):
-        queries = ({"election": each.name, "kind": kind} for each in occasions)
-        return all(
-            'id="sending"' not in self._browser.get("/mail", params=it).text for it in queries
-        )
+        for occasion in occasions:
+            page = self._browser.get("/mail", params={"election": occasion.name, "kind": kind})
+            if 'id="sending"' in page.text:
+                return False
+        return True
 
     def _await_mail(self, occasions, kind="invitation"):
-        until(lambda: self._has_mailed(occasions, kind), "the mail is sent")
+        wait_until(lambda: self._has_mailed(occasions, kind), "the mail is sent")
 
     def _fields(self, person):
-        fields = ("display_name", "email", "member_number", "group", "weight")
-        values = (*person.line[:4], self.world.notation.share(person.weight))
-        return dict(zip(fields, values, strict=True))
+        return {
+            "display_name": person.name,
+            "email": person.email,
+            "member_number": person.number,
+            "group": person.group,
+            "weight": self.world.notation.share(person.weight),
+        }
 
     # Members
 
     def import_list(self, file, people, *, remove, replace_codes):
-        self._show(
-            self._browser.post("/roll/upload", files={"file": (file.name, file.read_bytes())})
-        )
+        upload = {"file": (file.name, file.read_bytes())}
+        self._show(self._browser.post("/roll/upload", files=upload))
         self._open("/roll/columns")
-        column = {"column-language": "Language"} if any(it.language for it in people) else {}
-        self._send("/roll/look", column, if_asked={"strike": _tick(remove)}, then=_PREVIEW)
+        has_languages = any(person.language for person in people)
+        columns = {"column-language": "Language"} if has_languages else {}
+        self._send("/roll/look", columns, if_asked={"strike": _tick(remove)}, submit=_PREVIEW)
         if self._forms("/roll/look", answers="yes"):
-            answers = {
-                f"line-{line}": f"is:{self._login(each)}" if self.world.knows(each) else "new"
-                for line, each in enumerate(people, 2)
-            }
-            self._send("/roll/look", if_asked=answers, then=_PREVIEW)
+            self._send("/roll/look", if_asked=self._identities(people), submit=_PREVIEW)
         if self._forms("/roll/begin"):
-            was_killed = []
-
-            def again():
-                was_killed.append(True)
-                self.import_list(file, people, remove=remove, replace_codes=replace_codes)
-
-            def is_done():
-                return was_killed or self._browser.get("/roll/progress/now").json()["over"]
-
-            self._send(
-                "/roll/begin",
-                if_asked={
-                    "absent": "keep",
-                    "new-people": "yes",
-                    "replace-code": _tick(replace_codes),
-                },
-                then={"is_done": is_done, "again": again},
+            start_over = partial(
+                self.import_list, file, people, remove=remove, replace_codes=replace_codes
             )
-            if not was_killed:
-                self._open("/roll/progress")
-        self._await_mail(self.world.club.occasions * replace_codes)
+            self._begin_import(start_over, replace_codes=replace_codes)
+        if replace_codes:
+            self._await_mail(self.world.club.occasions)
+
+    def _identities(self, people):
+        """Answer the preview's question who the person in each line of the list is."""
+        answers = {}
+        for line, person in enumerate(people, 2):  # line 1 has the headings
+            is_known = self.world.knows(person)
+            answers[f"line-{line}"] = f"is:{self._login(person)}" if is_known else "new"
+        return answers
+
+    def _begin_import(self, start_over, *, replace_codes):
+        """Confirm the preview, and wait for the import. After a kill, call `start_over`."""
+        was_killed = False
+
+        def again():
+            nonlocal was_killed
+            was_killed = True
+            start_over()
+
+        def is_done():
+            return was_killed or self._browser.get("/roll/progress/now").json()["over"]
+
+        self._send(
+            "/roll/begin",
+            if_asked={"absent": "keep", "new-people": "yes", "replace-code": _tick(replace_codes)},
+            submit={"is_done": is_done, "again": again},
+        )
+        if not was_killed:
+            self._open("/roll/progress")
 
     def add(self, person, *, is_namesake, is_doubtful=False):
         if is_doubtful and not is_namesake:  # whether the desk asks depends on what is under way
@@ -151,13 +185,14 @@ class Desk(CommandLine):
         self._send("/voter/save", self._fields(person), if_asked={"namesake": "yes"})
 
     def edit(self, person, edited, *, replace_code):
-        is_moved = person.email not in {"", edited.email}
-        replace_code |= is_moved and self.world.club.has_electorates  # as the command does unasked
+        if person.loses_address(edited) and self.world.club.has_electorates:
+            replace_code = True  # as the command does unasked
         self._open("/voter", name=self._login(person))
         self._send(
             "/voter/save", self._fields(edited), if_asked={"replace-code": _tick(replace_code)}
         )
-        self._await_mail(self.world.club.occasions * replace_code)
+        if replace_code:
+            self._await_mail(self.world.club.occasions)
 
     def remove(self, person):
         self._open("/voter", name=self._login(person))
@@ -166,7 +201,7 @@ class Desk(CommandLine):
     def new_code(self, person):
         self._open("/voter", name=self._login(person))
         again = self._unless_recoded(person, self.new_code, person)
-        self._send("/voter/reissue", then={"again": again})
+        self._send("/voter/reissue", submit={"again": again})
         self._await_mail(self.world.club.occasions)
 
     def erase(self, person):
@@ -179,15 +214,17 @@ class Desk(CommandLine):
         self._open("/mail", election=occasion.name, kind=kind)
         if self._forms("/mail/write"):
             is_done = partial(self._has_mailed, [occasion], kind)
-            self._send("/mail/write", button={"do": "send"}, then={"is_done": is_done})
+            self._send("/mail/write", button={"do": "send"}, submit={"is_done": is_done})
         if 'id="sending"' in self._html or self.world.mishap:
             self._await_mail([occasion], kind)
 
     def print_letters(self, occasion):
         self._open("/letters", election=occasion.name)
         self._send("/letters")
-        [table] = [each for each in self._page.links.values() if each.startswith("/letters/table")]
-        return [self._browser.get(it).text for it in (table, table.replace("/table", "/print"))]
+        links = self._page.links.values()
+        [table_path] = [link for link in links if link.startswith("/letters/table")]
+        pages_path = table_path.replace("/table", "/print")
+        return [self._browser.get(table_path).text, self._browser.get(pages_path).text]
 
     # Elections
 
@@ -225,19 +262,23 @@ class Desk(CommandLine):
         self._send("/restored/done")
 
     def _open_draft(self, election):
+        """Announce the draft on the current page. A secret ballot first needs its key backed up."""
         if not election.is_sealed:
             self._send("/draft/announce")
             return
         forms = self._forms("/secret/backup")
         self._send("/secret/backup")
-        [words], [file] = forms[0].fields["suggested"], forms[0].fields["file"]
-        self.world.kept(election, "words").write_text(words)
+        [words] = forms[0].fields["suggested"]
+        [file] = forms[0].fields["file"]
+        self.world.kept_file(election, "words").write_text(words)
         self._open("/secret", file=file)
         self._send("/secret/announce", {"passphrase": words})
 
     def _rare_weights(self, election):
-        chosen = {"small": "accept" if election.counts_every_ballot else "withhold"}
-        return chosen if election.is_sealed and election.weighted else {}
+        """Return the answer to the question what happens to ballots of rare weights."""
+        if not (election.is_sealed and election.weighted):
+            return {}
+        return {"small": "accept" if election.counts_every_ballot else "withhold"}
 
     def _manage(self, election, action, **given):
         self._open("/election", name=election.name)
@@ -250,10 +291,12 @@ class Desk(CommandLine):
         self._open("/election", name=election.name)
         tell = {"tell": _tick(election.has_electorate)}
         self._send("/election/extend", {"ends": f"{ends:%Y-%m-%dT%H:%M}"}, if_asked=tell)
-        self._await_mail([election] * election.has_electorate, "extension")
+        if election.has_electorate:
+            self._await_mail([election], "extension")
 
     def open_ballots(self, election):
-        words, backup = (self.world.kept(election, each) for each in ("words", "key"))
+        words = self.world.kept_file(election, "words")
+        backup = self.world.kept_file(election, "key")
         typed = {"passphrase": words.read_text() if words.exists() else ""}
         self._open("/election", name=election.name)
         needs_key = self.world.sealed_stage(election) != "COUNTED"  # all ballots may be withheld
@@ -274,7 +317,10 @@ class Desk(CommandLine):
         self._manage(election, "delete")
 
     def resume(self, records):
-        files = {f"record-{at}": (it.name, it.read_bytes()) for at, it in enumerate(records)}
+        files = {
+            f"record-{index}": (record.name, record.read_bytes())
+            for index, record in enumerate(records)
+        }
         self._open("/restored")
         self._send("/restored", {"no_record": "yes"}, files=files)
 
@@ -293,7 +339,7 @@ class Desk(CommandLine):
             super().replace_code(occasion, person)
             return
         again = self._unless_rekeyed(occasion, person, self.replace_code, occasion, person)
-        self._correct(occasion, person, "replace", then={"again": again})
+        self._correct(occasion, person, "replace", submit={"again": again})
 
     def replaces_every_code(self, occasion):
         return occasion is not self.world.club.meeting
@@ -325,52 +371,67 @@ class Desk(CommandLine):
 
     def type_papers(self, election, papers, *, as_totals):
         if as_totals and not election.is_roll_call:
-            fields = {it: f"total{at}" for at, it in enumerate(election.choices)} | {None: "spoilt"}
-            for weight in sorted({each.weight for each in papers}):
-                totals = Counter(fields[it.choice] for it in papers if it.weight == weight)
-                self._open("/paper/count", name=election.name, totals="yes")
-                given = {name: str(total) for name, total in totals.items()}
-                self._send(
-                    "/paper/totals", given, if_asked={"share": self._share(election, weight)}
-                )
-            return
-        keys = {it: str(at) for at, it in enumerate(election.choices, 1)} | {None: "/"}
-        for each in papers:
-            self._open("/paper/count", name=election.name)
-            asked = {"share": self._share(election, each.weight)}
-            asked["member"] = str(self.world.entry(each.member)["number"])
-            answer = {"answer0": keys[each.choice]}
-            if 'id="typing"' in self._html:
-                self._send("/paper/add", answer, if_asked=asked)
-            else:
-                self._send("/paper/add", button=answer | asked)
+            self._type_totals(election, papers)
+        else:
+            for paper in papers:
+                self._type_paper(election, paper)
+
+    def _type_totals(self, election, papers):
+        """Send one form of totals for each weight."""
+        fields = {choice: f"total{index}" for index, choice in enumerate(election.choices)}
+        fields[None] = "spoilt"
+        for weight in sorted({paper.weight for paper in papers}):
+            totals = Counter(fields[paper.choice] for paper in papers if paper.weight == weight)
+            self._open("/paper/count", name=election.name, totals="yes")
+            given = {name: str(total) for name, total in totals.items()}
+            self._send("/paper/totals", given, if_asked={"share": self._share(election, weight)})
+
+    def _type_paper(self, election, paper):
+        """Enter one paper: a choice is its number from 1, and "/" is a spoilt paper."""
+        key = "/" if paper.choice is None else str(election.choices.index(paper.choice) + 1)
+        answer = {"answer0": key}
+        self._open("/paper/count", name=election.name)
+        asked = {
+            "share": self._share(election, paper.weight),
+            "member": str(self.world.entry(paper.member)["number"]),
+        }
+        if 'id="typing"' in self._html:
+            self._send("/paper/add", answer, if_asked=asked)
+        else:  # the page has a button for each answer
+            self._send("/paper/add", button=answer | asked)
 
     def finish_paper(self, election, papers):
-        asked = dict(zip(("teller1", "teller2"), TELLERS, strict=True))
-        asked["missing"] = _tick(len(papers) < len(election.marks))
-        asked["compared"] = _tick(election.is_restored)
+        asked = {
+            "teller1": TELLERS[0],
+            "teller2": TELLERS[1],
+            "missing": _tick(len(papers) < len(election.marks)),
+            "compared": _tick(election.is_restored),
+        }
         self._open("/paper/summary", name=election.name)
         self._send("/paper/finish", if_asked=asked)
 
     # Meetings
 
     def create_meeting(self, meeting):
-        given = {"title": meeting.name, "max_proxies": str(MAX_PROXIES)}
-        given["paper"] = _tick(meeting.takes_paper)
-        rule = {"weighted": "yes" if meeting.weighted else "no"}
-        older = {} if self.world.club.has_electorates else {"codes": [], "audience": []}
+        given = {
+            "title": meeting.name,
+            "max_proxies": str(MAX_PROXIES),
+            "paper": _tick(meeting.takes_paper),
+        }
+        weighting = {"weighted": "yes" if meeting.weighted else "no"}
+        access = {"groups": meeting.groups}
+        if not self.world.club.has_electorates:
+            access |= {"codes": [], "audience": []}
         self._open("/meeting/settings")
-        self._send(
-            "/meeting/settings", given, if_asked=rule, button={"groups": meeting.groups} | older
-        )
+        self._send("/meeting/settings", given, if_asked=weighting, button=access)
         self._send("/meeting/begin")
         self._open("/meeting/secret", name=meeting.name)
         self._send("/meeting/secret")
 
     def check_in(self, meeting, people, *, present):
         self._open("/meeting/door", name=meeting.name)
-        for each in people:
-            number = self.world.entry(each)["number"]
+        for person in people:
+            number = self.world.entry(person)["number"]
             self._send("/meeting/check", button={"arrives" if present else "leaves": number})
 
     def give_proxy(self, meeting, member, holder):
@@ -380,13 +441,15 @@ class Desk(CommandLine):
 
     def accept_request(self, meeting, member, holder):
         self._open("/meeting/requests", name=meeting.name)
-        rows = re.findall(rf'value="({self.world.entry(member)["number"]}-\d+)"', self._html)
-        self._send("/meeting/requests", {"accept": rows} | dict.fromkeys(rows, holder.number))
+        number = self.world.entry(member)["number"]
+        request_ids = re.findall(rf'value="({number}-\d+)"', self._html)
+        holders = dict.fromkeys(request_ids, holder.number)
+        self._send("/meeting/requests", {"accept": request_ids} | holders)
 
     def show_link(self, meeting, guest):
         self._open("/meeting/door", name=meeting.name, q=guest.name)
         number = self.world.entry(guest)["number"]
-        self._send("/meeting/code", button={"member": number}, then=_PREVIEW)
+        self._send("/meeting/code", button={"member": number}, submit=_PREVIEW)
         return html.unescape(re.search(r"https://[^<\s]+code=[^<\s]+", self._html)[0])
 
     def revoke_proxy(self, meeting, member):
@@ -415,10 +478,13 @@ class Desk(CommandLine):
 
     def enter_hands(self, vote, totals):
         measure = "weights" if vote.weighted else "heads"
-        given = {f"{measure}{at}": self._share(vote, n) for at, n in enumerate(totals.values())}
+        given = {
+            f"{measure}{index}": self._share(vote, total)
+            for index, total in enumerate(totals.values())
+        }
         self._open("/meeting/hands", name=vote.meeting.name, vote=vote.name)
-        self._send("/meeting/hands", given, then=_PREVIEW)
-        [checked] = [own for _, _, own in self._page.buttons if "checked" in own]
+        self._send("/meeting/hands", given, submit=_PREVIEW)
+        [checked] = [fields for _, _, fields in self._page.buttons if "checked" in fields]
         self._send("/meeting/hands", button=checked)
 
     def repeat_vote(self, vote):

@@ -12,11 +12,16 @@ _DONE_ONCE = {
     *("check_in", "give_proxy", "revoke_proxy", "open_vote", "close_vote", "end_meeting"),
     *("mark", "count_papers", "finish_paper", "enter_hands"),
 }
-"""The others are meant to make one more of something each time."""
+"""The actions that have the same effect if done twice. The others make something new each time."""
+_OPTIONS_THAT_MAKE_MORE = ("is_namesake", "is_doubtful", "replace_code", "replace_codes")
+"""With one of these, even such an action makes another member or code each time."""
 
 
 class Pair:
-    """One of them may be refused. `first` does alone what must not be done twice."""
+    """An officer whose every action is a race, in which one of the two may be refused.
+
+    The officer `first` does alone what must not be done twice.
+    """
 
     def __init__(self, world, first):
         self._world = world
@@ -26,16 +31,14 @@ class Pair:
         return partial(self._act, name)
 
     def _act(self, name, *arguments, **options):
-        makes_more = ("is_namesake", "is_doubtful", "replace_code", "replace_codes")
-        if name not in _DONE_ONCE or any(map(options.get, makes_more)):
+        makes_more = any(options.get(option) for option in _OPTIONS_THAT_MAKE_MORE)
+        if name not in _DONE_ONCE or makes_more:
             return getattr(self._first, name)(*arguments, **options)
-        refusals = self._world.race(
-            *(
-                partial(getattr(each(self._world), name), *arguments, **options)
-                for each in (CommandLine, Desk)
-            )
-        )
+        at_command_line = partial(getattr(CommandLine(self._world), name), *arguments, **options)
+        at_desk = partial(getattr(Desk(self._world), name), *arguments, **options)
+        refusals = self._world.race(at_command_line, at_desk)
         if all(refusals):
             raise refusals[0]
-        assert name != "mark" or any(refusals), "both officers hand out a paper"
+        if name == "mark":
+            assert any(refusals), "both officers hand out a paper"
         return None

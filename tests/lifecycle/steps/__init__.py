@@ -48,6 +48,7 @@ FREQUENCIES = {
     recovery.back_up: 1,
     recovery.restore: 1,
 }
+"""How often a seed draws each step. Another number or order gives every seed another story."""
 SCRIPTED = (
     absence.call_for_proxies,
     absence.send_apologies,
@@ -59,4 +60,4 @@ SCRIPTED = (
     recovery.make_up,
 )
 """No seed draws these: the model knows their outcome only after certain other steps."""
-STEPS = {each.__name__: each for each in (members.found, *FREQUENCIES, *SCRIPTED, recovery.wind_up)}
+STEPS = {step.__name__: step for step in (members.found, *FREQUENCIES, *SCRIPTED, recovery.wind_up)}

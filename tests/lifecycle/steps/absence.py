@@ -2,6 +2,7 @@
 
 import re
 from datetime import timedelta
+from itertools import cycle
 
 from lifecycle.model import Meeting
 from lifecycle.officers.command_line import CommandLine
@@ -16,19 +17,19 @@ from support.pages.parsing import Reader
 
 def call_for_proxies(world, choose):
     """Plan a meeting with three votes, for everybody."""
-    groups = tuple(sorted({each.group for each in world.club.members}))
+    groups = tuple(sorted({member.group for member in world.club.members}))
     meeting = Meeting(f"agm{choose.key:0>5}", groups, world.club.has_weights(groups))
     CommandLine(world).plan_meeting(meeting)
     world.club.meeting = meeting
     terms = {"groups": groups, "weighted": meeting.weighted, "ends": world.now + timedelta(days=1)}
-    for place in range(3):
-        vote = draft(world, choose.about(place), "plain", meeting=meeting, **terms)
-        vote.id = f"item{place}of{choose.key}"
+    for position in range(3):
+        vote = draft(world, choose.about(position), "plain", meeting=meeting, **terms)
+        vote.id = f"item{position}of{choose.key}"
         world.officer.add_vote(vote, None)
         vote.name = world.installation.client.get_meeting(meeting.name).votes[-1].name
         meeting.agenda.append(vote)
     if choose.chance("a report", 0.3):
-        world.say("the agenda begins with a report")
+        world.log("the agenda begins with a report")
         world.installation.run("meeting", "add", meeting.name, "News", "--no-vote", "--position=1")
     invite(world, choose, meeting)
 
@@ -45,101 +46,135 @@ class Absentee:
         self.post()
 
     def post(self, **fields):
-        """Return the words of the answer."""
-        self.sent = form = {"code": self._code, "seen": self._seen, **fields}
-        self.page = Reader(
-            self._portal.post(self._path, data=form, headers={"Origin": PORTAL}).text
-        )
-        self._seen = [it for each in self.page.forms[:1] for it in each.fields.get("seen", ())]
+        """Send these fields, and return the words of the answer. `sent` keeps the whole form."""
+        self.sent = {"code": self._code, "seen": self._seen, **fields}
+        response = self._portal.post(self._path, data=self.sent, headers={"Origin": PORTAL})
+        self.page = Reader(response.text)
+        forms = self.page.forms
+        self._seen = list(forms[0].fields.get("seen", ())) if forms else []
         return " ".join(self.page.text.split())
 
     def send(self, holder, *choices):
-        """Name a holder, with the number of a choice, or "none", for the first items."""
+        """Name a holder, or "" for the chair, and give instructions for the first items.
+
+        Each of the `choices` is the index of a choice, or "none".
+        """
         form = self.page.forms[0]
-        given = {f"{it}q0": str(n) for it, n in zip(form.fields["item"], choices, strict=False)}
-        return self.post(
-            **form.filled(given | {"holder": holder, "chair": [] if holder else "yes"})
-        )
+        fields = {}
+        for item, choice in zip(form.fields["item"], choices, strict=False):
+            fields[f"{item}q0"] = str(choice)
+        fields["holder"] = holder
+        fields["chair"] = [] if holder else "yes"
+        return self.post(**form.filled(fields))
 
 
 def send_apologies(world, choose):
     """Seven members ask. Once the officer has decided, two of them lose their proxy again."""
     meeting = world.club.meeting
-    order = choose.shuffled("who", world.club.members)
-    wanted = dict(zip(order[3:10], order[:3] * 3, strict=False))
+    members = choose.shuffled("who", world.club.members)
+    holders = members[:3]
+    absentees = members[3:10]
     with portal_of(world.installation) as portal:
-        for member, holder in wanted.items():
-            own = choose.about(member.id)
-            given = {it.name: own.one(it.id, [0, 1, 2, "none"]) for it in meeting.agenda}
-            world.say(f"{member} names {holder}: {[*given.values()]}")
-            assert "We have your" in Absentee(world, portal, member).send(
-                holder.name, *given.values()
-            )
-            allowed = meeting.allows_proxy(member, holder)
-            if world.attempt(Desk(world).accept_request, meeting, member, holder, allowed=allowed):
-                meeting.proxies[member] = holder
-                meeting.instructions[member] = {it: n for it, n in given.items() if n != "none"}
-        leaving, robbed, *_ = choose.shuffled("second thoughts", meeting.proxies)
-        world.say(f"{leaving} withdraws, and the code of {robbed} is replaced")
-        assert "withdrawn" in Absentee(world, portal, leaving).post(withdraw="yes")
-    CommandLine(world).replace_code(meeting, robbed)
-    world.club.replace_code(meeting, robbed)
-    del meeting.proxies[leaving], meeting.proxies[robbed]
-    world.installation.browser.get(f"/meeting/requests?name={meeting.name}")  # ahead of its job
+        for member, holder in zip(absentees, cycle(holders)):
+            _request_proxy(world, choose.about(member.id), portal, member, holder)
+        withdrawing, recoded, *_ = choose.shuffled("second thoughts", meeting.proxies)
+        world.log(f"{withdrawing} withdraws, and the code of {recoded} is replaced")
+        assert "withdrawn" in Absentee(world, portal, withdrawing).post(withdraw="yes")
+    CommandLine(world).replace_code(meeting, recoded)
+    world.club.replace_code(meeting, recoded)
+    del meeting.proxies[withdrawing]
+    del meeting.proxies[recoded]
+    # This page ends the lapsed proxy at once, ahead of the desk's periodic job.
+    world.installation.browser.get(f"/meeting/requests?name={meeting.name}")
     catch_up(world, choose)
 
 
-def follow_instructions(world, choose):
-    """The second vote is amended. In the third a holder is excluded, and a member back."""
+def _request_proxy(world, choose, portal, member, holder):
+    """A member names a holder and gives instructions. The officer tries to accept that."""
     meeting = world.club.meeting
-    here = world.installation
+    choices = {vote.name: choose.pick(vote.id, [0, 1, 2, "none"]) for vote in meeting.agenda}
+    world.log(f"{member} names {holder}: {list(choices.values())}")
+    answer = Absentee(world, portal, member).send(holder.name, *choices.values())
+    assert "We have your" in answer
+    allowed = meeting.allows_proxy(member, holder)
+    if world.attempt(Desk(world).accept_request, meeting, member, holder, allowed=allowed):
+        meeting.proxies[member] = holder
+        meeting.instructions[member] = {
+            vote_name: choice for vote_name, choice in choices.items() if choice != "none"
+        }
+
+
+def follow_instructions(world, choose):
+    """Hold the three votes. The second is amended. Before the third, an absentee arrives.
+
+    The third also excludes a holder. The minutes must count the instructions that were followed.
+    """
+    meeting = world.club.meeting
+    installation = world.installation
     counts = []
-    plain, amended, last = meeting.agenda
-    here.run("meeting", "begin", meeting.name)
-    _arrive(world, meeting, [each for each in world.club.members if each not in meeting.proxies])
-    counts.append(_hold(world, choose, plain))
+    first, amended, last = meeting.agenda
+    installation.run("meeting", "begin", meeting.name)
+    _arrive(
+        world, meeting, [member for member in world.club.members if member not in meeting.proxies]
+    )
+    counts.append(_hold(world, choose, first))
     amended.id += "b"
-    here.run("meeting", "reword", meeting.name, amended.name, amended.id)
+    installation.run("meeting", "reword", meeting.name, amended.name, amended.id)
     counts.append(_hold(world, choose, amended, is_amended=True))
-    _arrive(world, meeting, [choose.one("comes", meeting.proxies)])
-    excluded = choose.one("excluded", meeting.proxies.values())
-    here.run("meeting", "reword", meeting.name, last.name, f"--exclude={excluded.number}")
+    _arrive(world, meeting, [choose.pick("comes", meeting.proxies)])
+    excluded = choose.pick("excluded", meeting.proxies.values())
+    installation.run("meeting", "reword", meeting.name, last.name, f"--exclude={excluded.number}")
     counts.append(_hold(world, choose, last, excluded))
-    world.say(f"ballots with instructions: {counts}")
+    world.log(f"ballots with instructions: {counts}")
     for minutes in read_minutes(world, meeting).values():
         stated = re.findall(r"ballots with instructions: ([1-9]\d*)", minutes)
-        assert stated == [str(each) for each in counts if each], f"the minutes count {stated}"
-    kept = read_requests(here.folder, here.client.get_meeting(meeting.name)).values()
-    assert not any(each.instructions for each in kept), "instructions outlive their vote"
+        assert stated == [str(count) for count in counts if count], f"the minutes count {stated}"
+    requests = read_requests(
+        installation.folder, installation.client.get_meeting(meeting.name)
+    ).values()
+    assert not any(request.instructions for request in requests), "instructions outlive their vote"
 
 
 def _arrive(world, meeting, people):
     world.officer.check_in(meeting, people, present=True)
-    for each in people:
-        meeting.arrive(each)
+    for person in people:
+        meeting.arrive(person)
 
 
 def _hold(world, choose, vote, excluded=None, *, is_amended=False):
+    """Hold a vote. Return the number of ballots that were cast as instructed."""
     meeting = vote.meeting
     vote.fixed = meeting.entitled(excluded)
     world.officer.open_vote(vote)
     world.club.elections.append(vote)
     world.settle()
+    holders = list(dict.fromkeys(meeting.proxies.values()))  # each once, in a fixed order
     with portal_of(world.installation) as portal:
-        for holder in dict.fromkeys(meeting.proxies.values()):
-            due = {
-                member: (vote.choices[meeting.instructions[member][vote.name]], weight)
-                for member, weight in vote.uncast(holder).items()
-                if member is not holder and vote.name in meeting.instructions[member]
-                if not is_amended
-            }
+        for holder in holders:
+            instructed = {} if is_amended else _instructed_ballots(vote, holder)
             cast = world.post.voter(holder, meeting).cast_as_instructed(portal, vote)
-            assert cast == len(due), f"{holder} has {len(due)} instructions, and follows {cast}"
-            vote.ballots |= due
+            assert cast == len(instructed), (
+                f"{holder} has {len(instructed)} instructions, and follows {cast}"
+            )
+            vote.ballots |= instructed
     followed = len(vote.ballots)
-    for holder in dict.fromkeys(meeting.proxies.values()):
-        choice = choose.about(holder.id).one(vote.id, vote.choices)
-        assert all(each() for each in world.post.voter(holder, meeting).fill_in(vote, choice))
-        vote.ballots |= {of: (choice, weight) for of, weight in vote.uncast(holder).items()}
+    for holder in holders:
+        choice = choose.about(holder.id).pick(vote.id, vote.choices)
+        ballots = world.post.voter(holder, meeting).fill_in(vote, choice)
+        assert all(cast_ballot() for cast_ballot in ballots)
+        for member, weight in vote.uncast(holder).items():
+            vote.ballots[member] = choice, weight
     bring_to_result(world, choose.about(vote.id), vote)
     return followed
+
+
+def _instructed_ballots(vote, holder):
+    """Return the choice and the weight of each ballot for which a holder has an instruction."""
+    ballots = {}
+    for member, weight in vote.uncast(holder).items():
+        if member is holder:
+            continue
+        instructions = vote.meeting.instructions[member]
+        if vote.name in instructions:
+            ballots[member] = vote.choices[instructions[vote.name]], weight
+    return ballots

@@ -3,7 +3,7 @@
 from datetime import timedelta
 
 from lifecycle.choices import NothingToDoError
-from lifecycle.installation import until
+from lifecycle.installation import wait_until
 
 NOTICE = "The election clock is ahead"
 LEAP = timedelta(days=40)
@@ -12,16 +12,16 @@ LEAP = timedelta(days=40)
 
 def wrong_clock(world, _choose):
     """The clock leaps ahead and is corrected. The officer then sets the cluster's clock back."""
-    if not world.club.open:
+    if not world.club.open_elections:
         raise NothingToDoError
-    world.say(f"the clock is {LEAP.days} days ahead, and ends {world.club.open}")
+    world.log(f"the clock is {LEAP.days} days ahead, and ends {world.club.open_elections}")
     world.clock.shift(LEAP)
     world.club.pass_time(world.now)
-    until(world.installation.is_ready, "the node trusts its clock")
+    wait_until(world.installation.is_ready, "the node trusts its clock")
     world.settle()
 
     world.clock.shift(-LEAP)
-    until(lambda: _desk_reports_it(world), "the desk reports the cluster's clock")
+    wait_until(lambda: _desk_reports_it(world), "the desk reports the cluster's clock")
     world.officer.set_clock_back()
     assert not _desk_reports_it(world), "the notice stays"
     world.settle()

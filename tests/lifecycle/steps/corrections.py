@@ -1,6 +1,8 @@
-"""Cures for mistakes, in stories whose elections and meetings have their own electorates."""
+"""Corrections during a vote, in stories whose elections and meetings have their own electorates."""
 
-from lifecycle.installation import until
+from collections import Counter
+
+from lifecycle.installation import wait_until
 from lifecycle.model import LATECOMERS
 from lifecycle.officers.command_line import CommandLine
 from support.services.mail_server import text_of
@@ -8,7 +10,7 @@ from support.services.mail_server import text_of
 
 def admit_latecomers(world, choose):
     """Add most of the members whom a running election lacks."""
-    for election in (each for each in world.club.open if not each.meeting):
+    for election in world.club.open_outside_meetings:
         for person in world.club.members:
             is_missing = person.group in election.groups and person not in election.fixed
             if is_missing and choose.about(f"{election.id}/{person.id}").chance("admitted", 0.7):
@@ -16,7 +18,7 @@ def admit_latecomers(world, choose):
 
 
 def _admit(world, election, person):
-    world.say(f"{person} was forgotten in {election}")
+    world.log(f"{person} was forgotten in {election}")
     world.invariants.check_members()  # the officer looks them up
     weights = {weight for _, weight in election.fixed.values()}
     is_rare = election.is_sealed and election.weighted and person.weight not in weights
@@ -29,9 +31,9 @@ def _admit(world, election, person):
 def replace_code(world, choose):
     """A code has gone to the wrong person. If it has voted, the member disputes that ballot."""
     club = world.club
-    occasion = choose.one("which", club.occasions)
-    person = choose.one("whose", filter(occasion.rights, club.members))
-    world.say(f"for {person} in {occasion}")
+    occasion = choose.pick("which", club.occasions)
+    person = choose.pick("whose", filter(occasion.rights, club.members))
+    world.log(f"for {person} in {occasion}")
     allowed = occasion.allows_new_code(person)
     # Where the desk cannot see that this code has voted, it goes on to replace the others.
     officer = world.officer if allowed or not occasion.is_sealed else CommandLine(world)
@@ -41,24 +43,34 @@ def replace_code(world, choose):
         else:
             club.replace_code(occasion, person)
     elif person not in occasion.disputed:
-        world.say("the ballot is disputed")
+        world.log("the ballot is disputed")
         world.officer.dispute(occasion, person)
         occasion.disputed.add(person)
 
 
 def post_notice(world, choose):
-    election = choose.one("which", [each for each in world.club.open if not each.meeting])
+    """Post a notice while somebody has filled in a ballot, which must then be refused."""
+    election = choose.pick("which", world.club.open_outside_meetings)
     notice = f"Read <b>{choose.key}</b> & no more."
-    world.say(f"a notice on {election}")
-    voters = (world.post.voter_in(it, election) for it in world.club.members if election.uncast(it))
-    voter = next(filter(None, voters), None)
+    world.log(f"a notice on {election}")
+    voter = _first_who_can_vote(world, election)
     ballots = voter.fill_in(election, election.choices[0]) if voter else ()
     world.officer.post_notice(election, notice)
     election.notices.append(notice)
     if ballots:
-        until(lambda: notice in voter.notices(election), "the voting site has the notice")
+        wait_until(lambda: notice in voter.notices(election), "the voting site has the notice")
         assert not any(cast() for cast in ballots), "a ballot is cast without the notice"
     _tell_voters(world, election, notice)
+
+
+def _first_who_can_vote(world, election):
+    """Return the browser of a member who has a link and an uncast ballot, or None."""
+    for member in world.club.members:
+        if election.uncast(member):
+            voter = world.post.voter_in(member, election)
+            if voter:
+                return voter
+    return None
 
 
 def withdraw_candidate(world, election, name, member):
@@ -67,14 +79,16 @@ def withdraw_candidate(world, election, name, member):
     [cast] = voter.fill_in(election, name)
     world.officer.withdraw_candidate(election, name)
     election.withdrawn.append(name)
-    until(lambda: voter.sees_withdrawal(election), "the voting site has the withdrawal")
+    wait_until(lambda: voter.sees_withdrawal(election), "the voting site has the withdrawal")
     assert not cast(), "a ballot is cast without the withdrawal"
     _tell_voters(world, election, f"{name} has withdrawn")
 
 
 def _tell_voters(world, election, notice):
-    due = [*filter(world.post.reaches, filter(election.rights, world.club.people))]
-    for readers in (due, []):
+    """Mail a correction twice. Every voter must get the first mail, and nobody a second."""
+    entitled = [person for person in world.club.people if election.rights(person)]
+    reachable = [person for person in entitled if world.post.reaches(person)]
+    for expected in (reachable, []):
         world.officer.mail(election, "correction")
-        told = [person for person, mail in world.post.deliver() if notice in text_of(mail)]
-        assert sorted(told, key=id) == sorted(readers, key=id), f"{told} hear of the notice"
+        readers = [person for person, mail in world.post.deliver() if notice in text_of(mail)]
+        assert Counter(readers) == Counter(expected), f"{readers} hear of the notice"

@@ -1,5 +1,6 @@
 """Invitations and reminders, and mail that is refused."""
 
+from collections import Counter
 from contextlib import suppress
 
 from lifecycle.installation import RefusedError
@@ -9,7 +10,7 @@ from lifecycle.steps.sign_in import sign_in_to
 
 def _uninvited(world, occasion):
     entitled = filter(occasion.rights, world.club.members)
-    return [each for each in entitled if not world.post.voter(each, occasion)]
+    return [member for member in entitled if not world.post.voter(member, occasion)]
 
 
 def invite(world, choose, occasion):
@@ -18,12 +19,7 @@ def invite(world, choose, occasion):
     if world.provider:
         sign_in_to(world, occasion)
     if choose.chance("outage", 0.1):
-        world.say("the mail server refuses the sender for a while")
-        taken = choose.one("mails before the outage", range(4))
-        post.server.script["MAIL", ""] = [None] * taken + ["550 5.7.1 sender blocked"] * 100
-        with suppress(RefusedError):
-            world.officer.mail(occasion, "invitation")
-        post.server.script["MAIL", ""] = []
+        _invite_during_outage(world, choose, occasion)
     world.officer.mail(occasion, "invitation")
     post.deliver()
     missed = _uninvited(world, occasion)
@@ -34,45 +30,55 @@ def invite(world, choose, occasion):
     assert not missed, f"no letter invites {missed} to {occasion}"
 
 
+def _invite_during_outage(world, choose, occasion):
+    script = world.post.server.script
+    world.log("the mail server refuses the sender for a while")
+    accepted = choose.pick("mails before the outage", range(4))
+    script["MAIL", ""] = [None] * accepted + ["550 5.7.1 sender blocked"] * 100
+    with suppress(RefusedError):
+        world.officer.mail(occasion, "invitation")
+    script["MAIL", ""] = []
+
+
 def catch_up(world, choose):
     """Invite again after a change of members: where somebody lacks a link, or just in case."""
     if world.club.has_electorates:
         admit_latecomers(world, choose)
     world.post.deliver()
-    for each in world.club.occasions:
-        if _uninvited(world, each) or choose.chance(f"invite to {each}", 0.4):
-            invite(world, choose, each)
+    for occasion in world.club.occasions:
+        if _uninvited(world, occasion) or choose.chance(f"invite to {occasion}", 0.4):
+            invite(world, choose, occasion)
 
 
 def close_mailbox(world, choose):
-    person = choose.one("whose", filter(world.post.reaches, world.club.members))
-    world.say(f"of {person}")
+    person = choose.pick("whose", filter(world.post.reaches, world.club.members))
+    world.log(f"of {person}")
     world.post.close_mailbox(person.email)
 
 
 def remind(world, choose):
-    election = choose.one(
-        "which", [it for it in world.club.open if not it.meeting and not it.is_reminded]
-    )
-    world.say(f"of {election}")
+    unreminded = [
+        election for election in world.club.open_outside_meetings if not election.is_reminded
+    ]
+    election = choose.pick("which", unreminded)
+    world.log(f"of {election}")
     world.officer.mail(election, "reminder")
     election.is_reminded = True
-    is_hidden = election.is_sealed and not election.officers_see_voters
-    is_due = election.rights if is_hidden else election.uncast
-    online = (each for each in world.club.people if each not in election.marks)
-    due = [each for each in online if is_due(each) and world.post.reaches(each)]
+    expected = world.post.online_voters(election)
+    # Officers who cannot see who has voted remind everybody.
+    if not election.is_sealed or election.officers_see_voters:
+        expected = [person for person in expected if election.uncast(person)]
     reminded = [person for person, _ in world.post.deliver()]
-    assert sorted(reminded, key=id) == sorted(due, key=id), (
-        f"{reminded} are reminded, and not {due}"
-    )
+    assert Counter(reminded) == Counter(expected), f"{reminded} are reminded, and not {expected}"
 
 
 def resend(world, choose):
     club = world.club
     post = world.post
-    occasion = choose.one("which", club.occasions)
-    person = choose.one("who", filter(post.reaches, filter(occasion.rights, club.members)))
-    world.say(f"{person} has lost the invitation to {occasion}")
+    occasion = choose.pick("which", club.occasions)
+    entitled = [member for member in club.members if occasion.rights(member)]
+    person = choose.pick("who", filter(post.reaches, entitled))
+    world.log(f"{person} has lost the invitation to {occasion}")
     club.mailed.discard((occasion.name, world.code_of(person, occasion), person.email))
     world.officer.resend(occasion, person)
     readers = [reader for reader, _ in post.deliver()]
@@ -80,15 +86,16 @@ def resend(world, choose):
 
 
 def fresh_codes(world, choose):
-    """Elections with their own codes need none. They get a notice instead."""
+    """Invite with new lasting codes. A club with electorates has none, and posts a notice."""
     club = world.club
     if club.has_electorates:
         post_notice(world, choose)
         return
-    occasion = choose.one("which", club.occasions)
-    world.say(f"for {occasion}")
-    allowed = not club.freezes and {*club.occasions, *club.open} == {occasion}
+    occasion = choose.pick("which", club.occasions)
+    world.log(f"for {occasion}")
+    is_only_occasion = {*club.occasions, *club.open_elections} == {occasion}
+    allowed = is_only_occasion and not club.freezing_elections
     if world.attempt(world.officer.invite_with_fresh_codes, occasion, allowed=allowed):
-        for each in filter(occasion.rights, club.members):
-            world.issue_code(each)
+        for member in filter(occasion.rights, club.members):
+            world.issue_code(member)
         catch_up(world, choose)

@@ -6,46 +6,57 @@ from datetime import timedelta
 from lifecycle.choices import NothingToDoError
 from lifecycle.model import GUESTS, Meeting, Person
 from lifecycle.results import check_minutes
-from lifecycle.steps.elections import bring_to_result, describe, draft, groups, turn_out
+from lifecycle.steps.elections import bring_to_result, choose_groups, describe, draft, turn_out
 from lifecycle.steps.mail import invite
 
 _WAYS = "phones", "roll call", "hands", "hands instead"
 """How a vote that is not secret is taken."""
 
 
-def _meeting(world):
+def _current_meeting(world):
     """Return the meeting in progress, and its members."""
-    if not (meeting := world.club.meeting):
+    meeting = world.club.meeting
+    if not meeting:
         raise NothingToDoError
     return meeting, list(filter(meeting.rights, world.club.members))
 
 
 def call_meeting(world, choose):
+    """Begin a meeting. One member gives a proxy, one may send a guest, and the others come."""
     club = world.club
-    attending = groups(world, choose)
+    attending = choose_groups(world, choose)
     if club.meeting:
         raise NothingToDoError
     weighted = club.has_weights(attending) and choose.chance("weighted", 0.7)
     meeting = Meeting(f"agm{choose.key:0>5}", attending, weighted)
     meeting.takes_paper = club.has_offline_votes and choose.chance("paper", 0.8)
-    world.say(
-        f"{meeting} for {' and '.join(attending)}, {'by weight' if weighted else 'one vote each'}"
-    )
+    weighting = "by weight" if weighted else "one vote each"
+    world.log(f"{meeting} for {' and '.join(attending)}, {weighting}")
     world.officer.create_meeting(meeting)
     club.meeting = meeting
     invite(world, choose, meeting)
-    order = choose.shuffled("absent", _meeting(world)[1])
-    _give_proxy(world, meeting, order[0], order[-1])
-    _move(world, choose, meeting, order[2:], present=True)
+    _, members = _current_meeting(world)
+    members = choose.shuffled("absent", members)
+    represented, absent, *arriving = members
+    _give_proxy(world, meeting, represented, holder=members[-1])
+    _check_in_or_out(world, choose, meeting, arriving, present=True)
     if club.has_offline_votes and choose.chance("a guest", 0.7):
-        welcome_guest(world, meeting, order[1], f"Gus Guest{choose.key}")
-        _move(world, choose, meeting, meeting.guests, present=True)
+        welcome_guest(world, meeting, absent, f"Gus Guest{choose.key}")
+        _check_in_or_out(world, choose, meeting, meeting.guests, present=True)
 
 
 def welcome_guest(world, meeting, member, name):
     """Give a proxy to somebody who is no member, and hand them their link."""
-    guest = Person(f"{meeting}/{name}", name, "", name, GUESTS, 0, next(world.serial))
-    world.say(f"{member} gives the guest {name} a proxy")
+    guest = Person(
+        id=f"{meeting}/{name}",
+        name=name,
+        email="",
+        number=name,  # officers name a guest where they give a member's number
+        group=GUESTS,
+        weight=0,
+        code=next(world.serial),
+    )
+    world.log(f"{member} gives the guest {name} a proxy")
     world.officer.give_proxy(meeting, member, guest)
     meeting.guests.append(guest)
     meeting.proxies[member] = guest
@@ -54,79 +65,80 @@ def welcome_guest(world, meeting, member, name):
     return guest
 
 
-def _move(world, choose, meeting, people, *, present):
+def _check_in_or_out(world, choose, meeting, people, *, present):
     """Check people in or out, at the door or on their phones."""
-    at_door = [each for each in people if choose.about(each.id).chance("at the door", 0.25)]
+    at_door = [person for person in people if choose.about(person.id).chance("at the door", 0.25)]
     if at_door:
         world.officer.check_in(meeting, at_door, present=present)
-    for each in people:
-        if each not in at_door:
-            assert world.post.voter(each, meeting if world.club.has_electorates else None).check_in(
-                meeting, present=present
-            ), f"{each} cannot check in or out"
-        (meeting.arrive if present else meeting.present.discard)(each)
+    for person in people:
+        if person not in at_door:
+            occasion = meeting if world.club.has_electorates else None
+            voter = world.post.voter(person, occasion)
+            assert voter.check_in(meeting, present=present), f"{person} cannot check in or out"
+        if present:
+            meeting.arrive(person)
+        else:
+            meeting.present.discard(person)
 
 
 def come_and_go(world, choose):
-    meeting, members = _meeting(world)
-    order = choose.shuffled("who", members + meeting.guests)
-    coming = [each for each in order if each not in meeting.present][:1]
-    going = [each for each in order if each in meeting.present][: choose.one("go", range(3))]
-    world.say(f"come: {coming}; go: {going}")
-    _move(world, choose, meeting, coming, present=True)
-    _move(world, choose, meeting, going, present=False)
+    meeting, members = _current_meeting(world)
+    people = choose.shuffled("who", members + meeting.guests)
+    outside = [person for person in people if person not in meeting.present]
+    inside = [person for person in people if person in meeting.present]
+    coming = outside[:1]
+    going = inside[: choose.pick("go", range(3))]
+    world.log(f"come: {coming}; go: {going}")
+    _check_in_or_out(world, choose, meeting, coming, present=True)
+    _check_in_or_out(world, choose, meeting, going, present=False)
 
 
 def _give_proxy(world, meeting, member, holder):
-    world.say(f"{member} gives {holder} a proxy")
+    world.log(f"{member} gives {holder} a proxy")
     allowed = meeting.allows_proxy(member, holder) or meeting.proxies.get(member) is holder
     if world.attempt(world.officer.give_proxy, meeting, member, holder, allowed=allowed):
         meeting.proxies[member] = holder
 
 
 def proxy(world, choose):
-    meeting, members = _meeting(world)
-    givers = [each for each in members if each in meeting.proxies]
+    """A member revokes their proxy, or tries to give one."""
+    meeting, members = _current_meeting(world)
+    givers = [member for member in members if member in meeting.proxies]
     if givers and choose.chance("revoke", 0.25):
-        member = choose.one("whose", givers)
-        world.say(f"{member} revokes theirs")
+        member = choose.pick("whose", givers)
+        world.log(f"{member} revokes theirs")
         world.officer.revoke_proxy(meeting, member)
         del meeting.proxies[member]
         return
     member, *others = choose.shuffled("who", members)
     others += meeting.guests
-    holders = [it for it in others if it in meeting.proxies.values() and choose.chance("popular")]
-    _give_proxy(world, meeting, member, (holders or others)[0])
+    holders = [person for person in others if person in meeting.proxies.values()]
+    holder = holders[0] if holders and choose.chance("popular") else others[0]
+    _give_proxy(world, meeting, member, holder)
     if member in meeting.present and choose.chance("leaves", 0.8):
-        _move(world, choose, meeting, [member], present=False)
+        _check_in_or_out(world, choose, meeting, [member], present=False)
 
 
 def _finish_vote(world, choose):
-    for each in world.club.open:
-        if each.meeting:
-            bring_to_result(world, choose, each)
+    for vote in world.club.open_elections:
+        if vote.meeting:
+            bring_to_result(world, choose, vote)
 
 
 def put_to_vote(world, choose):
-    meeting, members = _meeting(world)
+    """Add a vote to the agenda, and hold it in one of the `_WAYS`."""
+    meeting, members = _current_meeting(world)
     _finish_vote(world, choose)
-    has_weights = world.club.has_weights(meeting.groups)
-    weighted = meeting.weighted != (has_weights and choose.chance("override", 0.2))
-    kind = choose.one("kind", ["plain", "secret"])
-    ends = world.now + timedelta(days=1)
-    vote = draft(
-        world, choose, kind, groups=meeting.groups, weighted=weighted, ends=ends, meeting=meeting
-    )
-    vote.counts_every_ballot &= has_weights
-    is_open = world.club.has_offline_votes and not vote.is_sealed
-    way = choose.one("way", _WAYS) if is_open else "phones"
+    vote = _draft_vote(world, choose, meeting)
+    has_other_ways = world.club.has_offline_votes and not vote.is_sealed
+    way = choose.pick("way", _WAYS) if has_other_ways else "phones"
     vote.is_roll_call = way == "roll call"
-    excluded = choose.one("excluded", members) if choose.chance("excludes", 0.25) else None
+    excluded = choose.pick("excluded", members) if choose.chance("excludes", 0.25) else None
     vote.fixed = meeting.entitled(excluded)
-    world.say(describe(vote) + f", without {excluded}" * bool(excluded))
+    exclusion = f", without {excluded}" if excluded else ""
+    world.log(describe(vote) + exclusion)
     world.officer.add_vote(vote, excluded)
-    agenda = world.installation.client.get_meeting(meeting.name).votes
-    [vote.name] = [each.name for each in agenda if each.draft.title == vote.id]
+    look_up_name(world, vote)
     allowed = vote.can_open and (meeting.has_key or not vote.is_sealed)
     if way == "hands" and allowed:
         _show_hands(world, choose, vote)
@@ -139,6 +151,27 @@ def put_to_vote(world, choose):
         _repeat(world, choose.about("repeat"), vote)
 
 
+def _draft_vote(world, choose, meeting):
+    has_weights = world.club.has_weights(meeting.groups)
+    weighted = meeting.weighted
+    if has_weights and choose.chance("override", 0.2):
+        weighted = not weighted
+    kind = choose.pick("kind", ["plain", "secret"])
+    ends = world.now + timedelta(days=1)
+    vote = draft(
+        world, choose, kind, groups=meeting.groups, weighted=weighted, ends=ends, meeting=meeting
+    )
+    if not has_weights:
+        vote.counts_every_ballot = False
+    return vote
+
+
+def look_up_name(world, vote):
+    """Give a vote the name that it has got on the product's agenda."""
+    agenda = world.installation.client.get_meeting(vote.meeting.name).votes
+    [vote.name] = [item.name for item in agenda if item.draft.title == vote.id]
+
+
 def _hands_instead(world, choose, vote):
     """The network fails during a vote. Return the one that has the totals."""
     world.club.elections.append(vote)
@@ -148,24 +181,36 @@ def _hands_instead(world, choose, vote):
 
 
 def _show_hands(world, choose, vote):
-    raised = {
-        of: (own.one("choice", vote.choices), weight)
-        for of, (_, weight) in vote.fixed.items()
-        if (own := choose.about(f"hand/{of.id}")).chance("raised", 0.8)
-    } or {of: (vote.choices[0], weight) for of, (_, weight) in vote.fixed.items()}
+    """Enter a show of hands, and return the vote that has it."""
+    raised = _raise_hands(choose, vote)
     totals, _ = replace(vote, ballots=raised).count()
     if choose.chance("too many hands", 0.4):
-        entitled = sum(weight if vote.weighted else 1 for _, weight in vote.fixed.values())
-        first = vote.choices[0]
-        excess = entitled + 1 - sum(totals.values())
-        world.say("the chair enters one hand too many")
-        too_many = totals | {first: totals[first] + excess}
-        world.attempt(world.officer.enter_hands, vote, too_many, allowed=False)
-    world.say(f"hands in {vote}: {totals}")
+        _enter_one_hand_too_many(world, vote, totals)
+    world.log(f"hands in {vote}: {totals}")
     world.in_own_words(choose, "the total", lambda: world.officer.enter_hands(vote, totals))
     if vote.ballots or vote.marks:
-        world.say("its ballots are annulled")
+        world.log("its ballots are annulled")
     return note_hands(world, vote, raised)
+
+
+def _raise_hands(choose, vote):
+    """Return the choice and the weight of each raised hand, by member. There is at least one."""
+    raised = {}
+    for member, (_, weight) in vote.fixed.items():
+        personal = choose.about(f"hand/{member.id}")
+        if personal.chance("raised", 0.8):
+            raised[member] = personal.pick("choice", vote.choices), weight
+    if raised:
+        return raised
+    return {member: (vote.choices[0], weight) for member, (_, weight) in vote.fixed.items()}
+
+
+def _enter_one_hand_too_many(world, vote, totals):
+    entitled = sum(vote.counted_weight(weight) for _, weight in vote.fixed.values())
+    too_many = dict(totals)
+    too_many[vote.choices[0]] += entitled + 1 - sum(totals.values())
+    world.log("the chair enters one hand too many")
+    world.attempt(world.officer.enter_hands, vote, too_many, allowed=False)
 
 
 def note_hands(world, vote, raised):
@@ -174,7 +219,10 @@ def note_hands(world, vote, raised):
     held.paper_days = 0
     held.is_by_hands = True
     if vote.ballots or vote.marks:
-        held.name, vote.id, vote.stage = f"{vote.name}-hands", f"{vote.id} (annulled)", "annulled"
+        # The product annuls a vote that has ballots, and keeps the hands in a copy of it.
+        held.name = f"{vote.name}-hands"
+        vote.id = f"{vote.id} (annulled)"
+        vote.stage = "annulled"
     elif vote in world.club.elections:
         world.club.elections.remove(vote)
     world.club.elections.append(held)
@@ -193,20 +241,30 @@ def _hold(world, choose, vote):
 def _repeat(world, choose, vote):
     world.officer.repeat_vote(vote)
     name = world.installation.client.get_meeting(vote.meeting.name).current.name
-    anew = {"ballots": {}, "announced": {}, "marks": {}, "uncounted": {}, "is_by_hands": False}
-    anew |= {"paper_days": int(vote.meeting.takes_paper), "is_restored": False}
-    again = replace(vote, id=f"Repeat: {vote.id}", name=name, stage="open", **anew)
-    _hold(world, choose, again)
+    repeated = replace(
+        vote,
+        id=f"Repeat: {vote.id}",
+        name=name,
+        stage="open",
+        ballots={},
+        announced={},
+        marks={},
+        uncounted={},
+        paper_days=1 if vote.meeting.takes_paper else 0,
+        is_by_hands=False,
+        is_restored=False,
+    )
+    _hold(world, choose, repeated)
 
 
 def end_meeting(world, choose):
-    meeting, _ = _meeting(world)
+    meeting, _ = _current_meeting(world)
     _finish_vote(world, choose)
     world.officer.end_meeting(meeting)
     world.club.meeting = None
     world.club.past_meetings.append(meeting)
-    votes = [each for each in world.club.elections if each.meeting is meeting and each.has_result]
-    for each in votes:
-        each.stage = "final" if each.is_sealed else "published"
+    votes = [vote for vote in world.club.elections if vote.meeting is meeting and vote.has_result]
+    for vote in votes:
+        vote.stage = "final" if vote.is_sealed else "published"
     world.settle()
     check_minutes(world, meeting, votes)

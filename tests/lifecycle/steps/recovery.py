@@ -2,12 +2,13 @@
 
 import os
 import shutil
+from collections import Counter
 from copy import deepcopy
 from dataclasses import replace
 from datetime import UTC, datetime, timedelta
 
 from lifecycle.choices import NothingToDoError
-from lifecycle.model import Election
+from lifecycle.model import Election, personal_ballots
 from lifecycle.officers.desk import Desk
 from lifecycle.steps.elections import begin_voting, bring_to_result, describe, turn_out, uncounted
 from lifecycle.steps.mail import catch_up
@@ -23,19 +24,20 @@ MORE_TIME = timedelta(days=2)
 
 
 def back_up(world, _choose):
-    made = world.installation.ask(
-        "backups", "run", world.drawer / "backups", "--once", "--desk-folder=."
+    backup = world.installation.run_json(
+        "backups", "run", world.scratch / "backups", "--once", "--desk-folder=."
     )
-    world.backup = made["file"], deepcopy((world.club, world.entries))
-    world.invariants.check_backup(made["file"])
+    world.backup = backup["file"], deepcopy((world.club, world.entries))
+    world.invariants.check_backup(backup["file"])
 
 
 def back_up_off_site(world, choose):
-    """The machine's own backups are then lost with it."""
-    os.environ[ENVIRONMENT] = world.enter_context(webdav_server(world.drawer / "target")).url
+    """Back up to a WebDAV server, and lose the backups on the machine itself."""
+    os.environ[ENVIRONMENT] = world.enter_context(webdav_server(world.scratch / "target")).url
     back_up(world, choose)
-    shutil.rmtree(world.drawer / "backups")
-    world.backup = "off-site", world.backup[1]
+    shutil.rmtree(world.scratch / "backups")
+    _, snapshot = world.backup
+    world.backup = "off-site", snapshot
 
 
 def restore_with_more_time(world, choose):
@@ -43,71 +45,100 @@ def restore_with_more_time(world, choose):
 
 
 def restore(world, choose, *options):
+    """Lose the whole installation, and restore the latest backup. The model goes back with it."""
     if not world.backup or choose.chance("just backed up", 0.3):
-        world.say("a backup was made just before")
+        world.log("a backup was made just before")
         back_up(world, choose)
-    (file, then), lost = world.backup, world.installation
-    later = {each.id: each for each in world.club.elections}
+    file, snapshot = world.backup
+    lost_elections = {election.id: election for election in world.club.elections}
+    _replace_installation(world, file, options)
+    world.club, world.entries = deepcopy(snapshot)
+    world.club.restore(world.now, _open_until(world) if options else None)
+    assert NOTICE in world.installation.browser.get("/").text, (
+        "the desk does not report the restore"
+    )
+    world.lost_keys |= {election.name for election in world.club.elections}
+    world.invariants.check()
+    _resume_sealed_elections(world, lost_elections)
+    catch_up(world, choose)
+    mark_again(world, lost_elections)
+
+
+def _replace_installation(world, backup_file, options):
+    lost = world.installation
     lost.close()
-    world.installation = new = world.new_installation()
+    restored = world.new_installation()
+    world.installation = restored
     key = lost.cluster / "backup.key"
-    new.start("restore", f"--key={key}", f"--desk-folder={new.folder}", *options, file)
+    restored.start(
+        "restore", f"--key={key}", f"--desk-folder={restored.folder}", *options, backup_file
+    )
     shutil.rmtree(lost.folder)
     if world.is_shared:
-        assert new.ask("desk", "status")["state"] == "restored", "the restored office is in service"
-        new.run("desk", "resume")
-    world.club, world.entries = deepcopy(then)
-    world.club.restore(world.now, _open_until(world) if options else None)
-    assert NOTICE in new.browser.get("/").text, "the desk does not report the restore"
-    world.lost_keys |= {each.name for each in world.club.elections}
-    world.invariants.check()
+        status = restored.run_json("desk", "status")
+        assert status["state"] == "restored", "the restored office is in service"
+        restored.run("desk", "resume")
+
+
+def _resume_sealed_elections(world, lost_elections):
+    """Resume those that a restore holds. A saved record brings back a stage after the backup."""
     held = [
-        it for it in world.club.elections if it.is_sealed and it.stage in {"closed", "published"}
+        election
+        for election in world.club.elections
+        if election.is_sealed and election.stage in {"closed", "published"}
     ]
-    if held:
-        advanced = [each for each in held if later[each.id].stage != each.stage]
-        world.say(f"resume {held}, with the saved records of {advanced}")
-        world.officer.resume(
-            [world.kept(each, f"{later[each.id].stage}.qrecord") for each in advanced]
-        )
-        for each in advanced:
-            each.stage, each.announced = later[each.id].stage, later[each.id].announced
-    catch_up(world, choose)
-    mark_again(world, later)
+    if not held:
+        return
+    advanced = [
+        election for election in held if lost_elections[election.id].stage != election.stage
+    ]
+    world.log(f"resume {held}, with the saved records of {advanced}")
+    records = [
+        world.kept_file(election, f"{lost_elections[election.id].stage}.qrecord")
+        for election in advanced
+    ]
+    world.officer.resume(records)
+    for election in advanced:
+        election.stage = lost_elections[election.id].stage
+        election.announced = lost_elections[election.id].announced
 
 
 def _open_until(world):
     """Return the end that the restore has set, which is a whole minute."""
-    [row, *_] = (
-        it for it in world.installation.client.read_audit_log().actions[::-1] if it.what == "extend"
-    )
-    ends = datetime.fromtimestamp(row.object["ends"] / 1e6, UTC)
+    actions = world.installation.client.read_audit_log().actions
+    extensions = [action for action in actions if action.what == "extend"]
+    ends_us = extensions[-1].object["ends"]
+    ends = datetime.fromtimestamp(ends_us / 1e6, UTC)
     assert abs(ends - world.now - MORE_TIME) < timedelta(minutes=2), f"voting ends at {ends}"
     return ends
 
 
 def make_up(world, choose):
     """Do what the desk asks for after a restore. Then everybody votes who can."""
-    if not (hit := [each for each in world.club.elections if each.is_hit]):
+    affected = [election for election in world.club.elections if election.needs_making_up]
+    if not affected:
         raise NothingToDoError
-    for each in hit:
-        (_tell if each.stage == "open" else _hold_again)(world, choose, each)
-        each.is_hit = False
+    for election in affected:
+        if election.stage == "open":
+            _extend_and_inform(world, choose, election)
+        else:
+            _hold_again(world, choose, election)
+        election.needs_making_up = False
     Desk(world).settle_restore()
     assert NOTICE not in world.installation.browser.get("/").text, "the notice stays"
 
 
-def _tell(world, choose, election):
+def _extend_and_inform(world, choose, election):
     election.ends = election.ends.replace(second=0, microsecond=0) + timedelta(days=1)
-    world.say(f"{election} gets a day more, and its members are told")
+    world.log(f"{election} gets a day more, and its members are told")
     world.officer.extend(election, election.ends)
     world.post.deliver()
-    for _ in range(2):
+    for _ in range(2):  # the second time must mail nobody
         world.officer.mail(election, "restore")
     mails = world.post.deliver()
-    online = (each for each in world.club.people if each not in election.marks)
-    due = sorted(filter(world.post.reaches, filter(election.rights, online)), key=id)
-    assert sorted((person for person, _ in mails), key=id) == due, f"not just {due} are told once"
+    readers = [person for person, _ in mails]
+    expected = world.post.online_voters(election)
+    assert Counter(readers) == Counter(expected), f"not just {expected} are told once"
     for person, mail in mails:
         if person.language:
             assert format_time(election.ends, person.language) in text_of(mail), "another end"
@@ -118,6 +149,7 @@ def _tell(world, choose, election):
 
 
 def _hold_again(world, choose, first):
+    """Hold an election again under the same rules, since it has ended without the lost ballots."""
     client = world.installation.client
     club = world.club
     if not first.is_sealed:
@@ -126,16 +158,26 @@ def _hold_again(world, choose, first):
         result = world.read_site(f"/result?name={first.name}", first)
         assert "were restored" in str(result), f"the result of {first} does not state the restore"
     name = f"Repeat: {first.name}" if first.is_sealed else f"repeat-{first.name}"
-    kept = ("kind", "choices", "groups", "weighted", "counts_every_ballot", "ends")
-    kept += ("has_electorate", "officers_see_voters", "paper_days")
-    repeat = Election(id=name, name=name, **{it: getattr(first, it) for it in kept})
+    repeat = Election(
+        id=name,
+        name=name,
+        kind=first.kind,
+        choices=first.choices,
+        groups=first.groups,
+        weighted=first.weighted,
+        counts_every_ballot=first.counts_every_ballot,
+        ends=first.ends,
+        has_electorate=first.has_electorate,
+        officers_see_voters=first.officers_see_voters,
+        paper_days=first.paper_days,
+    )
     if first.fixed is not None:
-        repeat.fixed = {it: (it, it.weight) for it in club.members if it.group in first.groups}
-    world.say(f"held again as {describe(repeat)}")
+        repeat.fixed = personal_ballots(club.members, first.groups)
+    world.log(f"held again as {describe(repeat)}")
     Desk(world).hold_again(first, repeat)
-    before, after = (client.get_election_details(each.name) for each in (first, repeat))
-    own = {"title": "", "opens_us": 0, "ends_us": 1}
-    assert replace(after.definition, **own) == replace(before.definition, **own), "other rules"
+    before = client.get_election_details(first.name)
+    after = client.get_election_details(repeat.name)
+    assert _rules_of(after.definition) == _rules_of(before.definition), "other rules"
     repeat.ends = after.election.end_time.ToDatetime(UTC)
     assert repeat.ends.time() == first.ends.time(), "it ends at another time of day"
     assert repeat.ends > world.now + timedelta(days=1), "it ends too soon"
@@ -144,9 +186,14 @@ def _hold_again(world, choose, first):
     begin_voting(world, choose, repeat)
 
 
+def _rules_of(definition):
+    """Return a definition without the title and the times, which a repeat has of its own."""
+    return replace(definition, title="", opens_us=0, ends_us=1)
+
+
 def wind_up(world, choose):
     """Count all that is left, so that every acknowledged ballot is looked for."""
     if world.club.meeting:
         end_meeting(world, choose)
-    for each in uncounted(world):
-        bring_to_result(world, choose, each)
+    for election in uncounted(world):
+        bring_to_result(world, choose, election)

@@ -26,43 +26,52 @@ def offer_sign_in(world, _choose):
 
 def sign_in_to(world, occasion):
     """Let everybody try, also those who have left. An account has its person's address."""
-    people = [each for each in world.club.people if each.email and not each.is_erased]
-    told = []
+    people = [person for person in world.club.people if person.email and not person.is_erased]
+    outcomes = []
     with portal_of(world.installation) as browser:
         for person in people:
-            answer = _come_back(world.provider, browser, person, occasion)
-            is_marked = person in getattr(occasion, "marks", ())
-            is_shared = sum(each.email == person.email for each in people) > 1
-            if link := answer.headers.get("Location"):
+            answer = _sign_in(world.provider, browser, person, occasion)
+            is_marked = person in getattr(occasion, "marks", ())  # a meeting has none
+            link = answer.headers.get("Location")
+            if link:
                 assert not is_marked, f"{person} votes on paper, and is given a code"
                 world.post.hand_over(person, occasion, link)
-                told.append("link")
+                outcomes.append("link")
                 continue
-            told += re.findall('data-outcome="([^"]+)"', answer.text)
-            assert is_marked or is_shared or not occasion.rights(person), (
-                f"{person} may vote in {occasion}, and is told {told[-1]!r}"
+            outcomes += re.findall('data-outcome="([^"]+)"', answer.text)
+            others = [other for other in people if other is not person]
+            shares_address = any(other.email == person.email for other in others)
+            assert is_marked or shares_address or not occasion.rights(person), (
+                f"{person} may vote in {occasion}, and is told {outcomes[-1]!r}"
             )
-    world.say(f"sign-ins to {occasion}: {', '.join(sorted(set(told)))}")
+    world.log(f"sign-ins to {occasion}: {', '.join(sorted(set(outcomes)))}")
 
 
-def _come_back(provider, browser, person, occasion):
-    provider.user = {"sub": person.id, "name": person.name, "preferred_username": person.id}
-    provider.user |= {"email": person.email, "email_verified": True}
+def _sign_in(provider, browser, person, occasion):
+    """Go to the provider and come back. Return the portal's answer."""
+    provider.user = {
+        "sub": person.id,
+        "name": person.name,
+        "preferred_username": person.id,
+        "email": person.email,
+        "email_verified": True,
+    }
     started = browser.get("/sign-in/start", params={"to": occasion.name})
-    asked = dict(started.next_request.url.params)
-    return browser.get(provider.answer("/authorize", asked, "")[1])
+    parameters = dict(started.next_request.url.params)
+    return_address = provider.answer("/authorize", parameters, "")[1]
+    return browser.get(return_address)
 
 
 @contextmanager
-def portal_of(here):
-    """The story's desk is a local one, so it has no portal of its own."""
-    profile = Profile.load(here.cluster)
-    settings = Settings(cluster=here.cluster)
+def portal_of(installation):
+    """Yield a browser at a portal for members. The story's local desk has none of its own."""
+    profile = Profile.load(installation.cluster)
+    settings = Settings(cluster=installation.cluster)
     desk = DeskSite(
         settings=settings,
         client=ClusterClient(profile),
         renderer=Renderer(settings),
-        folder=here.folder,
+        folder=installation.folder,
         connect=lambda: POOL.client(profile),
     )
     with TestClient(make_portal(desk, PORTAL), PORTAL, follow_redirects=False) as browser:
