@@ -20,7 +20,8 @@ from quorate_record.evidence import verify_evidence
 from quorate_record.formats import archive, signed_messages
 from quorate_record.voters.ballot_file import BallotFile
 from quorate_web.server.middleware.rate_limit import Rate
-from quorate_web.site.views import login, sealed_api
+from quorate_web.site import record_cache
+from quorate_web.site.views import login
 from support import trust
 from support.browsers.booth import WITHOUT_CURVES
 from support.browsers.booth_server import Site, serving
@@ -86,7 +87,7 @@ def nodes() -> Iterator[FakeCluster]:
 def address(nodes: FakeCluster) -> Iterator[str]:
     """An entrance that asks the nodes each time, and has no limit for one voter's logins."""
     with pytest.MonkeyPatch.context() as changed, web_app(nodes.profile) as address:
-        changed.setattr(sealed_api, "CACHE_S", 0)
+        changed.setattr(record_cache, "CACHE_S", 0)
         changed.setattr(login, "LOGINS_PER_NAME", Rate(1000, 1000))
         yield address
 

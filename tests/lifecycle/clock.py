@@ -37,7 +37,7 @@ _HURRIED = {
     "quorate_web.desk.meetings.secret_count.POLL_S": 0.02,
     "quorate_web.server.live_meetings.POLL_S": 0,
     "quorate_web.site.views.login.LOGINS_PER_NAME": Rate(1e9, 1e9),
-    "quorate_web.site.views.sealed_api.CACHE_S": 0,
+    "quorate_web.site.record_cache.CACHE_S": 0,
 }
 """The product's pauses and rate limits, with the values that they have in a story."""
 

@@ -14,8 +14,8 @@ from quorate_proto.v1.election_pb2 import ElectionState, WatchElectionsResponse
 from quorate_web.server import cluster as web_cluster
 from quorate_web.server.election_cache import ElectionCache
 from quorate_web.server.settings import Settings
+from quorate_web.site import record_cache
 from quorate_web.site.app import make_app
-from quorate_web.site.views import sealed_api
 from support.fakes.fake_voter_cluster import StandIn
 
 HERE = "http://localhost"
@@ -130,8 +130,8 @@ async def test_concurrent_visitors_share_a_read_which_a_change_voids(cluster):
 
 
 async def test_a_sealed_elections_stage_is_read_again_after_a_change(cluster, monkeypatch):
-    monkeypatch.setattr(sealed_api, "CACHE_S", 3600)
-    stage = sealed_api.CachedValue(cluster.client, lambda: cluster.get_election_details("Board"))
+    monkeypatch.setattr(record_cache, "CACHE_S", 3600)
+    stage = record_cache.CachedValue(cluster.client, lambda: cluster.get_election_details("Board"))
     for version in (1, 1, 2, 2):
         cluster.feed_version = version
         await stage.get()

@@ -5,7 +5,7 @@ import asyncio
 import pytest
 
 from quorate_client import NotFound
-from quorate_web.site.views.sealed_api import RecordCache
+from quorate_web.site.record_cache import RecordCache
 
 KNOWN, UNKNOWN = b"k" * 32, b"u" * 32
 

@@ -16,8 +16,9 @@ from quorate_web.server.rendering import Renderer
 from quorate_web.server.session import SESSION_COOKIE, Session, encode_value, owner_tag, written
 from quorate_web.server.settings import Settings
 from quorate_web.site.app import make_app
+from quorate_web.site.record_cache import RecordCache
 from quorate_web.site.views.login import parse_electorate
-from quorate_web.site.views.sealed_api import RecordCache, decode_field
+from quorate_web.site.views.sealed_api import decode_field
 from support.fakes.fake_voter_cluster import StandIn
 
 HERE = "http://localhost"

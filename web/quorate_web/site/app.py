@@ -24,6 +24,7 @@ from quorate_web.server.rendering import Renderer
 from quorate_web.server.request import RequestContext, Site, cross_origin
 from quorate_web.server.settings import Settings
 from quorate_web.server.static_files import StaticFilesApp
+from quorate_web.site.record_cache import RecordCache
 from quorate_web.site.views import (
     attachments,
     ballot,
@@ -36,7 +37,6 @@ from quorate_web.site.views import (
 )
 from quorate_web.site.views.relay import RelayMiddleware
 from quorate_web.site.views.sealed_api import ROUTES as SEALED
-from quorate_web.site.views.sealed_api import RecordCache
 from quorate_web.site.views.small_print import small_print_page
 from quorate_web.site.views.trustee_page import ROUTES as TRUSTEE_PAGE
 

@@ -1,38 +1,25 @@
-"""The JSON API below `/sealed`, which the booth uses for sealed elections, and its record cache.
+"""The JSON API below `/sealed`, which the booth uses for sealed elections.
 
 The *booth* is the page that encrypts a ballot in the voter's browser. It names an election by the
 hash of its definition, in the parameter `e`. Its *record* is the file that auditors check.
+`site/record_cache.py` keeps both, so that open pages cost the nodes little.
 
 Rule 1. The booth trusts none of these responses: it verifies the signatures itself.
 Rule 2. No code, vote or seed ever arrives here. Ballots are sealed and signed.
 Rule 3. The booth needs no cookie. So any web server of the site can answer any step, two tabs
         cannot mix up their voters. A login to the plain pages only spares typing the code.
 Rule 4. The record is downloaded whole, so the server does not learn which ballot a voter looks for.
-Rule 5. The nodes are asked for an election's stage once in CACHE_S, and when their feed reports a
-        change; for its record only when that has changed. So ten thousand open pages cost the nodes
-        as much as one. No ballot is refused for what the cached stage says.
-Rule 6. The latest record of each election is kept in a temporary folder. The least recently used
-        election is evicted first. Requests for elections that do not exist evict nothing.
-        A record is also removed, without any request, soon after the nodes have deleted it.
-Rule 7. An election for members only is served to those who send its read token. All members have
+Rule 5. An election for members only is served to those who send its read token. All members have
         the same, so it does not tell who asks.
-Rule 8. A login brings the ballots that are due. The booth does not say which one it wants, since
+Rule 6. A login brings the ballots that are due. The booth does not say which one it wants, since
         that would tell whether its voter has a fingerprint to check.
 """
 
 import asyncio
 import json
-import shutil
-import tempfile
-import time
-import weakref
-from collections import OrderedDict
-from collections.abc import Awaitable, Callable
 from contextlib import suppress
 from dataclasses import dataclass
-from functools import lru_cache, partial
-from pathlib import Path
-from typing import Generic, TypeVar
+from functools import lru_cache
 
 from starlette.exceptions import HTTPException
 from starlette.responses import FileResponse, JSONResponse, Response
@@ -41,9 +28,7 @@ from starlette.routing import Route
 from quorate_client import (
     ElectionState,
     Envelope,
-    NotFound,
     QuorateError,
-    SealedElection,
     Unauthenticated,
     Untrusted,
     reading_with,
@@ -57,17 +42,14 @@ from quorate_proto.v1.election_pb2 import Election, MyElection
 from quorate_proto.v1.sealed_pb2 import CastSealedBallotResponse
 from quorate_web.server import messages
 from quorate_web.server.ballot_form import is_outdated
-from quorate_web.server.cluster import ClusterClient
 from quorate_web.server.form import Form
-from quorate_web.server.reader import holds, read_token_for
 from quorate_web.server.request import RequestContext, cross_origin, page, rate_limited, redirect
 from quorate_web.server.static_files import StaticFile, static_files
+from quorate_web.site.record_cache import CachedElection, RecordCache
 from quorate_web.site.views import login as views_login
 from quorate_web.site.views.elections import list_mine, next_ballot
 from quorate_web.site.views.login import allow_login_attempt, forgive_login, parse_electorate
 
-CACHE_S = 5.0
-MAX_CACHED_ELECTIONS = 20
 MAX_BALLOTS_WITH_LOGIN = 4
 MAX_VOTER_NUMBER = 2**53
 """JavaScript's numbers are exact up to here."""
@@ -75,184 +57,6 @@ _MAX_NUMBER_DIGITS = 20
 _HASH_BYTES = 32
 _KEY_BYTES = 32
 _CHALLENGE_BYTES = 32
-A = TypeVar("A")
-
-
-class CachedValue(Generic[A]):
-    """A value that is at most CACHE_S old, and newer than the feed's last change."""
-
-    def __init__(self, client: ClusterClient, ask: Callable[[], Awaitable[A]]) -> None:
-        self._client = client
-        self._ask = ask
-        self._value: A | None = None
-        self._expires_at = 0.0
-        self._feed_version: int | None = None
-        self._lock = asyncio.Lock()
-
-    async def get(self) -> A:
-        """Return the value. Raises what `ask` raises."""
-        async with self._lock:
-            version = self._client.feed_version
-            is_stale = version != self._feed_version or self._expires_at < time.monotonic()
-            if self._value is None or is_stale:
-                self._value = await self._ask()
-                self._expires_at = time.monotonic() + CACHE_S
-                self._feed_version = version
-            return self._value
-
-
-class CachedElection:
-    """One election's cached state, notices, record digest and record file."""
-
-    def __init__(
-        self,
-        client: ClusterClient,
-        election_hash: bytes,
-        read_token: bytes,
-        folder: Callable[[], Path],
-    ) -> None:
-        self.read_token = read_token
-        """The token with which it is read. Empty: anybody may read it."""
-        self.election = CachedValue(client, self._read_election)
-        self.digest = CachedValue(client, self._read_digest)
-        self.listed = CachedValue(client, self._read_listed)
-        """The election as lists have it, with its notices and its paper ballots."""
-        self.accepted = set[int]()
-        """Hashes of the signatures of accepted ballots. Their repeats are relayed in any case."""
-        self._clock_offset = CachedValue(client, partial(_clock_offset, client))
-        self._client = client
-        self._hash = election_hash
-        self._folder = folder
-        self._file: Path | None = None
-        self._lock = asyncio.Lock()
-
-    async def _read_election(self) -> SealedElection:
-        with reading_with(self.read_token):
-            return await self._client.get_sealed_election("", e=self._hash)
-
-    async def _read_digest(self) -> bytes:
-        with reading_with(self.read_token):
-            return await self._client.get_record_digest(self._hash)
-
-    async def _read_listed(self) -> Election:
-        election = await self.election.get()
-        if not election.definition.codes:  # Notices and paper ballots both need an electorate.
-            return Election()
-        with reading_with(self.read_token):
-            return await self._client.get_election(election.definition.title)
-
-    async def cluster_time(self) -> float:
-        """Return the cluster's time, in seconds since 1970."""
-        return await self._clock_offset.get() + time.monotonic()
-
-    async def record(self) -> Path:
-        """Return the file with the current record."""
-        async with self._lock:
-            digest = await self.digest.get()
-            file = self._folder() / f"{digest.hex()}.qrecord"
-            if file != self._file:
-                with reading_with(self.read_token):
-                    await self._client.fetch_record(self._hash, file)
-                self.delete_record()
-                self._file = file
-            return file
-
-    async def is_deleted(self) -> bool:
-        """Return whether the nodes have deleted the record, and remove the cached file if so."""
-        election = await self.election.get()
-        if not election.is_deleted:
-            return False
-        async with self._lock:
-            self.delete_record()
-        return True
-
-    @property
-    def has_record(self) -> bool:
-        """Whether a record file is cached."""
-        return self._file is not None
-
-    def delete_record(self) -> None:
-        """Delete the cached record file. Downloads in progress continue."""
-        if self._file is not None:
-            self._file.unlink(missing_ok=True)
-            self._file = None
-
-
-async def _clock_offset(client: ClusterClient) -> float:
-    """Return what must be added to `time.monotonic()` to get the cluster's time."""
-    cluster_time = await client.cluster_clock()
-    return cluster_time.timestamp() - time.monotonic()
-
-
-class RecordCache:
-    """The most recently used elections, by election hash."""
-
-    def __init__(self, client: ClusterClient) -> None:
-        self._client = client
-        self._elections: OrderedDict[bytes, CachedElection] = OrderedDict()
-        # By hash and read token: all phones of a meeting ask at once.
-        self._loading: dict[tuple[bytes, bytes], CachedElection] = {}
-        self._temp_folder: Path | None = None
-
-    async def get(self, election_hash: bytes) -> CachedElection:
-        """Return an election by its hash. Raises NotFound, and what the client raises."""
-        cached = self._elections.get(election_hash)
-        if cached is None or not await self._serves(election_hash, cached):
-            cached = await self._load(election_hash)
-        if election_hash in self._elections:
-            self._elections.move_to_end(election_hash)
-        return cached
-
-    async def _load(self, election_hash: bytes) -> CachedElection:
-        """Ask the nodes with the visitor's read token. Only their answer adds an entry (rule 6)."""
-        read_token = read_token_for(election_hash)
-        key = election_hash, read_token
-        loading = self._loading.setdefault(
-            key, CachedElection(self._client, election_hash, read_token, self._folder)
-        )
-        try:
-            election = await loading.election.get()
-        finally:
-            self._loading.pop(key, None)
-        cached = self._elections.setdefault(election_hash, loading)
-        is_public = not read_token or not election.definition.audience
-        if is_public:
-            cached.read_token = b""
-        if len(self._elections) > MAX_CACHED_ELECTIONS:
-            _, evicted = self._elections.popitem(last=False)
-            evicted.delete_record()
-        return cached
-
-    async def _serves(self, election_hash: bytes, cached: CachedElection) -> bool:
-        """Return whether the visitor may read an entry, and the nodes still answer for it."""
-        if cached.read_token and not holds(cached.read_token):
-            return False
-        try:
-            await cached.election.get()
-        except NotFound:  # a restore can take back that it was made public
-            self._elections.pop(election_hash, cached).delete_record()
-            return False
-        return True
-
-    async def remove_deleted(self) -> None:
-        """Remove the cached records that the nodes have deleted, until cancelled."""
-        checked_version: int | None = None
-        while True:
-            await asyncio.sleep(CACHE_S)
-            version = self._client.feed_version
-            if version is None or version == checked_version:
-                continue
-            with_record = [cached for cached in self._elections.values() if cached.has_record]
-            with suppress(QuorateError):
-                for cached in with_record:
-                    await cached.is_deleted()  # This also removes the file.
-                checked_version = version
-
-    def _folder(self) -> Path:
-        if self._temp_folder is None:
-            self._temp_folder = Path(tempfile.mkdtemp(prefix="quorate-web-"))
-            weakref.finalize(self, shutil.rmtree, self._temp_folder, ignore_errors=True)
-        return self._temp_folder
 
 
 async def find_election(ctx: RequestContext, encoded: str) -> CachedElection:
@@ -394,7 +198,7 @@ async def roll_entry(ctx: RequestContext, token: bytes) -> dict[str, object]:
     # Concurrent calls reach the nodes in one batch.
     entry, sealed = await asyncio.gather(ctx.client.get_my_entry(by=token), list_sealed())
     ballots = dict[str, dict[str, object]]()
-    if "ballots" in ctx.form:  # rule 8
+    if "ballots" in ctx.form:  # rule 6
         due = [mine for mine in sealed if _is_due(mine)]
         for mine in due[:MAX_BALLOTS_WITH_LOGIN]:
             ballots[mine.election.name] = await _ballot_json(ctx, mine)
