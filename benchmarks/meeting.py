@@ -44,7 +44,8 @@ from quorate_operations.demo.hall import MEETING, Certificate, Hall, open_hall
 from quorate_operations.demo.http_client import Server
 from quorate_operations.demo.meeting import meeting_problems
 from quorate_operations.processes.process_table import Desk, running_nodes
-from quorate_operations.processes.spawn import ChildProcess, running, start_process
+from quorate_operations.processes.spawn import ChildProcess, start_process
+from quorate_operations.processes.tasks import running
 from quorate_operations.supervisor.run import LOGS, Supervisor
 from quorate_web.desk.request import LOGIN_PATH
 from support.pages.https import write_certificate

@@ -34,7 +34,8 @@ from quorate_operations.demo.common import NODES, Demo, Ledger, find_leader
 from quorate_operations.demo.hall import MEETING, open_hall
 from quorate_operations.demo.meeting import meeting_problems
 from quorate_operations.processes.process_table import Desk, running_nodes
-from quorate_operations.processes.spawn import running, start_process
+from quorate_operations.processes.spawn import start_process
+from quorate_operations.processes.tasks import running
 from quorate_operations.supervisor.run import LOGS, Supervisor
 
 WHOLE, DEAD, FROZEN = "whole", "dead", "frozen"

@@ -33,7 +33,7 @@ from quorate_client.errors import QuorateError
 from quorate_operations.processes.process_table import node_command
 from quorate_operations.processes.spawn import ChildProcess, last_line, start_process
 from quorate_operations.provision import plan_cluster, provision
-from quorate_operations.supervisor.events import leader_of
+from quorate_operations.supervisor.leader import leader_of
 from quorate_proto.v1.cluster_pb2 import GetClusterStatusResponse
 
 NODES = 3

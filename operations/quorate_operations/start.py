@@ -29,7 +29,7 @@ from quorate_operations.lan import LanOptions, LanSite, has_address, plan_site
 from quorate_operations.moved import check_not_moved
 from quorate_operations.pki.due import renew_due
 from quorate_operations.processes.process_table import Desk, Service, WebServer
-from quorate_operations.processes.spawn import wait_first
+from quorate_operations.processes.tasks import wait_first
 from quorate_operations.supervisor import run_up, stop_leftovers
 from quorate_operations.supervisor.before_start import LockHeld, check_owner, file_lock
 from quorate_operations.supervisor.events import (

@@ -26,7 +26,7 @@ from quorate_client import (
     Profile,
     QuorateError,
 )
-from quorate_operations.processes.spawn import wait_first
+from quorate_operations.processes.tasks import wait_first
 from quorate_proto.v1.cluster_pb2 import NodeStatus, Role
 from quorate_proto.v1.election_pb2 import ELECTION_STATE_OPEN, Election
 

@@ -20,8 +20,9 @@ from quorate_client import (
 )
 from quorate_counting.definition import Definition
 from quorate_operations.pki.issue import issue_officer
-from quorate_operations.recovery.inspect import summarize_backup, survey
+from quorate_operations.recovery.inspect import survey
 from quorate_operations.recovery.recover import changes_since, recover_cluster, restore
+from quorate_operations.recovery.summary import summarize_backup
 from support.clubs import entries
 from support.nodes.cluster import LocalCluster
 from support.sealed.on_nodes import CHAIR, enroll

@@ -56,8 +56,8 @@ from quorate_operations.backups.keys import load_identity
 from quorate_operations.backups.source import Source, open_backup
 from quorate_operations.provision import Ports
 from quorate_operations.recovery import recover as recovery
-from quorate_operations.recovery.inspect import StateDifference, summarize_backup
 from quorate_operations.recovery.recover import Restored, changes_since
+from quorate_operations.recovery.summary import StateDifference, summarize_backup
 
 FileArgument = Annotated[Path, file_argument("FILE", "The backup file.")]
 

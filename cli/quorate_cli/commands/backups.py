@@ -55,9 +55,9 @@ from quorate_operations.backups.scheduler import BackupMade, CopyFailed, CopyMad
 from quorate_operations.backups.source import backups_in
 from quorate_operations.backups.target import ENVIRONMENT, Target
 from quorate_operations.cluster_folder import BACKUP_KEY, BACKUP_RECIPIENT, remote_hosts
-from quorate_operations.processes.spawn import handle_signals, wait_first
+from quorate_operations.processes.tasks import handle_signals, wait_first
 from quorate_operations.recovery import desk_restore
-from quorate_operations.recovery.inspect import summarize_backup
+from quorate_operations.recovery.summary import summarize_backup
 
 app = typer.Typer(help="Make, list and check scheduled, encrypted backups.")
 

@@ -22,10 +22,10 @@ from quorate_office.checks.continuous.backup_status import BackupStatus, OffSite
 from quorate_office.checks.continuous.disk_space import describe_space, is_low
 from quorate_office.sealed.signers import SigningNodes
 from quorate_operations import packaged
-from quorate_operations.members.change import signing_nodes
+from quorate_operations.members.signers import signing_nodes
 from quorate_operations.pki.inventory import RENEWAL_WINDOW
 from quorate_operations.pki.store import read_certificates
-from quorate_operations.processes.spawn import wait_first
+from quorate_operations.processes.tasks import wait_first
 from quorate_operations.watch import Watcher
 from quorate_proto.v1.cluster_pb2 import GetClusterStatusResponse, NodeStatus, Role
 

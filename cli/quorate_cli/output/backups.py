@@ -8,8 +8,8 @@ from quorate_cli.output.times import format_iso, format_time
 from quorate_client import Backup
 from quorate_operations.backups.off_site import LABEL
 from quorate_operations.recovery.desk_restore import OFFICE_LOCKED
-from quorate_operations.recovery.inspect import ElectionSummary, StateDifference, StateSummary
 from quorate_operations.recovery.recover import Restored
+from quorate_operations.recovery.summary import ElectionSummary, StateDifference, StateSummary
 
 RESUME_ADVICE = (
     "the desk sends no mail until an officer puts it into service (`quorate desk resume`)"

@@ -8,7 +8,8 @@ from collections.abc import Collection, Sequence
 from quorate_cli.output import console
 from quorate_cli.output.console import command_line
 from quorate_client import PutMemberOutcome
-from quorate_operations.members.change import MembershipChange, fault_tolerance, in_words
+from quorate_operations.members.change import MembershipChange
+from quorate_operations.members.fault_tolerance import fault_tolerance, in_words
 from quorate_proto.v1.members_pb2 import Member
 
 

@@ -3,7 +3,7 @@
 The state comes from a backup on standard input, or from a stopped node. It is loaded in full, as a
 node would load it, so a node accepts whatever this command accepts.
 
-`quorate_operations.recovery.inspect` reads the summary.
+`quorate_operations.recovery.summary` reads the summary.
 """
 
 import json

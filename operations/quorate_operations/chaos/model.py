@@ -8,8 +8,8 @@ from dataclasses import dataclass, field, replace
 from typing import Literal, Protocol
 
 from quorate_client import AsyncClient, Node, NotDone, Profile, QuorateError, event_loop
-from quorate_operations.processes.spawn import running
-from quorate_operations.supervisor.events import leader_of
+from quorate_operations.processes.tasks import running
+from quorate_operations.supervisor.leader import leader_of
 from quorate_proto.v1.cluster_pb2 import GetClusterStatusResponse
 
 Pair = tuple[str, str]

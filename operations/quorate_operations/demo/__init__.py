@@ -10,7 +10,7 @@ from typing import Any, Protocol, TypeVar
 from quorate_operations.demo.checker import DemoReport
 from quorate_operations.demo.common import Display
 from quorate_operations.demo.plain import DemoOptions, run_demo
-from quorate_operations.processes.spawn import handle_signals
+from quorate_operations.processes.tasks import handle_signals
 from quorate_operations.supervisor.run import LOGS
 
 __all__ = ["DemoOptions", "DemoReport", "Display", "demo", "run_in_temp_folder"]

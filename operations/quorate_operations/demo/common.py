@@ -10,16 +10,10 @@ from pathlib import Path
 from typing import Protocol
 
 from quorate_client import AsyncClient, LocalError, Profile, QuorateError
-from quorate_operations.processes.spawn import wait_all, wait_first
+from quorate_operations.processes.tasks import wait_all, wait_first
 from quorate_operations.provision import NodePlan, Plan, provision
-from quorate_operations.supervisor.events import (
-    POLL_S,
-    Died,
-    Event,
-    Started,
-    leader_of,
-    wait_until_ready,
-)
+from quorate_operations.supervisor.events import Died, Event, Started
+from quorate_operations.supervisor.leader import POLL_S, leader_of, wait_until_ready
 from quorate_operations.supervisor.run import Supervisor
 
 HOST = "127.0.0.1"

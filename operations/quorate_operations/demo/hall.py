@@ -30,7 +30,8 @@ from quorate_operations.demo.common import HOST, READY_WITHIN_S, Ledger, free_po
 from quorate_operations.demo.http_client import Server, browser_context
 from quorate_operations.demo.phone import COUNTED, RETRY_S, Cast, Phone
 from quorate_operations.processes.process_table import WebServer
-from quorate_operations.processes.spawn import ChildProcess, running, start_process, wait_all
+from quorate_operations.processes.spawn import ChildProcess, start_process
+from quorate_operations.processes.tasks import running, wait_all
 from quorate_operations.supervisor.run import LOGS
 from quorate_record.meetings import MeetingTerms
 

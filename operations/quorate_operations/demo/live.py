@@ -26,8 +26,9 @@ from quorate_operations.demo.node_answers import ask_every_node
 from quorate_operations.demo.plain import AFTER_END_S, CHOICES, DemoOptions, PlainDemo, Voter, cast
 from quorate_operations.demo.sealed import GROUP, enroll, make_voters
 from quorate_operations.processes.process_table import is_stopped
-from quorate_operations.processes.spawn import running, wait_first
-from quorate_operations.supervisor.events import POLL_S, Event, Started
+from quorate_operations.processes.tasks import running, wait_first
+from quorate_operations.supervisor.events import Event, Started
+from quorate_operations.supervisor.leader import POLL_S
 from quorate_operations.supervisor.run import Supervisor
 from quorate_operations.watch import Watcher
 

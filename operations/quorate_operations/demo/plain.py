@@ -36,7 +36,7 @@ from quorate_operations.demo.common import (
     kill_leader,
 )
 from quorate_operations.demo.node_answers import ask_every_node
-from quorate_operations.processes.spawn import wait_all, wait_first
+from quorate_operations.processes.tasks import wait_all, wait_first
 from quorate_operations.supervisor.run import Supervisor
 
 GROUP = "citizens"

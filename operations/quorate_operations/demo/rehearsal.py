@@ -16,9 +16,10 @@ from quorate_operations.demo.common import (
     Display,
     plan_on_free_ports,
 )
-from quorate_operations.processes.spawn import wait_first
+from quorate_operations.processes.tasks import wait_first
 from quorate_operations.provision import provision
-from quorate_operations.supervisor.events import Event, wait_until_ready
+from quorate_operations.supervisor.events import Event
+from quorate_operations.supervisor.leader import wait_until_ready
 from quorate_operations.supervisor.run import Supervisor
 
 OPEN_MINUTES = 20

@@ -40,7 +40,7 @@ from quorate_operations.demo.common import (
     kill_leader,
 )
 from quorate_operations.demo.tampering import Attempt, Tampering
-from quorate_operations.processes.spawn import wait_all, wait_first
+from quorate_operations.processes.tasks import wait_all, wait_first
 from quorate_operations.supervisor.run import Supervisor
 from quorate_proto.signing.encoding import digest, to_base64
 from quorate_proto.signing.roll import Add, hash_name

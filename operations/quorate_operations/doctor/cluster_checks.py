@@ -37,7 +37,7 @@ from quorate_operations.doctor.model import (
     warning,
 )
 from quorate_operations.doctor.node_probes import Responses, ask_nodes, is_voters_view, own_status
-from quorate_operations.members.change import fault_tolerance
+from quorate_operations.members.fault_tolerance import fault_tolerance
 from quorate_operations.pki.store import REVOKED
 from quorate_operations.processes.process_table import is_stopped
 from quorate_operations.processes.spawn import ProcessExit, last_line

@@ -13,7 +13,7 @@ from quorate_operations.doctor.model import (
     skipped,
     warning,
 )
-from quorate_operations.members.change import signing_nodes
+from quorate_operations.members.signers import signing_nodes
 
 
 def check_sealed(target: Target) -> Iterator[Finding]:

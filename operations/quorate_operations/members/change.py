@@ -4,13 +4,10 @@ A member is a node of the cluster here, and not a person.
 
 Rule 1: every check that can refuse a change runs before anything is changed.
 Rule 2: the cluster decides first. Then the node's folder and the client profile are updated.
-
-A sealed election names the nodes that sign for it, and needs a majority of them until it is final.
-Neither a later member nor a new disk without the old receipt key can stand in for them.
 """
 
 import datetime as dt
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import cast
@@ -24,10 +21,8 @@ from quorate_client import (
     PutMemberOutcome,
     RemoveMemberOutcome,
 )
-from quorate_client.api.audit_log import load_authorities
 from quorate_client.files.io import read_toml
 from quorate_common.files.staging import NewContent
-from quorate_office.sealed.signers import SigningNodes
 from quorate_operations.cluster_folder import (
     FORMER,
     PROFILE,
@@ -36,6 +31,7 @@ from quorate_operations.cluster_folder import (
     replace_files,
     to_toml,
 )
+from quorate_operations.members.fault_tolerance import fault_tolerance
 from quorate_operations.members.inheritance import local_settings
 from quorate_operations.members.new_node import (
     add_node,
@@ -44,6 +40,11 @@ from quorate_operations.members.new_node import (
     known_nodes,
     plan_new_node,
 )
+from quorate_operations.members.signers import (
+    check_removable,
+    receipt_key_warnings,
+    signer_warnings,
+)
 from quorate_operations.pki import staleness
 from quorate_operations.pki.issue import issue_node, load_signing_keys
 from quorate_operations.pki.live_checks import unfinished_sealed_elections
@@ -51,7 +52,6 @@ from quorate_operations.pki.store import NODE_CERTIFICATE, CertificateStore
 from quorate_operations.processes.process_table import lock_holder
 from quorate_operations.provision.plan import METRICS, NodePlan
 from quorate_operations.supervisor.before_start import LOCK_FILE
-from quorate_proto.v1.cluster_pb2 import NodeStatus
 from quorate_proto.v1.members_pb2 import Member
 from quorate_record.formats.definition import Definition
 
@@ -97,121 +97,6 @@ def update_moved_node(
     folder = directory / "nodes" / node.name
     replace_files([NewContent(folder / SETTINGS, to_toml(updated))])
     return tuple(folder / file for file in ("node.key", NODE_CERTIFICATE, SETTINGS))
-
-
-def signing_nodes(
-    client: Client, members: Sequence[NodeStatus], ca: bytes | None = None
-) -> list[SigningNodes]:
-    """Return the nodes that can sign for each unfinished sealed election.
-
-    `ca` is the profile's, with which an election from before a restore is recognised.
-    Raises QuorateError if the cluster does not answer, LocalError without an officer's certificate.
-    """
-    elections = unfinished_sealed_elections(client)
-    if elections and not any(member.receipt_key for member in members):
-        raise LocalError("nodes report their receipt keys only to officers")
-    authorities = load_authorities(ca)
-    return [SigningNodes.of(definition, members, authorities) for definition in elections]
-
-
-def check_removable(name: str, elections: Sequence[Definition], client: Client) -> None:
-    """Raise LocalError if removing a member leaves an election with too few signing nodes."""
-    affected = [election for election in elections if _is_signer(name, election)]
-    if not affected:
-        return
-    status = client.cluster_status()
-    keys = {node.name: node.receipt_key for node in status.nodes}
-    for election in affected:
-        signing = {node.name for node in election.nodes if keys.get(node.name) == node.key}
-        may_sign = name in signing or not keys.get(name)  # a node that is down may return
-        if may_sign and len(signing - {name}) < election.majority:
-            raise LocalError(
-                f"without {name}, {election.title!r} could not be finished: it is sealed, and needs"
-                f" {election.majority} of {_signer_names(election)} with their receipt keys. Wait"
-                " until it is final or annulled; to remove the member anyway: --force"
-                " sealed-election"
-            )
-
-
-def signer_warnings(elections: Sequence[Definition], members: Sequence[str]) -> Iterator[str]:
-    """Yield a warning for each election whose signing nodes differ from the members."""
-    for election in elections:
-        named = [node.name for node in election.nodes]
-        if set(named) != set(members):
-            remaining = ", ".join(name for name in named if name in members) or "none"
-            yield (
-                f"but {election.title!r} is sealed: until it is final it needs {election.majority}"
-                f" of the nodes that it names, of which these are members: {remaining}"
-            )
-
-
-def receipt_key_warnings(name: str, elections: Sequence[Definition]) -> Iterator[str]:
-    """Yield a warning for each election that needs the receipt key of a replaced member."""
-    for election in elections:
-        if _is_signer(name, election):
-            yield (
-                f"but {election.title!r} is sealed, and needs {election.majority} of"
-                f" {_signer_names(election)} with their receipt keys: repeat this with --backups,"
-                " or run `quorate node import-receipt-key` before the node starts"
-            )
-
-
-def _is_signer(name: str, election: Definition) -> bool:
-    return any(node.name == name for node in election.nodes)
-
-
-def _signer_names(election: Definition) -> str:
-    return ", ".join(node.name for node in election.nodes)
-
-
-_WORDS = ("none", "one", "two", "three", "four", "five", "six", "seven")
-_ORDINALS = {3: "third", 5: "fifth", 7: "seventh", 9: "ninth"}  # then 11th, 13th, 15th
-
-
-@dataclass(frozen=True, slots=True)
-class FaultTolerance:
-    """How many members may fail at once: `now`, and once all members are up and voting."""
-
-    members: int
-    once_complete: int
-    now: int
-    """Negative if there is no majority, so that no ballot is accepted."""
-    summary: str
-
-
-def fault_tolerance(members: Sequence[Member]) -> FaultTolerance:
-    """Return the fault tolerance of a cluster with these members, which may include learners."""
-    count = len(members)
-    once_complete = _tolerated_failures(count)
-    voters = [member for member in members if not member.learner]
-    majority = len(voters) // 2 + 1
-    available = len([member for member in voters if member.counts])
-    noun = "members" if count > 1 else "member"
-    summary = f"{count} {noun}: {in_words(once_complete)} may fail{_advice(count)}"
-    return FaultTolerance(
-        members=count, once_complete=once_complete, now=available - majority, summary=summary
-    )
-
-
-def _tolerated_failures(count: int) -> int:
-    return (count - 1) // 2
-
-
-def in_words(count: int) -> str:
-    """Spell out a number of tolerated failures."""
-    return _WORDS[count]
-
-
-def _advice(count: int) -> str:
-    """Return advice on a better number of members, or ""."""
-    if count == 1:
-        return "; add two"
-    if count % 2 == 1:
-        return ""
-    ordinal = _ORDINALS.get(count + 1, f"{count + 1}th")
-    if _tolerated_failures(count) == 0:
-        return f"; add a {ordinal}"
-    return f"; add a {ordinal} or remove one"
 
 
 @dataclass(frozen=True, slots=True)

@@ -17,7 +17,7 @@ from quorate_operations.backups.scheduler import Scheduler
 from quorate_operations.cluster_folder import BACKUP_RECIPIENT, read_web_settings
 from quorate_operations.pki.due import renew_due
 from quorate_operations.processes.process_table import running_nodes
-from quorate_operations.processes.spawn import wait_first
+from quorate_operations.processes.tasks import wait_first
 from quorate_operations.supervisor import run_up, shut_down
 from quorate_operations.supervisor.events import Event, Ready
 from quorate_operations.workspace import Workspace

@@ -10,8 +10,6 @@ or block the node together with the supervisor.
 Rule 2: a large log is therefore rotated by copying and truncating. A line written between the two
 steps is lost.
 Rule 3: only the owner can read a log, whatever the umask is.
-
-The helpers for asyncio leave no task or signal handler behind.
 """
 
 import asyncio
@@ -22,15 +20,12 @@ import os
 import re
 import shutil
 import signal
-from collections.abc import AsyncGenerator, Callable, Coroutine, Generator, Iterable, Sequence
-from contextlib import contextmanager
+from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
-from typing import TypeVar
 
 from quorate_client import LocalError
 
-T = TypeVar("T")
 MAX_LOG_BYTES = 10 * 2**20  # for the log and for its rotated copy
 _TAIL_BYTES = 8192  # searched for the last line
 _MAX_LINE_LENGTH = 1000  # enough for a node's error and its hint
@@ -222,57 +217,3 @@ async def start_process(command: Sequence[str], log: Path) -> ChildProcess:
     except OSError as error:
         raise LocalError(f"{error.filename or command[0]}: {error.strerror}") from error
     return ChildProcess(process, log, log_start)
-
-
-@contextlib.asynccontextmanager
-async def running(
-    jobs: Iterable[Coroutine[None, None, T]],
-) -> AsyncGenerator[list[asyncio.Task[T]]]:
-    """Run the coroutines as tasks, and cancel those that are left at the end of the block."""
-    tasks = [asyncio.create_task(job) for job in jobs]
-    try:
-        yield tasks
-    finally:
-        for task in tasks:
-            task.cancel()
-        await asyncio.gather(*tasks, return_exceptions=True)
-
-
-async def wait_first(*waits: Coroutine[None, None, object]) -> None:
-    """Run the coroutines until one ends, raise its exception if any, and cancel the rest."""
-    async with running(waits) as tasks:
-        finished, _ = await asyncio.wait(tasks, return_when=asyncio.FIRST_COMPLETED)
-        for task in finished:
-            task.result()
-
-
-async def wait_all(jobs: Iterable[Coroutine[None, None, object]]) -> None:
-    """Run the coroutines concurrently. The first exception is raised and cancels the rest."""
-    async with running(jobs) as tasks:
-        await asyncio.gather(*tasks)
-
-
-@contextmanager
-def handle_signals(on_signal: Callable[[str], None]) -> Generator[None]:
-    """Call `on_signal` with the signal's name on SIGINT, SIGTERM and SIGHUP.
-
-    SIGINT and SIGHUP stay ignored if they already are, as under `nohup` or in a script's background
-    job. Blocked signals are unblocked, because the nodes would inherit the mask. SIGCHLD is
-    restored so that their exits are noticed.
-    """
-    loop = asyncio.get_running_loop()
-    caught = [
-        number
-        for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
-        if number == signal.SIGTERM or signal.getsignal(number) is not signal.SIG_IGN
-    ]
-    if signal.getsignal(signal.SIGCHLD) is signal.SIG_IGN:
-        signal.signal(signal.SIGCHLD, signal.SIG_DFL)
-    signal.pthread_sigmask(signal.SIG_UNBLOCK, [*caught, signal.SIGCHLD])
-    for number in caught:
-        loop.add_signal_handler(number, on_signal, number.name)
-    try:
-        yield
-    finally:
-        for number in caught:
-            loop.remove_signal_handler(number)

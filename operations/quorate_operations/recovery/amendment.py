@@ -5,7 +5,7 @@ from datetime import UTC, datetime, timedelta
 
 from quorate_common.data_format import LATEST_FORMAT
 from quorate_operations.processes.process_table import apply_command
-from quorate_operations.recovery.inspect import node_command_output
+from quorate_operations.recovery.summary import node_command_output
 from quorate_proto.internal import command_pb2 as pb
 
 _EPOCH = datetime.fromtimestamp(0, UTC)

@@ -11,7 +11,7 @@ from quorate_client import LocalError
 from quorate_common.age import Identity
 from quorate_operations.backups.desk import files_to_restore, has_desk_folder, write_desk
 from quorate_operations.backups.source import Source, open_backup, with_desk
-from quorate_operations.recovery.inspect import summarize_backup
+from quorate_operations.recovery.summary import summarize_backup
 
 OFFICE_LOCKED = (
     "the backup has a shared desk's data, but no key that was given opens it: that needs the"

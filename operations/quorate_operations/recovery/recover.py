@@ -59,19 +59,16 @@ from quorate_operations.provision.layout import initial_state_name
 from quorate_operations.recovery.amendment import apply_batch, new_batch, note_restore
 from quorate_operations.recovery.fencing import MemberAddress
 from quorate_operations.recovery.former_keys import FormerKeys
-from quorate_operations.recovery.inspect import (
-    BACKUP_SUFFIX,
-    Disk,
+from quorate_operations.recovery.inspect import BACKUP_SUFFIX, Disk, Survey, record_left_out
+from quorate_operations.recovery.sealed import SealedRestore
+from quorate_operations.recovery.summary import (
     StateDifference,
     StateSummary,
-    Survey,
     compare,
     parse_summary,
-    record_left_out,
     run_node_command,
     summarize_backup,
 )
-from quorate_operations.recovery.sealed import SealedRestore
 from quorate_operations.supervisor.before_start import exclusive_run
 from quorate_operations.workspace import restored_web_settings
 

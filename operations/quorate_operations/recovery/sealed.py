@@ -31,7 +31,7 @@ from quorate_operations.cluster_folder import DATA, NODES, RECEIPTS
 from quorate_operations.pki.ca import Identity
 from quorate_operations.provision.layout import NewFile
 from quorate_operations.recovery.former_keys import FormerKeys, successors
-from quorate_operations.recovery.inspect import StateSummary
+from quorate_operations.recovery.summary import StateSummary
 from quorate_proto.internal import command_pb2 as pb
 from quorate_proto.signing.actions import ID_BYTES, action_message
 from quorate_proto.signing.encoding import to_json

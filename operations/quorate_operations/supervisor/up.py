@@ -6,9 +6,10 @@ from pathlib import Path
 
 from quorate_client import NotDone, Profile
 from quorate_operations.processes.process_table import Service, web_servers
-from quorate_operations.processes.spawn import handle_signals, wait_first
+from quorate_operations.processes.tasks import handle_signals, wait_first
 from quorate_operations.supervisor.before_start import check_all_local, check_owner, exclusive_run
-from quorate_operations.supervisor.events import Event, Stopping, watch_leader
+from quorate_operations.supervisor.events import Event, Stopping
+from quorate_operations.supervisor.leader import watch_leader
 from quorate_operations.supervisor.new_nodes import start_new_nodes
 from quorate_operations.supervisor.run import Command, Supervisor
 from quorate_operations.supervisor.services import supervise_web_servers

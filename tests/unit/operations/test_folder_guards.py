@@ -11,7 +11,7 @@ from quorate_client import LocalError, NotDone
 from quorate_operations.compose import Volumes
 from quorate_operations.compose.addresses import is_lab_setting
 from quorate_operations.deploy import office_key
-from quorate_operations.members.change import check_removable, signing_nodes
+from quorate_operations.members.signers import check_removable, signing_nodes
 from quorate_operations.pki import live_checks, staleness
 from quorate_operations.pki.issue import issue_officer
 from quorate_operations.pki.store import CertificateStore, revoked_serials
@@ -99,7 +99,7 @@ def test_a_node_is_not_removed_if_a_sealed_election_would_lack_signers():
 
 def test_signers_are_not_judged_from_a_status_without_receipt_keys(monkeypatch):
     monkeypatch.setattr(
-        "quorate_operations.members.change.unfinished_sealed_elections", lambda _: [ELECTION]
+        "quorate_operations.members.signers.unfinished_sealed_elections", lambda _: [ELECTION]
     )
     with pytest.raises(LocalError, match="receipt keys only to officers"):
         signing_nodes(None, [NodeStatus(name="n1")])

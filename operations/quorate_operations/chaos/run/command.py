@@ -18,7 +18,7 @@ from quorate_operations.chaos.run.kinds import C, Kind, find_impossible
 from quorate_operations.chaos.run.records import Run, Verdict
 from quorate_operations.chaos.run.runner import Runner, Scenario
 from quorate_operations.chaos.run.workload.load import Size, Workload
-from quorate_operations.processes.spawn import handle_signals
+from quorate_operations.processes.tasks import handle_signals
 
 T = TypeVar("T")
 Show = Callable[[str], None]

@@ -22,7 +22,7 @@ from quorate_operations.chaos.run.schedule import draw_schedule
 from quorate_operations.chaos.run.tools import ToolError
 from quorate_operations.chaos.run.waiting import eventually
 from quorate_operations.chaos.run.workload.load import Workload
-from quorate_operations.processes.spawn import running
+from quorate_operations.processes.tasks import running
 
 CALM_S = 1.0  # before the first fault and after the last, for comparison
 MIN_BALLOTS = 200  # a short run on a busy machine goes on until so many are acknowledged

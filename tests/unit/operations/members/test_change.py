@@ -16,7 +16,8 @@ from quorate_client.models import PutMember, PutMemberOutcome, RemovedMember
 from quorate_client.profile import Profile
 from quorate_client.sync import Client
 from quorate_operations.cluster_folder import check_writable
-from quorate_operations.members.change import Membership, fault_tolerance, update_profile
+from quorate_operations.members.change import Membership, update_profile
+from quorate_operations.members.fault_tolerance import fault_tolerance
 from quorate_operations.pki.ca import CertificateAuthority
 from quorate_operations.pki.issue import issue_node
 from quorate_operations.pki.store import CertificateStore

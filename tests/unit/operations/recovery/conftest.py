@@ -5,7 +5,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from quorate_operations.recovery import inspect
+from quorate_operations.recovery import summary
 from support.processes import programs
 
 
@@ -29,4 +29,4 @@ class ForkedCommand:
 @pytest.fixture(autouse=True)
 def forked_commands(monkeypatch):
     """The recoveries in tests/cluster start it as the product does."""
-    monkeypatch.setattr(inspect, "subprocess", SimpleNamespace(Popen=ForkedCommand, PIPE=PIPE))
+    monkeypatch.setattr(summary, "subprocess", SimpleNamespace(Popen=ForkedCommand, PIPE=PIPE))

@@ -32,8 +32,8 @@ from quorate_operations.supervisor.events import (
     Stopped,
     Stopping,
     Unfit,
-    wait_until_ready,
 )
+from quorate_operations.supervisor.leader import wait_until_ready
 from support.fakes.client_fakes import FakeCluster
 from support.processes.fake_processes import left_over
 from support.processes.users import NOBODY, folder_for, needs_root, rights_of
