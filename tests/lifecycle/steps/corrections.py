@@ -18,6 +18,7 @@ def admit_latecomers(world, choose):
 
 
 def _admit(world, election, person):
+    """Try to add a latecomer. A weighted sealed election takes no weight that it lacks."""
     world.log(f"{person} was forgotten in {election}")
     world.invariants.check_members()  # the officer looks them up
     weights = {weight for _, weight in election.fixed.values()}

@@ -92,6 +92,7 @@ def _elections_at(world, *stages):
 
 
 def announce(world, choose):
+    """Try to announce an election of any kind, and begin its voting."""
     club = world.club
     groups = choose_groups(world, choose)
     if len(club.open_elections) >= MAX_OPEN:
@@ -178,6 +179,7 @@ def _try_another_code(world, election, person):
 
 
 def vote(world, choose):
+    """About half of the members try to vote in an open election."""
     turn_out(world, choose, choose.pick("which", world.club.open_elections), 0.5)
 
 
@@ -222,6 +224,7 @@ def _close(world, choose, election):
 
 
 def uncounted(world):
+    """Return the elections and votes that have no result yet, and are not annulled."""
     return [
         election
         for election in world.club.elections
@@ -230,6 +233,7 @@ def uncounted(world):
 
 
 def count(world, choose):
+    """Bring an election to its result, and perhaps mail that."""
     election = choose.pick("which", uncounted(world))
     bring_to_result(world, choose, election)
     if not election.meeting and choose.chance("mail the result", 0.4):
@@ -276,6 +280,7 @@ def _perhaps_miss_deadline(world, choose, election):
 
 
 def confirm(world, choose):
+    """Try to make a sealed election's result final. It must be published."""
     sealed = [election for election in _elections_at(world, *_ENDED) if election.is_sealed]
     election = choose.pick("which", sealed)
     world.log(f"{election}")
@@ -284,6 +289,7 @@ def confirm(world, choose):
 
 
 def annul(world, choose):
+    """Try to annul an election. A final one must stay."""
     election = choose.pick("which", _elections_at(world, "open", "awaiting", "closed", "final"))
     world.log(f"{election}")
     if world.attempt(world.officer.annul, election, allowed=election.stage != "final"):
@@ -294,6 +300,7 @@ def annul(world, choose):
 
 
 def delete(world, choose):
+    """Try to delete an election. Usually it is one that the rules allow to be deleted."""
     club = world.club
     candidates = [election for election in club.elections if not election.is_deleted]
     deletable = [election for election in candidates if club.allows_deletion(election)]
@@ -310,11 +317,13 @@ def _days_left(world):
 
 
 def pass_time(world, choose):
+    """Let days pass, but not beyond the story's last day."""
     possible = [days for days in (10, 90, 360, 365) if days <= _days_left(world)]
     _wait(world, choose, choose.pick("days", possible))
 
 
 def _wait(world, choose, days):
+    """Move the clock, and count a meeting's secret vote that has ended meanwhile."""
     world.log(f"{days} days")
     world.clock.shift(timedelta(days=days))
     world.club.pass_time(world.now)

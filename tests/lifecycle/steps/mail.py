@@ -51,12 +51,14 @@ def catch_up(world, choose):
 
 
 def close_mailbox(world, choose):
+    """A member's address refuses all mail from now on, so they need letters."""
     person = choose.pick("whose", filter(world.post.reaches, world.club.members))
     world.log(f"of {person}")
     world.post.close_mailbox(person.email)
 
 
 def remind(world, choose):
+    """Send an election's one reminder, and check who gets it."""
     unreminded = [
         election for election in world.club.open_outside_meetings if not election.is_reminded
     ]
@@ -73,6 +75,7 @@ def remind(world, choose):
 
 
 def resend(world, choose):
+    """Send one member their invitation again. Nobody else may get a mail."""
     club = world.club
     post = world.post
     occasion = choose.pick("which", club.occasions)

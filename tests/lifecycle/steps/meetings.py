@@ -82,6 +82,7 @@ def _check_in_or_out(world, choose, meeting, people, *, present):
 
 
 def come_and_go(world, choose):
+    """One person arrives, and up to two leave."""
     meeting, members = _current_meeting(world)
     people = choose.shuffled("who", members + meeting.guests)
     outside = [person for person in people if person not in meeting.present]
@@ -94,6 +95,7 @@ def come_and_go(world, choose):
 
 
 def _give_proxy(world, meeting, member, holder):
+    """Try to enter a proxy. Entering the same one again is allowed."""
     world.log(f"{member} gives {holder} a proxy")
     allowed = meeting.allows_proxy(member, holder) or meeting.proxies.get(member) is holder
     if world.attempt(world.officer.give_proxy, meeting, member, holder, allowed=allowed):
@@ -120,6 +122,7 @@ def proxy(world, choose):
 
 
 def _finish_vote(world, choose):
+    """Bring the meeting's open vote to its result, if there is one."""
     for vote in world.club.open_elections:
         if vote.meeting:
             bring_to_result(world, choose, vote)
@@ -231,6 +234,7 @@ def note_hands(world, vote, raised):
 
 
 def _hold(world, choose, vote):
+    """Let members vote on their phones. Without an electorate, the vote may stay open."""
     world.club.elections.append(vote)
     world.settle()
     turn_out(world, choose, vote, 0.4)
@@ -239,6 +243,7 @@ def _hold(world, choose, vote):
 
 
 def _repeat(world, choose, vote):
+    """Hold a finished vote again, with the same voters."""
     world.officer.repeat_vote(vote)
     name = world.installation.client.get_meeting(vote.meeting.name).current.name
     repeated = replace(
@@ -258,6 +263,7 @@ def _repeat(world, choose, vote):
 
 
 def end_meeting(world, choose):
+    """End the meeting, which makes its secret votes final, and check the minutes."""
     meeting, _ = _current_meeting(world)
     _finish_vote(world, choose)
     world.officer.end_meeting(meeting)

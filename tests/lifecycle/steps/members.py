@@ -336,6 +336,7 @@ def _refused_script(world, choose, listed, *, remove):
 
 
 def add_member(world, choose):
+    """Add a newcomer, or a former member who returns."""
     club = world.club
     _add(world, choose, _joiner(world, choose, club.people, club.members))
 
@@ -358,6 +359,7 @@ def _share_a_detail(person, other):
 
 
 def edit_member(world, choose):
+    """Try to change a member's details. A frozen roll refuses another group or weight."""
     person = choose_member(world, choose)
     _edit(world, choose, person, _edited(world, choose, person, world.club.people))
     catch_up(world, choose)
@@ -388,6 +390,7 @@ def _replaces_code(club, choose, person, edited):
 
 
 def remove_member(world, choose):
+    """Try to remove a member. During a vote, the officer may add them again at once."""
     club = world.club
     if len(club.members) <= MIN_MEMBERS:
         raise NothingToDoError
@@ -400,6 +403,7 @@ def remove_member(world, choose):
 
 
 def new_code(world, choose):
+    """Try to replace a member's code: that for one occasion, or all of theirs."""
     if world.club.has_electorates and choose.chance("for one election"):
         replace_code(world, choose)
         catch_up(world, choose)
@@ -421,6 +425,7 @@ def recode(world, person):
 
 
 def erase(world, choose):
+    """Try to erase a person's name and address. Usually it is a former member."""
     club = world.club
     former = [person for person in club.people if not person.code and not person.is_erased]
     is_former = len(club.members) <= MIN_MEMBERS or (former and choose.chance("former", 0.7))

@@ -52,6 +52,7 @@ def try_mark(world, election, member):
 
 
 def mark(world, choose):
+    """Some members ask for paper in an election that takes it."""
     elections = [
         election
         for election in world.club.elections

@@ -28,6 +28,7 @@ class _RacingDesk(Desk):
 
 
 def two_officers(world, choose):
+    """Race an announcement against a removal, or two changes to members."""
     club = world.club
     may_remove = len(club.members) > members.MIN_MEMBERS and not club.freezing_elections
     if (

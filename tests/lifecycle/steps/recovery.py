@@ -24,6 +24,7 @@ MORE_TIME = timedelta(days=2)
 
 
 def back_up(world, _choose):
+    """Make a backup, and keep a copy of the model as it is now."""
     backup = world.installation.run_json(
         "backups", "run", world.scratch / "backups", "--once", "--desk-folder=."
     )
@@ -41,6 +42,7 @@ def back_up_off_site(world, choose):
 
 
 def restore_with_more_time(world, choose):
+    """Restore, and give the open plain elections at least `MORE_TIME`."""
     restore(world, choose, f"--more-time={MORE_TIME.days}d")
 
 
@@ -129,6 +131,7 @@ def make_up(world, choose):
 
 
 def _extend_and_inform(world, choose, election):
+    """Extend an open election, and mail its voters that ballots were lost."""
     election.ends = election.ends.replace(second=0, microsecond=0) + timedelta(days=1)
     world.log(f"{election} gets a day more, and its members are told")
     world.officer.extend(election, election.ends)
