@@ -19,7 +19,7 @@ from quorate_client import Client, LocalError, Profile
 from quorate_client.pool import POOL
 from quorate_node.cluster import peers
 from quorate_office import sharing
-from quorate_office.checks.continuous import heartbeat, rule
+from quorate_office.checks.continuous import heartbeat, troubles
 from quorate_office.checks.continuous.debounce import ROUNDS
 from quorate_office.checks.continuous.settings import alerts_change
 from quorate_office.jobs import continuous_checks
@@ -27,7 +27,7 @@ from quorate_office.organisation.mail_account import MailAccount
 from quorate_office.organisation.settings import Organisation
 from quorate_web.desk.app import make_desk
 from quorate_web.desk.auth import DeskSecret
-from quorate_web.desk.continuous_checks import watch_of
+from quorate_web.desk.continuous_checks import monitor_of
 from quorate_web.desk.mail.mail_state import mailer_for
 from quorate_web.desk.state import DeskSite
 from quorate_web.server.cluster import ClusterClient
@@ -110,10 +110,10 @@ def first_page(desk: DeskSite) -> str:
 def watch(*desks: DeskSite, looks: int = ROUNDS + 1) -> None:
     for _ in range(looks):
         for desk in desks:
-            watch_of(desk).check()
-            watch_of(desk).alert()
+            monitor_of(desk).check()
+            monitor_of(desk).alert()
     for desk in desks:
-        watch_of(desk).send_heartbeat()
+        monitor_of(desk).send_heartbeat()
 
 
 def subjects(server: MailServer, address: str = SENDER) -> list[str]:
@@ -147,7 +147,7 @@ def test_a_dead_site_is_shown_and_mailed_and_stops_the_heartbeat(cluster, server
     replace(Organisation.load(folder), site=f"{HERE}:{port}").save(folder)
     down, back = "The voting site does not answer", "The voting site answers again"
     watch(desk := desk_at(folder, cluster), looks=1)
-    assert watch_of(desk).troubles(nodes_of(cluster)) == [], "it may be starting"
+    assert monitor_of(desk).troubles(nodes_of(cluster)) == [], "it may be starting"
     watch(desk, looks=1)
     assert down in first_page(desk)
     assert (subjects(server), len(beats)) == ([], 2)
@@ -239,7 +239,7 @@ def test_a_refused_recipient_is_not_failing_mail_but_a_refused_sender_is(cluster
         server.script[step, address].append(reply)
         with pytest.raises(LocalError):
             mailer_for(desk).send_test()
-        return [each.reason for each in watch_of(desk).troubles(None) if each.reason]
+        return [each.reason for each in monitor_of(desk).troubles(None) if each.reason]
 
     assert problems_after("RCPT", SENDER, "550 5.1.1 no such user") == []
     [problem] = problems_after("MAIL", "", f"550 5.7.1 suspended; not sent to {SENDER}")
@@ -255,7 +255,7 @@ def test_shared_desks_mail_once_while_the_cluster_can_arbitrate(
     with sharing.following(first, cluster.folder), sharing.following(second, cluster.folder):
         desks = [desk_at(first, cluster), desk_at(second, cluster)]
         with monkeypatch.context() as patch:
-            patch.setattr(rule, "CERTIFICATE_WARNING", timedelta(days=1000))
+            patch.setattr(troubles, "CERTIFICATE_WARNING", timedelta(days=1000))
             watch(*desks)
         watch(desks[1])
         watch(*desks)
@@ -278,7 +278,7 @@ def test_an_open_trouble_is_repeated_weekly_by_one_desk(cluster, server, monkeyp
     first, second = set_up(tmp_path / "first", server.url), tmp_path / "second"
     sharing.share(first, cluster.folder, replace=True)
     sharing.join(second, cluster.folder, sharing.handover(first))
-    monkeypatch.setattr(rule, "CERTIFICATE_WARNING", timedelta(days=1000))
+    monkeypatch.setattr(troubles, "CERTIFICATE_WARNING", timedelta(days=1000))
     monkeypatch.setattr(continuous_checks, "datetime", clock := Mock())
     with sharing.following(first, cluster.folder), sharing.following(second, cluster.folder):
         for day, count in ((0, 1), (6, 1), (7, 2), (13, 2), (30, 3)):

@@ -12,7 +12,7 @@ from quorate_client.pool import POOL
 from quorate_client.transport.channels import ChannelPool
 from quorate_operations.pki.issue import issue_officer, renew
 from quorate_web.desk import __main__ as desk
-from quorate_web.desk.continuous_checks import watch_of
+from quorate_web.desk.continuous_checks import monitor_of
 from support.clubs.paper_club import announce, import_club
 from support.nodes.cluster import LocalCluster
 
@@ -48,7 +48,7 @@ def test_warm_pages_and_jobs_open_no_connection(cluster, opened, monkeypatch):
             browser.post("/open", data={"secret": secret})
             for _ in range(3):
                 assert {browser.get(page).status_code for page in PAGES} == {200}
-                watch_of(app.state.site).check()
+                monitor_of(app.state.site).check()
                 counts.append(len(opened))
             browser.portal.call(app.state.site.client.close)
 

@@ -22,7 +22,7 @@ from quorate_client import (
     Unauthenticated,
     VoterKey,
 )
-from quorate_office.mail.queue import sender_lock
+from quorate_office.mail.locking import sender_lock
 from quorate_office.roll.credentials import CodeList
 from quorate_record.formats.definition import format_fingerprint
 from support.nodes.cluster import LocalCluster, eventually

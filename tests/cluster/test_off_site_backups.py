@@ -12,7 +12,7 @@ from quorate_cli.main import main
 from quorate_client import Client, VoterKey
 from quorate_counting import Question
 from quorate_counting.definition import Definition
-from quorate_office.checks.continuous.backup_status import BackupStatus
+from quorate_office.checks.backup_status import BackupStatus
 from quorate_operations.backups import copier
 from quorate_operations.backups.folder import list_backups
 from quorate_operations.backups.target import ENVIRONMENT

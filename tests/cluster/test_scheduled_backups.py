@@ -24,7 +24,7 @@ from quorate_common import age
 from quorate_counting import Question
 from quorate_counting.definition import Definition
 from quorate_office import sharing
-from quorate_office.checks.continuous.backup_status import BackupStatus
+from quorate_office.checks.backup_status import BackupStatus
 from quorate_operations.backups.archive import read_archive
 from quorate_operations.backups.folder import INCOMING, list_backups
 from quorate_operations.backups.keys import load_identity

@@ -24,7 +24,7 @@ from compose.pebble import HOST, pebble
 from compose.project import LABEL, TIMEOUT_S, WEB, Project
 from quorate_client import Client
 from quorate_office.accounts.store import AccountStore
-from quorate_office.checks.continuous.backup_status import BackupStatus
+from quorate_office.checks.backup_status import BackupStatus
 from support.browsers.booth_voter import Visitor
 from support.nodes.cluster import eventually
 from support.pages.chromium import FULL_BROWSER, HEADLESS_SHELL, launch_options

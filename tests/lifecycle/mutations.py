@@ -27,9 +27,9 @@ def _edited(package, fix, fault):
     source = textwrap.dedent(inspect.getsource(function))
     module = compile(source.replace(fix, fault), "<mutation>", "exec")
     [code] = (
-        it
-        for it in module.co_consts
-        if isinstance(it, CodeType) and it.co_name == function.__name__
+        constant
+        for constant in module.co_consts
+        if isinstance(constant, CodeType) and constant.co_name == function.__name__
     )
     original = function.__code__
     function.__code__ = code
@@ -59,17 +59,18 @@ def _functions(scope, *names):
 
 
 def _keep_refused_codes(replace_codes, updater, voters):
-    result = replace_codes(updater, voters := list(voters))
+    voters = list(voters)
+    result = replace_codes(updater, voters)
     if result.done < len(voters):
         with updater.locked():
-            for each in voters:
-                updater.letters.reissue_code(each)
+            for voter in voters:
+                updater.letters.reissue_code(voter)
             updater.letters.save()
     return result
 
 
 def _send_first_codes_only(put_voter_details, client, details):
-    put_voter_details(client, [each for each in details if each.key_pairs == 1])
+    put_voter_details(client, [detail for detail in details if detail.key_pairs == 1])
 
 
 def _wrap(*arguments):
@@ -97,7 +98,13 @@ MUTATIONS = {
             "batch.commands.add(hold_election=hold)",
         ),
     ],
-    "number-passes-code-on": [_edit("quorate_office", " and self._has_similar_name(*at)", "")],
+    "number-passes-code-on": [
+        _edit(
+            "quorate_office",
+            'self._pair(("number",), names_allow, self._has_similar_name)',
+            'self._pair(("number",), names_allow)',
+        )
+    ],
     "refusal-overwrites-code": [
         _wrap("quorate_office.roll.apply.RollUpdater.replace_codes", _keep_refused_codes)
     ],
@@ -111,15 +118,15 @@ MUTATIONS = {
     "minutes-follow-the-roll": [
         _edit(
             "quorate_office.meetings",
-            "each._replace(group=group) for each in fixed.members",
-            "each for each in roll if each.number in numbers",
+            "member._replace(group=group) for member in fixed.members",
+            "member for member in roll if member.number in numbers",
         )
     ],
     "new-group-hides-ballot": [
         partial(
             patch,
             "quorate_web.site.meeting_member.Member.takes_part",
-            property(lambda it: it.mine.is_member),
+            property(lambda member: member.mine.is_member),
         )
     ],
     "new-surname-votes-twice": [
@@ -136,23 +143,23 @@ MUTATIONS = {
         _edit("quorate_office.paper", '_Heading(left.question, "names", left.position + 1)', "None")
     ],
     "percent-has-its-own-scale": [
-        _edit("quorate_office.roll", "it.exact * (whole or own)", "it.exact * own")
+        _edit("quorate_office.roll", "part.exact * (whole or own_whole)", "part.exact * own_whole")
     ],
     "uncounted-papers-decide-nothing": [
         _edit("quorate_counting", "if are_uncounted and not is_undecided:", "if False:")
     ],
     "request-outlives-code": [
-        _edit("quorate_office.meetings", 'each.login_key not in {b"", keys[number]}', "False")
+        _edit("quorate_office.meetings", 'request.login_key not in {b"", keys[number]}', "False")
     ],
     "instruction-outlives-wording": [
         _edit("quorate_office.meetings", "self.wording == wording_digest(vote.draft)", "True")
     ],
     "proxy-outlives-killed-removal": [
-        _edit("quorate_web.desk", "if numbers - names.keys() and", "if False and")
+        _edit("quorate_office.meetings", "if has_removed_people and", "if False and")
     ],
     "intents-stay-open": [
         _edit("quorate_office.roll", "if not is_nested:", "if False:"),
-        _edit("quorate_office.roll", "if _unchecked_at(client, letters):", "if False:"),
+        _edit("quorate_office.roll", "if _unchecked_at(client, codes):", "if False:"),
     ],
     "writers-do-not-take-turns": [
         _edit(

@@ -9,7 +9,7 @@ from quorate_cli.options.common import RequestIdOption, Settings, with_settings
 from quorate_cli.options.prompts import YesOption, confirm
 from quorate_cli.output import console
 from quorate_cli.output.times import format_time
-from quorate_office.checks.continuous.clocks import ClockAhead, describe_span, ended_early
+from quorate_office.checks.clocks import ClockAhead, describe_span, ended_early
 
 app = typer.Typer(help="Set the cluster's clock back after a wrong time.")
 

@@ -18,8 +18,8 @@ from quorate_cli.output.times import format_iso
 from quorate_client import Client, LocalError, NotDone, Profile, QuorateError, Survey, event_loop
 from quorate_client.validation import format_duration
 from quorate_common.system import WINDOWS
-from quorate_office.checks.continuous.backup_status import BackupStatus, OffSiteStatus
-from quorate_office.checks.continuous.disk_space import describe_space, is_low
+from quorate_office.checks.backup_status import BackupStatus, OffSiteStatus
+from quorate_office.checks.disk_space import describe_space, is_low
 from quorate_office.sealed.signers import SigningNodes
 from quorate_operations import packaged
 from quorate_operations.members.signers import signing_nodes

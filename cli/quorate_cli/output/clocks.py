@@ -2,7 +2,7 @@
 
 from collections.abc import Iterator, Sequence
 
-from quorate_office.checks.continuous.clocks import CURE, ClockAhead, clock_waits
+from quorate_office.checks.clocks import CURE, ClockAhead, clock_waits
 from quorate_proto.v1.cluster_pb2 import NodeStatus
 
 

@@ -9,7 +9,7 @@ from datetime import UTC
 from quorate_cli.output import console
 from quorate_cli.output.clocks import clock_lines
 from quorate_client import NodeCondition, Survey
-from quorate_office.checks.continuous.disk_space import describe_space, is_low
+from quorate_office.checks.disk_space import describe_space, is_low
 from quorate_operations.watch import describe_role, has_officer_details, role_name
 from quorate_proto.signing.encoding import to_base64
 from quorate_proto.v1.cluster_pb2 import NodeStatus

@@ -25,12 +25,12 @@ from quorate_office.elections.manage import extend as extend  # noqa: PLC0414
 from quorate_office.roll import intents, members
 from quorate_office.roll.cards import unended_meetings
 from quorate_office.roll.credentials import CodeList
-from quorate_office.roll.csv_import import MAX_WEIGHT
 from quorate_office.roll.directory import Directory, Member
 from quorate_office.roll.electorates.announced import Electorate, Replaced, open_electorates
 from quorate_office.roll.electorates.upkeep import Renewal, Renewals, replacing_codes
 from quorate_office.roll.electorates.writing import no_more_latecomers, refusal, voting_is_over
 from quorate_office.roll.matching import leaves_address
+from quorate_office.roll.shares.reading import MAX_WEIGHT
 from quorate_proto.signing.confusables import name_key, tidy
 from quorate_proto.signing.electorate import MAX_NOTICE_BYTES, OWN_KEYS
 from quorate_proto.v1.roll_pb2 import Voter

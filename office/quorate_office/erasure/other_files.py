@@ -15,7 +15,7 @@ from quorate_counting.formats.table import read_tables
 from quorate_counting.formats.text import InputError
 from quorate_office.erasure.own_files import HEAD_BYTES, Traces
 from quorate_office.erasure.stores import stored_texts
-from quorate_office.mail.queue import QUEUE_FILE, open_queue
+from quorate_office.mail.released_queue import QUEUE_FILE, open_queue
 from quorate_office.store.database import STORE_FILE
 from quorate_proto.signing.name_search import NameSearch
 

@@ -32,7 +32,8 @@ from quorate_client import LocalError
 from quorate_client.files.io import read_error, write_file, writing
 from quorate_common.files.writing import AtomicFile
 from quorate_office.erasure.stores import StoredPeople
-from quorate_office.mail.queue import State, open_queue
+from quorate_office.mail.queue import State
+from quorate_office.mail.released_queue import open_queue
 from quorate_office.roll.credentials import COLUMNS, FIRST_NUMBER
 from quorate_office.roll.csv_table import escape_formulas, read_rows
 from quorate_office.store.database import STORE_FILE

@@ -31,9 +31,9 @@ from quorate_office.checks.certificates import Validity
 from quorate_office.checks.continuous import heartbeat
 from quorate_office.checks.continuous.commands import Commands
 from quorate_office.checks.continuous.debounce import ROUND_S, Sightings
-from quorate_office.checks.continuous.disk_space import space_of
 from quorate_office.checks.continuous.history import History, Stage
-from quorate_office.checks.continuous.rule import (
+from quorate_office.checks.continuous.settings import AlertSettings, alerts_change, load_alerts
+from quorate_office.checks.continuous.troubles import (
     Facts,
     Key,
     Kind,
@@ -41,8 +41,8 @@ from quorate_office.checks.continuous.rule import (
     find_troubles,
     is_visible,
 )
-from quorate_office.checks.continuous.settings import AlertSettings, alerts_change, load_alerts
 from quorate_office.checks.continuous.wording import compose_alert, compose_test
+from quorate_office.checks.disk_space import space_of
 from quorate_office.jobs.runner import Runner
 from quorate_office.mail import Mail, Mailer, describe_reason
 from quorate_office.mail.health import MailHealth
@@ -93,7 +93,7 @@ class AlertStatus:
     problems: list[str]
 
 
-class Watch:
+class Monitor:
     """The continuous checks of one desk. Any thread may use it. It blocks, so no event loop may.
 
     Attributes:

@@ -38,8 +38,7 @@ from quorate_office.mail.deliveries import (
     new_token,
     parse_deliveries,
 )
-from quorate_office.mail.locking import sender_lock
-from quorate_office.mail.released_queue import QUEUE_FILE, open_queue
+from quorate_office.mail.released_queue import open_queue
 from quorate_office.organisation.mail_account import KEPT_HANDOVERS
 from quorate_office.store.database import Store
 from quorate_office.store.replication.connection import connection_of
@@ -60,7 +59,6 @@ __all__ = [
     "DAY_S",
     "FAILED",
     "PENDING",
-    "QUEUE_FILE",
     "WRONG_ADDRESS",
     "Batch",
     "Delivery",
@@ -71,8 +69,6 @@ __all__ = [
     "State",
     "by_category",
     "new_token",
-    "open_queue",
-    "sender_lock",
 ]
 
 DAY_S = 86_400

@@ -12,11 +12,11 @@ from quorate_client.errors import local_error
 from quorate_counting.display import quoted
 from quorate_office.meetings.members import MeetingMembers, as_guest
 from quorate_office.roll.credentials import END_OF_NUMBERS, FIRST_NUMBER
-from quorate_office.roll.csv_import import text_problem
 from quorate_office.roll.directory import Directory, Member
 from quorate_office.roll.electorates.announced import guests_of
 from quorate_office.roll.electorates.secret import derive_code, require_secret
 from quorate_office.roll.electorates.writing import public_keys, refusal
+from quorate_office.roll.entries import text_problem
 from quorate_proto.signing.codes import derive_lookup
 from quorate_proto.signing.confusables import name_key, tidy
 from quorate_proto.signing.electorate import GUEST

@@ -13,9 +13,9 @@ from urllib.parse import parse_qs
 from quorate_client import Unauthenticated
 from quorate_client.errors import local_error
 from quorate_counting.definition import ELECTION_CODES
-from quorate_office.roll.csv_import import NUMBER_SEPARATOR
 from quorate_office.roll.directory import Directory, Found, Member, split_words
 from quorate_office.roll.electorates.announced import guests_of
+from quorate_office.roll.entries import NUMBER_SEPARATOR
 from quorate_office.roll.similarity import spell_out
 from quorate_proto.signing.codes import read_code
 from quorate_proto.signing.confusables import name_key

@@ -12,8 +12,9 @@ from quorate_client.errors import local_error
 from quorate_common import sample_members
 from quorate_common.messages import Message
 from quorate_office.meetings.attendance import unnamed_member
-from quorate_office.roll.csv_import import Entry, member_number_key
+from quorate_office.roll.csv_import import Entry
 from quorate_office.roll.directory import Directory, Member
+from quorate_office.roll.entries import member_number_key
 from quorate_office.roll.matching import Matcher, known_people
 from quorate_office.roll.members import MemberError, add_member
 from quorate_office.roll.similarity import look_alike

@@ -62,24 +62,20 @@ from quorate_office.roll.findings import Finding, note
 from quorate_office.roll.languages import parse_language, unknown_language
 from quorate_office.roll.memberships import one_row_each, rows_by_owner
 from quorate_office.roll.shares.column import ColumnScale, Weights
-from quorate_office.roll.shares.reading import MAX_WEIGHT, Scale, ShareColumn
+from quorate_office.roll.shares.reading import Scale, ShareColumn
 from quorate_office.roll.suggestions import map_options, suggest_columns, suggestion_notes
 from quorate_proto.signing.confusables import tidy, visual_form
 
 __all__ = [
-    "MAX_WEIGHT",
-    "NUMBER_SEPARATOR",
     "SUMMABLE",
     "Entries",
     "Entry",
     "ListOptions",
     "WholeList",
     "find_entries",
-    "member_number_key",
     "read_member_list",
     "read_whole_list",
     "read_with_unit",
-    "text_problem",
     "without_remarks",
 ]
 

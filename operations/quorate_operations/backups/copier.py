@@ -23,7 +23,7 @@ from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
 from quorate_client import LocalError
-from quorate_office.checks.continuous.backup_status import max_age
+from quorate_office.checks.backup_status import max_age
 from quorate_operations.backups.folder import StoredBackup, list_backups
 from quorate_operations.backups.off_site import (
     DESK_PREFIX,

@@ -21,7 +21,7 @@ enough. If no officer does that, they stay until the predecessor has been silent
 from collections.abc import Collection, Iterator
 from datetime import datetime, timedelta
 
-from quorate_office.checks.continuous.backup_status import max_age
+from quorate_office.checks.backup_status import max_age
 from quorate_operations.backups.folder import StoredBackup
 from quorate_operations.backups.schedule import Schedule
 

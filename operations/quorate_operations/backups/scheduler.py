@@ -19,8 +19,8 @@ from itertools import count
 from typing import NoReturn
 
 from quorate_client import AsyncClient, ElectionState, LocalError, Profile, QuorateError
-from quorate_office.checks.continuous.backup_status import BackupStatus
-from quorate_office.checks.continuous.disk_space import space_of
+from quorate_office.checks.backup_status import BackupStatus
+from quorate_office.checks.disk_space import space_of
 from quorate_operations.backups.copier import INTERIM, ClusterView, Copier, CopyMade, Sources
 from quorate_operations.backups.maker import BackupMade, BackupMaker, Connection
 from quorate_operations.backups.off_site import note_problem

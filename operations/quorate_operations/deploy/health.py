@@ -13,7 +13,7 @@ from datetime import datetime
 from pathlib import Path
 
 from quorate_client import Client, NotDone, Profile
-from quorate_office.checks.continuous.backup_status import BackupStatus
+from quorate_office.checks.backup_status import BackupStatus
 from quorate_operations.pki.inventory import officer_profile
 from quorate_operations.pki.live_checks import POLL_INTERVAL_S, STATUS_TIMEOUT_S
 from quorate_operations.pki.store import CertificateStore

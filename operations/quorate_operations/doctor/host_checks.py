@@ -19,7 +19,7 @@ from typing import Any
 from quorate_common.address import parse_address
 from quorate_common.files.writing import LOST_AND_FOUND
 from quorate_common.system_clock import is_synchronised
-from quorate_office.checks.continuous.disk_space import FULL_DISK_BYTES, LOW_DISK_BYTES
+from quorate_office.checks.disk_space import FULL_DISK_BYTES, LOW_DISK_BYTES
 from quorate_operations.cluster_folder import DATA, FORMER, NODES, SECRET
 from quorate_operations.doctor.model import (
     Finding,

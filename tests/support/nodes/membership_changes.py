@@ -6,7 +6,7 @@ from functools import partial
 
 from quorate_client import Client, Profile
 from quorate_operations.members.change import Membership, MembershipChange
-from quorate_operations.members.new_node import METRICS_PORT_OFFSET
+from quorate_operations.provision.plan import METRICS_PORT_OFFSET
 from support.nodes.cluster import LocalCluster, eventually, free_ports
 
 CALL_S = 30.0

@@ -19,9 +19,9 @@ from quorate_office.checks.certificates import Validity, site_validity
 from quorate_office.checks.continuous import heartbeat
 from quorate_office.checks.continuous.commands import commands_for
 from quorate_office.checks.continuous.debounce import ROUNDS, Sightings
-from quorate_office.checks.continuous.disk_space import LOW_DISK_BYTES
 from quorate_office.checks.continuous.history import OWN_FILE, Entry, History
-from quorate_office.checks.continuous.rule import (
+from quorate_office.checks.continuous.settings import AlertSettings, alerts_change, load_alerts
+from quorate_office.checks.continuous.troubles import (
     CERTIFICATE_ALARM,
     CERTIFICATE_WARNING,
     Facts,
@@ -31,8 +31,8 @@ from quorate_office.checks.continuous.rule import (
     find_troubles,
     is_visible,
 )
-from quorate_office.checks.continuous.settings import AlertSettings, alerts_change, load_alerts
 from quorate_office.checks.continuous.wording import compose_alert, notices
+from quorate_office.checks.disk_space import LOW_DISK_BYTES
 from quorate_office.organisation.mail_account import MailAccount, SettingError
 from quorate_office.organisation.settings import FILE_NAME, Organisation
 from quorate_proto.v1.cluster_pb2 import DiskSpace, LastBackup, NodeStatus

@@ -52,7 +52,7 @@ from quorate_web.desk.elections import election_form
 from quorate_web.desk.fields import FormError
 from quorate_web.desk.refusals import ACTION_ERRORS, ROLL_ERRORS
 from quorate_web.desk.state import MAX_RESPONSES
-from quorate_web.server.session import Cookies, Session, written
+from quorate_web.server.session import Cookies, Session, encode_session
 from quorate_web.server.settings import Settings
 from support.fakes.fake_admin_cluster import OfficeStandIn
 from support.nodes.cluster import eventually
@@ -178,7 +178,7 @@ def test_csrf_and_dns_rebinding_are_refused(desk: TestClient) -> None:
 def test_a_voter_who_has_logged_in_on_the_same_machine_is_not_the_officer(desk: TestClient) -> None:
     voter = Session("Ada", b"token", datetime.now(UTC) + timedelta(hours=1))
     Cookies(Settings(cluster=Path("cluster.toml"))).set_json(
-        answer := Response(), "quorate", written(voter)
+        answer := Response(), "quorate", encode_session(voter)
     )
     name, _, value = answer.headers["Set-Cookie"].partition(";")[0].partition("=")
     desk.cookies.set(name, value)  # browsers send it to every port

@@ -20,7 +20,7 @@ LAYOUT_VARIABLES = {
 }
 """The request contexts add these to every page."""
 READ_BY_THE_CONTEXT = {"is_secret"}
-SET_BY_TEMPLATES = {"kept_by"}
+SET_BY_TEMPLATES = {"language_route"}
 """The layout reads these only where a template has set them."""
 
 

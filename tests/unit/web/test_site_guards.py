@@ -13,7 +13,13 @@ from quorate_client import NotFound, Untrusted, reading_with
 from quorate_proto.signing.codes import make_code
 from quorate_proto.signing.encoding import to_base64
 from quorate_web.server.rendering import Renderer
-from quorate_web.server.session import SESSION_COOKIE, Session, encode_value, owner_tag, written
+from quorate_web.server.session import (
+    SESSION_COOKIE,
+    Session,
+    encode_session,
+    encode_value,
+    owner_tag,
+)
 from quorate_web.server.settings import Settings
 from quorate_web.site.app import make_app
 from quorate_web.site.record_cache import RecordCache
@@ -28,7 +34,7 @@ BALLOT = {"election": "Board", "id": "0f" * 16, **{f"q{number}": "1" for number 
 
 def login_of(voter, electorate=b""):
     ends = datetime.now(UTC) + timedelta(hours=1)
-    return encode_value(written(Session(voter, b"token", ends, electorate=electorate)))
+    return encode_value(encode_session(Session(voter, b"token", ends, electorate=electorate)))
 
 
 @pytest.fixture

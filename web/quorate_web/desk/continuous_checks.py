@@ -8,9 +8,9 @@ from zoneinfo import ZoneInfo
 
 from quorate_client import QuorateError
 from quorate_office.checks.continuous.commands import Commands, commands_for
-from quorate_office.checks.continuous.rule import Trouble
+from quorate_office.checks.continuous.troubles import Trouble
 from quorate_office.checks.continuous.wording import Notice, notices
-from quorate_office.jobs.continuous_checks import Installation, Watch
+from quorate_office.jobs.continuous_checks import Installation, Monitor
 from quorate_office.mail.health import MailHealth
 from quorate_web.desk.hosting.guides import installation_of, quoted_program
 from quorate_web.desk.mail.mail_state import mailer_for
@@ -24,10 +24,10 @@ SURVEY_TIMEOUT_S = 0.5  # a server that is switched off delays the page by this 
 class _MonitorState:
     """Holds the desk's monitor, which is made at its first use."""
 
-    monitor: Watch | None = None
+    monitor: Monitor | None = None
 
 
-def watch_of(desk: DeskSite) -> Watch:
+def monitor_of(desk: DeskSite) -> Monitor:
     """Return the desk's one monitor."""
     state = desk.state.of(_MonitorState)
     if state.monitor is None:
@@ -39,7 +39,7 @@ def watch_of(desk: DeskSite) -> Watch:
             expects_backups=desk.hosted,
             commands=lambda: _commands(desk),
         )
-        state.monitor = Watch(installation)
+        state.monitor = Monitor(installation)
     return state.monitor
 
 
@@ -55,7 +55,7 @@ async def current_troubles(ctx: DeskContext) -> list[Trouble]:
             status = await ctx.client.cluster_status()
         survey = await ctx.client.survey_nodes(status, timeout_s=SURVEY_TIMEOUT_S)
         nodes = survey.nodes
-    return await asyncio.to_thread(watch_of(ctx.desk).troubles, nodes)
+    return await asyncio.to_thread(monitor_of(ctx.desk).troubles, nodes)
 
 
 class TroubleReport(NamedTuple):
@@ -65,8 +65,8 @@ class TroubleReport(NamedTuple):
     is_anybody_told: bool
 
 
-async def report_of(ctx: DeskContext, troubles: Sequence[Trouble]) -> TroubleReport:
+async def report_troubles(ctx: DeskContext, troubles: Sequence[Trouble]) -> TroubleReport:
     """Return the notices for some troubles in the officer's language, and whether alerts work."""
     worded = notices(troubles, ctx.language, ZoneInfo(ctx.zone), _commands(ctx.desk))
-    is_anybody_told = await asyncio.to_thread(watch_of(ctx.desk).reaches_anybody)
+    is_anybody_told = await asyncio.to_thread(monitor_of(ctx.desk).reaches_anybody)
     return TroubleReport(worded, is_anybody_told)

@@ -151,6 +151,6 @@ def read_timestamp(field: str, text: str, zone: str) -> str:
     return typed.isoformat()
 
 
-def written(moment: datetime, zone: str) -> str:
+def format_timestamp(moment: datetime, zone: str) -> str:
     """Format a time for a form field. The zone has a field of its own."""
     return to_zone(moment, ZoneInfo(zone)).strftime("%Y-%m-%dT%H:%M")

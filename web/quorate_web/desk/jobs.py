@@ -7,7 +7,7 @@ from functools import partial
 from quorate_office import sharing
 from quorate_office.jobs import code_list, keys, paper, proxies
 from quorate_office.sign_in.attempts import forget_old_attempts
-from quorate_web.desk.continuous_checks import watch_of
+from quorate_web.desk.continuous_checks import monitor_of
 from quorate_web.desk.elections import relay_state, turnout
 from quorate_web.desk.mail.mail_state import mailer_for, sender_of
 from quorate_web.desk.meetings import secret_count
@@ -41,4 +41,4 @@ def _schedule(desk: DeskSite) -> None:
     runner.every("proxies", proxies.POLL_S, follow_up_proxies, exclusive=True)
     forget_sign_ins = partial(forget_old_attempts, desk.folder)
     runner.every("old sign-ins", _HOUR_S, forget_sign_ins, exclusive=True)
-    watch_of(desk).schedule(runner)
+    monitor_of(desk).schedule(runner)

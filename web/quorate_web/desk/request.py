@@ -139,7 +139,7 @@ class DeskContext(RequestContext):
         return str(self.request.scope.get("state", {}).get("officer") or "")
 
     @property
-    def own(self) -> OfficerState:
+    def officer_state(self) -> OfficerState:
         """The state that only this officer's requests share."""
         # An officer who has lost a role must not see the pages that were stored under it.
         is_limited = not self.may(_MEMBER_LIST)
@@ -193,7 +193,7 @@ class DeskContext(RequestContext):
 
         It is `title_language`, unless the request's address asks for another.
         """
-        return self.language if self.chosen else self.title_language
+        return self.language if self.chosen_language else self.title_language
 
     @property
     def title_language(self) -> Language:
@@ -220,26 +220,21 @@ class DeskContext(RequestContext):
     def render_page(
         self, page: Page, status: int = 200, *, session: Session | None = None
     ) -> Response:
-        """Respond with a page in the desk's layout."""
+        """Respond with a page in the desk's layout. Its forms get a new id.
+
+        The response to a POST is stored and redirected to, so reloading it or changing its language
+        submits nothing. If the page has a true field `is_secret`, no copy of it is kept.
+        """
         del session  # No voter logs in at the desk.
-        return self.render_desk(page.template.removeprefix("desk/"), status, **page.variables())
+        variables = self._navigation_variables() | page.variables() | self._desk_variables()
+        variables["id"] = secrets.token_hex(ID_BYTES)
+        if self._stores_responses() and not variables.get("is_secret"):
+            return self._store_response(page.template, status, variables)
+        return self._render(page.template, variables, status, session=None)
 
     def render_without_desk_state(self, page: Page, status: int = 200) -> Response:
         """Respond with a page that gets none of the desk's variables, and is never stored."""
         return super().render_page(page, status)
-
-    def render_desk(self, template: str, status: int = 200, **variables: object) -> Response:
-        """Respond with a desk template, whose forms get a new id.
-
-        The response to a POST is stored and redirected to, so reloading it or changing its language
-        submits nothing. With `is_secret`, no copy of it is kept.
-        """
-        template = f"desk/{template}"
-        variables = self._navigation_variables() | variables | self._desk_variables()
-        form_id = secrets.token_hex(ID_BYTES)
-        if self._stores_responses() and not variables.get("is_secret"):
-            return self._store_response(template, status, variables | {"id": form_id})
-        return self.render(template, status, session=None, id=form_id, **variables)
 
     def _navigation_variables(self) -> dict[str, object]:
         """Return the current entry of the navigation, and the guide. A page may replace both."""
@@ -290,8 +285,8 @@ class DeskContext(RequestContext):
             language: self.site.renderer.render(template, language, variables)
             for language in DESK_LANGUAGES
         }
-        keep_recent(self.own.responses, response_id, StoredResponse(pages, status))
-        return redirect(RESPONSE_PATH, id=response_id, language=self.chosen)
+        keep_recent(self.officer_state.responses, response_id, StoredResponse(pages, status))
+        return redirect(RESPONSE_PATH, id=response_id, language=self.chosen_language)
 
     def show_message(
         self,
@@ -339,7 +334,7 @@ def _without_majority(ctx: DeskContext) -> Response:
     if ctx.request.method == "POST":
         return ctx.show_message(_NOT_SAVED, NO_MAJORITY, status=503, again=ctx.filled)
     if offline_path := _OFFLINE_PATHS.get(ctx.request.url.path):
-        return redirect(offline_path, language=ctx.chosen)
+        return redirect(offline_path, language=ctx.chosen_language)
     return ctx.render_page(NeedsServersPage(), 503)
 
 
@@ -397,7 +392,7 @@ def _refusal(ctx: DeskContext, error: QuorateError) -> Response:
     code = getattr(message_of(error), "code", "")
     reason = describe_error(error)
     if code == "store-damaged" and ctx.request.method == "GET":
-        return redirect("/settings/check", language=ctx.chosen)
+        return redirect("/settings/check", language=ctx.chosen_language)
     if isinstance(error, Unknown):
         return ctx.show_message(UNKNOWN[0], reason, status=503, again=ctx.filled)
     if isinstance(error, NotDone | sharing.StoreConflictError | sharing.LeaseLostError):
@@ -408,7 +403,7 @@ def _refusal(ctx: DeskContext, error: QuorateError) -> Response:
 @offline_page
 async def answer(ctx: DeskContext) -> Response:
     """Show the stored response to a form."""
-    stored = ctx.own.responses.get(ctx.query("id"))
+    stored = ctx.officer_state.responses.get(ctx.query("id"))
     if stored is None:
         return ctx.show_message(
             lazy("The answer to your form is no longer here"),

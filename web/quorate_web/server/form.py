@@ -35,8 +35,3 @@ class Form:
     def is_set(self, name: str) -> bool:
         """Return whether a box is ticked, or a button was pressed."""
         return bool(self.value(name))
-
-
-def form_value(filled: FormFields, name: str) -> str:
-    """Return a field's first value, or ""."""
-    return Form(filled).value(name)

@@ -48,11 +48,11 @@ from quorate_web.server.session import (
     decode_others,
     decode_session,
     encode_others,
+    encode_session,
     encode_value,
     owner_tag,
     parse_storage_key,
     short_tag,
-    written,
 )
 from quorate_web.server.settings import Language, Settings
 from quorate_web.server.voter_pages import ForeignBallotPage, LoginPage, MessagePage, NotFoundPage
@@ -167,9 +167,9 @@ class RequestContext:
         self.prefers_page = headers.get(b"prefer") == b"return=representation"
         """Whether page.js asks for a page to show in the place of its own."""
         self._query = dict(_parse_fields(request.scope["query_string"]))
-        self.chosen = self.query("language")[:_MAX_LANGUAGE_CHARS]
+        self.chosen_language = self.query("language")[:_MAX_LANGUAGE_CHARS]
         """The language that this request's address asks for, or ""."""
-        preferred = self.chosen or cookies.get("language", "")[:_MAX_LANGUAGE_CHARS]
+        preferred = self.chosen_language or cookies.get("language", "")[:_MAX_LANGUAGE_CHARS]
         accepted = headers.get(b"accept-language", b"")[:_MAX_ACCEPT_LANGUAGE_BYTES]
         self._wanted_languages = preferred, accepted.decode("latin-1"), self.site.settings.language
         self.offer_languages(LANGUAGES)
@@ -249,21 +249,15 @@ class RequestContext:
         self, page: Page, status: int = 200, *, session: Session | None = None
     ) -> Response:
         """Respond with a page. Pass `session` if this response logs a voter in."""
-        return self.render(page.template, status, session=session, **page.variables())
+        return self._render(page.template, page.variables(), status, session)
 
-    def render(
-        self,
-        template: str,
-        status: int = 200,
-        *,
-        session: Session | None = None,
-        **variables: object,
+    def _render(
+        self, template: str, variables: dict[str, object], status: int, session: Session | None
     ) -> Response:
-        """Respond with a template. Pass `session` if this response logs a voter in."""
         voter = session or self.session
         layout = self._layout_variables(voter)
         if voter and template in _PAGES_WITH_LOGIN and self.site.settings.moves_logins:
-            layout["movable_login"] = encode_value(written(voter))
+            layout["movable_login"] = encode_value(encode_session(voter))
         renderer = self.site.renderer
         # A script shows this ballot inside the login page, whose styles stay.
         is_inside_login = self.prefers_page and template == "ballot.html"
@@ -303,7 +297,7 @@ class RequestContext:
 
     def remember_language(self, response: Response) -> Response:
         """Return the response, with a cookie for a newly chosen language."""
-        if self.chosen:
+        if self.chosen_language:
             response.set_cookie(
                 "language", self.language, max_age=_YEAR_S, samesite="strict", httponly=True
             )
@@ -311,7 +305,7 @@ class RequestContext:
 
     def store_session(self, response: Response, session: Session, storage_key: str = "") -> None:
         """Set the session cookie, and any key to the voter's code. Other logins wait, or end."""
-        self.cookies.set_json(response, SESSION_COOKIE, written(session), until=session.ends)
+        self.cookies.set_json(response, SESSION_COOKIE, encode_session(session), until=session.ends)
         if storage_key:
             self.cookies.set_json(response, STORAGE_COOKIE, storage_key, until=session.ends)
         if self._cookie_session is None or self._cookie_session.voter != session.voter:

@@ -238,7 +238,7 @@ def decode_session(value: object) -> Session | None:
             return None
 
 
-def written(session: Session) -> list[object]:
+def encode_session(session: Session) -> list[object]:
     """Return a session as the list that `decode_session` reads, without empty fields at its end."""
     value = [session.voter, to_base64(session.token), int(session.ends.timestamp())]
     if session.electorate:
@@ -275,7 +275,7 @@ def decode_others(value: object) -> list[KeptLogin]:
 
 def encode_others(logins: Sequence[KeptLogin]) -> list[object]:
     """Return the first logins as the value that `decode_others` reads: as many as fit a cookie."""
-    value: list[object] = [[written(login.session), login.storage_key] for login in logins]
+    value: list[object] = [[encode_session(login.session), login.storage_key] for login in logins]
     while len(encode_value(value)) > MAX_COOKIE_CHARS:
         value.pop()
     return value

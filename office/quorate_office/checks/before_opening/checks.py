@@ -12,9 +12,9 @@ from quorate_client import Client, LocalError
 from quorate_common.address import is_local_url
 from quorate_common.messages import Message, message_of
 from quorate_office.checks import voting_site
+from quorate_office.checks.backup_status import BackupStatus
 from quorate_office.checks.before_opening.findings import Finding, Verdict, failed
 from quorate_office.checks.connections import describe_failure, is_exempt
-from quorate_office.checks.continuous.backup_status import BackupStatus
 from quorate_office.mail.mailer import Mailer
 from quorate_office.sign_in import Provider, check_provider, redirect_address
 

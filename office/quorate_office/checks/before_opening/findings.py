@@ -4,8 +4,6 @@ from datetime import datetime
 from enum import StrEnum, auto
 from typing import NamedTuple
 
-from quorate_office.checks.cluster_header import CLUSTER_HEADER as CLUSTER_HEADER  # noqa: PLC0414
-
 
 class Topic(StrEnum):
     """The parts of an installation that are tested."""

@@ -4,7 +4,7 @@ import shlex
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 
-from quorate_office.checks.continuous.rule import Kind
+from quorate_office.checks.continuous.troubles import Kind
 
 
 def _(text: str) -> str:

@@ -12,7 +12,7 @@ from dataclasses import dataclass, field, replace
 from datetime import datetime
 from typing import NamedTuple, Self
 
-from quorate_office.checks.continuous.rule import Key, Kind, Trouble
+from quorate_office.checks.continuous.troubles import Key, Kind, Trouble
 
 ROUND_S = 10.0
 ROUNDS = 7

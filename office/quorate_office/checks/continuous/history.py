@@ -22,7 +22,7 @@ from pydantic import AwareDatetime, TypeAdapter, ValidationError
 from quorate_client import LocalError
 from quorate_client.files.io import read_file
 from quorate_common.files.writing import PRIVATE
-from quorate_office.checks.continuous.rule import OF_ONE_DESK, Key
+from quorate_office.checks.continuous.troubles import OF_ONE_DESK, Key
 from quorate_office.store.database import Store
 from quorate_office.store.released import Documents
 from quorate_office.store.schema.documents import ALERTS_SENT, MAIL_PASSWORD

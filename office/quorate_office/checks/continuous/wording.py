@@ -13,7 +13,7 @@ from babel.numbers import format_decimal
 
 from quorate_office.checks.continuous.commands import NODE, Commands
 from quorate_office.checks.continuous.history import Entry, Stage
-from quorate_office.checks.continuous.rule import Key, Kind, Trouble
+from quorate_office.checks.continuous.troubles import Key, Kind, Trouble
 from quorate_office.i18n import format_time, translations
 from quorate_office.mail.message import Mail, one_line
 from quorate_office.organisation.settings import Organisation

@@ -7,7 +7,7 @@ import pytest
 
 from quorate_client import Client, Unknown
 from quorate_office.checks.on_demand import check_folder
-from quorate_office.mail.queue import sender_lock
+from quorate_office.mail.locking import sender_lock
 from quorate_office.roll import members
 from quorate_office.roll.credentials import CodeList, open_codes
 from quorate_office.roll.directory import Directory

@@ -14,7 +14,7 @@ import pytest
 from quorate_cli.main import main
 from quorate_client.errors import LocalError
 from quorate_office.folder_backup import backup_files
-from quorate_office.jobs.continuous_checks import Installation, Watch
+from quorate_office.jobs.continuous_checks import Installation, Monitor
 from quorate_office.mail import Mailer
 from quorate_office.mail.account import save_account
 from quorate_office.mail.health import MailHealth
@@ -205,7 +205,7 @@ def test_lapsed_sign_in_is_reported_before_any_mail_fails(microsoft, folder, mon
     with suppress(LocalError):
         keep_alive(folder)
     mailer = partial(Mailer, folder, health=(health := MailHealth()))
-    watch = Watch(Installation(folder=folder, cluster=folder, mailer=mailer, mail=health))
+    watch = Monitor(Installation(folder=folder, cluster=folder, mailer=mailer, mail=health))
     watch.alert()
     assert [it.reason.code for it in watch.troubles(None) if it.reason] == ["microsoft-lapsed"]
 

@@ -13,7 +13,7 @@ from quorate_client import LocalError, Profile
 from quorate_client.transport.tls import load_tls
 from quorate_node.auth.tls import load_credentials
 from quorate_node.config import load_config
-from quorate_office.checks.continuous.rule import CERTIFICATE_WARNING
+from quorate_office.checks.continuous.troubles import CERTIFICATE_WARNING
 from quorate_operations.pki import due
 from quorate_operations.pki.ca_rotation import rotate_ca
 from quorate_operations.pki.due import renew_due

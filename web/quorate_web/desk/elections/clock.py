@@ -10,7 +10,7 @@ from datetime import datetime
 
 from starlette.responses import Response
 
-from quorate_office.checks.continuous.clocks import ClockAhead, describe_span, ended_early
+from quorate_office.checks.clocks import ClockAhead, describe_span, ended_early
 from quorate_proto.v1.election_pb2 import Election
 from quorate_web.desk.request import DeskContext, desk_page
 from quorate_web.server.page import Page

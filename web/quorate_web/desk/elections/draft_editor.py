@@ -51,7 +51,7 @@ from quorate_web.desk.settings.organisation import zone_options
 from quorate_web.server.form import Form, FormFields
 from quorate_web.server.i18n import Text, lazy
 from quorate_web.server.page import Page
-from quorate_web.server.request import RequestContext, redirect
+from quorate_web.server.request import redirect
 
 _DRAFT_EXISTS = lazy(
     "There is a draft of that name already: you have saved it before, or somebody has changed it."
@@ -186,7 +186,7 @@ async def edit_sealed(ctx: DeskContext) -> Response:
 async def preview(ctx: DeskContext) -> Response:
     """Return the ballot beside the form, as the form is filled in now. Nothing is stored."""
     part = BallotPreviewPart(preview=preview_ballot(ctx.form))
-    return RequestContext.render_page(ctx, part)  # at once: the desk would redirect a POST
+    return ctx.render_without_desk_state(part)  # the desk would redirect a POST
 
 
 @desk_page

@@ -20,7 +20,7 @@ from quorate_proto.signing.encoding import from_base64, to_base64
 from quorate_proto.v1.office_pb2 import Draft
 from quorate_web.desk.elections import progress
 from quorate_web.desk.elections.stated_rules import StatedRules, stated_rules
-from quorate_web.desk.hosting.before_opening import Card, preflight_for
+from quorate_web.desk.hosting.before_opening import Card, check_before_opening
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
 from quorate_web.server.form import Form
 from quorate_web.server.i18n import Text
@@ -145,7 +145,7 @@ async def _show_draft(ctx: DeskContext, name: str, *, unsure: bool = False) -> R
         voters=voters,
         rules=stated_rules(ctx, definition, voters),
         limits=[error_text(warning) for warning in warnings],
-        preflight=await preflight_for(ctx, definition.groups, page_url),
+        preflight=await check_before_opening(ctx, definition.groups, page_url),
         unsure=unsure,
     )
     return ctx.render_page(page, 422 if unsure else 200)

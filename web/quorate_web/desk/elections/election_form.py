@@ -53,9 +53,9 @@ from quorate_web.desk.fields import (
     DeskForm,
     FieldError,
     FormError,
+    format_timestamp,
     read_lines,
     read_timestamp,
-    written,
 )
 from quorate_web.server.form import Form, FormFields
 from quorate_web.server.i18n import Text, lazy
@@ -112,7 +112,7 @@ _QUESTION_FIELD = re.compile(r"q([0-9]{1,3})\.([a-z0-9_]+)")
 def usual_end(now: datetime, zone: str) -> str:
     """Return the end that forms suggest: in a week, in the evening."""
     evening = now.astimezone(ZoneInfo(zone)).replace(hour=EVENING_HOUR, minute=0)
-    return written(evening + timedelta(days=OPEN_DAYS), zone)
+    return format_timestamp(evening + timedelta(days=OPEN_DAYS), zone)
 
 
 def new_election(template: str, now: datetime, zone: str) -> FormFields:
@@ -250,7 +250,7 @@ def _paper_fields(seconds: int) -> FormFields:
 def _time_field(moment_us: int, zone: str) -> str:
     """Format a time, with its seconds if it has any."""
     moment = from_microseconds(moment_us)
-    return written(moment, zone) + (f":{moment.second:02}" if moment.second else "")
+    return format_timestamp(moment, zone) + (f":{moment.second:02}" if moment.second else "")
 
 
 def questions_in(filled: FormFields) -> Sequence[Mapping[str, str]]:

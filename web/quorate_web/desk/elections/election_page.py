@@ -37,8 +37,8 @@ from quorate_web.desk.elections.progress import progress_page
 from quorate_web.desk.elections.relay_state import progress_of, relay_of, trustee_page_hash
 from quorate_web.desk.elections.status import ElectionStatus, read_status
 from quorate_web.desk.elections.turnout_chart import TurnoutChart, turnout_chart
-from quorate_web.desk.fields import FieldError, written
-from quorate_web.desk.hosting.before_opening import Card, preflight_for
+from quorate_web.desk.fields import FieldError, format_timestamp
+from quorate_web.desk.hosting.before_opening import Card, check_before_opening
 from quorate_web.desk.mail.mail_state import site_for
 from quorate_web.desk.request import DeskContext, desk_page
 from quorate_web.desk.sign_in.offer import PublicLink, Waiting, count_attempts, public_link
@@ -196,7 +196,7 @@ async def _show(
         list_unit=await _list_unit(ctx, status),
         missing=await _missing_members(ctx, status),
         withdrawals=_withdrawal_offers(ctx, details),
-        ends=written(from_microseconds(election.end_time.ToMicroseconds()), ctx.zone),
+        ends=format_timestamp(from_microseconds(election.end_time.ToMicroseconds()), ctx.zone),
         zone=ctx.form.value("zone") or ctx.zone,
         closing_warnings=[error_text(warning) for warning in closing_warnings(election)],
         early_deadline=paper_deadline_after_closing(details),
@@ -333,4 +333,4 @@ async def _runoff_preflight(ctx: DeskContext, status: ElectionStatus, name: str)
     if not status.needs_runoff or status.sealed or status.has_runoff:
         return None
     page_url = f"/election?{urlencode({'name': name})}"
-    return await preflight_for(ctx, status.details.election.groups, page_url)
+    return await check_before_opening(ctx, status.details.election.groups, page_url)

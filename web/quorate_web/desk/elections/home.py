@@ -17,7 +17,7 @@ from quorate_client import (
     NotFound,
     QuorateError,
 )
-from quorate_office.checks.continuous.rule import Kind, Trouble
+from quorate_office.checks.continuous.troubles import Kind, Trouble
 from quorate_office.elections import practice
 from quorate_office.elections.restores import open_restores
 from quorate_office.organisation.settings import Organisation
@@ -25,7 +25,7 @@ from quorate_office.sealed.election_files import unannounced_elections
 from quorate_office.sealed.restored import held_elections
 from quorate_proto.v1.election_pb2 import Election, Restore
 from quorate_proto.v1.office_pb2 import Draft, RollFreeze
-from quorate_web.desk.continuous_checks import TroubleReport, current_troubles, report_of
+from quorate_web.desk.continuous_checks import TroubleReport, current_troubles, report_troubles
 from quorate_web.desk.elections.freezes import orphaned_freezes
 from quorate_web.desk.elections.status import ElectionStatus, read_status
 from quorate_web.desk.paging import PAGE_SIZE
@@ -104,7 +104,7 @@ async def home(ctx: DeskContext) -> Response:
             )
             if not is_explained:
                 raise
-    report = await report_of(ctx, troubles)
+    report = await report_troubles(ctx, troubles)
     return ctx.render_page(TroublesPage(trouble=report, error_text=error_text), 503)
 
 
@@ -134,7 +134,7 @@ async def _home_page(
         meetings=await _current_meetings(ctx),
         has_members=has_members,
         is_nameless=not ctx.desk.organisation.name and not settings_error,
-        trouble=await report_of(ctx, troubles),
+        trouble=await report_troubles(ctx, troubles),
         error_text=error_text,
         settings_error=settings_error,
         is_recovery_unsaved=await asyncio.to_thread(recovery.is_unsaved, ctx),

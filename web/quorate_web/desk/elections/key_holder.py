@@ -42,7 +42,7 @@ from quorate_web.desk.elections.key_backup import (
 )
 from quorate_web.desk.elections.stated_rules import StatedRules, stated_rules
 from quorate_web.desk.fields import FieldError
-from quorate_web.desk.hosting.before_opening import Card, preflight_for
+from quorate_web.desk.hosting.before_opening import Card, check_before_opening
 from quorate_web.desk.refusals import ACTION_ERRORS, DeskError, describe_error
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
 from quorate_web.server.form import FormFields
@@ -146,7 +146,7 @@ async def _show_draft(
         rules=stated_rules(ctx, written.definition, voters),
         voters=voters,
         warnings=warnings,
-        preflight=await preflight_for(ctx, groups, _draft_url(file), is_secret=True),
+        preflight=await check_before_opening(ctx, groups, _draft_url(file), is_secret=True),
         problem=problem,
         seen=None if review is None else review.seen,
         summary_id=summary_id,

@@ -16,7 +16,7 @@ from starlette.responses import Response
 from quorate_client import MeetingState, MeetingSummary
 from quorate_office.elections import repeating, restores
 from quorate_office.sealed import restored
-from quorate_web.desk.fields import FieldError, written
+from quorate_web.desk.fields import FieldError, format_timestamp
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
 from quorate_web.server.form import FormFields
 from quorate_web.server.i18n import lazy
@@ -115,4 +115,4 @@ def _suggested_end(now: datetime, zone: str, affected: restores.Affected) -> str
     ends = affected.election.end_time.ToDatetime(UTC)
     with suppress(OverflowError):
         ends += timedelta(days=(now - affected.restored_to).days + 1)
-    return written(ends, zone)
+    return format_timestamp(ends, zone)

@@ -34,7 +34,7 @@ from quorate_web.desk.elections import progress
 from quorate_web.desk.elections.relay_state import progress_of, trustee_page_hash
 from quorate_web.desk.elections.stated_rules import StatedRules, stated_rules
 from quorate_web.desk.fields import FieldError
-from quorate_web.desk.hosting.before_opening import Card, preflight_for
+from quorate_web.desk.hosting.before_opening import Card, check_before_opening
 from quorate_web.desk.mail.mail_state import site_for
 from quorate_web.desk.refusals import NO_FILE, DeskError
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
@@ -157,7 +157,7 @@ async def show_setup(
     preflight = None
     if step in _WITH_PREFLIGHT:
         groups = written.definition.groups
-        preflight = await preflight_for(ctx, groups, _setup_url(file), is_secret=True)
+        preflight = await check_before_opening(ctx, groups, _setup_url(file), is_secret=True)
 
     page = SetupPage(
         file=file,

@@ -31,7 +31,6 @@ from quorate_web.server.ballot_form import (
 from quorate_web.server.form import FormFields
 from quorate_web.server.i18n import lazy
 from quorate_web.server.page import Page
-from quorate_web.server.request import RequestContext
 
 
 @dataclass(frozen=True)
@@ -119,7 +118,7 @@ async def _show_ballot(ctx: DeskContext, name: str, errors: Sequence[AnswerError
 def _render_as_for_voters(ctx: DeskContext, page: Page, status: int = 200) -> Response:
     """Render a page without the desk's layout, and offer all languages that voters have."""
     ctx.offer_languages(LANGUAGES)
-    return RequestContext.render_page(ctx, page, status)
+    return ctx.render_without_desk_state(page, status)
 
 
 async def _find_definition(ctx: DeskContext, name: str) -> tuple[Definition, str]:

@@ -123,7 +123,7 @@ def _refusal(scope: Scope) -> Response:
     """Answer an officer whose role does not allow a request."""
     ctx = DeskContext(Request(dict(scope, method="GET")), {}, {})
     if scope["path"] == "/":
-        return redirect(roles.DOOR_HOME, language=ctx.chosen)
+        return redirect(roles.DOOR_HOME, language=ctx.chosen_language)
     with suppress(LocalError):
         ctx.site = ctx.desk.with_current_organisation()
     return ctx.show_message(

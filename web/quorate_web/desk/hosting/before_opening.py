@@ -66,7 +66,7 @@ class CheckPage(Page):
     preflight: Card | None
 
 
-async def preflight_for(
+async def check_before_opening(
     ctx: DeskContext, groups: Sequence[str], page: str, *, is_secret: bool = False
 ) -> Card | None:
     """Begin the check for a vote of these groups, and return its card. A practice has none."""
@@ -80,7 +80,9 @@ async def preflight_for(
 async def show(ctx: DeskContext) -> Response:
     """Show the check by itself."""
     is_secret = bool(ctx.query("secret"))
-    card = await preflight_for(ctx, (), f"{PATH}?{ctx.request.url.query}", is_secret=is_secret)
+    card = await check_before_opening(
+        ctx, (), f"{PATH}?{ctx.request.url.query}", is_secret=is_secret
+    )
     return ctx.render_page(CheckPage(preflight=card))
 
 

@@ -169,9 +169,9 @@ async def write(ctx: DeskContext) -> Response:
     await asyncio.to_thread(prepared.remember_sender, desk.folder)
 
     if folder and prepared.printed:
-        keep_recent(ctx.own.of(_UnopenedLetters), folder.name, prepared.printed)
+        keep_recent(ctx.officer_state.of(_UnopenedLetters), folder.name, prepared.printed)
     batch = secrets.token_urlsafe(9)
-    keep_recent(ctx.own.letter_forms, batch, form.fields)
+    keep_recent(ctx.officer_state.letter_forms, batch, form.fields)
     skipped = prepared.recipients.others
     page = PrintedPage(
         prepared=prepared,
@@ -201,7 +201,7 @@ async def printable(ctx: DeskContext) -> Response:
     """Show the letters of a `batch` or in a `folder`, for the browser to print."""
     headers = {"Content-Security-Policy": _LETTER_POLICY}
     if batch := ctx.query("batch"):
-        if batch not in ctx.own.letter_forms:
+        if batch not in ctx.officer_state.letter_forms:
             return _show_forgotten(ctx)
         prepared = await _prepare_download(ctx, batch)
         return _stream(prepared.pages(), "text/html", headers)
@@ -210,7 +210,7 @@ async def printable(ctx: DeskContext) -> Response:
     if not _FOLDER_NAME.fullmatch(folder_name) or not file.is_file():
         raise NotFound("the letters were deleted")
     await record(ctx, EventKind.CODES_DOWNLOADED, ctx.officer)
-    await _note_as_printed(ctx, ctx.own.of(_UnopenedLetters).pop(folder_name, None))
+    await _note_as_printed(ctx, ctx.officer_state.of(_UnopenedLetters).pop(folder_name, None))
     return FileResponse(file, headers=headers)
 
 
@@ -218,7 +218,7 @@ async def printable(ctx: DeskContext) -> Response:
 async def table(ctx: DeskContext) -> Response:
     """Download the letters of a `batch` as a table."""
     batch = ctx.query("batch")
-    if batch not in ctx.own.letter_forms:
+    if batch not in ctx.officer_state.letter_forms:
         return _show_forgotten(ctx)
     prepared = await _prepare_download(ctx, batch)
     headers = {"Content-Disposition": f'attachment; filename="{TABLE_FILE}"'}
@@ -236,7 +236,7 @@ def _show_forgotten(ctx: DeskContext) -> Response:
 
 async def _prepare_download(ctx: DeskContext, batch: str) -> Letters:
     """Make a batch's letters again, and record that the officer gets them."""
-    prepared = await _prepare(ctx.desk, Form(ctx.own.letter_forms[batch]))
+    prepared = await _prepare(ctx.desk, Form(ctx.officer_state.letter_forms[batch]))
     await record(ctx, EventKind.CODES_DOWNLOADED, ctx.officer)
     await _note_as_printed(ctx, prepared.printed)
     return prepared

@@ -281,7 +281,9 @@ async def _show(
     is_first_step = topic.kind == Kind.INVITATION and not (is_editing or _parameter(ctx, "kind"))
     if is_first_step and plan.to_send and not topic.has_account and ctx.may("/settings/mail"):
         opened = ctx.query("opened")
-        return redirect("/settings/mail", election=name, opened=opened, language=ctx.chosen)
+        return redirect(
+            "/settings/mail", election=name, opened=opened, language=ctx.chosen_language
+        )
     page = WritePage(
         topic=topic,
         mail_status=mail_status,

@@ -94,12 +94,12 @@ async def show(ctx: DeskContext) -> Response:
     attempt = ctx.desk.state.of(_LatestAttempt).attempt
     if attempt and attempt.is_waiting:
         if not has_begun:
-            return redirect(PATH, begun="yes", language=ctx.chosen, **origin)
+            return redirect(PATH, begun="yes", language=ctx.chosen_language, **origin)
         code = attempt.pending.code
         expires = datetime.fromtimestamp(code.expires_at, UTC)
         return ctx.render_page(MicrosoftCodePage(code=code, expires=expires, origin=origin))
     if attempt and has_begun and not attempt.failure:
-        return redirect(_ACCOUNT_PATH, language=ctx.chosen, **origin)
+        return redirect(_ACCOUNT_PATH, language=ctx.chosen_language, **origin)
 
     filled = {name: [value] for name, value in origin.items()}
     if application := _last_application(ctx, attempt):

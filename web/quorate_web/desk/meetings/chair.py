@@ -25,7 +25,7 @@ from quorate_office.meetings.proxy_requests import count_outdated, count_waiting
 from quorate_office.qr_code import qr_svg
 from quorate_record.formats.charter import Charter
 from quorate_record.formats.meeting_vote import MIN_BALLOTS
-from quorate_web.desk.hosting.before_opening import Card, preflight_for
+from quorate_web.desk.hosting.before_opening import Card, check_before_opening
 from quorate_web.desk.mail.mail_state import meeting_mail, site_for
 from quorate_web.desk.meetings.meeting_request import (
     MeetingPage,
@@ -133,7 +133,9 @@ async def chair(ctx: DeskContext) -> Response:
     is_invited = False
     if meeting.state == MeetingState.PLANNED:
         this_page = f"/meeting?{urlencode({'name': meeting.name})}"
-        preflight = await preflight_for(ctx, terms.groups, this_page, is_secret=bool(terms.charter))
+        preflight = await check_before_opening(
+            ctx, terms.groups, this_page, is_secret=bool(terms.charter)
+        )
         is_invited = await _is_invited(ctx, meeting)
 
     requests = await asyncio.to_thread(standing_requests, folder, meeting)

@@ -34,7 +34,7 @@ from quorate_record.meetings import ID_BYTES, MAX_PROXIES_HELD, MeetingTerms
 from quorate_web.desk.elections.drafts import count_groups
 from quorate_web.desk.elections.election_form import groups_in, names_for
 from quorate_web.desk.elections.question_form import rule_fields, rule_table
-from quorate_web.desk.fields import DeskForm, FieldError, FormError, written
+from quorate_web.desk.fields import DeskForm, FieldError, FormError, format_timestamp
 from quorate_web.desk.mail.mail_state import site_for
 from quorate_web.desk.meetings.meeting_request import (
     after_saving,
@@ -124,7 +124,9 @@ def _fields_of(meeting: Meeting, zone: str) -> FormFields:
         "max_proxies": str(terms.max_proxies),
         "paper": "yes" if terms.paper else "",
         "quorum_counts": quorum.counts if quorum else "represented",
-        "starts": written(from_microseconds(terms.starts_us), zone) if terms.starts_us else "",
+        "starts": format_timestamp(from_microseconds(terms.starts_us), zone)
+        if terms.starts_us
+        else "",
         "title": terms.title,
         "weighted": WEIGHTED[weighting.rule_of(meeting)],
     }

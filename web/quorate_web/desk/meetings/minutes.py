@@ -65,7 +65,7 @@ async def minutes(ctx: DeskContext) -> Response:
             links.append(
                 (gettext("Enter the officers' names and notes"), f"/meeting/notes?{query}")
             )
-        chosen = f"&language={language}" if ctx.chosen else ""
+        chosen = f"&language={language}" if ctx.chosen_language else ""
         links.append((gettext("Save as a file"), f"/meeting/minutes?{query}&download=yes{chosen}"))
     page = write_minutes(
         content,

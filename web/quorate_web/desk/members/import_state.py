@@ -33,7 +33,7 @@ class DeskImport:
 
 def officer_import(ctx: DeskContext) -> OfficerImport:
     """Return the import of the officer who is signed in."""
-    return ctx.own.of(OfficerImport)
+    return ctx.officer_state.of(OfficerImport)
 
 
 def running_job(ctx: DeskContext) -> ImportJob | None:

@@ -79,7 +79,7 @@ async def page(ctx: DeskContext) -> Response:
     """Show the search, the members who match it, and the answer to the last mark."""
     search = ctx.query("q").strip()[:MAX_SEARCH_CHARS]
     answer_key = ctx.query("answer")
-    just_marked = _newly_marked(ctx.own.of(_UnshownAnswers).get(answer_key, []))
+    just_marked = _newly_marked(ctx.officer_state.of(_UnshownAnswers).get(answer_key, []))
     is_first_visit = not (search or answer_key)
     overview = await with_poll(
         ctx,
@@ -92,7 +92,7 @@ async def page(ctx: DeskContext) -> Response:
         poll=poll,
         overview=overview,
         search=search,
-        answers=ctx.own.of(_UnshownAnswers).pop(answer_key, []),
+        answers=ctx.officer_state.of(_UnshownAnswers).pop(answer_key, []),
         secrecy_warning=error_text(overview.secrecy_warning) if overview.secrecy_warning else None,
     )
     return allow_camera(ctx.render_page(mark_page))
@@ -136,7 +136,7 @@ class _MarkRequest:
         self._poll_name = poll_name(ctx)
         self._form_id = ctx.form.value("id") or secrets.token_hex()
         self._is_from_chair = ctx.form.value("then") == "meeting"
-        self._open_attempts = ctx.own.of(_OpenAttempts)
+        self._open_attempts = ctx.officer_state.of(_OpenAttempts)
         self._people: list[Person] = []
         self._answers: list[Answer] = []
         self._secrecy_warning: str | None = None
@@ -155,7 +155,7 @@ class _MarkRequest:
         except LocalError as error:
             self._answers.append(Answer(None, describe_error(error)))
         answer_key = secrets.token_urlsafe(9)
-        keep_recent(ctx.own.of(_UnshownAnswers), answer_key, self._answers)
+        keep_recent(ctx.officer_state.of(_UnshownAnswers), answer_key, self._answers)
         return redirect("/paper", name=self._poll_name, answer=answer_key)
 
     def _mark_people(self, poll: Poll) -> Poll:

@@ -8,7 +8,7 @@ from starlette.responses import Response
 
 from quorate_client import LocalError
 from quorate_office.organisation.mail_account import SettingError
-from quorate_web.desk.continuous_checks import watch_of
+from quorate_web.desk.continuous_checks import monitor_of
 from quorate_web.desk.fields import FieldError
 from quorate_web.desk.refusals import describe_error
 from quorate_web.desk.request import DeskContext, desk_page, offline_page
@@ -65,7 +65,7 @@ async def show(ctx: DeskContext) -> Response:
 async def save(ctx: DeskContext) -> Response:
     """Store the settings. With `do=test`, also send a mail and call the heartbeat."""
     form = parse_alerts(ctx.form)
-    monitor = watch_of(ctx.desk)
+    monitor = monitor_of(ctx.desk)
     try:
         await asyncio.to_thread(monitor.configure, form.recipients, form.heartbeat)
     except SettingError as error:
@@ -87,7 +87,7 @@ def _render_form(
     errors: Sequence[FieldError] = (),
     failure: Text | None = None,
 ) -> Response:
-    status = watch_of(ctx.desk).alert_status()
+    status = monitor_of(ctx.desk).alert_status()
     page = AlertsPage(
         done=ctx.query("done"),
         filled=filled or {"alerts_to": [", ".join(status.settings.to)]},

@@ -90,6 +90,6 @@ async def resume(ctx: DeskContext) -> Response:
 async def saved_mail(ctx: DeskContext) -> Response:
     """Show the state of all mail from the store alone, while the cluster has no majority."""
     if not ctx.is_unreachable:
-        return redirect("/mail", language=ctx.chosen)
+        return redirect("/mail", language=ctx.chosen_language)
     states = await asyncio.to_thread(read_saved_mail, ctx.desk.folder, ctx.desk.organisation)
     return ctx.render_page(SavedMailPage(states=states))

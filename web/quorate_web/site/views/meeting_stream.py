@@ -15,7 +15,7 @@ from quorate_client import QuorateError
 from quorate_proto.signing.encoding import to_base64
 from quorate_web.server.live_meetings import LiveMeeting, Snapshot
 from quorate_web.server.request import RequestContext
-from quorate_web.server.session import Session, encode_value, written
+from quorate_web.server.session import Session, encode_session, encode_value
 from quorate_web.site.meeting_member import Member
 from quorate_web.site.meeting_rendering import (
     encode_event,
@@ -124,7 +124,7 @@ def _hello_event(ctx: RequestContext, session: Session, member: Member) -> bytes
         "hello",
         number=member.mine.number,
         read_token=to_base64(member.mine.read_token),
-        session=encode_value(written(session)),
+        session=encode_value(encode_session(session)),
         storage_key=storage_key(ctx) if is_own_cookie else "",
         voter=member.mine.name,
     )

@@ -8,7 +8,7 @@ from starlette.requests import Request
 from starlette.responses import FileResponse, PlainTextResponse, Response
 from starlette.staticfiles import NotModifiedResponse
 
-from quorate_office.checks.before_opening.findings import CLUSTER_HEADER
+from quorate_office.checks.cluster_header import CLUSTER_HEADER
 from quorate_web.server.middleware.security import content_security_policy, cors_headers
 from quorate_web.server.page import Page
 from quorate_web.server.request import RequestContext, page

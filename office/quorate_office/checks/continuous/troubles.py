@@ -13,10 +13,10 @@ from datetime import UTC, datetime, timedelta
 from enum import StrEnum, auto
 from typing import NamedTuple
 
+from quorate_office.checks.backup_status import BackupStatus
 from quorate_office.checks.certificates import Validity
-from quorate_office.checks.continuous.backup_status import BackupStatus
-from quorate_office.checks.continuous.clocks import ClockAhead, clock_waits
-from quorate_office.checks.continuous.disk_space import is_full, is_low
+from quorate_office.checks.clocks import ClockAhead, clock_waits
+from quorate_office.checks.disk_space import is_full, is_low
 from quorate_proto.v1.cluster_pb2 import DiskSpace, NodeStatus
 
 CERTIFICATE_WARNING = timedelta(days=30)
