@@ -5,7 +5,7 @@ The portal has no session, so each of the member's forms carries their voting co
 
 import asyncio
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from functools import partial
 from typing import NamedTuple
 
@@ -75,7 +75,7 @@ class CodePage(Page):
     name: str
     """The name of the meeting."""
     error: Text | None
-    filled: FormFields
+    filled: FormFields = field(repr=False)
     """A form that was sent with a wrong code. The page carries it along, to send it again."""
 
 
@@ -87,14 +87,14 @@ class AbsentPage(Page):
 
     meeting: Meeting
     mine: MyMeeting
-    code: str
+    code: str = field(repr=False)
     request: Request
     holder: str
     """The name of the person who holds the member's proxy now, or ""."""
     lines: Sequence[str]
     """Sentences on the state of the request."""
     items: Sequence[FormItem]
-    filled: FormFields
+    filled: FormFields = field(repr=False)
     errors: Sequence[FieldError]
     again: str = ""
     """No links to other languages: this page answers a POST, which a link cannot repeat."""

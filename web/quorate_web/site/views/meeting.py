@@ -15,7 +15,7 @@ import re
 from base64 import b64encode
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from hashlib import sha256
 
 from starlette.exceptions import HTTPException
@@ -102,7 +102,7 @@ class MemberMeetingPage(NowPanel):
     agenda: Sequence[str]
     """The markup of each item."""
     form_id: str
-    filled: FormFields
+    filled: FormFields = field(repr=False)
     errors: Sequence[AnswerError]
     notice: Text | None
     receipt: Mapping[str, str] | None
