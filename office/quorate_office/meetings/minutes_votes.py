@@ -28,7 +28,10 @@ class _AnswerLine(NamedTuple):
 def describe_taking(
     record: VoteRecord, before: VoteRecord | None, clock: Callable[[int], str], gettext: Translate
 ) -> Iterator[str]:
-    """Yield how and when an opened vote was taken. `before` is the vote above it."""
+    """Return sentences on how and when an opened vote was taken.
+
+    `before` is the vote above it in the agenda.
+    """
     if record.vote.hands_us:
         return _describe_hands(record, before, clock, gettext)
     return _describe_ballots(record, clock, gettext)

@@ -1,5 +1,8 @@
 """Whether a meeting's votes count by weight or by heads.
 
+The meeting's *rule* is its default for that: True for by weight, False for one vote each, or None.
+A vote that an officer has set to count otherwise has an *override*.
+
 Rule 1: a new vote follows the meeting's rule, unless the officer overrides it.
 Rule 2: each draft has its own copy. So an opened vote, its run-off and its repeat count alike,
         whatever happens to the rule. When the rule changes, the unopened votes follow it.
@@ -35,7 +38,7 @@ WITHHOLDS = (
 
 
 def secrecy_risk(warnings: Iterable[str]) -> str:
-    """Return the code of the nodes' warning that a vote by heads would cure, or ""."""
+    """Return the code of the nodes' first warning that weights endanger secrecy, or ""."""
     codes = (warning.code for warning in warnings if isinstance(warning, Message))
     return next((code for code in codes if code.startswith("secrecy-")), "")
 
@@ -96,7 +99,7 @@ def is_mixed(meeting: Meeting) -> bool:
 
 
 def keep_rule(client: Client, before: Meeting) -> None:
-    """Store the rule if a change took the last draft that showed it. Raises MeetingRefused."""
+    """Store the rule in the terms if the drafts no longer imply it. Raises MeetingRefused."""
     if before.terms.weighted is None and rule_of(before):
         after = client.get_meeting(before.name)
         if rule_of(after) is None and can_store_rule(client):
