@@ -8,11 +8,11 @@ only by their numbers.
 
 | Task | Modules |
 |---|---|
-| Preparing | `changes`, `meeting_toml`, `file_import`, `agenda`, `weighting` |
+| Preparing | `changes`, `meeting_toml`, `file_import`, `agenda`, `weighting`, `settings_overview` |
 | Keys and codes | `meeting_key`, `codes` |
 | Absent members | `absence`, `proxy_requests`, `request_overview` |
 | The door | `members`, `door`, `door_lists`, `guests`, `walk_ins` |
-| Chairing | `chairing`, `votes`, `secret`, `hands`, `guards`, `overview` |
+| Chairing | `chairing`, `votes`, `secret`, `hands`, `guards`, `overview`, `chair_overview` |
 | Afterwards | `minutes`, `attendance`, `participants`, `audit` |
 
 A change that the cluster refuses raises `refusals.MeetingRefused`.

@@ -23,7 +23,7 @@ class Weights:
 
 @dataclass(frozen=True)
 class PeopleDetails:
-    """The facts that the door shows beside the names on one page of its list."""
+    """The facts that the door shows with one page of its list of people."""
 
     guests: Mapping[int, Member]
     """All guests of the meeting, by number."""
@@ -32,6 +32,7 @@ class PeopleDetails:
     voted: Collection[int]
     """The numbers of those who have voted in the open vote, if officers may see that."""
     weights: Weights
+    waiting_requests: int
 
 
 @dataclass(frozen=True)
@@ -66,6 +67,7 @@ def read_people_details(
         names=members.names(involved),
         voted=who_has_voted(directory.client, meeting, people),
         weights=read_weights(directory, meeting),
+        waiting_requests=count_waiting(meeting, standing_requests(directory.store.folder, meeting)),
     )
 
 

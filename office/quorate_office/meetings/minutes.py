@@ -111,6 +111,20 @@ class Minutes(NamedTuple):
     notes: Mapping[str, str] = MappingProxyType({})
 
 
+@dataclass(frozen=True)
+class SavedNotes:
+    """The saved names and notes by field, and the officers whom the audit log names."""
+
+    texts: Mapping[str, str]
+    officers: Sequence[str]
+
+
+def read_saved_notes(client: Client, folder: Path, meeting: Meeting) -> SavedNotes:
+    """Return the starting point of an officer who fills in the minutes' names and notes."""
+    rows = named_officers(client, meeting, client.read_audit_log())
+    return SavedNotes(read_notes(client, folder, meeting), [row.officer for row in rows])
+
+
 def read_attendance(
     client: Client, folder: Path, codes: CodeList | None, name: str, *, everybody: bool = False
 ) -> tuple[Meeting, list[Attendee]]:

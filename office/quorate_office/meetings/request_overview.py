@@ -11,7 +11,7 @@ from quorate_counting.decision import check_quorum
 from quorate_counting.result import QuorumCheck
 from quorate_counting.rules import Headcount, Presence
 from quorate_office.meetings.members import MeetingMembers
-from quorate_office.meetings.proxy_requests import Request
+from quorate_office.meetings.proxy_requests import Request, settle
 from quorate_office.meetings.walk_ins import look_alikes
 from quorate_office.roll.directory import Directory, Member
 
@@ -40,6 +40,7 @@ class RequestOverview:
         expected: the forecast with the proxies so far, and the one with all waiting requests.
     """
 
+    meeting: Meeting
     requests: Mapping[int, Request]
     undecided: Sequence[int]
     holders: Mapping[int, int]
@@ -50,10 +51,9 @@ class RequestOverview:
     expected: Sequence[Forecast]
 
 
-def read_overview(
-    directory: Directory, meeting: Meeting, requests: Mapping[int, Request]
-) -> RequestOverview:
-    """Return the overview for a meeting and its requests, as `settle` has returned them."""
+def read_overview(directory: Directory, name: str) -> RequestOverview:
+    """Bring a meeting's requests up to date with `settle`, and return their overview."""
+    meeting, requests = settle(directory.client, directory.store.folder, name)
     holders = {proxy.member: proxy.holder for proxy in meeting.proxies}
     waiting = [number for number, request in requests.items() if request.state == "waiting"]
     accepted = [number for number, request in requests.items() if request.state == "accepted"]
@@ -79,6 +79,7 @@ def read_overview(
         for number in waiting
     }
     return RequestOverview(
+        meeting=meeting,
         requests=requests,
         undecided=undecided,
         holders=holders,

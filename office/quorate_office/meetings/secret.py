@@ -7,8 +7,9 @@ Each step first looks at the cluster's state. So any machine that has the meetin
 it, or continue what another one began.
 """
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
+from dataclasses import dataclass, field
 from functools import partial
 from pathlib import Path
 from typing import Literal, NamedTuple
@@ -30,8 +31,10 @@ from quorate_client import (
 from quorate_client.errors import local_error
 from quorate_common.messages import message_of
 from quorate_office.meetings.meeting_key import (
+    Teller,
     charter_of,
     invite_tellers,
+    kept_backup,
     key_backup,
     list_tellers,
     needs_key,
@@ -41,11 +44,12 @@ from quorate_office.meetings.meeting_key import (
     unlock,
 )
 from quorate_office.sealed import actions, key_holder
-from quorate_record.formats.charter import sign_as_chair
+from quorate_record.formats.charter import Charter, sign_as_chair
 from quorate_record.meetings import MeetingTerms
 from quorate_record.trustees.session import TrusteeSession
 
 __all__ = [
+    "KeyStatus",
     "Progress",
     "advance_secret_vote",
     "count_vote",
@@ -57,6 +61,7 @@ __all__ = [
     "needs_key",
     "open_secret_vote",
     "prepare",
+    "read_key_status",
     "restore_key",
     "uncounted_votes",
 ]
@@ -81,6 +86,35 @@ class Progress(NamedTuple):
     done: bool
     waits_for: Literal["", "voting", "nodes", "missing-node", "teller", "officer", "paper"] = ""
     name: str = ""
+
+
+@dataclass(frozen=True)
+class KeyStatus:
+    """How far a meeting's secret votes are set up, and whether this machine has their key.
+
+    Attributes:
+        charter: None until secret votes are set up.
+        tellers: the invited tellers, with their secret links.
+        is_finished: whether the meeting has ended, and all of its secret votes are final.
+    """
+
+    charter: Charter | None
+    tellers: Sequence[Teller] = field(repr=False)
+    needs_key: bool
+    has_backup: bool
+    is_finished: bool
+
+
+def read_key_status(client: Client, folder: Path, meeting: Meeting) -> KeyStatus:
+    """Return the state of a meeting's secret votes, as this machine sees it."""
+    terms = meeting.terms
+    return KeyStatus(
+        charter=charter_of(terms) if terms.charter else None,
+        tellers=list_tellers(client, folder, terms),
+        needs_key=needs_key(folder, terms),
+        has_backup=kept_backup(folder, terms) is not None,
+        is_finished=meeting.state == MeetingState.ENDED and is_finished(client, meeting),
+    )
 
 
 def open_secret_vote(

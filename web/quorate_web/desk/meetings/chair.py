@@ -4,24 +4,21 @@ Both pages are made from the cluster's state, so any officer's desk can take ove
 has a figure of an open vote but the number of ballots: the nodes give out no other.
 """
 
-import asyncio
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
-from functools import partial
 from urllib.parse import urlencode
 
 from starlette.responses import Response
 
 from quorate_client import LocalError, Meeting, MeetingState, MeetingVote
+from quorate_common.messages import Message
 from quorate_office.agenda_numbers import vote_numbers
 from quorate_office.jobs.secret_count import SecretCount
 from quorate_office.lan import lan_url
-from quorate_office.meetings import exclusions, secret, votes, weighting
+from quorate_office.meetings import votes
+from quorate_office.meetings.chair_overview import ChairOverview, read_chair_overview
 from quorate_office.meetings.hands import hands_name, objection_to_hands
-from quorate_office.meetings.meeting_key import lacks_backup
-from quorate_office.meetings.members import MeetingMembers
 from quorate_office.meetings.overview import Item
-from quorate_office.meetings.proxy_requests import count_outdated, count_waiting, standing_requests
 from quorate_office.qr_code import qr_svg
 from quorate_record.formats.charter import Charter
 from quorate_record.formats.meeting_vote import MIN_BALLOTS
@@ -31,9 +28,7 @@ from quorate_web.desk.meetings.meeting_request import (
     MeetingPage,
     meeting_name,
     read_meeting,
-    read_names,
     show,
-    with_members,
 )
 from quorate_web.desk.meetings.screen import read_item, vote_on_screen
 from quorate_web.desk.meetings.secret_count import counts_of
@@ -64,8 +59,7 @@ class ChairPage(MeetingPage):
     """The vote that was opened last."""
     upcoming: Item | None
     on_screen: MeetingVote | None
-    names: Mapping[int, str]
-    """The names of all members whom a vote excludes."""
+    overview: ChairOverview
 
     # Preparing the meeting
     preflight: Card | None
@@ -75,13 +69,6 @@ class ChairPage(MeetingPage):
     """Members' sign-ins that an officer should look at."""
     waiting_requests: int
 
-    # Warnings, by the name of the vote
-    lost: Mapping[str, Mapping[int, Text]]
-    """The members who would have no vote, because the holder of their proxy is excluded."""
-    totals_warnings: Mapping[str, Text]
-    outdated: Callable[[MeetingVote], int]
-    """Returns how many proxy instructions are for an earlier wording of a vote."""
-
     # The current vote
     missing: Missing | None
     paper_takers: Takers
@@ -90,11 +77,10 @@ class ChairPage(MeetingPage):
     # Secret votes
     counts: Mapping[str, SecretCount]
     """The counts that are under way, by the name of the vote."""
-    needs_key: bool
-    lacks_backup: bool
     min_ballots: int = MIN_BALLOTS
 
     describe_error: Callable[[LocalError], Text]
+    error_text: Callable[[Message], Text]
     hands_name: Callable[[str], str]
     suits_hands: Callable[[MeetingVote], bool]
 
@@ -123,11 +109,10 @@ async def chair(ctx: DeskContext) -> Response:
     """Show the current vote with the chair's next step, and the list of votes."""
     meeting = await read_meeting(ctx)
     terms = meeting.terms
-    folder = ctx.desk.folder
+    desk = ctx.desk
     items = {vote.name: await read_item(ctx, meeting, vote) for vote in meeting.agenda}
     current = votes.current_vote(meeting)
     upcoming = votes.upcoming_vote(meeting)
-    excluded = {number for vote in meeting.votes for number in vote.draft.excluded}
 
     preflight = None
     is_invited = False
@@ -138,31 +123,28 @@ async def chair(ctx: DeskContext) -> Response:
         )
         is_invited = await _is_invited(ctx, meeting)
 
-    requests = await asyncio.to_thread(standing_requests, folder, meeting)
-    # The page polls, so the attendees' numbers are fetched only if requests need them.
-    with_numbers = await read_meeting(ctx, numbers=True) if requests else meeting
-
+    overview = await desk.run(
+        lambda client: read_chair_overview(
+            client, desk.folder, desk.codes, meeting, checks_totals=not ctx.is_refresh
+        )
+    )
     page = ChairPage(
         meeting=meeting,
         items=list(items.values()),
         current=items[current.name] if current else None,
         upcoming=items[upcoming.name] if upcoming else None,
         on_screen=vote_on_screen(ctx, meeting),
-        names=await read_names(ctx, meeting, excluded),
+        overview=overview,
         preflight=preflight,
         is_invited=is_invited,
-        public_link=public_link(ctx.desk, meeting.name, terms.groups),
+        public_link=public_link(desk, meeting.name, terms.groups),
         attempts=await count_attempts(ctx),
-        waiting_requests=count_waiting(with_numbers, requests),
-        lost=await _lost_proxies(ctx, meeting),
-        totals_warnings=await _totals_warnings(ctx, meeting),
-        outdated=partial(count_outdated, with_numbers, requests),
+        waiting_requests=overview.waiting_requests,
         missing=await read_missing(ctx, meeting),
         paper_takers=await read_paper_takers(ctx, meeting),
         roll_call=await read_roll_call(ctx, meeting),
-        counts=counts_of(ctx.desk).start(meeting),
-        needs_key=secret.needs_key(folder, terms),
-        lacks_backup=lacks_backup(folder, terms),
+        counts=counts_of(desk).start(meeting),
+        error_text=error_text,
         describe_error=describe_error,
         hands_name=hands_name,
         suits_hands=lambda vote: not objection_to_hands(meeting, vote),
@@ -175,35 +157,6 @@ async def _is_invited(ctx: DeskContext, meeting: Meeting) -> bool:
     mail = await meeting_mail(ctx, meeting.name)
     is_all_printed = 0 < meeting.presence.members.voters <= mail.letters_printed
     return is_all_printed or (mail.invited and not mail.letters_due)
-
-
-async def _lost_proxies(ctx: DeskContext, meeting: Meeting) -> dict[str, dict[int, Text]]:
-    """Return a warning for each member who would have no vote, by vote and member number."""
-    excluding = [vote for vote in meeting.votes if vote.draft.excluded]
-    if not excluding or meeting.state == MeetingState.ENDED:
-        return {}
-    proxies = (await read_meeting(ctx, numbers=True)).proxies
-
-    def describe(members: MeetingMembers) -> dict[str, dict[int, Text]]:
-        warnings = dict[str, dict[int, Text]]()
-        for vote in excluding:
-            lost = exclusions.lost_proxies(proxies, vote.draft.excluded)
-            messages = exclusions.describe(members, lost)
-            warnings[vote.name] = {number: error_text(text) for number, text in messages.items()}
-        return warnings
-
-    return await with_members(ctx, meeting, describe)
-
-
-async def _totals_warnings(ctx: DeskContext, meeting: Meeting) -> dict[str, Text]:
-    """Return, by vote, the warning that its totals would reveal how a rare weight voted."""
-    names = [
-        vote.name for vote in meeting.votes if weighting.publishes_weights(meeting, vote.draft)
-    ]
-    if ctx.is_refresh or not names:
-        return {}
-    warning = await ctx.desk.members(lambda directory: weighting.totals_warning(directory, meeting))
-    return dict.fromkeys(names, error_text(warning)) if warning else {}
 
 
 @desk_page

@@ -4,10 +4,9 @@ A scanned link holds a member's code. So the door's search is posted, and never 
 The door role reaches these views, so they read members through `DeskContext.members`.
 """
 
-import asyncio
 import re
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from functools import partial
 
 from starlette.responses import Response
@@ -19,7 +18,6 @@ from quorate_office.letters.mailing import LetterElection
 from quorate_office.meetings import door as office_door
 from quorate_office.meetings.door_lists import PeopleDetails, read_people_details
 from quorate_office.meetings.members import MeetingMembers, is_guest, is_scanned
-from quorate_office.meetings.proxy_requests import count_waiting, standing_requests
 from quorate_office.qr_code import qr_svg
 from quorate_office.roll.cards import unended_meetings
 from quorate_office.roll.directory import Directory, Member
@@ -93,9 +91,9 @@ class ShownCodePage(Page):
 
     meeting: Meeting
     member: Member
-    code: str
-    link: str
-    picture: str
+    code: str = field(repr=False)
+    link: str = field(repr=False)
+    picture: str = field(repr=False)
     is_lasting: bool
     """Whether the code also works outside this meeting."""
     is_secret: bool = True
@@ -116,19 +114,19 @@ async def door(ctx: DeskContext) -> Response:
     added = _NUMBER.fullmatch(ctx.query("added"))
     if added:
         among = frozenset({int(added[0])})
-    requests = await asyncio.to_thread(standing_requests, ctx.desk.folder, meeting)
 
     def read(directory: Directory) -> DoorPage:
         members = MeetingMembers(directory, meeting.terms, guests=True)
         search = partial(members.search, ctx.query("q"), among=among, without=without)
         people = fetch_page(ctx, lambda offset, limit: search(offset=offset, limit=limit))
+        details = read_people_details(directory, meeting, members, people.rows)
         return DoorPage(
             meeting=meeting,
             page=people,
-            details=read_people_details(directory, meeting, members, people.rows),
+            details=details,
             added=bool(added),
             scale=list_scale(directory) if added else None,
-            waiting_requests=count_waiting(meeting, requests),
+            waiting_requests=details.waiting_requests,
         )
 
     page = await ctx.members(read)
@@ -202,10 +200,10 @@ async def show_code(ctx: DeskContext) -> Response:
     return ctx.render_page(await ctx.members(read))
 
 
-def read_member_number(form: Form, field: str) -> int:
+def read_member_number(form: Form, name: str) -> int:
     """Return the roll number that a button has sent. Raises DeskError."""
     try:
-        return read_number(field, form.value(field))
+        return read_number(name, form.value(name))
     except FormError:
         raise DeskError(_UNKNOWN) from None
 

@@ -1,8 +1,7 @@
 """Desk views for a meeting's secret votes: who holds the keys, the backup, and taking over."""
 
 import asyncio
-from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from urllib.parse import urlencode
 
 from starlette.responses import Response
@@ -11,15 +10,12 @@ from quorate_client import LocalError, MeetingState
 from quorate_office.letters.mailing import parse_root_url
 from quorate_office.meetings import secret
 from quorate_office.meetings.meeting_key import (
-    Teller,
-    charter_of,
     forget_backup,
     keep_backup,
     kept_backup,
 )
 from quorate_office.sealed.election_key import ElectionKey, unlock_file
 from quorate_office.sealed.passphrase import suggest_passphrase
-from quorate_record.formats.charter import Charter
 from quorate_record.formats.meeting_vote import MAX_TELLERS
 from quorate_record.meetings import MeetingTerms
 from quorate_record.trustees.keystore import KeyFile
@@ -52,18 +48,12 @@ class SecretVotesPage(MeetingPage):
 
     template = "desk/meetings/secret.html"
 
-    charter: Charter | None
-    """None until secret votes are set up."""
-    tellers: Sequence[Teller]
+    key: secret.KeyStatus
     max_tellers: int = MAX_TELLERS
-    needs_key: bool
-    has_backup: bool
     refusal: Text | None
     """The reason why this officer may not save a backup."""
-    words: str
+    words: str = field(repr=False)
     """The passphrase for the first backup. It is empty once that is saved."""
-    is_finished: bool
-    """Whether the meeting has ended, and all of its secret votes are final."""
 
 
 @desk_page
@@ -72,29 +62,20 @@ async def secret_votes(ctx: DeskContext) -> Response:
     meeting = await read_meeting(ctx)
     folder = ctx.desk.folder
     terms = meeting.terms
-    tellers = await ctx.desk.run(lambda client: secret.list_tellers(client, folder, terms))
-    needs_key = await asyncio.to_thread(secret.needs_key, folder, terms)
+    key = await ctx.desk.run(lambda client: secret.read_key_status(client, folder, meeting))
     refusal = await backup_refusal(ctx, _key_of(ctx, terms), terms)
-    has_backup = kept_backup(folder, terms) is not None
 
     has_ended = meeting.state == MeetingState.ENDED
-    is_key_in_use = bool(terms.charter) and not needs_key and not has_ended
-    needs_first_backup = is_key_in_use and not has_backup and refusal is None
+    is_key_in_use = bool(terms.charter) and not key.needs_key and not has_ended
+    needs_first_backup = is_key_in_use and not key.has_backup and refusal is None
     if needs_first_backup and ctx.query("saved"):
         return back_to(ctx, PATH, "bad", [_UNSAVED])
-    is_finished = False
-    if has_ended:
-        is_finished = await ctx.desk.run(lambda client: secret.is_finished(client, meeting))
 
     page = SecretVotesPage(
         meeting=meeting,
-        charter=charter_of(terms) if terms.charter else None,
-        tellers=tellers,
-        needs_key=needs_key,
-        has_backup=has_backup,
+        key=key,
         refusal=refusal,
         words=suggest_passphrase(folder, terms.meeting_id.hex()) if needs_first_backup else "",
-        is_finished=is_finished,
     )
     return show(ctx, page)
 

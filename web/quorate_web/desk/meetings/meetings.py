@@ -12,7 +12,6 @@ from quorate_client import (
     Meeting,
     MeetingState,
     MeetingSummary,
-    VoteState,
 )
 from quorate_client.validation import from_microseconds, timestamp
 from quorate_common.messages import Message
@@ -29,7 +28,7 @@ from quorate_office.meetings import weighting
 from quorate_office.meetings.chairing import delete_meeting
 from quorate_office.meetings.changes import change_terms, create_meeting, with_paper
 from quorate_office.meetings.refusals import MeetingRefused, require
-from quorate_office.roll.electorates.export import read_link
+from quorate_office.meetings.settings_overview import SettingsOverview, read_settings_overview
 from quorate_record.meetings import ID_BYTES, MAX_PROXIES_HELD, MeetingTerms
 from quorate_web.desk.elections.drafts import count_groups
 from quorate_web.desk.elections.election_form import groups_in, names_for
@@ -79,13 +78,7 @@ class SettingsPage(Page):
     groups: Mapping[str, int]
     """The groups to choose from, with their numbers of members."""
     zone: str
-    has_weights: bool
-    asks_weighting: bool
-    asks_access: bool
-    """Whether to ask for codes and privacy, which only a new meeting can choose."""
-    uses_lasting: bool
-    """Whether another meeting uses lasting codes, so that the choice is worth showing."""
-    auditors_links: Sequence[tuple[str, str]]
+    overview: SettingsOverview
 
 
 @desk_page
@@ -140,44 +133,20 @@ async def _show_form(
     errors: Sequence[FieldError] = (),
 ) -> Response:
     sizes = await count_groups(ctx)
-    is_new = meeting is None
-    has_weights = await ctx.desk.members(lambda directory: directory.counts(sizes).is_weighted)
-    is_weighting_relevant = has_weights or Form(filled).is_set("weighted")
-    # Both the rule of weighting and the settings of access need data format 6.
-    has_format_6 = False
-    if is_new or is_weighting_relevant:
-        has_format_6 = await ctx.desk.run(weighting.can_store_rule)
+    site = site_for(ctx.desk, ctx.desk.organisation, meeting.terms.groups) if meeting else ""
+    has_rule = Form(filled).is_set("weighted")
+    overview = await ctx.desk.members(
+        lambda directory: read_settings_overview(directory, meeting, sizes, site, has_rule=has_rule)
+    )
     page = SettingsPage(
         meeting=meeting,
         filled=filled,
         errors=errors,
         groups=dict.fromkeys(groups_in(filled), 0) | sizes,
         zone=ctx.zone,
-        has_weights=has_weights,
-        asks_weighting=is_weighting_relevant and has_format_6,
-        asks_access=is_new and has_format_6,
-        uses_lasting=is_new and await _uses_lasting_codes(ctx),
-        auditors_links=await _auditors_links(ctx, meeting) if meeting else [],
+        overview=overview,
     )
     return ctx.render_page(page, 422 if errors else 200)
-
-
-async def _uses_lasting_codes(ctx: DeskContext) -> bool:
-    async for summary in ctx.client.list_meetings():
-        meeting = await ctx.client.get_meeting(summary.name)
-        if meeting.terms.codes != ELECTION_CODES:
-            return True
-    return False
-
-
-async def _auditors_links(ctx: DeskContext, meeting: Meeting) -> list[tuple[str, str]]:
-    """Return the title and the link of each result that is for members only."""
-    site = site_for(ctx.desk, ctx.desk.organisation, meeting.terms.groups)
-    published = [vote for vote in meeting.votes if vote.state == VoteState.PUBLISHED]
-    if not (meeting.members_only and site and published):
-        return []
-    token = await ctx.client.get_read_token(meeting.name)
-    return [(vote.draft.title, read_link(site, vote.name, token)) for vote in published]
 
 
 @desk_page

@@ -12,7 +12,7 @@ from starlette.routing import Route
 from quorate_client import Client, LocalError, Meeting
 from quorate_office.agenda_numbers import vote_numbers
 from quorate_office.meetings import minutes_notes
-from quorate_office.meetings.minutes import Minutes, named_officers, read_minutes
+from quorate_office.meetings.minutes import Minutes, read_minutes, read_saved_notes
 from quorate_office.meetings.minutes_page import write_minutes
 from quorate_web.desk.documents import document_response
 from quorate_web.desk.fields import FieldError, FormError
@@ -122,30 +122,27 @@ def parse_changed_notes(form: Form, meeting: Meeting) -> dict[str, str]:
 async def _show_form(
     ctx: DeskContext, meeting: Meeting, errors: Sequence[FieldError] = ()
 ) -> Response:
-    def read(client: Client) -> NotesPage:
-        logged = named_officers(client, meeting, client.read_audit_log())
-        names = dict.fromkeys([ctx.officer, *(row.officer for row in logged)])
-        saved = minutes_notes.read_notes(client, ctx.desk.folder, meeting)
-        limits = minutes_notes.max_lengths(meeting)
-        # A form that is shown again keeps the digests that it was first shown with.
-        seen = {
-            field: ctx.form.value(f"seen-{field}") or _digest(saved.get(field, ""))
-            for field in limits
-        }
-        return NotesPage(
-            meeting=meeting,
-            filled=ctx.filled,
-            errors=errors,
-            saved=saved,
-            seen=seen,
-            limits=limits,
-            officers=[name for name in names if name],
-            numbers=vote_numbers(meeting),
-            vote_field=minutes_notes.vote_field,
-            earlier_field=minutes_notes.earlier_field,
-        )
-
-    return show_form(ctx, await ctx.desk.run(read))
+    saved = await ctx.desk.run(lambda client: read_saved_notes(client, ctx.desk.folder, meeting))
+    names = dict.fromkeys([ctx.officer, *saved.officers])
+    limits = minutes_notes.max_lengths(meeting)
+    # A form that is shown again keeps the digests that it was first shown with.
+    seen = {
+        field: ctx.form.value(f"seen-{field}") or _digest(saved.texts.get(field, ""))
+        for field in limits
+    }
+    page = NotesPage(
+        meeting=meeting,
+        filled=ctx.filled,
+        errors=errors,
+        saved=saved.texts,
+        seen=seen,
+        limits=limits,
+        officers=[name for name in names if name],
+        numbers=vote_numbers(meeting),
+        vote_field=minutes_notes.vote_field,
+        earlier_field=minutes_notes.earlier_field,
+    )
+    return show_form(ctx, page)
 
 
 def _digest(text: str) -> str:

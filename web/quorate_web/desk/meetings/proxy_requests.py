@@ -96,10 +96,8 @@ async def _settle(ctx: DeskContext) -> tuple[Meeting, dict[int, Request]]:
     return await ctx.desk.run(lambda client: settle(client, ctx.desk.folder, meeting_name(ctx)))
 
 
-async def _read_overview(ctx: DeskContext) -> tuple[Meeting, RequestOverview]:
-    meeting, requests = await _settle(ctx)
-    overview = await ctx.members(lambda directory: read_overview(directory, meeting, requests))
-    return meeting, overview
+async def _read_overview(ctx: DeskContext) -> RequestOverview:
+    return await ctx.members(lambda directory: read_overview(directory, meeting_name(ctx)))
 
 
 @desk_page
@@ -109,7 +107,8 @@ async def listing(ctx: DeskContext) -> Response:
 
 
 async def _show_list(ctx: DeskContext, errors: Sequence[FieldError] = ()) -> Response:
-    meeting, overview = await _read_overview(ctx)
+    overview = await _read_overview(ctx)
+    meeting = overview.meeting
     page = RequestsPage(
         meeting=meeting,
         filled=ctx.filled,
@@ -125,7 +124,8 @@ async def _show_list(ctx: DeskContext, errors: Sequence[FieldError] = ()) -> Res
 @desk_page
 async def sheets(ctx: DeskContext) -> Response:
     """Show each holder's instructions, for printing."""
-    meeting, overview = await _read_overview(ctx)
+    overview = await _read_overview(ctx)
+    meeting = overview.meeting
     page = InstructionsPage(
         meeting=meeting,
         overview=overview,

@@ -1,0 +1,100 @@
+"""The query behind the chair's page: the warnings about a meeting's votes, proxies and key."""
+
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass
+from pathlib import Path
+
+from quorate_client import Client, Meeting, MeetingState, MeetingVote
+from quorate_common.messages import Message
+from quorate_office.meetings import exclusions, weighting
+from quorate_office.meetings.meeting_key import lacks_backup, needs_key
+from quorate_office.meetings.members import MeetingMembers
+from quorate_office.meetings.proxy_requests import count_outdated, count_waiting, standing_requests
+from quorate_office.roll.credentials import CodeList
+from quorate_office.roll.directory import Directory
+from quorate_record.meetings import Proxy
+
+
+@dataclass(frozen=True)
+class ChairOverview:
+    """The facts that the chair needs beside the meeting itself.
+
+    Attributes:
+        excluded_names: the names of all members whom a vote excludes, by number.
+        lost_proxies: by vote and member number, a warning for each member who would have no vote
+            because the holder of their proxy is excluded.
+        totals_warnings: by vote, the warning that its totals would reveal how a rare weight voted.
+        outdated_instructions: by vote, how many proxy instructions are for an earlier wording.
+        waiting_requests: the number of requests for a proxy that need an officer's decision.
+        needs_key: whether secret votes are set up, and their key is not on this machine.
+    """
+
+    excluded_names: Mapping[int, str]
+    lost_proxies: Mapping[str, Mapping[int, Message]]
+    totals_warnings: Mapping[str, Message]
+    outdated_instructions: Mapping[str, int]
+    waiting_requests: int
+    needs_key: bool
+    lacks_backup: bool
+
+
+def read_chair_overview(
+    client: Client,
+    folder: Path,
+    open_codes: Callable[[], CodeList],
+    meeting: Meeting,
+    *,
+    checks_totals: bool,
+) -> ChairOverview:
+    """Return the overview. Without `checks_totals`, it has no `totals_warnings`.
+
+    The page polls. So the proxies and the member list are read only if a warning needs them.
+    """
+    requests = standing_requests(folder, meeting)
+    excluded = {number for vote in meeting.votes for number in vote.draft.excluded}
+    can_lose_proxies = bool(excluded) and meeting.state != MeetingState.ENDED
+    with_numbers = meeting
+    if requests or can_lose_proxies:
+        with_numbers = client.get_meeting(meeting.name, numbers=True)
+
+    excluded_names = dict[int, str]()
+    lost_proxies = dict[str, Mapping[int, Message]]()
+    if excluded:
+        members = MeetingMembers(Directory(client, open_codes()), meeting.terms)
+        excluded_names = members.names(excluded)
+        if can_lose_proxies:
+            lost_proxies = _describe_lost_proxies(members, meeting.votes, with_numbers.proxies)
+
+    outdated = {vote.name: count_outdated(with_numbers, requests, vote) for vote in meeting.votes}
+    return ChairOverview(
+        excluded_names=excluded_names,
+        lost_proxies=lost_proxies,
+        totals_warnings=_read_totals_warnings(client, open_codes, meeting) if checks_totals else {},
+        outdated_instructions=outdated,
+        waiting_requests=count_waiting(with_numbers, requests),
+        needs_key=needs_key(folder, meeting.terms),
+        lacks_backup=lacks_backup(folder, meeting.terms),
+    )
+
+
+def _describe_lost_proxies(
+    members: MeetingMembers, votes: Sequence[MeetingVote], proxies: Sequence[Proxy]
+) -> dict[str, Mapping[int, Message]]:
+    warnings = dict[str, Mapping[int, Message]]()
+    for vote in votes:
+        if vote.draft.excluded:
+            lost = exclusions.lost_proxies(proxies, vote.draft.excluded)
+            warnings[vote.name] = exclusions.describe(members, lost)
+    return warnings
+
+
+def _read_totals_warnings(
+    client: Client, open_codes: Callable[[], CodeList], meeting: Meeting
+) -> dict[str, Message]:
+    names = [
+        vote.name for vote in meeting.votes if weighting.publishes_weights(meeting, vote.draft)
+    ]
+    if not names:
+        return {}
+    warning = weighting.totals_warning(Directory(client, open_codes()), meeting)
+    return dict.fromkeys(names, warning) if warning else {}
