@@ -1,11 +1,14 @@
 """Adds, edits or removes one member, with everything that an officer has entered for them.
 
 A member's data is in two places. The cluster has the signed roll, and the officer's store has
-the address, the language and the sign-in account. No transaction spans both, so:
+the address, the language and the sign-in account. No transaction spans both, so adding
+and editing follow these rules:
 
 Rule 1. Every value is checked before the first write.
 Rule 2. The roll is changed before the language and the account. If it refuses, nothing is saved.
 Rule 3. All writes happen under one lock of the code list, so no other writer can come between them.
+
+A removal changes only the cluster. The member's entry stays in the code list until it is erased.
 """
 
 from collections.abc import Sequence

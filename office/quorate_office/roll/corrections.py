@@ -15,12 +15,12 @@ from quorate_office.roll.matching import Person
 from quorate_office.roll.stored_codes import StoredCodes
 from quorate_proto.signing.confusables import tidy
 
-_KEYS: Mapping[str, Callable[[str], str]] = {
+_COMPARABLE: Mapping[str, Callable[[str], str]] = {
     "display_name": tidy,
     "email": str.lower,
     "member_number": member_number_key,
 }
-"""The fields, each with the form in which its values are compared."""
+"""The fields that can be corrected, each with a function that normalises a value for comparing."""
 
 Replaced = Mapping[str, Mapping[str, Sequence[str]]]
 """The replaced values, by login id and field."""
@@ -39,7 +39,7 @@ class Correction(NamedTuple):
 def record_corrections(rows: StoredCodes, before: Letter, after: Letter) -> None:
     """Note the values that an edit replaces. Call it before the edit is saved."""
     with rows.store.transaction() as database:
-        for field in _KEYS:
+        for field in _COMPARABLE:
             former = getattr(before, field)
             if former and former != getattr(after, field):
                 row = (rows.name, before.name, field, former)
@@ -67,16 +67,19 @@ def end_corrections(codes: CodeList, ended: Iterable[tuple[str, str]]) -> None:
 def as_listed(
     people: Sequence[Person], entries: Sequence[Entry], replaced: Replaced
 ) -> Iterator[Person]:
-    """Yield the people for matching: with a replaced value, if the list has only that one."""
+    """Yield the people with the values that the member list has for them, for matching.
+
+    If the list lacks a corrected value, and has one that it replaced, the person gets that back.
+    """
     in_file = dict[str, set[str]]()
-    for field, key in _KEYS.items():
+    for field, key in _COMPARABLE.items():
         if any(field in corrected for corrected in replaced.values()):
             in_file[field] = {key(getattr(entry, field)) for entry in entries}
     for person in people:
         listed_values = dict[str, Any]()
         for field, formers in replaced.get(person.login_id, {}).items():
             for value in (getattr(person, field), *formers):
-                if value and _KEYS[field](value) in in_file[field]:
+                if value and _COMPARABLE[field](value) in in_file[field]:
                     listed_values[field] = value
                     break
         yield person._replace(**listed_values) if listed_values else person
@@ -92,7 +95,7 @@ def compare_corrections(
     undone = list[Correction]()
     ended = list[str]()
     for field, formers in replaced.get(person.login_id, {}).items():
-        key = _KEYS[field]
+        key = _COMPARABLE[field]
         value = getattr(person, field)
         given = getattr(line, field)
         if key(given) in map(key, formers):

@@ -21,10 +21,10 @@ from quorate_counting.shares import WeightUnit
 from quorate_proto.v1.roll_pb2 import Voter
 
 MAX_BYTES = 256 << 20  # two million voters with long names
-_FORMULA = ("=", "+", "-", "@", "\t", "\r")
+_FORMULA_STARTS = ("=", "+", "-", "@", "\t", "\r")
 """A spreadsheet evaluates a cell that starts like this (CSV injection)."""
 _SAME_LETTERS = "ÁÂÄÇÉËÍÎÓÔÖÚÜßáâäçéëíîóôöúü\N{NO-BREAK SPACE}".encode("cp1252")
-"""The Western and Central European code pages agree on these."""
+"""The non-ASCII letters that have the same bytes in Western and Central European code pages."""
 _AMBIGUOUS = re.compile(rb"[^\x00-\x7f%s]|[\x80-\xff]{4}" % _SAME_LETTERS)
 """Any other letter, or four non-ASCII bytes in a row, which suggest another alphabet."""
 COLUMNS = ("name", "group", "weight", "roll number", "login key", "ballot key")
@@ -42,7 +42,8 @@ class EncodingError(LocalError):
 def read_rows(path: Path, encoding: str | None = None, *, marked: bool = True) -> list[Row]:
     """Return a file's non-empty rows. Raises LocalError.
 
-    With `marked`, remove the apostrophes with which a spreadsheet marks text.
+    Spreadsheets put an apostrophe before a cell to mark it as text. With `marked`, a column in
+    which every cell has one loses them.
     """
     return parse_rows(read_file_or_pipe(path, MAX_BYTES), path, encoding, marked=marked)
 
@@ -71,7 +72,7 @@ def parse_tables(
 
 def escape_formulas(cells: list[str]) -> list[str]:
     """Escape cells so that a spreadsheet evaluates none as a formula."""
-    return [f"'{cell}" if cell.startswith(_FORMULA) else cell for cell in cells]
+    return [f"'{cell}" if cell.startswith(_FORMULA_STARTS) else cell for cell in cells]
 
 
 def format_roll_number(number: int) -> str:
@@ -108,7 +109,8 @@ def _as_local_error(
 def _unescaped(rows: list[Row], *, marked: bool) -> list[Row]:
     """Undo `escape_formulas`. With `marked`, also remove Excel's text marker.
 
-    That marker is an apostrophe in a whole column. A single one is part of a name: 't Hooft.
+    That marker is an apostrophe before every cell of a column. If only some cells have one, it is
+    part of a name: 't Hooft.
     """
     with_apostrophe = set[int]()
     for row in rows:
@@ -121,7 +123,8 @@ def _unescaped(rows: list[Row], *, marked: bool) -> list[Row]:
         if not cell.startswith("'"):
             return cell
         text = cell[1:]
-        return text.strip() if place in marked_columns or text.startswith(_FORMULA) else cell
+        is_escaped = place in marked_columns or text.startswith(_FORMULA_STARTS)
+        return text.strip() if is_escaped else cell
 
     return [
         Row(row.line, [unescape(place, cell) for place, cell in enumerate(row.cells)])

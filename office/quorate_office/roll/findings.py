@@ -7,15 +7,20 @@ from typing import NamedTuple
 from quorate_common.messages import Message
 
 _MIN_REPEATS = 3
+"""A summary merges a problem into one finding once it is on so many lines."""
 _MAX_LINES_SHOWN = 20
-_PART_OF_THE_KIND = ("problem", "column", "value", "text")
+_DISTINGUISHING_PARAMS = ("problem", "column", "value", "text")
 """Findings with one code are still different problems if these parameters differ."""
 
 
 class Finding(NamedTuple):
-    """An error (`wrong`) or a note about a line of a member list. Line 0 is the whole file.
+    """An error or a note about a line of a member list.
 
-    In a summary, `others` has the further lines with the same problem.
+    Attributes:
+        line: the line's number, or 0 for the whole file.
+        text: the problem. It is usually a `Message`, which has a code and can be translated.
+        wrong: True for an error, which prevents the import, and False for a note.
+        others: in a summary, the further lines with the same problem.
     """
 
     line: int
@@ -38,7 +43,7 @@ class Finding(NamedTuple):
 
     @property
     def other_lines(self) -> str:
-        """The first of `others`, as text."""
+        """The numbers in `others` as text, cut short if they are many."""
         lines = ", ".join(map(str, self.others[:_MAX_LINES_SHOWN]))
         return f"{lines}, ..." if len(self.others) > _MAX_LINES_SHOWN else lines
 
@@ -49,7 +54,7 @@ def note(line: int, text: str) -> Finding:
 
 
 def summarize(findings: Iterable[Finding]) -> list[Finding]:
-    """Return the findings in the order of their lines. A problem that repeats appears once."""
+    """Return the findings in the order of their lines. A frequent problem appears once."""
     by_kind = dict[tuple[object, ...], list[Finding]]()
     for finding in sorted(findings, key=attrgetter("line")):
         kind = (finding.wrong, *_kind(finding.text))
@@ -68,5 +73,5 @@ def _kind(text: object) -> tuple[object, ...]:
     """Return a key that is equal for messages about the same problem. Messages can be nested."""
     if not isinstance(text, Message):
         return (text,)
-    parts = [_kind(text.params.get(name)) for name in _PART_OF_THE_KIND]
+    parts = [_kind(text.params.get(name)) for name in _DISTINGUISHING_PARAMS]
     return (text.code, *parts)

@@ -23,7 +23,7 @@ _PERSONAL = ("name", "email", "member number", ACCOUNT)
 
 
 class Remembered(NamedTuple):
-    """What an earlier import did differently from reading a file without any options.
+    """The columns and filters of an earlier import, where they differ from the defaults.
 
     Attributes:
         named: headings by field, as in `ListOptions`.

@@ -85,7 +85,7 @@ class FilteredLine(NamedTuple):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ImportChoices:
-    """What an import is to do with a list.
+    """The officer's choices of what to do with a list.
 
     Attributes:
         group: the group of new members who have none in the file.
@@ -108,7 +108,7 @@ class ImportChoices:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Preview:
-    """What an import would do.
+    """The changes that an import would make, with its warnings.
 
     Attributes:
         choices: the choices that it was made with.

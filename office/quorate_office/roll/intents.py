@@ -56,7 +56,7 @@ class _Settlement:
     arrived: dict[str, Letter] = field(default_factory=dict[str, Letter])
     """The entries to store, by login id."""
     renewed: list[Letter] = field(default_factory=list[Letter])
-    """Those of them that have a new code."""
+    """The entries of `arrived` that have a new code."""
     waiting: list[int] = field(default_factory=list[int])
     """The row ids of the intents whose change may still arrive."""
     dropped: list[str] = field(default_factory=list[str])

@@ -19,8 +19,8 @@ def personal_link(site: str, letter: Letter, *, election: str = "", fingerprint:
         site: the address of the voting site, such as `https://vote.example.org/`.
         letter: the voter's entry. Without a code, the link has nothing personal.
         election: the name of a plain election. Without it, the link leads to the voter's list.
-        fingerprint: that of a sealed election. The link then leads to the booth, the only page
-            that may see the code, and `election` is not needed.
+        fingerprint: a sealed election's fingerprint. The link then leads to the booth, the only
+            page that may see the code, and `election` is not needed.
     """
     is_sealed = bool(fingerprint)
     page = f"{site.rstrip('/')}/{PATH if is_sealed else ''}"

@@ -82,7 +82,7 @@ class Plan:
     doubts: list[Doubt] = field(default_factory=list[Doubt])
     """Lines that agree with somebody only in part, and about which the officer was not asked."""
     left_out: list[Voter] = field(default_factory=list[Voter])
-    """Those of `absent` whose line is in the file, and does not pass the filters."""
+    """The `absent` voters whose line is in the file, and does not pass the filters."""
     by_hand: list[Correction] = field(default_factory=list[Correction])
     """Corrections by hand that the file lacks. They stay, unless the officer chose otherwise."""
     ended_corrections: list[tuple[str, str]] = field(default_factory=list[tuple[str, str]])

@@ -1,4 +1,8 @@
-"""Parses the ways to write one share: `125,50`, `85/1000`, `1 1/2`, `12,5 %`, or a number cell."""
+"""Parses the ways to write one share: `125,50`, `85/1000`, `1 1/2`, `12,5 %`, or a number cell.
+
+A *sign* is the percent or per mille sign, never a minus. A *mark* is a point or a comma. A *number
+cell* is a workbook's cell that holds a number instead of text.
+"""
 
 import re
 from fractions import Fraction
@@ -30,11 +34,11 @@ class Written(NamedTuple):
     """A share as it is written.
 
     Attributes:
-        value: the number before the sign.
+        value: the number before any percent or per mille sign.
         decimals: the number of decimals that are written, in a fraction's numerator too.
         denominator: the denominator as written, or 0 if it is no fraction.
-        sign: 100 for a percentage, 1000 for per mille, and else 1.
-        is_cell: it is a workbook's number.
+        sign: the divisor that the sign stands for: 100 for percent, 1000 for per mille, else 1.
+        is_cell: whether it comes from a number cell.
     """
 
     value: Fraction
@@ -60,7 +64,7 @@ class Written(NamedTuple):
 
     @property
     def exact(self) -> Fraction:
-        """Its value with the sign: 1/20 for `5%`."""
+        """The value divided by the sign: 1/20 for `5%`."""
         return self.value / self.sign
 
 
