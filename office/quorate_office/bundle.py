@@ -19,7 +19,7 @@ import re
 from collections import Counter
 from collections.abc import Generator, Iterator, Mapping, Sequence
 from contextlib import contextmanager
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from hashlib import sha256
 from pathlib import Path
 
@@ -53,11 +53,11 @@ class PlainLine:
     line: int
     election: str
     voter: str
-    choice: str = ""
-    vote: tuple[object, ...] | None = None
+    choice: str = field(default="", repr=False)
+    vote: tuple[object, ...] | None = field(default=None, repr=False)
     key: Path | None = None
-    code: str = ""
-    token: bytes = b""
+    code: str = field(default="", repr=False)
+    token: bytes = field(default=b"", repr=False)
 
 
 @dataclass(frozen=True, slots=True)

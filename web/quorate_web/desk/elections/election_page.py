@@ -5,7 +5,7 @@ Most forms of the page are handled in other modules. They all come back here wit
 
 import asyncio
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from datetime import datetime
 from pathlib import Path
 from urllib.parse import urlencode
@@ -88,7 +88,7 @@ class ElectionPage(Page):
     election_status: ElectionStatus
     title: str
     voting_site: str
-    auditors_link: str
+    auditors_link: str = field(repr=False)
     public_link: PublicLink | None
     attempts: Waiting
     """The sign-ins that wait for an officer."""
@@ -100,7 +100,8 @@ class ElectionPage(Page):
     """The change to confirm: "notice", "extended", or "told" (extended, with mail)."""
     error: Text | None
     errors: Sequence[FieldError]
-    filled: FormFields
+    filled: FormFields = field(repr=False)
+    """It can hold the key's passphrase, or the lines of its sheet."""
 
     # While voting is open
     share: str

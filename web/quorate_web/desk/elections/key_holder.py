@@ -7,7 +7,7 @@ both the backup and the words on paper.
 
 import asyncio
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from functools import partial
 from urllib.parse import urlencode
 
@@ -82,12 +82,13 @@ class SecretDraftPage(Page):
     has_key: bool
     lacks_key: bool
     """Whether the key was made, but at another desk."""
-    suggested: str
+    suggested: str = field(repr=False)
     """The passphrase for a new key. Empty once there is a key."""
     refusal: Text | None
     """Why this officer may not save the key."""
 
-    filled: FormFields
+    filled: FormFields = field(repr=False)
+    """It can hold the key's passphrase, or the lines of its sheet."""
     errors: Sequence[FieldError]
 
 
@@ -219,8 +220,8 @@ async def announce(ctx: DeskContext) -> Response:
     try:
         result = await progress.run(ctx, job, announce_draft)
     except LocalError as error:
-        field = "passphrase" if setups.key_of(setup) else "backup"
-        return await _show_draft(ctx, file, 422, [FieldError(field, describe_error(error))])
+        field_name = "passphrase" if setups.key_of(setup) else "backup"
+        return await _show_draft(ctx, file, 422, [FieldError(field_name, describe_error(error))])
     if isinstance(result, Response):
         return result
     if result.outcome == ActionOutcome.DRAFT_CHANGED:
