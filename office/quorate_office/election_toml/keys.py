@@ -20,7 +20,9 @@ TERMS = (
     "turnout",
     "export",
 )
+"""The settings of the whole election for how it is voted, counted and published."""
 ACCESS_FIELDS = ("codes", "audience", "latecomers", "officers_see_voters", "paper")
+"""The settings for who may vote and read, and by which means."""
 _BASIC_FIELDS = ("name", "title", "description", "groups", "opens", "ends", "quorum")
 ELECTION_FIELDS = (*_BASIC_FIELDS, *TERMS, *ACCESS_FIELDS, *SEALED_FIELDS, "questions")
 QUESTION_FIELDS = tuple(field.name for field in fields(Question))
@@ -55,6 +57,7 @@ _SYNONYMS = {
 """Words that people try for a key, and that are not spelled like it."""
 DETAILS_HEADING = '[questions.details."Ann Archer"]'
 HEADING = "stands in two pairs of brackets above each question: [[questions]]"
+"""The end of the message for a mistyped `[[questions]]`."""
 _MIN_SIMILARITY = 0.7
 
 
@@ -64,7 +67,8 @@ def check_headings(table: Table) -> None:
     if not isinstance(questions, list):
         raise ElectionFileError(("questions",), HEADING)
     for key, value in table.items():
-        if key not in ELECTION_FIELDS and isinstance(value, dict) and "name" in value:
+        is_extra_heading = isinstance(value, dict) and "name" in value  # such as [election]
+        if is_extra_heading and key not in ELECTION_FIELDS:
             raise ElectionFileError((key,), "remove this heading: the settings stand at the top")
         if key == "details":
             raise ElectionFileError((key,), f"belongs to a question: write {DETAILS_HEADING}")

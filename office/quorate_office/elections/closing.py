@@ -1,8 +1,8 @@
 """Reasons not to close an election or a meeting's vote yet, though the nodes allow it.
 
 An objection means that closing would leave the vote without a result. A warning means that it
-would withhold or reveal some ballots. The desk refuses to close despite an objection. The command
-line prints it, and asks only if there is a terminal, so that scripts go on.
+would withhold or reveal some ballots. While there is an objection, the desk does not close the
+vote. The command line prints it, and asks only if there is a terminal, so that scripts go on.
 """
 
 from collections.abc import Collection, Sequence
@@ -26,7 +26,7 @@ from quorate_record.formats.meeting_vote import MIN_BALLOTS
 
 
 class Doubt(NamedTuple):
-    """Reasons not to close. Unless it `is_objection`, the desk lets the officer confirm."""
+    """An objection to closing, or warnings, which the desk lets the officer overrule."""
 
     messages: Sequence[Message]
     is_objection: bool
@@ -108,7 +108,8 @@ def _too_few_ballots(client: Client, election: Election) -> list[Message]:
     sealed = client.get_sealed_election(election.name, e=election.sealed)
     terms = sealed.definition
     ballots = election.turnout.voted + election.paper.marks
-    if sealed.stage is not SealedStage.OPEN or not terms.withheld({1: ballots}):  # by weight
+    ballots_by_weight = {1: ballots}
+    if sealed.stage is not SealedStage.OPEN or not terms.withheld(ballots_by_weight):
         return []
     text = (
         f"fewer than {terms.min_cast} ballots are cast. If voting ends now, they are withheld and "

@@ -61,8 +61,8 @@ def _settings_to_keep(setup: SetupFolder, new_table: Table) -> Table:
         keys.discard("small")  # the form asks for it then
     if "key_holder" in old_table and "key_holder" in new_table:
         keys |= _WAITS
-    if new_table.keys() & ACCESS_FIELDS:
-        keys -= {"late_roll", "reissues"}  # they are for a frozen roll
+    if new_table.keys() & ACCESS_FIELDS:  # it has its own list of voters then
+        keys -= {"late_roll", "reissues"}  # they are only for a frozen roll
     return {key: old_table[key] for key in keys if key in old_table}
 
 

@@ -1,7 +1,8 @@
 """Freezes of the roll: how long they last, and how to end one whose setup is lost.
 
-A sealed election without an electorate freezes the roll from its setup until voting ends. While it
-is frozen, no member can be removed or change group or weight.
+A sealed election freezes the roll from its setup until voting ends, unless it has an electorate
+(its own list of voters). While the roll is frozen, no member can be removed or change group or
+weight.
 """
 
 from collections.abc import Collection, Iterator
@@ -39,7 +40,7 @@ def planned_ends(folder: Path, announced: Collection[str]) -> list[datetime]:
     return [
         from_microseconds(definition.ends_us)
         for definition in _definitions(folder, announced)
-        if not definition.codes
+        if not definition.codes  # with `codes`, it has an electorate and freezes nothing
     ]
 
 
@@ -61,7 +62,7 @@ def abandon_freeze(client: Client, election_id: bytes) -> ActionResult:
     else:
         result = client.unfreeze_roll(election_id)
     if result.outcome == ActionOutcome.DONE:
-        client.put_relay(election_id, ())
+        client.put_relay(election_id, ())  # no trustee's link works any more
     return result
 
 

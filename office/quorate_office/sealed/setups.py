@@ -156,10 +156,8 @@ def clear_if_thawed(client: Client, setup: SetupFolder) -> None:
     election_id = setup.election_id()
     definition = setup.definition()
     if definition is not None and definition.codes:
-        is_gone = not is_written(client, definition.election_id) and not is_announced(
-            client, definition
-        )
-        if is_gone and _is_logged(client, "drop-electorate", setup):
+        is_in_use = is_written(client, definition.election_id) or is_announced(client, definition)
+        if not is_in_use and _is_logged(client, "drop-electorate", setup):
             _clear(client, setup, definition.election_id)
     elif election_id is not None and _is_logged(client, "thaw", setup):
         _clear(client, setup, election_id)
