@@ -1,4 +1,4 @@
-.PHONY: start server bench deb demo live docs reference screenshots animation pictures test test-all test-long simulate chaos lifecycle soak coverage venv dev clean help
+.PHONY: start server bench deb demo live docs reference screenshots animation pictures test test-all test-long simulate chaos lifecycle soak coverage commands venv dev clean help
 
 help:  ## say what can be made
 	@grep -E '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed 's/:.*## /\t/' | expand -t 18
@@ -171,6 +171,8 @@ docs: reference  ## build the manual as a site with search, in site/; view it wi
 	@UV_SYSTEM_CERTS=1 .venv/bin/uv pip install -q --python .venv/bin/python --group test || \
 		.venv/bin/python -m pip install -q --group test
 	@touch $@
+
+commands: .venv/ready  ## set up .venv with the quorate commands alone, as a server needs it
 
 venv: .venv/tests-ready  ## set up .venv with the quorate commands and pytest
 

@@ -96,3 +96,10 @@ def test_the_generated_reference_pages_match_the_code():
 def test_no_page_makes_the_site_load_from_a_third_party(page):
     """The site would fetch the script that draws a Mermaid diagram from a CDN."""
     assert not re.search(r"```mermaid|!\[[^]]*\]\(https?:|src=.?https?:", page.read_text("utf-8"))
+
+
+def test_operators_pages_install_no_test_tools():
+    """`make venv` also downloads pytest and a browser driver. A server needs neither."""
+    pages = list((ROOT / "docs/operations").rglob("*.md"))
+    assert pages
+    assert [page.name for page in pages if "make venv" in page.read_text()] == []

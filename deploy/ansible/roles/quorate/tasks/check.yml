@@ -42,7 +42,7 @@
       problem: "No such file: {{ local_files.values() | select | reject('exists') | join(', ') }}"
     - about: quorate_command
       ok: "{{ quorate_command is file }}"
-      problem: "{{ quorate_command }} is missing. Run `make venv`, or set quorate_command."
+      problem: "{{ quorate_command }} is missing. Run `make commands`, or set quorate_command."
 
 - name: Look at the machine
   ansible.builtin.script:
