@@ -48,7 +48,9 @@ def client_for(meeting, data_format=DataFormat.V7):
 
 
 def directory_for(meeting):
-    return MagicMock(client=client_for(meeting))
+    directory = MagicMock(client=client_for(meeting))
+    directory.codes.store.query.return_value = []  # the store is empty
+    return directory
 
 
 @contextmanager
