@@ -198,7 +198,7 @@ class Eraser:
         roll = self._client.list_voters(page_size=_PAGE_SIZE)
         people = [(voter.name, voter.display_name) for voter in roll]
         people += [(guest.name, guest.display_name) for guest in all_guests(self._client)]
-        people += read_people(self._read_heads(), self._code_lists, _marks(roll))
+        people += read_people(self._read_heads(), self._code_lists, _identifiers(roll))
         return people
 
     def plan(self, login: str) -> Erasure:
@@ -250,8 +250,10 @@ class Eraser:
             raise NotDone(f"the nodes still have the name: {result.outcome}")
 
     def _read_heads(self) -> dict[Path, bytes]:
+        """Return the first bytes of each file, from which its kind is recognised."""
         for path in self._code_lists:
-            open_codes(path)  # takes it up, and refuses a file that is none
+            # This brings changes of the file into the store, and refuses one that is no code list.
+            open_codes(path)
         heads, _ = read_heads(self._folders, self._code_lists)
         return heads
 
@@ -272,9 +274,9 @@ class Eraser:
             for entry in self._client.list_entries(electorate, names=[login]):
                 traces.note(number=entry.number)
 
-        marks = _marks([nodes, *roll]) | traces.numbers
+        identifiers = _identifiers([nodes, *roll]) | traces.numbers
         has_sealed = any(election.sealed for election in elections)
-        own_files = OwnFiles(heads, self._code_lists, marks, traces, keeps_number=has_sealed)
+        own_files = OwnFiles(heads, self._code_lists, identifiers, traces, keeps_number=has_sealed)
         if not nodes.known and not own_files.files and not own_files.databases:
             raise NotFound(_not_found(typed_login, ()))
 
@@ -296,13 +298,13 @@ class Eraser:
         return remnants + [Remnant(RemnantKind.UNSEARCHED, str(path)) for path in unread]
 
 
-def _marks(people: Sequence[Voter | PlanErasureResponse]) -> set[int | str]:
+def _identifiers(people: Sequence[Voter | PlanErasureResponse]) -> set[int | str]:
     """Return the numbers and login keys by which this cluster's files are recognised."""
-    marks = set[int | str]()
+    identifiers = set[int | str]()
     for person in people:
-        marks.add(person.number)
-        marks.add(person.public_key.hex())
-    return marks
+        identifiers.add(person.number)
+        identifiers.add(person.public_key.hex())
+    return identifiers
 
 
 def _is_namesake(login: str, name: str) -> bool:

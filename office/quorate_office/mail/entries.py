@@ -2,7 +2,7 @@
 
 An electorate is an election's own list of voters, made from the roll when it is announced. Its
 entries get the mail, whatever has become of them on the roll. Their codes are derived when a mail
-is written. The store keeps only their login ids, as a mark (see `marks`).
+is written. The store keeps only their login ids, as a cached set of the module `marks`.
 """
 
 import json

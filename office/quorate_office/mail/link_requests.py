@@ -3,8 +3,9 @@
 Rule 1. Taking a request looks at no member and no election, so its answer and its duration tell
         nothing about them. A job sends the mail later, only to the address on file.
 Rule 2. Every limit is counted in the store. So it holds after a restart, and for all desks.
-Rule 3. The store gets short hashes of the e-mail address and of the network address. It keeps the
-        first until the request is dealt with, and everything but the daily totals for a day.
+Rule 3. The store gets short hashes of the e-mail address and of the network address. The e-mail
+        hash stays until the request is handled, and other details for a day. Daily totals outlast
+        them.
 Rule 4. This mail yields to the officers'. It takes no lock, leaves only while the account's rate is
         idle, and uses at most a tenth of the daily limit, and nothing that waiting mail needs.
 Rule 5. A mail is noted before it is sent, so a crash may lose one but exceeds no limit.
@@ -41,8 +42,8 @@ MEMBER_MAILS_PER_DAY = 3
 """For each election or meeting."""
 MEMBER_GAP_S = 300
 """The least time between two mails to a member about one election."""
-SHARE_OF_DAILY_LIMIT = 10
-"""The divisor of rule 4."""
+DAILY_LIMIT_DIVISOR = 10
+"""Rule 4: this mail gets a tenth of the account's daily limit."""
 RETRY_PAUSES_S = (60, 600)
 COUNTED_DAYS = 30
 _HOUR_S = 3600
@@ -250,7 +251,7 @@ class _Turn:
         sql = "SELECT count(*) FROM link_mails WHERE at > ?"
         [(requested_today,)] = self._store.query(sql, (now - DAY_S,))
         runs = Runs(self._store).all()
-        if requested_today >= account.daily_limit // SHARE_OF_DAILY_LIMIT:
+        if requested_today >= account.daily_limit // DAILY_LIMIT_DIVISOR:
             return False
         if not all(run.has_begun for run in runs):  # nobody knows yet how much it needs
             return False

@@ -212,7 +212,7 @@ class SmtpTransport:
                 reply = smtp.docmd(response)
         text = self._text(reply)
         if not _is_permanent_failure(reply) or exchange_problem(text, self._sender):
-            self._expect(Step.SESSION, reply, _AUTHENTICATED)
+            self._expect(Step.SESSION, reply, _AUTHENTICATED)  # raises unless the login succeeded
             return True
         if self._login.renew is None:
             problem = f"the mail server refused the login; check the user and password: {text}"
@@ -281,6 +281,7 @@ class SmtpTransport:
 
 
 def _is_permanent_failure(reply: Reply) -> bool:
+    """Return whether a reply to a login is final. Any such reply blocks the whole account."""
     return classify(Step.SESSION, reply[0], "") == Outcome.BLOCKED
 
 

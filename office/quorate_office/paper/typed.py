@@ -46,7 +46,7 @@ _SIGNS = {"-": sheet_cells.BLANK_OR_NAME, "/": Words("<marks.spoilt_or_name>")}
 
 
 def as_sign(question: Question, text: str) -> str:
-    """Return `-` or `/` for a word for blank or spoilt that is also a name, or else the text.
+    """Turn a word for blank or spoilt into `-` or `/`, unless it may be a name on the ballot.
 
     A word that begins like a name on the ballot stays: "Blanc" may mean Marie Blanc, or Blanca.
     """

@@ -36,7 +36,12 @@ from quorate_operations.doctor.model import (
     skipped,
     warning,
 )
-from quorate_operations.doctor.node_probes import Responses, ask_nodes, is_voters_view, own_status
+from quorate_operations.doctor.node_probes import (
+    Responses,
+    ask_nodes,
+    has_officer_details,
+    own_status,
+)
 from quorate_operations.members.fault_tolerance import fault_tolerance
 from quorate_operations.pki.store import REVOKED
 from quorate_operations.processes.process_table import is_stopped
@@ -191,7 +196,7 @@ def _describe_nodes(cluster: ClusterView) -> Iterator[Finding]:
             what = "it leads"
         else:
             what = "it follows"
-        if node.version and node.ready:
+        if has_officer_details(node) and node.ready:
             what += f", its clock {round(1000 * _clock_offset_s(node))} ms off"
         yield fact("member", name, what)
 
@@ -269,7 +274,7 @@ def _check_lag(cluster: ClusterView) -> Iterator[Finding]:
     newest = max(node.commit_index for node in cluster.nodes.values())
     for node in cluster.nodes.values():
         lag = newest - node.applied_index
-        if node.reachable and node.version and lag > MAX_LAG:
+        if node.reachable and has_officer_details(node) and lag > MAX_LAG:
             what = f"it is {lag:,} entries behind: its disk or its network is slow"
             todo = "wait if it has just started; otherwise check its disk and network"
             yield warning("behind", node.name, what, todo)
@@ -367,18 +372,18 @@ def _report_undisclosed(cluster: ClusterView) -> Iterator[Finding]:
 
 
 def _check_certificate_warnings(cluster: ClusterView) -> Iterator[Finding]:
-    here = {node.name for node in cluster.target.nodes}  # `check_certificates` covers these
+    in_folder = {node.name for node in cluster.target.nodes}  # `check_certificates` covers these
     for node in cluster.nodes.values():
         if _REVOKED in node.certificates.warning:
             yield revoked_node(cluster.target, node.name)
-        elif node.certificates.warning and node.name not in here:
+        elif node.certificates.warning and node.name not in in_folder:
             yield warning("certificate-ends", node.name, node.certificates.warning)
 
 
 def _check_disk_space(cluster: ClusterView) -> Iterator[Finding]:
-    here = {node.name for node in cluster.target.here}  # `check_disks` covers these
+    on_this_machine = {node.name for node in cluster.target.here}  # `check_disks` covers these
     for node in cluster.nodes.values():
-        if node.name not in here and node.HasField("disk") and is_low(node.disk):
+        if node.name not in on_this_machine and node.HasField("disk") and is_low(node.disk):
             report = problem if is_full(node.disk) else warning
             yield report("disk-full", node.name, describe_space(node.disk), FULL_DISK_ADVICE)
 
@@ -387,7 +392,7 @@ def _check_officer_accepted(cluster: ClusterView) -> Iterator[Finding]:
     """Detect a revoked officer: a node whose ports all work answers them as it does a voter."""
     with_errors = {listener.node for listener in cluster.responses.listeners if listener.error}
     views = [view for name, view in cluster.responses.views.items() if name not in with_errors]
-    if any(is_voters_view(view) for view in views):
+    if not all(has_officer_details(own_status(view)) for view in views):
         yield from rejected_officers(cluster.target)
 
 

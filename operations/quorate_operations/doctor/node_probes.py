@@ -49,9 +49,9 @@ def own_status(view: GetClusterStatusResponse) -> NodeStatus:
     return next((node for node in view.nodes if node.name == view.answered_by), NodeStatus())
 
 
-def is_voters_view(view: GetClusterStatusResponse) -> bool:
-    """Return whether a node has withheld the details for officers, such as its version."""
-    return not own_status(view).version
+def has_officer_details(node: NodeStatus) -> bool:
+    """Return whether a status has the details that only officers get, such as the version."""
+    return bool(node.version)
 
 
 async def ask_nodes(target: Target) -> Responses:
@@ -94,7 +94,9 @@ def _needs_second_probe(listener: Listener, views: Mapping[str, GetClusterStatus
     if listener.error == TIMED_OUT.reason:  # a busy node, rather than a firewall
         return True
     # A probe that ran out of time misses that TLS rejects the officer's certificate.
-    return listener.kind == "officer" and not listener.error and is_voters_view(view)
+    if listener.kind != "officer" or listener.error:
+        return False
+    return not has_officer_details(own_status(view))
 
 
 async def _probe_all(

@@ -136,7 +136,10 @@ def stale_members(store: CertificateStore, view: NodeView) -> Iterator[str]:
 def _find_staleness(
     store: CertificateStore, checks: Sequence[StalenessCheck], node: Node
 ) -> str | None:
-    """Return how a node is ahead of the folder: "" if it is not, None if it does not answer."""
+    """Return a sentence on how a node is ahead of the folder, or "" if it is not.
+
+    Returns None if the node does not answer, and `_UNPROVEN` if it shows a newer CA.
+    """
     if node.officer is None and not store.profile.lab:  # only officers get these details
         return None
     try:

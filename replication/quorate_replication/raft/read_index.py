@@ -131,6 +131,9 @@ class ReadIndexTracker:
 
     On the leader a read moves from `_queued` to `_rounds`. On a follower it waits in `_forwarded`.
     Once its index is known, either kind waits in `_to_apply` until that index is applied.
+
+    `counts` returns whether this member counts towards a majority. One that is still catching up
+    after the loss of its disk does not, and so confirms no leader.
     """
 
     def __init__(

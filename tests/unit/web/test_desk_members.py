@@ -82,7 +82,7 @@ def test_the_link_that_refreshes_an_import_keeps_its_plan(desk, monkeypatch):
     plan = desk.post("/roll/look", files={"file": ("members.csv", "name,group\nAda,members\n")})
     filled, may_end = form(plan, "/roll/begin"), Event()
     run = importing.apply_import
-    monkeypatch.setattr("quorate_web.desk.members.roll_import._CLUB_SIZE", 0)
+    monkeypatch.setattr("quorate_web.desk.members.roll_import._SMALL_IMPORT_CHANGES", 0)
     monkeypatch.setattr(importing, "apply_import", lambda *a, **k: may_end.wait() and run(*a, **k))
     try:
         page = desk.post("/roll/begin", data=filled).text

@@ -220,7 +220,7 @@ class RecordBuilder:
         yield _file_of_rows(archive.ACTIONS, partial(source.actions.rows, 0, row_count))
         if board is not None:
             yield self._stored_file(archive.BOARD_ROWS, board.sha256, board.size)
-            yield _small_file(archive.BOARD, board_of(sealed))
+            yield _small_file(archive.BOARD, signed_board(sealed))
         for layer, step in enumerate(sealed.steps, 1):
             for files in step.files:
                 list_name = archive.list_name(layer, files.weight)
@@ -305,7 +305,7 @@ def announcement_of(sealed: SealedBox) -> bytes:
     return to_json(announcement)
 
 
-def board_of(sealed: SealedBox) -> bytes:
+def signed_board(sealed: SealedBox) -> bytes:
     """Return the record's board file, with the nodes' signatures."""
     if sealed.actions is None or sealed.ballots is None or sealed.roll is None:
         raise StoreError("there is no board yet")

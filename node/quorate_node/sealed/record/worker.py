@@ -2,6 +2,7 @@
 
 It reads a task as JSON from standard input, accesses the node's blobs by hash, and writes its
 result as JSON to standard output. For small work the node calls `TASKS` in a thread instead.
+`documents` explains the board, layers and lists, and `uploads` the steps.
 """
 
 import json
@@ -94,7 +95,8 @@ def verify_opening(task: Json, store: BlobStore) -> Json:
 def unpack_record(task: Json, store: BlobStore) -> Json:
     """Audit a `record` of election `e`, and store its layers and its outcome.
 
-    Returns the first problem, or the step `board` and a file with all of it as an `Adoption`.
+    Returns the first problem as `error`. Otherwise `board` is the hash of the board's step, and
+    `file` a blob with the serialized `Adoption`: all that a restored cluster may take over.
     """
     election_hash = from_base64(task["e"])
     try:

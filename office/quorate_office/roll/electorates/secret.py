@@ -64,9 +64,10 @@ def append_secret(codes: CodeList, electorate_id: bytes) -> None:
 
     def append() -> None:
         with codes.store.transaction() as database:
-            secret = require_secret(codes, electorate_id) + token_bytes(SECRET_BYTES)
+            # The column holds all secrets so far, joined, since older codes must stay derivable.
+            all_secrets = require_secret(codes, electorate_id) + token_bytes(SECRET_BYTES)
             sql = "UPDATE electorates SET secret = ? WHERE id = ?"
-            database.execute(sql, (secret, electorate_id))
+            database.execute(sql, (all_secrets, electorate_id))
 
     retrying(append)
 
@@ -108,6 +109,7 @@ def current_code(secret: bytes, entry: Voter) -> str:
     latest is taken.
     """
     for end in range(len(secret), 0, -SECRET_BYTES):
+        # An entry gets a new key pair with each new code, so their count is the code's version.
         code = derive_code(secret[:end], entry.salt, entry.key_pairs)
         if not entry.code_check or entry.code_check == check_of_lookup(derive_lookup(code)):
             return code

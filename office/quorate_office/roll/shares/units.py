@@ -84,7 +84,7 @@ def _stored(codes: CodeList | None) -> ShareSettings | None:
 
 
 def weight_unit(codes: CodeList | None) -> WeightUnit:
-    """Return the unit in which to show a list's weights. It is false for whole weights."""
+    """Return the unit in which to show a list's weights. It is empty for whole weights."""
     return share_settings(codes).unit
 
 
@@ -102,7 +102,8 @@ def with_unit(definition: Definition, codes: CodeList | None) -> Definition:
         return replace(definition, weight_unit="")
     if _stored(codes):
         definition = replace(definition, weight_unit=settled_unit(codes).text)
-    if "." in definition.weight_unit and _has_fixed_weight(definition):
+    has_decimal_shares = "." in definition.weight_unit
+    if has_decimal_shares and _has_fixed_weight(definition):
         raise _fixed_weight_error()
     return definition
 

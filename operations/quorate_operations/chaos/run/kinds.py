@@ -13,7 +13,7 @@ C = TypeVar("C", bound=Cluster)
 
 
 class Pairing(enum.Enum):
-    """The part that a kind takes in two faults at once: a sudden one hits during a held one."""
+    """A kind's role when two faults overlap: a sudden one hits while a held one lasts."""
 
     HELD = enum.auto()
     SUDDEN = enum.auto()
@@ -40,7 +40,7 @@ class Kind(Generic[Cluster_contra]):
         is_essential: it comes early, and a slow machine does not skip it.
         is_irreversible: it comes at most once, and before all others.
         harms_disk: it slows down or fills the disk of a running node.
-        cuts_power: it copies a node's disk.
+        cuts_power: it simulates a power cut, for which it copies the node's disk.
     """
 
     name: str

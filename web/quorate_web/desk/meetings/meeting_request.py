@@ -33,7 +33,7 @@ _REFUSALS: Mapping[str, Text] = {outcome.name: text for outcome, text in ACTION_
     "DRAFT_CHANGED": lazy("Somebody has changed this since you saw it. Check it again."),
     "DRAFT_NOT_FOUND": lazy("This vote has been deleted."),
 }
-"""By name, since check-ins have outcomes of the same names."""
+"""By the outcome's name, since actions and check-ins have separate enums with the same names."""
 
 
 class Notice(NamedTuple):
@@ -161,6 +161,7 @@ def back_to(
     ctx: DeskContext, path: str, tone: str = "", texts: Sequence[Text] = (), *, name: str = ""
 ) -> Response:
     """Redirect to a page of a meeting, by default the request's. It shows the texts in a notice."""
+    # After a refusal, the page shows the typed key sheet again.
     sheet = ctx.form.value("sheet") if tone == "bad" else ""
     return with_notice(ctx, path, Notice(tone, texts, sheet), name=name)
 

@@ -47,9 +47,9 @@ _LOST_FILE = FieldError(
     "file",
     lazy("This desk no longer has your list, and nothing was imported. Choose the file again."),
 )
-_CLUB_SIZE = 500
+_SMALL_IMPORT_CHANGES = 500
 """The response waits for an import of so many changes, which then needs no progress bar."""
-_CLUB_WAIT_S = 10
+_SMALL_IMPORT_WAIT_S = 10
 _LARGE_IMPORT_WAIT_S = 1
 
 
@@ -162,7 +162,7 @@ async def start_import(ctx: DeskContext) -> Response:
     if other_preview is not None:
         return other_preview
 
-    preview = state.previews.get(form.key)
+    preview = state.previews.get(form.key)  # `_add_removals` may have replaced it
     if preview and not running_job(ctx):
         if not preview.has_work:
             return redirect("/roll")
@@ -232,6 +232,8 @@ async def _follow_job(ctx: DeskContext, state: OfficerImport, key: str) -> Respo
             lazy("Nothing was done. Choose your file once more."),
             status=409,
         )
-    wait_s = _CLUB_WAIT_S if state.job.total <= _CLUB_SIZE else _LARGE_IMPORT_WAIT_S
+    wait_s = (
+        _SMALL_IMPORT_WAIT_S if state.job.total <= _SMALL_IMPORT_CHANGES else _LARGE_IMPORT_WAIT_S
+    )
     await asyncio.to_thread(state.job.ended.wait, wait_s)
     return redirect("/roll/progress", plan=key)

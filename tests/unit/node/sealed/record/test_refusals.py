@@ -10,7 +10,7 @@ from quorate_counting.questions import Question
 from quorate_node.auth.audience import ANYBODY
 from quorate_node.errors import Refusal
 from quorate_node.sealed.record import adoption, blobs, documents, worker
-from quorate_node.sealed.record.archive import board_of
+from quorate_node.sealed.record.archive import signed_board
 from quorate_node.sealed.record.authorities import CaArchive
 from quorate_node.sealed.record.blob_sync import BlobSync
 from quorate_node.sealed.record.blobs import StoreError
@@ -187,7 +187,7 @@ async def test_attachment_that_a_draft_names_and_no_node_has_is_an_error(tmp_pat
 async def test_open_election_has_no_board(node_at):
     node = node_at("open")
     with pytest.raises(StoreError, match="there is no board yet"):
-        board_of(node.election.box)
+        signed_board(node.election.box)
     with pytest.raises(StoreError, match="there is no such election"):
         await node.records.documents.board(UNKNOWN_HASH)
 
