@@ -24,7 +24,7 @@ def test_random(): print("random", random.random())
 
 
 def run_pytest(folder, source, *flags, **variables):
-    (folder / "conftest.py").write_text("from support import seeds; seeds.load_profile()")
+    (folder / "conftest.py").write_text("from support.suite import seeds; seeds.load_profile()")
     (folder / "test_passing.py").write_text("def test_it(): pass")
     (folder / "test_inner.py").write_text(f"import pytest\n{source}")
     plugins = "xdist.plugin,_hypothesis_pytestplugin,support.suite.skips,support.suite.seeds"
