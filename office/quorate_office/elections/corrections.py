@@ -194,7 +194,7 @@ def replace_code(  # noqa: PLR0913 - the officer's choices
         old_email = None
         if email is not None:
             old_email = members.get_member(client, codes, login).email
-        # Whoever reads the old address has all of the member's codes.
+        # The old mailbox has received all of the member's codes.
         has_left_address = leaves_address(old_email or "", (email or "").strip())
         is_repeat = replaces not in {0, entry.key_pairs}
         logins = [login] if has_left_address or not is_repeat else []

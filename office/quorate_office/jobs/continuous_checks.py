@@ -309,7 +309,7 @@ class Monitor:
             self._mail_health.note_probe(_login_problem(mailer))
 
     def _fetch_history(self) -> None:
-        """Read what other desks have mailed. A trouble that they saw end must be seen anew."""
+        """Read what other desks have mailed. A trouble that they saw end must be detected again."""
         if not sharing.is_shared(self._folder):
             return
         ongoing_before = self._history.ongoing

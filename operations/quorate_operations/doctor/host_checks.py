@@ -46,7 +46,7 @@ _STATE_FILES = ("journal-*", "snapshot*", _INITIAL_STATE)
 _ACCESS_BY_OTHERS = 0o077
 _WRITING_BY_OTHERS = 0o022
 _READ_BY_ALL = (".pem", ".pub", ".toml", ".service")
-"""The suffixes of public files, which a node can read whoever owns them."""
+"""The suffixes of public files, which a node can read regardless of their owner."""
 
 
 def check_files(target: Target) -> Iterator[Finding]:

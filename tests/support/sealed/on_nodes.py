@@ -191,7 +191,7 @@ def same_record(cluster: LocalCluster, held: Announced) -> bytes:
             return set()
         return {before, *other_records}
 
-    [record] = eventually(distinct_records, "the record stands still")
+    [record] = eventually(distinct_records, "the record stops changing")
     report, _ = audit(archive.read(record), e=held.definition.e)
     assert report.findings == []
     return record

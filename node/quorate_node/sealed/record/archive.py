@@ -353,5 +353,5 @@ def _small_file(name: str, content: bytes) -> ArchiveFile:
 
 
 def _file_of_rows(name: str, rows: Callable[[], Iterable[bytes]]) -> ArchiveFile:
-    """Return a file with one row on each line. It reads the rows anew whenever it needs them."""
+    """Return a file with one row on each line. It calls `rows` each time it is read."""
     return ArchiveFile.of(name, lambda: (row + b"\n" for row in rows()))
