@@ -487,11 +487,11 @@ class CountWording:
         if not tie.chosen:
             return self._describe_standing_tie(tie)
         subject = gettext(tie_subject(self.question, tie))
+        sentence = gettext("Tie between {names} over {subject}")
         if tie.round:
-            where = self._round_in_sentence.format(tie.round)
-            sentence = gettext("Tie in {}, {}: {}").format(where, subject, among)
-        else:
-            sentence = gettext("Tie, {}: {}").format(subject, among)
+            sentence = gettext("Tie in {round} between {names} over {subject}")
+        where = self._round_in_sentence.format(tie.round)
+        sentence = sentence.format(names=among, round=where, subject=subject)
         if tie.by == "all":
             return gettext("{}. They all go on.").format(sentence)
         if tie.by == "lot":

@@ -96,7 +96,7 @@ def test_file_whose_name_is_not_utf_8_is_counted(terminal: Terminal) -> None:
 
 def test_a_tie_is_reported_with_what_broke_it(terminal: Terminal) -> None:
     tie = str(PUBLISHED / "tie-never-broken-before.blt")
-    tied = "Tie in round 2, who is elected: Alder and Birch. Drawn at random: "
+    tied = "Tie in round 2 between Alder and Birch over who is elected. Drawn at random: "
     lots = {terminal.run("count", tie, "--method", "irv", "--lot", str(n))[0] for n in range(9)}
     assert {out.partition(tied)[2] for out in lots} == {"Alder.\n", "Birch.\n"}
     standing, _ = terminal.run("count", tie, "--method", "irv", "--ties", "none")
