@@ -1,6 +1,6 @@
 # Quorate on one machine: three nodes, the voting site, the desk and scheduled backups.
 # With QUORATE_DOMAIN in `.env`, Caddy serves the site and the desk over HTTPS. Without it, only
-# this machine reaches them. See docs/operations/one-server.md and docker-compose.md beside it.
+# this machine reaches them. See docs/operations/compose-server.md and docker-compose.md beside it.
 #
 # Just the cluster: `docker compose up --detach --wait n1 n2 n3`. With QUORATE_LAB=1, new volumes
 # become a lab for the course's clients: no TLS, and anyone is an officer.

@@ -1,5 +1,5 @@
 # Make backups/NAME on this computer a copy of each machine's backups, which are encrypted.
-# See docs/operations/playbooks.md.
+# See docs/operations/experts/playbooks.md.
 - ansible.builtin.import_playbook: preamble.yml
 
 - name: Fetch the backups

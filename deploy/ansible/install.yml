@@ -1,5 +1,5 @@
 # Take the machines of a host list to a running cluster with HTTPS. Run it again to deliver changed
-# certificates, members or settings. It never restarts a node. See docs/operations/install.md.
+# certificates, members or settings. It never restarts a node. See docs/operations/experts/ansible.md.
 - ansible.builtin.import_playbook: preamble.yml
 
 - name: Install Quorate

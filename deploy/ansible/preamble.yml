@@ -5,5 +5,5 @@
   tasks:
     - name: Require the group `quorate`
       ansible.builtin.fail:
-        msg: "The host list has no machines in the group `quorate`. Name it with -i: see docs/operations/install.md."
+        msg: "The host list has no machines in the group `quorate`. Name it with -i: see docs/operations/experts/ansible.md."
       when: not groups.get('quorate')

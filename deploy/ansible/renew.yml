@@ -1,5 +1,5 @@
 # Renew the certificates of nodes and officers if one expires within six weeks, or with
-# `-e force=true`. See docs/operations/certificates.md.
+# `-e force=true`. See docs/operations/experts/certificates.md.
 - ansible.builtin.import_playbook: preamble.yml
 
 - name: Renew the cluster's certificates

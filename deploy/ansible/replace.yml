@@ -1,5 +1,5 @@
 # Put a new machine in the place of a dead one: `-e node=n3`. The host list has the new machine's
-# address. See docs/operations/playbooks.md.
+# address. See docs/operations/experts/playbooks.md.
 - ansible.builtin.import_playbook: preamble.yml
 
 - name: Replace a machine

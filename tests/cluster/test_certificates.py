@@ -44,7 +44,7 @@ pytestmark = [pytest.mark.cluster, pytest.mark.extended]
 
 KEY = Ed25519PrivateKey.generate()
 LEAF_LIFE = dt.timedelta(days=825)
-GUIDES = Path(__file__).parents[2] / "docs/operations"
+GUIDES = Path(__file__).parents[2] / "docs/operations/experts"
 
 
 def now() -> dt.datetime:
@@ -268,7 +268,8 @@ def test_a_certificate_that_has_expired_is_said_to_have_and_is_renewed_without_a
 def chapter() -> list[str]:
     """Return the commands of the guide, with those for a stolen key before the change of CA."""
     before, after = (GUIDES / "certificates.md").read_text().split("\n## Replace the CA\n")
-    text = before + (GUIDES / "emergencies/stolen-key.md").read_text() + after
+    _, stolen_key = (GUIDES / "emergencies.md").read_text().split("\n## Replace a node's key\n")
+    text = before + stolen_key.partition("\n## ")[0] + after
     blocks: list[str] = re.findall(r"^ *```\n(.*?)^ *```$", text, re.MULTILINE | re.DOTALL)
     return [line.strip() for line in "".join(blocks).splitlines()]
 

@@ -22,8 +22,8 @@ from support.pages.web_server import WebServer, vote_on_page, wait_ready
 pytestmark = [pytest.mark.cluster, pytest.mark.extended]
 
 GUIDES = [
-    Path(__file__).parents[2] / "docs/operations" / page
-    for page in ("membership.md", "emergencies/lost-node.md")
+    Path(__file__).parents[2] / "docs/operations/experts" / page
+    for page in ("membership.md", "emergencies.md")
 ]
 EXIT_REMOVED = 72
 BETWEEN = 30  # ballots answered before the next change
@@ -208,7 +208,7 @@ def test_the_guides_commands_do_what_it_says(
         cluster.start("n4")
         eventually(lambda: _members(cluster)["n4"], "n4 votes")
         cluster.kill("n3")
-        assert "replaced: n3" in follow("### Replace a member by hand")
+        assert "replaced: n3" in follow("## Replace a member by hand")
         cluster.start("n3")
         eventually(lambda: _members(cluster)["n3"], "n3 votes again")
         assert "node.toml" in follow("## Move a node")

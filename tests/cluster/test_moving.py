@@ -1,4 +1,4 @@
-"""move.md and lost-server.md, as written: from a laptop to a server, and the loss of that server.
+"""move.md, as written: from a laptop to a server, and the loss of that server.
 
 The tests run in order. The network's desk is the laptop, and also has Pebble and an SFTP server.
 """

@@ -43,7 +43,7 @@ SITE, DESK, PORTAL = f"https://{DOMAIN}", f"https://desk.{DOMAIN}", f"members.{D
 TITLE = "Treasurer"
 MEMBERS = b"name,email\nZoe Adler,zoe@example.org\nTom Berg,tom@example.org\nMia Cole,\n"
 SERVERS = (*WEB, "desk", "backups")
-GUIDES = ("one-server.md", "compose-maintenance.md", "emergencies/lost-server.md")
+GUIDES = ("compose-server.md", "compose-maintenance.md", "compose-emergencies.md")
 
 expect.set_options(timeout=TIMEOUT_MS)
 

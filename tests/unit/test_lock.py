@@ -65,7 +65,7 @@ def test_a_library_whose_internals_are_used_is_held_to_one_minor_version(name):
 
 def test_the_guides_install_the_locked_versions():
     """`pip install --upgrade quorate` would keep every library that is new enough."""
-    guides = ROOT.glob("docs/operations/*.md")
+    guides = ROOT.glob("docs/operations/**/*.md")
     lines = re.findall(r"^ *\S*pip install .*", "".join(map(Path.read_text, guides)), re.MULTILINE)
     pinned = ("--force-reinstall wheels/*.whl", "--requirement requirements.lock", "--no-deps")
     assert lines

@@ -9,7 +9,7 @@ import typer
 
 from quorate_cli.app import build, run_completion
 from quorate_cli.command_table import COMMANDS
-from quorate_operations.deploy.bootstrap import shipped
+from quorate_operations.manual import list_manual
 
 
 def _command_names(incomplete: str) -> list[str]:
@@ -37,10 +37,9 @@ def show_help(
 
 
 def _print_manual_page(name: str) -> None:
-    manual = shipped() / "docs"
-    page = manual / name.removeprefix("docs/")
     # Only a listed page is read, so that `name` cannot reach a file outside the manual.
-    if page not in manual.rglob("*.md"):
+    page = list_manual().get(Path(name.removeprefix("docs/")).as_posix())
+    if page is None:
         raise typer.BadParameter("the manual has no such page; see `quorate help docs/index.md`")
     typer.echo(page.read_text("utf-8"), nl=False)
 

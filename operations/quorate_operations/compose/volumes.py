@@ -68,7 +68,7 @@ from quorate_operations.recovery.recover import Restored, restore
 CLUSTER = "cluster"
 NODE = "node"
 """The folder names inside the volumes: NODE in a node's volume, CLUSTER in most others."""
-_GUIDE = "docs/operations/one-server.md"
+_GUIDE = "docs/operations/compose-server.md"
 
 
 @dataclass(frozen=True, slots=True)

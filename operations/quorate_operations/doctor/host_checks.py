@@ -326,7 +326,9 @@ def _ports(node: NodeFolder) -> Iterator[Finding]:
             yield problem("address-missing", node.name, what, "ip address")
         elif error == errno.EACCES:
             what = f"only root may listen at {where}, because the port is below 1024"
-            todo = "docs/operations/install-by-hand.md says how, or choose another in [listen]"
+            todo = (
+                "docs/operations/experts/install-by-hand.md says how, or choose another in [listen]"
+            )
             yield problem("port-forbidden", node.name, what, todo)
         elif error == errno.ENOENT:
             what = f"the host name does not resolve in {where}"

@@ -81,7 +81,8 @@ def test_help_does_not_wait_for_a_shared_store(hosted, monkeypatch):
 
 @pytest.mark.long
 def test_every_link_and_image_of_the_manual_is_served(local):
-    pages = {path: local.get(path).raise_for_status().text for path in manual_files()}
+    answers = [local.get(path).raise_for_status() for path in manual_files()]
+    pages = {answer.url.path: answer.text for answer in answers}  # a former name redirects
     for path in (each for each in pages if each.endswith(".md")):
         [article] = re.findall(r"(?s)<article.*</article>", pages[path])
         assert not re.search(r'<a>| style="', article), path
@@ -112,3 +113,10 @@ def test_screens_link_to_pages_that_exist_and_name_no_file():
     calls = re.findall(r'manual\("([\w-]+)"(?:, "(\w+)")?', text)
     linked = {f"/help/{folder or 'operations'}/{page}.md" for page, folder in calls}
     assert set() < linked <= manual_files().keys()
+
+
+@pytest.mark.parametrize("kind", ["hosted", "local"])
+def test_a_released_help_link_leads_to_the_renamed_page(request, kind):
+    page = request.getfixturevalue(kind).get("/help/operations/one-server.md")
+    assert page.url.path == "/help/operations/compose-server.md"
+    assert "Set up one server with Docker" in page.text

@@ -8,13 +8,12 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 from urllib.parse import urljoin, urlsplit
 
-from quorate_operations.deploy.bootstrap import shipped
+from quorate_operations.manual import list_manual
 
 if TYPE_CHECKING:
     from markdown_it.token import Token
 
 CONTENTS = "/help/index.md"
-_SUFFIXES = {".md", ".png", ".svg", ".json"}
 _SCREENS = {
     "guides/absent-members": "/meeting/request /meeting/requests /meeting/instructions",
     "guides/after-a-restore": "/restored",
@@ -61,9 +60,7 @@ def guide_for(path: str) -> str:
 @cache
 def manual_files() -> dict[str, Path]:
     """Return the files by address. Anybody may read them, without signing in."""
-    root = shipped() / "docs"
-    files = [file for file in root.rglob("*") if file.suffix in _SUFFIXES]
-    return {f"/help/{file.relative_to(root).as_posix()}": file for file in files}
+    return {f"/help/{name}": file for name, file in list_manual().items()}
 
 
 @lru_cache(256)

@@ -56,9 +56,9 @@
   ansible.builtin.fail:
     msg: >-
       {% if not (machine.systemd and machine.architecture) %}
-      This machine needs Debian or Ubuntu, with systemd. For other systems, see docs/operations/install-by-hand.md.
+      This machine needs Debian or Ubuntu, with systemd. For other systems, see docs/operations/experts/install-by-hand.md.
       {% elif machine.by_hand or machine.own_web_settings %}
-      Quorate was installed here by hand. Follow "Adopt a cluster" in docs/operations/install-by-hand.md.
+      Quorate was installed here by hand. Follow "Adopt a cluster" in docs/operations/experts/install-by-hand.md.
       {% elif machine.own_caddyfile %}
       /etc/caddy/Caddyfile has settings of your own. Move its sites to /etc/caddy/NAME.caddy, and remove it.
       {% else %}
