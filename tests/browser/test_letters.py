@@ -20,6 +20,7 @@ from support.suite.levels import first_in_gate
 pytestmark = pytest.mark.long
 
 SITES = ("https://vote.example.org/", "https://vote2.example.org/", "https://vote3.example.org/")
+SERVERS = ("https://n1.vote.example.org/", "https://n2.vote.example.org/")
 ADA = Letter(123456789012, "Ada Lovelace", "members", 3, "1TCHBGTBYNXBF8EV18KCMYP96A", "00ff" * 8)
 OPENS_US, ENDS_US = 1_896_000_000_000_000, 1_897_000_000_000_000
 TERMS = MeetingTerms(bytes(16), "General meeting", ("members",), starts_us=OPENS_US, paper=True)
@@ -59,7 +60,7 @@ def test_the_lost_time_includes_the_last_seconds_before_the_restore():
 def test_each_letter_is_printed_on_one_sheet(page, pictures, kind, language, paper):
     contact, words = "Grace Hopper, 030 1234567", "\n".join(["Our own words."] * MAX_OWN_LINES)
     words = "Our own words." if kind == "meeting" else words  # the agenda takes the rest
-    mailing = Mailing("Sailing club", contact, SITES, UTC, ELECTIONS[kind], words)
+    mailing = Mailing("Sailing club", contact, SITES, UTC, ELECTIONS[kind], words, servers=SERVERS)
     page.set_content("".join(write_pages(mailing, [ADA, ADA], language=language, paper=paper)))
     lost, *_ = Wording(language).loss(replace(mailing, ballot=ELECTIONS["restored"]))
     assert (kind == "restored") == (lost in page.text_content("body"))

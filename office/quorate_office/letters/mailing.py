@@ -197,6 +197,7 @@ class Mailing:
         ballot: the election or meeting. None for an invitation to all future elections.
         text: the organisation's own words.
         portal: where members can ask for a proxy, if anywhere.
+        servers: each server's own address, with a final slash, if the site has several servers.
     """
 
     organisation: str
@@ -206,6 +207,7 @@ class Mailing:
     ballot: LetterElection | None = None
     text: str = ""
     portal: str = ""
+    servers: tuple[str, ...] = ()
 
     @property
     def allows_proxies(self) -> bool:
@@ -231,7 +233,18 @@ class Mailing:
 
     def link(self, letter: Letter) -> str:
         """Return the link that takes a voter to the ballot."""
-        site = self.sites[0]
+        return self._link_at(self.sites[0], letter)
+
+    def server_links(self, letter: Letter) -> dict[str, str]:
+        """Return a voter's link at each server, by its host name. Own keys mean no links.
+
+        A browser can wait for minutes if the site's name leads it to a dead server.
+        """
+        if not letter.code:
+            return {}
+        return {urlsplit(server).netloc: self._link_at(server, letter) for server in self.servers}
+
+    def _link_at(self, site: str, letter: Letter) -> str:
         ballot = self.ballot
         if ballot is None:
             return personal_link(site, letter, election="", fingerprint="")
@@ -272,12 +285,12 @@ def with_servers(mailing: Mailing) -> Mailing:
 
     They are the names in QUORATE_SERVER_NAMES that are directly below the site's host name.
     """
-    sites = list(mailing.sites)
+    servers: list[str] = []
     for name in os.environ.get("QUORATE_SERVER_NAMES", "").split():
         _, _, parent_domain = name.partition(".")
         if mailing.sites[0] == f"https://{parent_domain}/":
-            sites.append(f"https://{name}/")
-    return replace(mailing, sites=tuple(sites))
+            servers.append(f"https://{name}/")
+    return replace(mailing, servers=tuple(servers))
 
 
 def with_portal(mailing: Mailing, folder: Path) -> Mailing:

@@ -28,6 +28,8 @@ from quorate_proto.signing.codes import format_code
 MAX_OWN_LINES = 10
 """A sheet has room for so many lines of the organisation's own words, notes and agenda."""
 _LINE_CHARACTERS = 75
+_SERVER_CODES = 2
+"""A sheet has QR codes for so many servers. While one server is dead, one of them works."""
 
 
 def write_pages(
@@ -135,11 +137,13 @@ def _join_lines(*texts: str) -> str:
 
 def _personal_fields(mailing: Mailing, wording: Wording, letter: Letter) -> Mapping[str, object]:
     """Return the template variables that differ between letters. Own keys mean no code."""
+    server_links = list(mailing.server_links(letter).items())[:_SERVER_CODES]
     return {
         "name": letter.display_name,
         "number": letter.number,
         "code": format_code(letter.code) if letter.code else "",
         "qr_code": qr_svg(mailing.link(letter)) if letter.code else "",
+        "server_codes": {name: qr_svg(link) for name, link in server_links},
         "reference": wording.reference(mailing.ballot, letter),
     }
 
@@ -163,7 +167,7 @@ COLUMNS = (
     "display_name",
     "small_print",
 )
-"""The table's columns. `share` and `language` follow where they apply."""
+"""The table's columns. `share`, `language` and `server_links` follow where they apply."""
 _BOM = "\ufeff"  # by which spreadsheets know UTF-8
 
 
@@ -183,6 +187,8 @@ def write_table(
         columns.append("share")
     if languages:
         columns.append("language")
+    if mailing.servers:
+        columns.append("server_links")
     yield _BOM + _csv_row(columns)
 
     common_cells = _common_cells(mailing)
@@ -199,6 +205,7 @@ def write_table(
             "display_name": letter.display_name,
             "share": unit.format(letter.weight) if unit else "",
             "language": languages[letter.name] if languages else "",
+            "server_links": " ".join(mailing.server_links(letter).values()),
         }
         yield _csv_row(escape_formulas([cells[column] for column in columns]))
 

@@ -44,6 +44,7 @@ TEXTS: Mapping[str, str] = {
     "letter.scan_several": (
         "Scan the QR code with your phone. Or open one of these addresses, and enter your code:"
     ),
+    "letter.servers": "If the site does not respond, try these:",
     "letter.compare": "If the voting page shows other details, do not vote, and tell us:",
     "letter.own_keys": (
         "You have made keys of your own, so you get no code, and any earlier code is no longer "
@@ -213,7 +214,7 @@ TEXTS: Mapping[str, str] = {
     "mail.results.open": "See the full result",
     "mail.vote": "Open your ballot",
     "mail.typed": "If the link fails, enter the code at {page}",
-    "mail.servers": "If the site does not respond, enter your code at one of these:",
+    "mail.servers": "If the site does not respond, try these links:",
     "mail.keep": "Do not forward this e-mail: its link is yours alone.",
     "mail.sample_name": "Sample Member",
     "mail.test.subject": "[Test] {subject}",

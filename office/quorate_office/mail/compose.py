@@ -3,7 +3,7 @@
 The HTML loads nothing, so it tracks nobody. The organisation's own words are plain text in both.
 """
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from functools import cache
 from importlib import resources
@@ -76,6 +76,7 @@ class _Body:
     absent: _Link
     facts: Sequence[tuple[str, str]]
     notes: Sequence[str]
+    server_links: Mapping[str, str]
     organisation: str
     small_print: _Link
     reference: Sequence[str]
@@ -163,6 +164,7 @@ class Composer:
             absent=_Link(self._text("meeting.absent"), proxy_link),
             facts=[(self._text("letter.secret"), format_code(letter.code))] if has_code else [],
             notes=self._notes(letter, has_proxy_link=bool(proxy_link), is_requested=is_requested),
+            server_links=self._mailing.server_links(letter) if has_code else {},
             organisation=one_line(self._mailing.organisation),
             small_print=_Link(self._text("letter.small_print"), small_print_url),
             reference=self._reference(letter),
@@ -175,12 +177,14 @@ class Composer:
         def link_text(link: _Link) -> str:
             return f"{link.label}{colon}\n{link.url}" if link.url else ""
 
+        servers = [self._text("mail.servers"), *body.server_links.values()]
         blocks = (
             *body.paragraphs,
             link_text(body.button),
             link_text(body.absent),
             "\n".join(f"{label}{colon} {value}" for label, value in body.facts),
             *body.notes,
+            "\n".join(servers) if body.server_links else "",
             body.organisation,
             link_text(body.small_print),
             "\n".join(body.reference),
@@ -200,6 +204,8 @@ class Composer:
             absent=body.absent if body.absent.url else None,
             facts=body.facts,
             notes=body.notes,
+            server_links=body.server_links,
+            server_links_label=self._text("mail.servers"),
             reference=body.reference,
             small_print=body.small_print.url,
             small_print_label=body.small_print.label,
@@ -256,11 +262,7 @@ class Composer:
         if not self._kind.has_code:
             about_sealed = self._publication.about_sealed if self._publication else ()
             return [one_line(line) for line in about_sealed[:_FOOTER_LINES]]
-        lines = self._wording.reference(self._election, letter)
-        other_pages = self._mailing.pages[1:]
-        if letter.code and other_pages:
-            lines += [self._text("mail.servers"), *other_pages]
-        return lines
+        return self._wording.reference(self._election, letter)
 
 
 def _corrections(election: LetterElection, language: str) -> Iterator[str]:

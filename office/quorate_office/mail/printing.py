@@ -21,6 +21,7 @@ from quorate_office.letters.mailing import (
     is_set_up_in,
     parse_root_url,
     with_portal,
+    with_servers,
 )
 from quorate_office.letters.render import has_room_for_words, write_folder, write_pages, write_table
 from quorate_office.letters.wording import Wording
@@ -200,7 +201,7 @@ def prepare_letters(client: Client | None, codes: CodeList, order: Order) -> Let
 
     words = order.words or mailer.words(name or "", Kind.INVITATION)
     mailing = Mailing(order.organisation, order.contact, sites, order.zone, election, words.text)
-    mailing = with_portal(mailing, folder)
+    mailing = with_portal(with_servers(mailing), folder)
     logins = [letter.name for letter in recipients.letters]
     printed = None
     if client is not None and name and isinstance(order.election, str):

@@ -66,6 +66,22 @@ def test_qr_code_has_the_voting_code_in_the_links_fragment(name: str) -> None:
     }
 
 
+def test_letter_and_table_have_the_personal_link_at_other_servers() -> None:
+    names = ["n1.one.example", "n2.one.example", "n3.one.example"]
+    servers = tuple(f"https://{name}/" for name in names)
+    mailing = replace(occasion(LetterElection.of_sealed(SEALED)), servers=servers)
+    links = [mailing.link(ADA).replace("one.example", name) for name in names]
+
+    page = "".join(write_pages(mailing, [ADA]))
+    codes = re.findall("<svg.*?</svg>", page)
+    assert [seen_in(code) for code in codes] == [mailing.link(ADA), *links[:2]]
+    assert "n1.one.example n2.one.example" in words(page)
+
+    [row] = csv.DictReader(write_table(mailing, [ADA]))
+    assert row["server_links"].split() == links
+    assert "<svg" not in "".join(write_pages(mailing, [ADA._replace(code="")]))
+
+
 def test_letter_has_everything_needed_to_vote() -> None:
     told = words(written(LetterElection.of_sealed(SEALED)))
     for text in (

@@ -20,6 +20,7 @@ from quorate_office.organisation.settings import Organisation
 from quorate_office.relay.turn_mail import compose_turn
 from quorate_office.relay.turns import Task, Turn
 from quorate_office.roll.credentials import Letter
+from quorate_record.meetings import MeetingTerms
 from support.fakes import fake_sealed
 from support.samples.results import counted, published
 from support.services.mail_server import text_of
@@ -27,6 +28,8 @@ from support.services.mail_server import text_of
 CODE = "1TCHBGTBYNXBF8EV18KCMYP96A"
 ADA = Letter(123456789012, "ada", "members", 3, CODE, "00ff" * 8, shown_as="Ada Lovelace")
 BOARD = LetterElection("board", "The board", ("members",), 0, 1_897_000_000_000_000, False)
+SEALED = LetterElection.of_sealed(fake_sealed.definition())
+MEETING = LetterElection.of_meeting("agm", MeetingTerms(bytes(16), "AGM", ("members",)))
 MAILING = Mailing("Sailing club", "Grace, 030 1", ("https://vote.example.org/",), UTC, BOARD)
 HEADERS = [
     *("From", "To", "Subject", "Date", "Message-ID", "Auto-Submitted", "Content-Language"),
@@ -62,21 +65,25 @@ def test_a_sealed_invitation_has_what_the_voter_must_compare():
 
 
 @pytest.mark.parametrize(("language", "words"), [("en", "not respond"), ("de", "Antwortet")])
-def test_an_invitation_ends_with_the_names_of_its_sites_servers(
-    language, words, tmp_path, monkeypatch
+@pytest.mark.parametrize("election", [BOARD, SEALED, MEETING], ids=["plain", "sealed", "meeting"])
+def test_an_invitation_has_a_personal_link_at_each_server(
+    election, language, words, tmp_path, monkeypatch
 ):
     def mail(site, kind=Kind.INVITATION):
         mailer = Mailer(tmp_path, Organisation(site=site, language=language))
-        subject = SimpleNamespace(election=BOARD, publication=None)
+        subject = SimpleNamespace(election=election, publication=None)
         return mailer.composer(subject, kind, Words()).compose(ADA, "ada@example.org")
 
     assert words not in mail("https://vote.test").text
     monkeypatch.setenv("QUORATE_SERVER_NAMES", "n1.vote.test n2.vote.test")
     invitation = mail("https://vote.test")
     assert invitation.link.startswith("https://vote.test/")
-    assert invitation.text.endswith(":\nhttps://n1.vote.test/\nhttps://n2.vote.test/\n")
+    assert CODE in invitation.link
+    for server in ("n1.vote.test", "n2.vote.test"):
+        link = invitation.link.replace("vote.test", server)
+        assert link in invitation.text.splitlines()
+        assert f'<a href="{link.replace("&", "&amp;")}"' in invitation.html
     assert words in invitation.html
-    assert "https://n2.vote.test/" in invitation.html
     assert words not in mail("https://other.test").text
     assert words not in mail("https://vote.test", Kind.RESULTS).text
 
