@@ -13,7 +13,7 @@ from support.pages.web_server import vote_on_page, wait_ready
 
 pytestmark = [pytest.mark.cluster, pytest.mark.extended]
 
-GUIDE = Path(__file__).parents[2] / "docs/operations/upgrading.md"
+GUIDE = Path(__file__).parents[2] / "docs/operations/experts/install-by-hand.md"
 PROGRAMS = {"quorate": "quorate_cli.main", "quorate-node": "quorate_node.__main__"}
 
 

@@ -57,8 +57,7 @@ def _next_steps(directory: Path, plan: Plan, *, is_for_start: bool) -> list[str]
             f"{ARCHIVES}/NAME.tar.gz: all that a node needs, its private key too",
             "next:",
             "  bring each node's archive to its machine, unpack it there, and run:",
-            "  quorate-node --config NAME/node.toml"
-            "  (see docs/operations/experts/install-by-hand.md)",
+            "  quorate-node --config NAME/node.toml  (see docs/operations/experts/index.md)",
             f"  {status} --wait",
         ]
     if is_for_start:
