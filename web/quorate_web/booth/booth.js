@@ -10,7 +10,7 @@
 import { siteWithTexts } from "./head_start.js"; // must be the first
 import { addServers, getSite, hasAnyFailed, watchFailures } from "./api/http.js";
 import { checkBrowser } from "./crypto/onion.js";
-import { errorBox, fold, paragraph, title } from "./ui/components.js";
+import { errorBox, paragraph, title } from "./ui/components.js";
 import { make, verbatim } from "./ui/dom.js";
 import { LANGUAGES, currentLanguage, errorMessage, loadCatalogues, localized, setLanguage, translate } from "./ui/i18n.js";
 import { isVoting, retranslateSteps, showStep } from "./ui/navigation.js";
@@ -80,7 +80,7 @@ function renderFrame() {
     make("a", { href: "/elections", onclick: openPlainPage }, localized("pages.elections")),
     make("a", { href: "/about" }, localized("pages.about")),
   );
-  const help = fold("help", contact && verbatim("p", contact), pages);
+  const help = make("details", {}, make("summary", {}, localized("help")), contact && verbatim("p", contact), pages);
   help.open = !isVoting();
   const links = entrances.flatMap((/** @type {string} */ each, /** @type {number} */ at) => [
     at ? ", " : " ",

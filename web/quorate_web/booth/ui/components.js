@@ -26,8 +26,8 @@ export function successBox(...content) {
   return make("div", { class: "success" }, tick, content);
 }
 
-/** Return a folded section. @param {string} key its summary @param {import("./dom.js").Child[]} content */
-export const fold = (key, ...content) => make("details", {}, make("summary", {}, localized(key)), content);
+/** Return a folded card. @param {string} key its summary @param {import("./dom.js").Child[]} content */
+export const fold = (key, ...content) => make("details", { class: "fold" }, make("summary", {}, localized(key)), content);
 
 /** Return a row of buttons. @param {import("./dom.js").Child[]} buttons */
 export const buttonRow = (...buttons) => make("section", { class: "buttons" }, buttons);

@@ -62,6 +62,7 @@ export function showLogin({ name = "", code = "", number = "", e = "" }, chosen,
   const form = make(
     "form",
     {
+      class: "card",
       autocomplete: "off", // the browser must not offer this name and code to the next voter
       onsubmit: (/** @type {SubmitEvent} */ event) => {
         event.preventDefault();

@@ -32,7 +32,7 @@ export function showReview(visit, vote) {
   const storage = make("p", { class: "hint", id: "storage", "aria-live": "polite" });
   const heading = title("review.title");
   const answers = () => voteSummary(definition.questions, vote, deadline.withdrawn);
-  const summary = make("div", {}, answers());
+  const summary = make("div", { class: "card" }, answers());
   let seen = deadline.changes;
   const cast = button("review.cast", async () => {
     const now = await sealAndCast(visit, vote, shared.checked, seen);

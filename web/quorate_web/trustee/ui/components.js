@@ -19,7 +19,7 @@ export const paragraph = (key, values) => make("p", {}, say(key, values));
 export const hint = (key, values) => make("p", { class: "hint" }, say(key, values));
 
 /** @param {string} key @param {Values} [values] */
-export const warning = (key, values) => make("p", { class: "warning" }, say(key, values));
+export const warning = (key, values) => make("p", { class: "note warn" }, say(key, values));
 
 /** @param {string} key @param {() => unknown} onclick @param {Values} [values] */
 export const button = (key, onclick, values) => make("button", { type: "button", onclick }, say(key, values));
@@ -34,7 +34,7 @@ export const more = (key, ...content) => make("details", {}, make("summary", {},
 /** Return characters to read aloud or write down. @param {string} label @param {string} characters @param {number} [group] */
 export function codeBox(label, characters, group = 4) {
   const groups = characters.replaceAll("-", "").match(new RegExp(`.{1,${group}}`, "g")) ?? [];
-  return make("dl", { class: "code-box" }, make("dt", {}, say(label)), make("dd", {}, grouped(groups.join("-"))));
+  return make("dl", { class: "card code-box" }, make("dt", {}, say(label)), make("dd", {}, grouped(groups.join("-"))));
 }
 
 /** @param {string} name also the key of its label @param {"text" | "file"} type */

@@ -50,7 +50,7 @@ export const summary = (definition) => [
   ...definition.questions.map(({ text, choices, method, seats = 1 }) =>
     make(
       "section",
-      { class: "asked" },
+      { class: "card asked" },
       verbatim("h3", text),
       make("ul", {}, choices.map((choice) => verbatim("li", choice))),
       hint("summary.method", { method: method.replace(/\/1$/, ""), seats }),
@@ -58,7 +58,7 @@ export const summary = (definition) => [
   ),
   make(
     "dl",
-    { class: "facts" },
+    { class: "card facts" },
     Object.entries(rules(definition)).flatMap(([key, lines]) => [
       make("dt", {}, say(`summary.${key}`)),
       ...lines.filter(Boolean).map((line) => make("dd", {}, line)),
