@@ -1,10 +1,10 @@
-"""The practice election on a real node, beside real members."""
+"""The practice election and a meeting's rehearsal on a real node, beside real members."""
 
 from dataclasses import replace
 
 import pytest
 
-from quorate_client import Client, ElectionState, InvalidRequest
+from quorate_client import Client, ElectionState, InvalidRequest, MeetingState
 from quorate_office.elections import practice
 from quorate_office.roll import members
 from quorate_office.roll.apply import RollUpdater
@@ -12,6 +12,7 @@ from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.csv_import import ListOptions, read_member_list
 from quorate_office.roll.plan import compare
 from support.nodes.cluster import LocalCluster
+from support.pages.scriptless_officer import officer_at_desk
 from support.processes.cli_user import Desk
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
@@ -73,3 +74,42 @@ def test_a_practice_stays_apart_from_real_elections_and_can_be_left_behind(
     assert len(client.list_voters()) == 7
     officer.type("practice", "end")
     assert len(client.list_voters()) == 2
+
+
+@pytest.mark.extended
+def test_early_beginning_asks_and_a_rehearsal_leaves_the_meeting_as_it_is(client, tmp_path):
+    members.add_member(client, CodeList(tmp_path / "letters.csv"), "Grace Hopper")
+    settings = {"title": "AGM", "starts": "2099-03-14T19:00", "quorum": "20", "max_proxies": "2"}
+    with officer_at_desk(tmp_path) as desk:
+        desk.open("/meeting/settings")
+        desk.press("Create the meeting", settings)
+        for text in ("Paint the hall?", "Sell the barn?"):
+            desk.follow("Add a motion")
+            desk.press("Save", {"q0.text": text, "excluded": "Grace Hopper"})
+        planned = client.get_meeting("agm")
+
+        for page in ("/meeting/door", "/meeting"):
+            desk.open(f"{page}?name=agm")
+            assert "The form “I cannot come” closes." in desk.press("Begin the meeting")
+        assert "Rehearsal: AGM" in desk.press("Rehearse with a copy", times=2)
+        [copy] = [meeting.name for meeting in client.list_meetings() if meeting.name != "agm"]
+        desk.press("Begin the meeting")
+        for name in practice.SAMPLE_MEMBERS[:3]:
+            desk.open(f"/meeting/door?name={copy}")
+            desk.press(f"Check in: {name}")
+        assert client.get_meeting(copy).quorum.met
+        desk.open(f"/meeting?name={copy}")
+        assert "Paint the hall?" in desk.press("Open the vote")
+
+        desk.open("/meeting?name=agm")
+        desk.press("Rehearse with a copy")
+        desk.follow("End the practice")
+        desk.press("End the practice")
+        assert not practice.is_running(tmp_path)
+        assert "Rehearsal" not in desk.open("/") + desk.open("/meetings")
+        assert client.get_meeting("agm") == planned
+
+        desk.open("/meeting?name=agm")
+        desk.press("Begin the meeting")
+        desk.press("Begin now anyway")
+    assert client.get_meeting("agm").state == MeetingState.OPEN

@@ -8,6 +8,7 @@ from quorate_cli.options.common import Settings, with_settings
 from quorate_cli.output import console
 from quorate_cli.output.console import command_line
 from quorate_office.elections import practice
+from quorate_office.meetings.rehearsal import end_practice
 from quorate_office.roll.credentials import CODES_FILE
 
 app = typer.Typer(help="Try an election with sample members.", no_args_is_help=True)
@@ -39,12 +40,12 @@ def begin(settings: Settings) -> None:
 @app.command()
 @with_settings
 def end(settings: Settings) -> None:
-    """Remove the sample members and their codes, and annul their elections.
+    """Remove the sample members and their codes, annul their elections, and end rehearsals.
 
     Run it in the folder where the practice began. Real members and elections are not touched.
 
     Example: quorate practice end
     """
     with settings.client() as client:
-        practice.end(client, Path.cwd())
+        end_practice(client, Path.cwd())
     console.print_result({"ended": True}, "the practice has ended", as_json=settings.json)

@@ -53,6 +53,7 @@ from quorate_record.formats.definition import OFFICER
 
 __all__ = [
     "GROUP",
+    "add_sample_members",
     "begin",
     "draft_secret_ballot",
     "end",
@@ -95,6 +96,12 @@ def begin(client: Client, folder: Path, *, language: str = SOURCE_LANGUAGE) -> s
     """
     with _sample_roll(client, folder):
         return _open_election(client, folder, language)
+
+
+def add_sample_members(client: Client, folder: Path) -> None:
+    """Like `begin`, but without an election."""
+    with _sample_roll(client, folder):
+        pass
 
 
 def sample_letters(folder: Path) -> dict[str, Letter]:
@@ -200,6 +207,8 @@ def end(client: Client, folder: Path) -> None:
 
     Real members and elections are not touched, nor are the officer's own plain drafts. The audit
     log keeps its rows. Raises LocalError if the cluster refuses a step.
+
+    `meetings.rehearsal.end_practice` also ends the rehearsals of meetings.
     """
     for draft in client.list_drafts():
         if _is_practice_draft(client, draft.name):

@@ -3,10 +3,24 @@
 The checks before closing a vote are in `elections.closing`, since elections have them too.
 """
 
-from quorate_client import ActionOutcome, Meeting, MeetingVote, VoteState
+from datetime import timedelta
+
+from quorate_client import ActionOutcome, Client, Meeting, MeetingState, MeetingVote, VoteState
+from quorate_client.validation import from_microseconds
 from quorate_common.messages import Message
 from quorate_counting.decision import check_quorum
 from quorate_office.meetings.refusals import MeetingRefused
+
+DOORS_OPEN_BEFORE = timedelta(hours=3)
+"""To begin a meeting up to this long before its planned start is nothing unusual."""
+
+
+def is_early(client: Client, meeting: Meeting) -> bool:
+    """Return whether a meeting has not begun, and its planned start is still far away."""
+    if meeting.state != MeetingState.PLANNED or not meeting.terms.starts_us:
+        return False
+    starts = from_microseconds(meeting.terms.starts_us)
+    return client.cluster_clock() < starts - DOORS_OPEN_BEFORE
 
 
 def require_papers_finished(meeting: Meeting) -> None:

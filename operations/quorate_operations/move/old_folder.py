@@ -8,6 +8,7 @@ from typing import TypeVar
 
 from quorate_client import Client, ElectionState, MeetingState, NotDone, Profile, event_loop
 from quorate_office.elections import practice
+from quorate_office.meetings.rehearsal import end_practice
 from quorate_office.sealed.election_files import unannounced_elections
 from quorate_office.sealed.election_key import FOLDER as KEYS
 from quorate_office.sealed.setup_folder import SetupFolder
@@ -60,7 +61,7 @@ def _describe_unfinished(client: Client, folder: Path) -> Iterator[str]:
     meetings = {
         meeting.name: meeting
         for meeting in client.list_meetings()
-        if meeting.state != MeetingState.ENDED
+        if meeting.state != MeetingState.ENDED and not practice.is_practice(meeting.groups)
     }
     for name, meeting in meetings.items():
         advice = "end it" if meeting.state == MeetingState.OPEN else "hold it, or delete it"
@@ -95,7 +96,7 @@ def last_backup(workspace: Workspace, report: Callable[[str], None]) -> Path:
         if practice.is_running(workspace.folder):
             report("Ending the practice")
             with Client(Profile.load(cluster)) as client:
-                practice.end(client, workspace.folder)
+                end_practice(client, workspace.folder)
         ensure_backup_key(cluster)
         scheduler = Scheduler(cluster, workspace.backups, cluster / BACKUP_RECIPIENT, schedule)
         return asyncio.run(scheduler.once()).backup.path

@@ -35,7 +35,7 @@ from quorate_cli.output.meetings import (
 from quorate_cli.output.outcomes import Rejected
 from quorate_cli.output.results import require_available, result_lines
 from quorate_cli.output.times import format_time
-from quorate_client import Client, MeetingState, MeetingVote, VoteState
+from quorate_client import Client, Meeting, MeetingState, MeetingVote, VoteState
 from quorate_client.validation import from_microseconds
 from quorate_counting.publishing.export import write_json
 from quorate_counting.publishing.sentences import Translate
@@ -58,14 +58,21 @@ OptionalVote = Annotated[
 
 
 @with_settings
-def begin(settings: Settings, name: MeetingArgument, *, codes: CodesOption = None) -> None:
+def begin(
+    settings: Settings, name: MeetingArgument, *, codes: CodesOption = None, yes: YesOption = False
+) -> None:
     """Begin a meeting, so that members can check in.
 
-    For the registrar.
+    For the registrar. It closes the members' proxy form for good. More than three hours before the
+    planned start it warns, and in a terminal it then asks.
 
     Example: quorate meeting begin agm
     """
     with settings.client() as client:
+        meeting = client.get_meeting(name)
+        if guards.is_early(client, meeting):
+            _warn_of_early_beginning(meeting)
+            confirm("Begin it now?", yes=yes or settings.json or not in_terminal())
         is_new = chairing.begin_meeting(client, name, readable_codes(codes))
         meeting = client.get_meeting(name, numbers=True)
         standing = proxy_requests.standing_requests(officer_folder(codes), meeting)
@@ -73,6 +80,15 @@ def begin(settings: Settings, name: MeetingArgument, *, codes: CodesOption = Non
             console.warn(f"requests for a proxy that wait: {waiting}; decide on them at the desk")
     document = {"meeting": name, "outcome": "DONE" if is_new else "UNCHANGED"}
     console.print_result(document, f"begun: {name}; members can check in", as_json=settings.json)
+
+
+def _warn_of_early_beginning(meeting: Meeting) -> None:
+    starts = format_time(from_microseconds(meeting.terms.starts_us))
+    effect = "dates the minutes today"
+    if meeting.terms.max_proxies:
+        effect += ", and closes the members' proxy form"
+    console.warn(f"it is planned for {starts}; beginning now {effect}, which cannot be undone")
+    console.print_note('To try things out, choose "Rehearse with a copy" at the desk.')
 
 
 @with_settings

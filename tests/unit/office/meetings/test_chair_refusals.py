@@ -5,14 +5,24 @@ from unittest.mock import MagicMock
 
 import pytest
 
-from quorate_client import ActionOutcome, LocalError, MeetingResult, NotDone, VoteState
+from quorate_client import (
+    ActionOutcome,
+    LocalError,
+    MeetingResult,
+    MeetingState,
+    NotDone,
+    VoteState,
+)
 from quorate_common.data_format import DataFormat
 from quorate_office.meetings import agenda, chairing, changes, file_import, minutes_notes, votes
 from quorate_office.meetings.codes import creating, dispute
+from quorate_office.meetings.guards import is_early
 from quorate_office.meetings.meeting_toml import WrittenMeeting, WrittenVote
 from quorate_office.meetings.proxy_requests import Instruction, Request
 from quorate_record.meetings import MAX_MEETING_VOTES, VoteDraft
 from support.fakes.fake_meeting import (
+    BEGAN_US,
+    HOUR_US,
     MOTION,
     OWN_LIST,
     PRESENCE,
@@ -163,3 +173,18 @@ def test_note_that_the_minutes_must_not_have_is_not_stored(tmp_path, agm, name, 
     with refused(reason):
         minutes_notes.save_notes(MagicMock(), tmp_path, agm, {"chair": name})
     assert not list(tmp_path.iterdir())
+
+
+@pytest.mark.parametrize(
+    ("state", "hours_ahead", "expected"),
+    [
+        (MeetingState.PLANNED, 4, True),
+        (MeetingState.PLANNED, 3, False),
+        (MeetingState.PLANNED, -1, False),
+        (MeetingState.OPEN, 4, False),
+    ],
+)
+def test_beginning_is_early_more_than_three_hours_before_the_start(state, hours_ahead, expected):
+    now_us = BEGAN_US + HOUR_US
+    dated = meeting(state=state, terms=replace(TERMS, starts_us=now_us + hours_ahead * HOUR_US))
+    assert is_early(client_for(dated), dated) == expected

@@ -6,6 +6,7 @@ from functools import partial
 from starlette.responses import Response
 
 from quorate_office.elections import practice
+from quorate_office.meetings.rehearsal import end_practice
 from quorate_web.desk.request import DeskContext, desk_page
 from quorate_web.server.page import Page
 from quorate_web.server.request import redirect
@@ -47,5 +48,5 @@ async def confirm_end(ctx: DeskContext) -> Response:
 @desk_page
 async def end(ctx: DeskContext) -> Response:
     """End the practice."""
-    await ctx.desk.run(partial(practice.end, folder=ctx.desk.folder))
+    await ctx.desk.run(partial(end_practice, folder=ctx.desk.folder))
     return redirect("/")

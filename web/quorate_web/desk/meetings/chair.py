@@ -12,10 +12,11 @@ from starlette.responses import Response
 
 from quorate_client import LocalError, Meeting, MeetingState, MeetingVote
 from quorate_common.messages import Message
+from quorate_common.sample_members import is_practice
 from quorate_office.agenda_numbers import vote_numbers
 from quorate_office.jobs.secret_count import SecretCount
 from quorate_office.lan import lan_url
-from quorate_office.meetings import votes
+from quorate_office.meetings import guards, votes
 from quorate_office.meetings.chair_overview import ChairOverview, read_chair_overview
 from quorate_office.meetings.hands import hands_name, objection_to_hands
 from quorate_office.meetings.overview import Item
@@ -64,6 +65,8 @@ class ChairPage(MeetingPage):
     # Preparing the meeting
     preflight: Card | None
     is_invited: bool
+    is_early: bool
+    is_rehearsal: bool
     public_link: PublicLink | None
     attempts: Waiting
     """Members' sign-ins that an officer should look at."""
@@ -137,6 +140,8 @@ async def chair(ctx: DeskContext) -> Response:
         overview=overview,
         preflight=preflight,
         is_invited=is_invited,
+        is_early=await desk.run(lambda client: guards.is_early(client, meeting)),
+        is_rehearsal=is_practice(terms.groups),
         public_link=public_link(desk, meeting.name, terms.groups),
         attempts=await count_attempts(ctx),
         waiting_requests=overview.waiting_requests,

@@ -12,7 +12,7 @@ from starlette.responses import Response
 from quorate_client import Client, LocalError, MeetingVote, VoteState
 from quorate_office.elections import decisions, manage
 from quorate_office.elections.closing import Doubt
-from quorate_office.meetings import agenda, chairing, changes, votes
+from quorate_office.meetings import agenda, chairing, changes, guards, rehearsal, votes
 from quorate_office.meetings.refusals import require
 from quorate_web.desk.meetings import screen
 from quorate_web.desk.meetings.meeting_request import (
@@ -35,6 +35,16 @@ from quorate_web.server.request import redirect
 
 
 @dataclass(frozen=True, kw_only=True)
+class BeginPage(MeetingPage):
+    """The question whether to begin a meeting long before its time."""
+
+    template = "desk/meetings/begin.html"
+
+    at_door: bool
+    """Whether the officer came from the door's page, and returns to it."""
+
+
+@dataclass(frozen=True, kw_only=True)
 class ClosePage(MeetingPage):
     """The question whether to close a vote despite warnings."""
 
@@ -48,10 +58,31 @@ class ClosePage(MeetingPage):
 
 @meeting_action("/meeting")
 async def begin(ctx: DeskContext) -> Response | None:
-    """Begin the meeting, so that members can check in."""
-    name = meeting_name(ctx)
+    """Begin the meeting, so that members can check in. Long before its time, ask first."""
+    meeting = await read_meeting(ctx)
+    name = meeting.name
+    at_door = ctx.form.is_set("at_door")
+    if not confirmed(ctx) and await ctx.desk.run(lambda client: guards.is_early(client, meeting)):
+        return show(ctx, BeginPage(meeting=meeting, at_door=at_door))
     await ctx.desk.run(lambda client: chairing.begin_meeting(client, name, readable_codes(ctx)))
-    return back_to(ctx, "/meeting/door") if ctx.form.is_set("at_door") else None
+    return back_to(ctx, "/meeting/door") if at_door else None
+
+
+@meeting_action("/meeting")
+async def rehearse(ctx: DeskContext) -> Response:
+    """Copy the meeting for the sample members, and show the copy."""
+    name = meeting_name(ctx)
+    folder = ctx.desk.folder
+    copy_name = await ctx.desk.run(
+        lambda client: rehearsal.rehearse(client, folder, name, ctx.action_id, ctx.for_members)
+    )
+    texts = [
+        lazy("This is a copy for five sample members"),
+        lazy(
+            "“Send invitations” sends no e-mail here. It shows their links, so that you can vote."
+        ),
+    ]
+    return back_to(ctx, "/meeting", "info", texts, name=copy_name)
 
 
 @meeting_action("/meeting")

@@ -24,6 +24,7 @@ from quorate_counting.definition import (
 )
 from quorate_counting.questions import MAX_TEXT_BYTES, QuestionError
 from quorate_counting.rules import Quorum
+from quorate_office.elections import practice
 from quorate_office.meetings import weighting
 from quorate_office.meetings.chairing import delete_meeting
 from quorate_office.meetings.changes import change_terms, create_meeting, with_paper
@@ -85,8 +86,14 @@ class SettingsPage(Page):
 async def meetings(ctx: DeskContext) -> Response:
     """List the meetings, the running ones first."""
     summaries = [summary async for summary in ctx.client.list_meetings()]
+    if not practice.is_running(ctx.desk.folder):
+        summaries = [summary for summary in summaries if not _is_past_rehearsal(summary)]
     summaries.sort(key=lambda summary: (_ORDER[summary.state], -summary.starts_us))
     return ctx.render_page(MeetingsPage(meetings=summaries))
+
+
+def _is_past_rehearsal(summary: MeetingSummary) -> bool:
+    return summary.state == MeetingState.ENDED and practice.is_practice(summary.groups)
 
 
 @desk_page

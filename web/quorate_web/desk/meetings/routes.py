@@ -33,6 +33,7 @@ ROUTES = [
     Route("/meeting", chair.chair),
     Route("/meeting/projector", chair.projector),
     Route("/meeting/begin", chair_actions.begin, methods=_POST),
+    Route("/meeting/rehearse", chair_actions.rehearse, methods=_POST),
     Route("/meeting/end", chair_actions.end, methods=_POST),
     Route("/meeting/show", chair_actions.show_vote, methods=_POST),
     Route("/meeting/allow-paper", chair_actions.allow_paper, methods=_POST),
