@@ -160,6 +160,11 @@ class Definition:
         return is_stated or (sealed and is_restricted)
 
     @property
+    def counts_by_weight(self) -> bool:
+        """Whether any question's answers count with their weights. A quorum does not matter."""
+        return any(self.is_weighted(question) for question in self.questions)
+
+    @property
     def uses_weights(self) -> bool:
         """Whether any count or quorum depends on the voters' weights."""
         for question in self.questions:

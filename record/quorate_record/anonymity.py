@@ -159,6 +159,34 @@ def secret_weights_warning(people: Mapping[int, int], unit: str, min_class: int)
     )
 
 
+def quorum_weights_warning(people: Mapping[int, int], unit: str, min_class: int) -> Message | None:
+    """Like `secret_weights_warning`, for a vote by heads whose quorum adds up ballots' weights.
+
+    Its ballots carry their weights all the same, so only another quorum helps.
+    """
+    if refused := rare_weights(people, min_class):
+        weights = list_weights(refused, unit)
+        return Message(
+            f"the quorum adds up the ballots' weights, and fewer than {min_class} voters have the "
+            f"weight {weights}, so this vote cannot open while it keeps rare weights secret; let "
+            "the quorum count heads, or a meeting's attendance",
+            code="secrecy-quorum-refused",
+            least=min_class,
+            weights=weights,
+        )
+    if rare := rare_weights(people, MIN_BALLOTS):
+        weights = list_weights(rare, unit)
+        return Message(
+            f"the quorum adds up the ballots' weights, and fewer than {MIN_BALLOTS} voters have "
+            f"the weight {weights}, so anybody who checks the count can work out their votes; let "
+            "the quorum count heads, or a meeting's attendance",
+            code="secrecy-quorum-reveals",
+            least=MIN_BALLOTS,
+            weights=weights,
+        )
+    return None
+
+
 def online_warnings(
     definition: Definition, sets: Mapping[int, AnonymitySet], *, papers_may_follow: bool
 ) -> list[Message]:

@@ -331,6 +331,7 @@ def test_when_an_entrance_dies_the_next_one_takes_the_ballot(
                 {"locale": "de-DE", "timezone_id": "Europe/Berlin"},
                 "Samstag, 2. Januar 2027, 00:30 MEZ",
             ),
+            ({"locale": "fr-FR"}, "vendredi 1er janvier 2027, 23:30 UTC"),
         ],
         2,
     ),

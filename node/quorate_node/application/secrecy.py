@@ -52,7 +52,7 @@ async def vote_warnings(replica: Replica, name: str, draft: VoteDraft) -> list[M
             replace(question, weighted=definition.is_weighted(question))
             for question in definition.questions
         ]
-        # The meeting's attendance decides a quorum, so only weighted questions need weights.
+        # A quorum of the attendance needs no weights on the ballots, even if it is by weight.
         if not needs_weights(questions):
             return None
 
@@ -68,7 +68,9 @@ async def vote_warnings(replica: Replica, name: str, draft: VoteDraft) -> list[M
         # The fewest people that each weight must have for the vote to be opened.
         min_class = 1 if draft.count_every_ballot else MIN_BALLOTS
         weight_unit = meeting.terms.weight_unit
-        return anonymity.secret_weights_warning(people_by_weight, weight_unit, min_class)
+        if definition.counts_by_weight:
+            return anonymity.secret_weights_warning(people_by_weight, weight_unit, min_class)
+        return anonymity.quorum_weights_warning(people_by_weight, weight_unit, min_class)
 
     if not draft.secret:
         return []

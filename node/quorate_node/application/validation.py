@@ -226,7 +226,7 @@ def find_warnings(
                 )
 
     # A roll call shows every vote anyway, so weights can give nothing away there.
-    if definition.uses_weights and not definition.roll_call:
+    if definition.counts_by_weight and not definition.roll_call:
         warning = ordinary_weights_warning(weights, definition.weight_unit)
         if warning:
             yield warning

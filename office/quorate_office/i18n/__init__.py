@@ -35,6 +35,8 @@ LANGUAGES = (SOURCE_LANGUAGE, *sorted(file.stem for file in VOTERS_FOLDER.glob("
 DESK_LANGUAGES = (SOURCE_LANGUAGE, *sorted(file.stem for file in CATALOGUE_FOLDER.glob("*.po")))
 _PLURAL_OR_PLACEHOLDER = re.compile(PLURAL.pattern + r"|\{(?P<name>\w+)\}")
 """A plural is matched as a whole, so that its forms are not mistaken for placeholders."""
+_ORDINAL = re.compile(r"\[(\w+)\]")
+"""An ending in a date pattern that only the first of a month has: `d[er]` is "1er", or "2"."""
 
 
 def _read_source(language: str) -> bytes:
@@ -123,6 +125,7 @@ def format_time(at: datetime, language: str, *, brief: bool = False) -> str:
     `brief`, for tables, leaves out the weekday and the zone. `booth/times.js` has the same style.
     """
     pattern = translations(language).gettext("EEEE, d MMMM yyyy")
+    pattern = _ORDINAL.sub(r"'\1'" if at.day == 1 else "", pattern)
     if brief:
         pattern = pattern.replace("EEEE", "").strip(", ")
     date_and_time = f"{format_date(at.date(), pattern, locale=language)}, {at:%H:%M}"

@@ -65,7 +65,9 @@ def totals_warning(directory: Directory, meeting: Meeting, *saved: str) -> Messa
 
 def publishes_weights(meeting: Meeting, draft: VoteDraft) -> bool:
     """Return whether a vote is neither secret nor a roll call, and its totals add up weights."""
-    return not (draft.secret or draft.roll_call) and draft.definition(meeting.terms, 0).uses_weights
+    if draft.secret or draft.roll_call:
+        return False
+    return draft.definition(meeting.terms, 0).counts_by_weight
 
 
 def can_store_rule(client: Client) -> bool:

@@ -40,7 +40,7 @@ from quorate_office.sealed.key_records import record_abandoned
 from quorate_office.sealed.passphrase import forget_passphrases
 from quorate_office.sealed.setup_folder import SetupFolder, delete_document, missing_keys
 from quorate_proto.signing.encoding import to_base64
-from quorate_record.anonymity import secret_weights_warning
+from quorate_record.anonymity import quorum_weights_warning, secret_weights_warning
 from quorate_record.formats.definition import Definition, format_fingerprint
 
 DONE = ActionResult(ActionOutcome.DONE)
@@ -253,7 +253,8 @@ def draft_warnings(client: Client, setup: SetupFolder, written: WrittenElection)
         for pitfall in find_pitfalls(definition, weights)
     ]
     if definition.uses_weights and written.sealed:
-        warning = secret_weights_warning(weights, definition.weight_unit, written.sealed.min_class)
+        warn = secret_weights_warning if definition.counts_by_weight else quorum_weights_warning
+        warning = warn(weights, definition.weight_unit, written.sealed.min_class)
         if warning:
             warnings.append(warning)
     return warnings

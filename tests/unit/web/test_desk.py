@@ -371,7 +371,7 @@ WRONG = {
     "quorum": ("4/3", "Quorum: Enter a share above 0 and up to 1, such as 2/3."),
     "q0.majority": (
         "0.6",
-        "Question 1, Majority needed: Enter an exact fraction, such as 2/3 or 60/100.",
+        "Question 1, Majority needed: Enter an exact fraction such as 2/3, or a whole percentage.",
     ),
     "q0.default_option": (
         "None",

@@ -208,6 +208,18 @@ def test_a_copy_has_the_same_ballot_with_a_free_name_and_new_dates(desk, cluster
     assert cluster.drafts == {"lunch-2": replace(LUNCH, revote=True, ends_us=in_a_week)}
 
 
+@pytest.mark.long
+def test_copy_keeps_percentages_and_shows_no_weights_to_a_club_without_any(desk, cluster):
+    enrol(cluster, *LUNCH.groups)
+    half = Quorum(Threshold(50, 100))
+    questions = tuple(replace(asked, weighted=False, quorum=half) for asked in LUNCH.questions)
+    cluster.elections["lunch"] = replace(LUNCH, questions=questions)
+    page = desk.get("/draft/new?copy=lunch").text
+    assert shown(page)["quorum"] == ["50%"]
+    assert "One vote each" not in page
+    assert "of the total weight" not in page
+
+
 def test_the_preview_shows_an_unfinished_ballot_and_stores_nothing(desk, cluster):
     form = {"title": "<i>", "q0.choices": "<b>\nBen\nCyn", "q0.seats": "2", "q1.choices": "a\na"}
     paper = desk.post("/draft/preview", data=form).text

@@ -137,3 +137,30 @@ def test_tellers_may_type_the_word_that_a_paper_has(language):
     motion, _ = counted("motion", {})
     printed = display_names(motion, translations(language).gettext)
     assert [typed.read_answer(motion, word) for word in printed] == [(0,), (1,), (2,)]
+
+
+@pytest.mark.parametrize(
+    ("language", "first", "eleventh"),
+    [
+        ("en", "1 March", "11 March"),
+        ("de", "1. März", "11. März"),
+        ("es", "1 de marzo", "11 de marzo"),
+        ("fr", "1er mars", "11 mars"),
+        ("it", "1º marzo", "11 marzo"),
+        ("nl", "1 maart", "11 maart"),
+        ("pl", "1 marca", "11 marca"),
+        ("pt", "1º de março", "11 de março"),
+    ],
+)
+def test_first_of_a_month_is_an_ordinal_where_people_write_one(language, first, eleventh):
+    for day, expected in ((1, first), (11, eleventh)):
+        at = datetime(2027, 3, day, tzinfo=UTC)
+        assert i18n.format_time(at, language, brief=True).startswith(expected)
+
+
+def test_french_has_a_no_break_space_before_high_punctuation():
+    without_space = re.compile(r"(?<!\N{NO-BREAK SPACE})[:;?!](?=\s|$)")
+    for message in read_catalogue("fr"):
+        forms = message.string if message.pluralizable else [message.string]
+        if message.id:
+            assert not [form for form in forms if without_space.search(form)]

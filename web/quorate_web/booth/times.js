@@ -9,7 +9,8 @@
  *
  * @param {Date} at
  * @param {string} language
- * @param {string} pattern the language's order of EEEE, d, MMMM and yyyy, with 'quoted' words
+ * @param {string} pattern the language's order of EEEE, d, MMMM and yyyy, with 'quoted' words, and
+ *   in [brackets] an ending that only the first of a month has
  */
 export function formatTime(at, language, pattern) {
   // The voter's region knows the zone's short name.
@@ -20,7 +21,8 @@ export function formatTime(at, language, pattern) {
   const day = /** @type {const} */ ({ weekday: "long", day: "numeric", month: "long", year: "numeric" });
   /** @type {Record<string, string>} */
   const types = { EEEE: "weekday", d: "day", MMMM: "month", yyyy: "year" };
-  const date = pattern.replace(/'([^']*)'|EEEE|d|MMMM|yyyy/g, (field, words) => words ?? part(day, types[field]));
+  const forDay = pattern.replace(/\[([^\]]+)\]/, at.getDate() === 1 ? "'$1'" : "");
+  const date = forDay.replace(/'([^']*)'|EEEE|d|MMMM|yyyy/g, (field, words) => words ?? part(day, types[field]));
   const time = [at.getHours(), at.getMinutes()].map((each) => String(each).padStart(2, "0")).join(":");
   return `${date}, ${time}\u00a0${part({ timeZoneName: "short" }, "timeZoneName") ?? ""}`.trim();
 }

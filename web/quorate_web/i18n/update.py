@@ -13,7 +13,7 @@ import argparse
 import json
 import re
 from collections import Counter, defaultdict
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from importlib import resources
 from io import BytesIO
 from pathlib import Path
@@ -67,6 +67,7 @@ _BOOTH_LANGUAGES = re.compile(
     r"(?<=^export const LANGUAGES = Object\.freeze\().*(?=\);$)", re.MULTILINE
 )
 """The list of languages in ui/i18n.js, which this module rewrites."""
+_FRENCH_SPACE = re.compile(r" (?=[:;?!»])|(?<=«) ")
 _ABOUT = {
     VOTERS_FOLDER: "Texts for voters, translated by a model. See docs/internals/translations.md.",
     CATALOGUE_FOLDER: "Texts for officers and trustees, translated by a model.",
@@ -180,8 +181,17 @@ def updated_catalogue(language: str, source: Catalog) -> Catalog:
         translation = (
             translation or _translation_of_equal(message, by_text) or formats.get(str(message.id))
         )
+        if language == "fr" and translation:
+            translation = _with_french_spaces(translation)
         updated.add(message.id, translation, message.locations, context=message.context)
     return updated
+
+
+def _with_french_spaces(translation: str | Sequence[str]) -> str | tuple[str, ...]:
+    """Return a text, or its plural forms, with the no-break spaces that keyboards lack."""
+    if isinstance(translation, str):
+        return _FRENCH_SPACE.sub("\N{NO-BREAK SPACE}", translation)
+    return tuple(_FRENCH_SPACE.sub("\N{NO-BREAK SPACE}", form) for form in translation)
 
 
 def _translation_of_equal(message: Message, by_text: Mapping[str, str]) -> str:

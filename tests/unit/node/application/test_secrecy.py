@@ -1,8 +1,12 @@
 """Officers are warned before a secret vote reveals a vote, or withholds ballots."""
 
+from dataclasses import replace
+
 import pytest
 
+from quorate_counting.rules import Quorum, Threshold
 from quorate_node.application.secrecy import closing_warnings, vote_warnings
+from quorate_node.application.validation import find_warnings
 from support.fakes.lone_node import LoneReplica
 from support.sealed import SealedElection
 from support.state.meeting_state import Hall, motion
@@ -23,6 +27,20 @@ async def test_rare_weight_gets_a_warning_only_in_a_secret_weighted_vote(meeting
     replica = LoneReplica(Hall(members=6, weights={1: 5}))
     warnings = await vote_warnings(replica, meeting, draft)
     assert [warning.code for warning in warnings] == codes
+
+
+@pytest.mark.parametrize("by", ["heads", "weight", "both"])
+@pytest.mark.parametrize("counts", ["present", "represented", "ballots"])
+async def test_vote_by_heads_is_warned_of_only_if_its_secret_ballots_carry_weights(by, counts):
+    hall = Hall(members=6, weights={1: 5}, quorum=Quorum(Threshold(1, 2), by, counts))
+    carry_weights = counts == "ballots" and by != "heads"
+    for count_every_ballot, code in ((False, "refused"), (True, "reveals")):
+        draft = replace(motion(secret=True), count_every_ballot=count_every_ballot)
+        codes = [warning.code for warning in await vote_warnings(LoneReplica(hall), "agm", draft)]
+        assert codes == ([f"secrecy-quorum-{code}"] if carry_weights else [])
+
+    ordinary = motion().definition(hall.terms, ends_us=0)
+    assert not list(find_warnings(ordinary, ordinary.groups, {1: 5, 5: 1}))
 
 
 async def test_weight_with_too_few_ballots_gets_a_warning_before_the_close():

@@ -123,6 +123,10 @@ async def new(ctx: DeskContext) -> Response:
         copied = await read_fields(ctx, original)
         # The officer chooses again what happens to rare weights, which is the field `small`.
         filled = {**copied, "name": [""], "opens": [""], "ends": filled["ends"], "small": [""]}
+        counts = await ctx.desk.members(lambda directory: directory.counts(group_sizes))
+        # Secret ballots state "one vote each" even where no member has a weight.
+        if not counts.is_weighted and Form(filled).value("weighted") == "no":
+            filled = {**filled, "weighted": [""]}
     else:
         filled = {**filled, "groups": list(group_sizes)}
 

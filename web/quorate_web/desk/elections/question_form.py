@@ -106,8 +106,11 @@ def rule_table(name: str, fields: Fields) -> Table:
 
 def rule_fields(name: str, rule: Mapping[str, object]) -> dict[str, str]:
     """Return the fields of a rule, from its canonical form."""
+    amount = str(rule.get("at_least") or rule.get("more_than", ""))
+    if amount.endswith("/100"):
+        amount = amount.replace("/100", "%")
     return {
-        name: str(rule.get("at_least") or rule.get("more_than", "")),
+        name: amount,
         f"{name}_is": "more_than" if "more_than" in rule else "",
         f"{name}_of": str(rule.get(_BASE_KEYS[name], "")),
     }

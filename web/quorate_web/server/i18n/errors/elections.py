@@ -41,7 +41,7 @@ TEXTS = {
     ),
     "grade-count": lazy("Enter 2 to %(most)s grades, the worst first."),
     "amount-missing": lazy("Enter a share such as 1/3, or a number."),
-    "fraction-invalid": lazy("Enter an exact fraction, such as 2/3 or 60/100."),
+    "fraction-invalid": lazy("Enter an exact fraction such as 2/3, or a whole percentage."),
     "fraction-range": lazy("Enter a share above 0 and up to 1, such as 2/3."),
     "more-than-all": lazy("More than all is impossible. Choose “at least”."),
     "quorum-zero": lazy("Enter 1 or more. Leave it empty to have no quorum."),
@@ -109,6 +109,16 @@ TEXTS = {
     "secrecy-rare-weights": lazy(
         "Fewer than %(least)s voters have the weight %(weights)s, so anybody who checks the count"
         " can work out their votes. To keep them secret, vote by heads (“One vote each”)."
+    ),
+    "secrecy-quorum-refused": lazy(
+        "The quorum adds up the ballots' weights, and fewer than %(least)s voters have the weight "
+        "%(weights)s. So this vote cannot open with “Keep rare weights secret”. Let the quorum "
+        "count heads, or a meeting's attendance."
+    ),
+    "secrecy-quorum-reveals": lazy(
+        "The quorum adds up the ballots' weights, and fewer than %(least)s voters have the weight "
+        "%(weights)s. So anybody who checks the count can work out their votes. Let the quorum "
+        "count heads, or a meeting's attendance."
     ),
     # Warnings about a draft's rules
     "yes-no-by-lot": lazy(
