@@ -5,17 +5,20 @@ Rule 2. A vote that is inserted later has the number before it and a letter. Its
 Rule 3. A run-off, a repeat, or a show of hands in place of a vote gets the next letter that is free
         for that vote's number, in the order in which they are held.
 Rule 4. An item without a vote is numbered like a vote.
+Rule 5. An amendment stands before its motion, since it is voted on first, and has that motion's
+        number and a letter. Its name begins with the motion's, and ends in the letter.
 """
 
 import re
 from collections.abc import Collection, Iterator
 from itertools import count, product
 from math import inf
-from string import ascii_lowercase
+from string import ascii_lowercase, digits
 
 from quorate_client import Meeting, MeetingVote
 
 _INSERTED = re.compile(r"-[0-9a-f]{6}-([0-9]+[a-z]+)")
+_AMENDMENT = re.compile(r"(?P<motion>.+)-[0-9a-f]{6}-amendment-(?P<letter>[a-z]+)")
 _FOLLOW_UP = re.compile(r"(?:-(?:runoff|repeat|hands)){1,100}$")
 
 
@@ -24,10 +27,16 @@ def vote_numbers(meeting: Meeting) -> dict[str, str]:
     numbers = dict[str, str]()
     whole_numbers = count(1)
     for item in meeting.agenda:
-        if _is_follow_up(meeting, item.name):
+        if _is_follow_up(meeting, item.name) or _as_amendment(meeting, item.name):
             continue
         inserted = _INSERTED.fullmatch(item.name.removeprefix(meeting.name))
         numbers[item.name] = inserted[1] if inserted else str(next(whole_numbers))
+
+    # An amendment can be amended too. The shorter name then needs its number first.
+    for name in sorted((vote.name for vote in meeting.votes), key=len):
+        if amendment := _as_amendment(meeting, name):
+            whole_number = numbers[amendment["motion"]].rstrip(ascii_lowercase)
+            numbers[name] = whole_number + amendment["letter"]
 
     # Only the follow-ups are left. They come last, so that they take no inserted vote's letter.
     for vote in sorted(meeting.votes, key=_order_of_holding):
@@ -35,6 +44,20 @@ def vote_numbers(meeting: Meeting) -> dict[str, str]:
             original_number = numbers[_original_name(vote.name)]
             numbers[vote.name] = _with_free_letter(original_number, numbers.values())
     return numbers
+
+
+def amended_number(meeting: Meeting, name: str) -> str:
+    """Return the number of the motion that a vote amends, or "" if it is no amendment."""
+    amendment = _as_amendment(meeting, _original_name(name))
+    return vote_numbers(meeting)[amendment["motion"]] if amendment else ""
+
+
+def _as_amendment(meeting: Meeting, name: str) -> re.Match[str] | None:
+    """Return the parts of an amendment's name, if its motion is still on the agenda (rule 5)."""
+    parts = _AMENDMENT.fullmatch(name)
+    if parts and meeting.vote(parts["motion"]) and not _is_follow_up(meeting, parts["motion"]):
+        return parts
+    return None
 
 
 def _original_name(name: str) -> str:
@@ -96,6 +119,17 @@ def new_vote_name(meeting: Meeting, action_id: bytes, position: int) -> str:
     if position > 1:
         previous_number = numbers[meeting.agenda[position - 2].name]
     return f"{name}-{_with_free_letter(previous_number, numbers.values())}"
+
+
+def amendment_name(meeting: Meeting, action_id: bytes, motion: str) -> str:
+    """Return the name for an amendment to a motion. One `action_id` always gets the same name."""
+    stem = f"{motion}-{action_id.hex()[:6]}-amendment-"
+    numbers = vote_numbers(meeting)
+    existing = [other for other in numbers if other.startswith(stem)]
+    if existing:
+        return min(existing)  # the others are its follow-ups and amendments
+    number = _with_free_letter(numbers[motion], numbers.values())
+    return stem + number.lstrip(digits)
 
 
 def _with_free_letter(number: str, taken: Collection[str]) -> str:
