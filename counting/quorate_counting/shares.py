@@ -34,7 +34,7 @@ class WeightUnit:
         return Fraction(self.text or 1)
 
     def format(self, weight: int, decimal_mark: str = ".") -> str:
-        """Return a weight as the share that it stands for."""
+        """Return a weight as the share that it stands for, as it is typed: 1000.0."""
         if not self.text:
             return str(weight)
         if "/" in self.text:
@@ -43,3 +43,13 @@ class WeightUnit:
         fraction = weight % self.value.denominator
         decimal_places = len(self.text.removeprefix("0."))
         return f"{whole}{decimal_mark}{fraction:0{decimal_places}}"
+
+    def readable(self, weight: int, decimal_mark: str = ".", thousands_mark: str = ",") -> str:
+        """Return a weight as the share that it stands for, as it is read: 1,000 or 1,250.50."""
+        if "/" in self.text:
+            return self.format(weight)
+        whole, _, decimals = self.format(weight).partition(".")
+        grouped = f"{int(whole):,}".replace(",", thousands_mark)
+        if not decimals.strip("0"):
+            return grouped
+        return f"{grouped}{decimal_mark}{decimals}"

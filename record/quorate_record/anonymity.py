@@ -26,6 +26,8 @@ FEW_ONLINE = 5
 UNMASKS = "the result may unmask them"
 MIN_HOLDERS = 20
 """A weight that fewer voters share can identify them in the totals of an ordinary ballot."""
+FEW_HOLDERS = 10
+"""Fewer voters of one weight are warned on their ballots, unless they are most of the voters."""
 ONLINE_CODES = (
     "paper-few-online",
     "paper-few-online-of",
@@ -98,9 +100,20 @@ def rare_weights(people: Mapping[int, int], least: int = MIN_BALLOTS) -> list[in
     return sorted(weight for weight, count in people.items() if count < least)
 
 
+def is_rare_weight(holders: int, voters: int) -> bool:
+    """Return whether an election's ballot warns a voter whose weight `holders` of `voters` have.
+
+    Not everybody votes, so a small minority is warned too. The booth's `isRare` has the same rule.
+    """
+    others = voters - holders
+    if others and holders < MIN_BALLOTS:
+        return True
+    return holders == 1 or (holders < FEW_HOLDERS and holders <= others)
+
+
 def list_weights(weights: Sequence[int], unit: str, most: int | None = _MAX_SHOWN) -> str:
     """Return the first few weights as shares of a `WeightUnit`, for a warning."""
-    labels = [WeightUnit(unit).format(weight) for weight in weights[:most]]
+    labels = [WeightUnit(unit).readable(weight, thousands_mark="") for weight in weights[:most]]
     ellipsis = ", ..." if len(weights) > len(labels) else ""
     return ", ".join(labels) + ellipsis
 

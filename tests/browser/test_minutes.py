@@ -187,11 +187,11 @@ def test_the_minutes_say_who_ran_the_meeting_and_how_each_vote_was_taken(owners)
     minutes = owners.minutes()
     for words in (
         "Chair of the meeting Ada Abel Taker of the minutes Max Manager Tellers Tim Tell, Tia Tell",
-        "Members 11 (1000.00 shares) Attended in person 9 Only by proxy 2 Guests with a proxy Gus",
+        "Members 11 (1,000 shares) Attended in person 9 Only by proxy 2 Guests with a proxy Gus",
         "The meeting was duly called on 1 March.",
         "The chair's note: Mr Dunn asks to record that he finds the &lt;lift&gt; too dear.",
-        "Adopted: 900.00 yes, 80.00 no by shares.",
-        "Rejected: 700.00 yes, 300.00 no by shares; 5 yes, 6 no by heads. The majority by heads",
+        "Adopted: 900 yes, 80 no by shares.",
+        "Rejected: 700 yes, 300 no by shares; 5 yes, 6 no by heads. The majority by heads",
         "1 ballot was on paper. 1 voter was marked for paper, but their paper is missing.",
         (
             "Yes: Ada Abel, Ben Bold, Cyn Cole, Dan Dunn, Jon Judd (represented by Gus Lawyer) "
@@ -200,7 +200,7 @@ def test_the_minutes_say_who_ran_the_meeting_and_how_each_vote_was_taken(owners)
         ),
         "7. Allow bicycles in the yard? Annulled",
         "It replaces vote 7, which was annulled.",
-        "Jon Judd 300.00 Gus Lawyer (guest, no member)",
+        "Jon Judd 300 Gus Lawyer (guest, no member)",
     ):
         assert words in minutes
     by_hands = minutes.partition("6. Paint")[2].partition("7. Allow")[0]

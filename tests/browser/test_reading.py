@@ -131,7 +131,7 @@ def test_the_first_screen_has_a_candidate_and_one_risk(chromium, officer, server
         risk = page.locator(".risk").inner_text()
         assert risk.count(".") == 1
         assert read(page).count(risk) == 1
-        assert ("gewicht" in risk.lower()) == (member == 0 or kind == "ordinary")
+        assert ("gewicht" in risk.lower()) == (member == 0)
 
 
 @pytest.mark.extended

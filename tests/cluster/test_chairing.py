@@ -102,7 +102,7 @@ def test_hands_replace_an_open_vote_only_after_every_check(owners):
     owners.cast("Bob", YES)
     owners.chair()
     form = owners.follow("Show of hands instead")
-    assert "Members entitled to vote: 5. Their shares add up to 800.00." in form
+    assert "Members entitled to vote: 5. Their shares add up to 800." in form
     assert "annuls its ballots (1 so far)" in form
     assert "is not a valid share" in desk.press("Show the outcome", {"weights0": "many"})
     assert "had only 800.00" in desk.press("Show the outcome", {"weights0": "800,01"})
@@ -112,7 +112,7 @@ def test_hands_replace_an_open_vote_only_after_every_check(owners):
     assert [(it.state, it.ballots) for it in owners.meeting.votes] == [(VoteState.OPEN, 1)]
 
     desk.press("Annul the ballots", times=2)
-    assert "300.00 no, 0.00 abstained" in owners.chair("Tied")
+    assert "300 no, 0 abstained" in owners.chair("Tied")
     desk.press("Record the casting vote", {"answer": "yes"})
     assert "Show of hands" in owners.projector()
     assert "These figures are shares" in owners.screen.text
@@ -137,9 +137,9 @@ def test_impossible_totals_are_refused_and_named_members_are_added_up(owners):
     owners.follow("Tick members")
     [eve] = [str(it.number) for it in owners.client.list_voters() if it.name == "Eve"]
     shown = desk.press("Show the outcome", {"hand1": eve})
-    assert "500.00, which is 62.5% of what those entitled hold" in shown
+    assert "500, which is 62.5% of what those entitled hold" in shown
     desk.press("Enter the result")
-    assert "500.00 yes, 300.00 no" in owners.chair("Fence?")
+    assert "500 yes, 300 no" in owners.chair("Fence?")
 
 
 def test_repeating_an_interrupted_entry_of_hands_finishes_it_and_changes_no_other(owners, office):

@@ -17,6 +17,7 @@ import json
 from collections.abc import Iterator
 from dataclasses import asdict
 from functools import cache
+from gettext import NullTranslations
 from itertools import permutations
 from typing import NamedTuple
 
@@ -357,7 +358,8 @@ def _escape_cell(cell: str) -> str:
 
 def write_page(publication: Publication) -> bytes:
     """Return the page in UTF-8."""
-    return _render(it=publication, questions=sections(publication), certificate=None, language="en")
+    questions = sections(publication, NullTranslations().gettext)  # English with people's numbers
+    return _render(it=publication, questions=questions, certificate=None, language="en")
 
 
 def write_certificate_page(certificate: Certificate, language: str = "en") -> bytes:

@@ -104,12 +104,17 @@ def capitalized(text: str) -> str:
 
 
 def decimal(amount: int, decimals: int, gettext: Translate = untranslated) -> str:
-    """Format a non-negative amount whose last digits are decimals: 123450 and 2 give 1,234.50."""
+    """Format a non-negative amount whose last digits are decimals: 123450 and 2 give 1,234.50.
+
+    Programs read `untranslated` texts, so those have no mark between thousands.
+    """
     units = amount // 10**decimals
     rest = amount % 10**decimals
-    # The translation of this text is the language's mark between thousands.
-    thousands_mark = gettext("{thousands}{units}").format(thousands="", units="")
-    whole = f"{units:,}".replace(",", thousands_mark)
+    whole = str(units)
+    if gettext is not untranslated:
+        # The translation of this text is the language's mark between thousands.
+        thousands_mark = gettext("{thousands},{units}").format(thousands="", units="")
+        whole = f"{units:,}".replace(",", thousands_mark)
     if not decimals:
         return whole
     return gettext("{whole}.{decimals}").format(whole=whole, decimals=f"{rest:0{decimals}}")
@@ -120,11 +125,16 @@ def format_weight(
 ) -> str:
     """Format a weight. With a unit it is a share: 85 is 0.85 in "0.01", or 85/1000 in "1/1000".
 
-    The weight's own last `decimals` digits are decimals.
+    The weight's own last `decimals` digits are decimals. Without those, a whole share has none,
+    except in the `untranslated` texts that programs read.
     """
     denominator = WeightUnit(weight_unit).value.denominator
     if "/" in weight_unit:
-        return f"{decimal(weight, decimals, gettext)}/{decimal(denominator, 0, gettext)}"
+        numerator = decimal(weight, decimals, gettext) if decimals else weight
+        return f"{numerator}/{denominator}"
+    is_whole = not decimals and weight % denominator == 0
+    if is_whole and gettext is not untranslated:
+        return decimal(weight // denominator, 0, gettext)
     unit_decimals = len(str(denominator)) - 1
     return decimal(weight, decimals + unit_decimals, gettext)
 

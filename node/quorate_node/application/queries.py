@@ -57,6 +57,7 @@ from quorate_proto.internal.command_pb2 import KeptResult
 from quorate_proto.signing.electorate import GUEST
 from quorate_proto.signing.encoding import from_base64, to_json
 from quorate_proto.v1 import record_pb2 as pb
+from quorate_record.anonymity import is_rare_weight
 from quorate_record.formats.tally import Outcome, results
 from quorate_record.meetings import VoteDraft
 from quorate_replication import Elections, NotCommitted, Replica
@@ -265,6 +266,8 @@ class VotersElection(NamedTuple):
     """Whether the electorate has the voter, but with a key that this login does not have."""
     on_paper: bool = False
     """Whether an officer has marked the voter for a paper ballot."""
+    has_common_weight: bool = False
+    """Whether the election counts by weight, and the voter's weight is not rare in it."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -395,9 +398,21 @@ def list_mine(state: Elections, bearer: Bearer, after: str, size: int) -> Page[V
             entry=entry,
             needs_other_code=needs_other_code,
             on_paper=on_paper,
+            has_common_weight=_has_common_weight(state, view, election, entry or voter),
         )
         my_elections.append(my_election)
     return Page(my_elections, page.next_after)
+
+
+def _has_common_weight(
+    state: Elections, view: ElectionView, election: Election, voter: Voter
+) -> bool:
+    if not view.terms.uses_weights:
+        return False
+    counts = state.roll_of(election.electorate_id).roll.groups
+    # Everybody in an electorate may vote, and its entries do not keep the members' groups.
+    groups = counts.names if election.electorate_id else election.box.groups
+    return not is_rare_weight(counts.holders(groups, voter.weight), counts.of(groups).voters)
 
 
 def _has_entry(state: Elections, election: Election, name: str) -> bool:

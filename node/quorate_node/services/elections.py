@@ -142,6 +142,7 @@ def _my_election_message(listed: VotersElection) -> pb.MyElection:
         read_token=listed.read_token,
         needs_other_code=listed.needs_other_code,
         on_paper=listed.on_paper,
+        has_common_weight=listed.has_common_weight,
     )
     if (entry := listed.entry) is not None:
         message.number = entry.number

@@ -1143,6 +1143,7 @@ class MyElection(_message.Message):
     BALLOT_KEY_FIELD_NUMBER: _builtins.int
     NEEDS_OTHER_CODE_FIELD_NUMBER: _builtins.int
     ON_PAPER_FIELD_NUMBER: _builtins.int
+    HAS_COMMON_WEIGHT_FIELD_NUMBER: _builtins.int
     voted: _builtins.bool
     excluded: _builtins.bool
     """The election refuses the voter's ballot despite their group: they are not in its electorate, or were not on the
@@ -1158,6 +1159,8 @@ class MyElection(_message.Message):
     """The voter has an entry, but this login cannot use it: they need the code of this election. `voted` is then false."""
     on_paper: _builtins.bool
     """an officer has marked the voter for a paper ballot. `voted` is then false"""
+    has_common_weight: _builtins.bool
+    """The election counts by weight, and enough other voters have this voter's weight to hide their vote in its totals."""
     @_builtins.property
     def election(self) -> Global___Election: ...
     def __init__(
@@ -1172,10 +1175,11 @@ class MyElection(_message.Message):
         ballot_key: _builtins.bytes = ...,
         needs_other_code: _builtins.bool = ...,
         on_paper: _builtins.bool = ...,
+        has_common_weight: _builtins.bool = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _typing.Literal["election", b"election"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["ballot_key", b"ballot_key", "election", b"election", "excluded", b"excluded", "needs_other_code", b"needs_other_code", "number", b"number", "on_paper", b"on_paper", "read_token", b"read_token", "voted", b"voted", "weight", b"weight"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["ballot_key", b"ballot_key", "election", b"election", "excluded", b"excluded", "has_common_weight", b"has_common_weight", "needs_other_code", b"needs_other_code", "number", b"number", "on_paper", b"on_paper", "read_token", b"read_token", "voted", b"voted", "weight", b"weight"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 

@@ -60,6 +60,7 @@ class StandIn:
         self.definition = Definition(text, questions(names, text), (names[0],), ends_us=2**50)
         self.state = ElectionState.ELECTION_STATE_OPEN
         self.voted = False
+        self.has_common_weight = False
         self.feed_version: int | None = None
         self.attendance_version: int | None = None
         self.cast = CastBallotOutcome.COUNTED
@@ -121,7 +122,9 @@ class StandIn:
 
     async def list_my_elections(self, **_: object) -> AsyncIterator[MyElection]:
         self._fail()
-        yield MyElection(election=self._told(), voted=self.voted)
+        yield MyElection(
+            election=self._told(), voted=self.voted, has_common_weight=self.has_common_weight
+        )
 
     async def list_elections(self, **_: object) -> AsyncIterator[Election]:
         yield self._told()

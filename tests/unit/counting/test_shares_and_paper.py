@@ -45,15 +45,15 @@ def forms(publication):
 
 def test_every_form_has_both_majorities_in_shares_and_names_the_missed_one():
     both = roof(majority=HALF | {"by": "both"}, quorum=HALF | {"by": "both"})
-    for text in forms(both):
+    for text, total in zip(forms(both), ("1,000", "1,000", "1000.00"), strict=True):
         for words in (
             "Rejected: 412.50 yes, 225.50 no by shares; 1 yes, 2 no by heads.",
             "The majority by heads was missed.",
             "By shares: More than half of yes and no votes were needed, that is 319.01.",
             "By heads: More than half of yes and no votes were needed, that is 2.",
             "more than half of 6 voters, that is 4; 5 voted.",
-            "more than half of all 1000.00 shares, that is 500.01. Shares that voted: 663.05.",
-            "663.05 of 1000.00 shares voted (66.3%).",
+            f"more than half of all {total} shares, that is 500.01. Shares that voted: 663.05.",
+            f"663.05 of {total} shares voted (66.3%).",
             "otes by heads",
         ):
             assert words in text

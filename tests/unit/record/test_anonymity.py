@@ -9,6 +9,7 @@ from quorate_record.anonymity import (
     Ballot,
     anonymity_sets,
     exposed_papers,
+    is_rare_weight,
     online_warnings,
     papers_warning,
     secret_weights_warning,
@@ -88,3 +89,10 @@ def test_few_papers_get_a_stronger_warning_if_one_is_spoilt():
     warning = papers_warning([5], "", spoilt=True)
     assert warning.code == "paper-spoilt-identifies"
     assert "voted on paper with the weight 5, and a spoilt answer" in warning
+
+
+def test_a_weight_is_rare_among_two_voters_or_a_small_minority():
+    rare = [(1, 1), (1, 12), (2, 3), (9, 500)]
+    common = [(2, 2), (3, 3), (7, 12), (10, 500)]
+    assert all(is_rare_weight(holders, voters) for holders, voters in rare)
+    assert not any(is_rare_weight(holders, voters) for holders, voters in common)

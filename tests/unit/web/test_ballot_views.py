@@ -173,3 +173,12 @@ def test_the_next_step_of_a_sealed_election_is_translated(
     assert "Als Nächstes ist Tim Truhe an der Reihe, bis " in told
     cluster.words = ""
     assert "Die Rechner arbeiten daran" in browser.get("/result?name=x&language=de").text
+
+
+@pytest.mark.parametrize("has_common_weight", [True, False])
+def test_a_weighted_ballot_warns_only_a_voter_of_rare_weight(cluster, browser, has_common_weight):
+    cluster.definition = replace(cluster.definition, weighted=True)
+    cluster.has_common_weight = has_common_weight
+    page = browser.get("/ballot?name=Board").text
+    assert "Not secret" in page
+    assert ("a rare weight can reveal it" in page) != has_common_weight

@@ -212,7 +212,7 @@ def _cldr_formats(language: str) -> dict[str, str]:
         "en_GB": language,
         "EEEE, d MMMM yyyy": re.sub(r"\by\b", "yyyy", date_pattern),
         "{whole}.{decimals}": f"{{whole}}{get_decimal_symbol(language)}{{decimals}}",
-        "{thousands}{units}": f"{{thousands}}{get_group_symbol(language)}{{units}}",
+        "{thousands},{units}": f"{{thousands}}{get_group_symbol(language)}{{units}}",
         "{}%": format_percent(0, locale=language).replace("0", "{}"),
     }
 

@@ -219,6 +219,7 @@ def _filters(localizer: Localizer, hidden: Sequence[Path]) -> dict[str, Any]:
         "number": localizer.format_number,
         "part_of": partial(percentage, gettext=gettext),
         "share": localizer.format_weight,
+        "typed_share": localizer.format_typed_weight,
         "printed": format_fingerprint,
         "localize": partial(_render_text, localizer, hidden=hidden),
         "localize_with_times": partial(_render_text_with_times, localizer),

@@ -5,7 +5,7 @@ of the same language and standing, and is cached in the snapshot or scene that i
 """
 
 import json
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import UTC, datetime
 
@@ -36,6 +36,8 @@ class OpenBallot:
     papers: Sequence[BallotQuestion]
     statements: Mapping[str, str]
     is_weighted: bool
+    rare_weights: Collection[int]
+    """The weights that so few people have that the result could reveal their votes."""
     opening: str
     """The hash of the vote's definition, which differs if it is annulled and opened again."""
 
@@ -124,6 +126,7 @@ def _open_ballot(snapshot: Snapshot, standing: Standing) -> OpenBallot | None:
         papers=lay_out(definition, standing.seed, details.withdrawn),
         statements=snapshot.scene.statements,
         is_weighted=any(definition.is_weighted(question) for question in definition.questions),
+        rare_weights=snapshot.rare_weights,
         opening=details.election.definition_hash.hex(),
     )
 

@@ -269,6 +269,10 @@ class GroupCounts:
                 voters_by_weight[weight] = voters_by_weight.get(weight, 0) + voters
         return voters_by_weight
 
+    def holders(self, groups: Iterable[str], weight: int) -> int:
+        """Return the number of voters in some groups who have one weight."""
+        return sum(totals.voters_by_weight.get(weight, 0) for totals in self._totals_of(groups))
+
     def _totals_of(self, groups: Iterable[str]) -> list[_GroupTotals]:
         return [self._by_name[group] for group in groups if group in self._by_name]
 

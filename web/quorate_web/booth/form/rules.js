@@ -6,7 +6,7 @@
 
 import { formatWeight } from "../formats/definition.js";
 import { isMotion, isYesOrNo, transfersSurplus } from "../formats/questions.js";
-import { _, decimalMark } from "../ui/i18n.js";
+import { _, currentLanguage } from "../ui/i18n.js";
 
 /** @typedef {import("../formats/questions.js").Question} Question */
 /** @typedef {{at_least?: string | number, more_than?: string | number}} Threshold */
@@ -52,7 +52,7 @@ function* weightRules({ heads_majority, weighted }, unit) {
 }
 
 /** @param {number} weight @param {string} unit */
-const amountOf = (weight, unit) => formatWeight({ weight_unit: unit }, weight, decimalMark());
+const amountOf = (weight, unit) => formatWeight({ weight_unit: unit }, weight, currentLanguage());
 
 /** @returns {[number, number, string][]} */
 const fractions = () => [

@@ -167,18 +167,23 @@ export const ballotWeight = (definition, { number, weight }) =>
   (definition.meeting && ballotWeights(definition.meeting).get(number)) ?? classOf(definition, weight);
 
 /**
- * Return a weight as the share that it stands for, as `quorate_counting.shares` does.
+ * Return a weight as the share that it stands for, as `WeightUnit.readable` does.
  *
  * @param {{weight_unit?: string}} definition
  * @param {number | bigint} weight
- * @param {string} [decimalMark]
+ * @param {string} [language]
  */
-export function formatWeight({ weight_unit: unit }, weight, decimalMark = ".") {
-  if (!unit) return String(weight);
+export function formatWeight({ weight_unit: unit }, weight, language = "en") {
+  const numbers = new Intl.NumberFormat(language, { useGrouping: true });
+  if (!unit) return numbers.format(weight);
   if (unit.startsWith("1/")) return `${weight}${unit.slice(1)}`;
   const places = unit.length - "0.".length;
   const digits = String(weight).padStart(places + 1, "0");
-  return `${digits.slice(0, -places)}${decimalMark}${digits.slice(-places)}`;
+  const whole = numbers.format(BigInt(digits.slice(0, -places)));
+  const decimals = digits.slice(-places);
+  if (Number(decimals) === 0) return whole;
+  const decimalMark = numbers.format(0.5).charAt(1);
+  return `${whole}${decimalMark}${decimals}`;
 }
 
 /**

@@ -97,7 +97,7 @@ function showReport(report, misplaced) {
 }
 
 /** Return a weight as a share, if the election has shares. @param {{weight_unit?: string}} unit @param {number | bigint} weight */
-const share = (unit, weight) => formatWeight(unit, weight, (0.5).toLocaleString(currentLanguage())[1]);
+const share = (unit, weight) => formatWeight(unit, weight, currentLanguage());
 
 /** Return a list under a heading, or nothing without lines. @param {string} heading @param {unknown[]} lines */
 function listOf(heading, lines) {

@@ -4,6 +4,7 @@ These views use the voters' own templates and paths. The ballot can be filled in
 nothing is cast.
 """
 
+from collections import Counter
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from urllib.parse import urlencode
@@ -17,6 +18,7 @@ from quorate_office.elections.drafting import definition_of
 from quorate_office.i18n import LANGUAGES
 from quorate_office.sealed.election_files import FILE_SUFFIX, load_setup
 from quorate_proto.v1.election_pb2 import Election
+from quorate_record.anonymity import is_rare_weight
 from quorate_web.desk.elections.attachments import long_statements
 from quorate_web.desk.request import DeskContext, desk_page
 from quorate_web.server.ballot_form import (
@@ -53,6 +55,8 @@ class TrialBallotPage(Page):
     statements: Mapping[str, str]
     filled: FormFields
     errors: Sequence[AnswerError]
+    has_rare_weight: bool
+    """Whether any member's ballot warns of their weight."""
     preview: str
     """The address of the desk page to go back to. It also marks the ballot as a preview."""
     voted: bool = False
@@ -110,9 +114,22 @@ async def _show_ballot(ctx: DeskContext, name: str, errors: Sequence[AnswerError
         statements=await long_statements(ctx, definition),
         filled=ctx.filled,
         errors=errors,
+        has_rare_weight=await _has_rare_weight(ctx, definition),
         preview=desk_url,
     )
     return _render_as_for_voters(ctx, page, 422 if errors else 200)
+
+
+async def _has_rare_weight(ctx: DeskContext, definition: Definition) -> bool:
+    if not definition.uses_weights:
+        return False
+    counts = await ctx.desk.members(lambda directory: directory.count_signed(unsigned_too=True))
+    holders_by_weight = Counter[int]()
+    for (group, weight), members in counts.items():
+        if group in definition.groups:
+            holders_by_weight[weight] += members
+    voters = holders_by_weight.total()
+    return any(is_rare_weight(holders, voters) for holders in holders_by_weight.values())
 
 
 def _render_as_for_voters(ctx: DeskContext, page: Page, status: int = 200) -> Response:

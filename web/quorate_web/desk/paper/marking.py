@@ -187,11 +187,12 @@ class _MarkRequest:
         return self._ctx.render_page(unknown_page, 503)
 
     def _back_to_chair(self, poll: Poll) -> Response:
+        localizer = self._ctx.site.renderer.localizers[self._ctx.language]
         texts: list[Text] = []
         for person in self._people:
             label = person.name
             if poll.uses_weights:
-                label += f" ({poll.unit.format(person.weight)})"
+                label += f" ({localizer.format_weight(person.weight, poll.unit.text)})"
             texts.append(lazy("Hand out one paper for %(name)s", name=label))
         if self._secrecy_warning:
             texts.append(error_text(self._secrecy_warning))

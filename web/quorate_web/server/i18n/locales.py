@@ -7,7 +7,7 @@ from gettext import NullTranslations
 from operator import itemgetter
 
 from babel import Locale
-from babel.numbers import format_decimal, get_decimal_symbol
+from babel.numbers import format_decimal, get_decimal_symbol, get_group_symbol
 from babel.units import format_unit
 
 from quorate_counting.display import isolated
@@ -82,8 +82,11 @@ class Localizer:
 
     def format_weight(self, weight: int, unit: str = "") -> str:
         """Format a weight as a number, or as a share if there is a `WeightUnit`."""
-        if not unit:
-            return self.format_number(weight)
+        decimal_mark = get_decimal_symbol(self.locale)
+        return WeightUnit(unit).readable(weight, decimal_mark, get_group_symbol(self.locale))
+
+    def format_typed_weight(self, weight: int, unit: str = "") -> str:
+        """Format a weight for a field. A mark between thousands would make it ambiguous there."""
         return WeightUnit(unit).format(weight, get_decimal_symbol(self.locale))
 
 

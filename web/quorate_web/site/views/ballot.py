@@ -84,6 +84,8 @@ class BallotPage(Page):
     """Whether the questions look the same for every voter, so that they are rendered once."""
     voted: bool
     weight: int
+    has_rare_weight: bool
+    """Whether the totals of a count by weight could reveal this voter's vote."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -338,6 +340,7 @@ async def _show_ballot(
         is_common=not (ctx.filled or statements or is_shuffled),
         voted=mine.voted if mine else False,
         weight=mine.weight if mine else 0,
+        has_rare_weight=mine is not None and not mine.has_common_weight,
     )
     return ctx.render_page(ballot_page, 422 if errors else 200, session=session)
 

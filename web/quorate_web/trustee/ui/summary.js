@@ -15,7 +15,7 @@ function rules(definition) {
   const { classes, trustees } = definition;
   const count = classes.reduce((sum, { holders }) => sum + holders, 0);
   const isWeighted = classes.some(({ weight }) => weight > 1);
-  const share = (/** @type {number} */ weight) => (definition.weight_unit ? formatWeight(definition, weight, (0.5).toLocaleString(language())[1]) : weight);
+  const share = (/** @type {number} */ weight) => (definition.weight_unit ? formatWeight(definition, weight, language()) : weight);
   const late = definition.late_roll ? "summary.late" : "summary.no-late";
   const [first, last, complaints] = [definition.wait_board, definition.wait_last, definition.complaints].map(duration);
   return {

@@ -6,6 +6,8 @@ import pytest
 
 from quorate_common.data_format import DataFormat
 from quorate_counting import Headcount
+from quorate_node.application import queries
+from quorate_node.auth.tokens import Bearer
 from quorate_proto.internal import command_pb2 as pb
 from quorate_proto.signing.electorate import MEMBER, OWN_KEYS
 from quorate_proto.signing.encoding import to_base64
@@ -362,3 +364,11 @@ def test_removed_entry_does_not_return_if_its_batch_adds_the_login_id_or_after_i
     assert hall.do(both) is Outcome.NAME_TAKEN
     hall.given(erase("x", keys("x entry")[0]))
     assert hall.tries(Change(9, MEMBER, 1)) is Outcome.NUMBER_UNKNOWN
+
+
+@pytest.mark.parametrize(("weight_of_bob", "is_common"), [(1, True), (5, False)])
+def test_a_voters_list_says_whether_their_weight_is_common(weight_of_bob, is_common):
+    club = Club(weight_of_bob)
+    club.announce(weighted=True)
+    (mine,) = queries.list_mine(club.state, Bearer("bob", 1, ID), "", 9).records
+    assert mine.has_common_weight == is_common
