@@ -58,9 +58,10 @@ def test_every_form_says_no_decision_and_the_signed_result_is_unchanged(example)
     signed = published(EXAMPLES[example])
     shown = signed.withholding(Headcount(9000, 9000))
     files = (write(shown).decode() for write in (write_csv, write_page, write_certificate))
-    for text in (*files, "\n".join(result_lines(shown))):
+    texts = (*files, "\n".join(result_lines(shown)))
+    for text, votes in zip(texts, ("9000", "9,000", "9,000", "9000"), strict=True):
         assert "No decision: withheld ballots could change the outcome." in text
-        assert "Votes withheld: 9000." in text
+        assert f"Votes withheld: {votes}." in text
         assert ">elected<" not in text
     assert not runoff_candidates(*shown.counted[0])
     assert not awaits_casting_vote(*shown.counted[0])
