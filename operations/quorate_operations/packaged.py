@@ -1,11 +1,15 @@
 """Where the Debian package's services keep their files. Only root can read all of them."""
 
 import os
+import re
 from pathlib import Path
 
 from quorate_operations.cluster_folder import PROFILE
 
 ROOT = Path("/var/lib")
+REBOOT_FLAG = Path("/run/reboot-required")
+"""Debian's and Ubuntu's updates make this file, if they take effect only after a reboot."""
+_REPLACED_LIBRARY = re.compile(rb" /usr/(?:lib|bin)/.* \(deleted\)$", re.MULTILINE)
 
 # Folders under ROOT, for `path`.
 SERVER = "quorate-server"
@@ -34,3 +38,17 @@ def is_server() -> bool:
 def has_desk() -> bool:
     """Return whether this machine has a desk that this user can read."""
     return os.access(path(REGISTRAR) / PROFILE, os.R_OK) and path(DESK).is_dir()
+
+
+def awaits_reboot(pid: int | None) -> bool:
+    """Return whether system updates wait for a reboot. `pid` is that of one of our services.
+
+    Nothing restarts our services after an update, so they may still run a library's old version.
+    """
+    if REBOOT_FLAG.exists():
+        return True
+    try:
+        mapped_files = Path(f"/proc/{pid}/maps").read_bytes() if pid else b""
+    except OSError:  # it has just stopped
+        return False
+    return _REPLACED_LIBRARY.search(mapped_files) is not None

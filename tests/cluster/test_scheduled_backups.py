@@ -83,9 +83,10 @@ def test_a_node_encrypts_its_key_only_to_its_own_recipient(cluster, quorate, tmp
 
     with scheduled(cluster, tmp_path / "b"):
         eventually(lambda: list_backups(tmp_path / "b"), "a backup is made at the start")
-        assert doctor(cluster) == {"backup-recent", "backup-lacks-key"}
+        assert doctor(cluster) == {"backup-recent", "backup-lacks-key", "off-site-missing"}
         (tmp_path / "aside").rename(own)
-        eventually(lambda: doctor(cluster) == {"backup-recent"}, "the last key is fetched")
+        complete = {"backup-recent", "off-site-missing"}
+        eventually(lambda: doctor(cluster) == complete, "the last key is fetched")
 
 
 def test_a_close_replaces_the_backups_made_while_it_was_open(cluster, quorate, tmp_path):

@@ -12,6 +12,7 @@ import pytest
 from quorate_office import sharing
 from quorate_office.accounts.store import AccountStore
 from quorate_operations import packaged
+from quorate_operations.cluster_folder import RECOVERY_FILE
 from quorate_operations.deploy import bundle
 from support.nodes.cluster import LocalCluster, free_ports
 
@@ -28,6 +29,7 @@ sys.path = [f"/proc/self/fd/{os.open(it, os.O_RDONLY)}" for it in sys.path if os
 from quorate_cli.main import main
 from quorate_operations import packaged
 packaged.ROOT = pathlib.Path(sys.argv[1])
+packaged.REBOOT_FLAG = packaged.ROOT / "reboot-required"
 os.setuid(int(sys.argv[2]))
 sys.exit(main(sys.argv[3:]))
 """
@@ -113,3 +115,18 @@ def test_the_server_is_only_a_fallback(run, tmp_path, monkeypatch):
     assert "cluster/cluster.toml" in run("status")
     monkeypatch.setenv("QUORATE_CLUSTER", "elsewhere")
     assert "elsewhere" in run("status", cwd=tmp_path / "cluster")
+
+
+@pytest.mark.extended
+def test_the_doctor_warns_of_a_due_reboot_an_unsaved_file_and_local_backups(run, root):
+    chores = [root / "reboot-required", root / packaged.REGISTRAR / RECOVERY_FILE]
+    for file in chores:
+        file.touch()
+        os.chown(file, OWNER, OWNER)
+    run(f"backups run {root / 'backups'} --once --cluster {root / packaged.OPERATOR}")
+    report = json.loads(run("doctor --json"))
+    for file in chores:
+        file.unlink()
+    warnings = {finding["code"] for finding in report["findings"] if finding["level"] == "warning"}
+    assert warnings >= {"reboot-due", "recovery-unsaved", "off-site-missing"}, report
+    assert "backups" not in report["fine"]

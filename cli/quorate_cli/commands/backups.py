@@ -17,7 +17,6 @@ import typer
 
 from quorate_cli.options.backups import (
     ClusterKeyOption,
-    ask_target,
     backup_source,
     receipt_keys_for,
     source_argument,
@@ -31,6 +30,7 @@ from quorate_cli.options.common import (
     name_argument,
     with_settings,
 )
+from quorate_cli.options.off_site import ask_target
 from quorate_cli.output import console
 from quorate_cli.output.backups import contents_json, contents_lines, pluralize, shown_path
 from quorate_cli.output.console import TolerantConsole

@@ -31,6 +31,7 @@ from quorate_operations.doctor import (
     check_server,
     run_checks,
     with_folder_report,
+    with_recovery_check,
 )
 from quorate_operations.doctor.model import SKIPPED
 from quorate_operations.doctor.office_checks import describe_lacking
@@ -90,6 +91,9 @@ def doctor(  # noqa: PLR0913 - one for each option
             subjects.officers, subjects.cluster, outer, repair=repair, yes=yes
         )
         report = with_folder_report(report, subjects.officers, folder_report)
+        if subjects.is_server:
+            with as_owner_of(subjects.officers, outer):
+                report = with_recovery_check(report)
     if as_json:
         console.print_json(_as_json(subjects.cluster, report))
     else:

@@ -14,7 +14,7 @@ from typing import Annotated
 import typer
 
 from quorate_cli.options.common import file_name, file_option
-from quorate_cli.options.prompts import ask_secret, in_terminal
+from quorate_cli.options.off_site import ask_target
 from quorate_cli.output import console
 from quorate_client import LocalError, Profile
 from quorate_client.validation import parse_duration
@@ -67,17 +67,6 @@ def parse_more_time(text: str | None) -> timedelta | None:
             return length
     problem = f"must be a duration from 1s to 365d, such as 12h or 2d, got {text!r}"
     raise typer.BadParameter(problem, param_hint="--more-time")
-
-
-def ask_target() -> Target:
-    """Return the off-site target in the environment, or prompt for it without echo."""
-    if target := Target.from_environment():
-        return target
-    if not in_terminal():
-        raise typer.BadParameter(
-            f"cannot ask for the off-site target without a terminal; set {ENVIRONMENT}"
-        )
-    return Target.parse(ask_secret("the off-site target (it is not shown): "))
 
 
 def backup_source(text: str) -> Source:

@@ -6,13 +6,15 @@ from typing import Annotated
 
 import typer
 
-from quorate_cli.options.backups import ask_target
 from quorate_cli.options.common import file_option
+from quorate_cli.options.off_site import ask_target
 from quorate_cli.options.prompts import ask_secret, in_terminal
 from quorate_cli.output import console
 from quorate_client import LocalError
-from quorate_client.files.io import read_file_or_pipe
+from quorate_client.files.io import read_file, read_file_or_pipe
+from quorate_operations import packaged
 from quorate_operations.backups.target import Target
+from quorate_operations.cluster_folder import RECOVERY_FILE
 from quorate_operations.pki.store import read_certificates
 from quorate_operations.server import recovery_file
 from quorate_operations.server.recovery_file import Recovery, WrongWordsError
@@ -96,17 +98,26 @@ def open_recovery(file: Path | None) -> Recovery:
             f"{file} would be lost with this server; give the copy that you have saved"
         )
     content = read_file_or_pipe(file, recovery_file.MAX_BYTES) if file else _read_pasted_file()
-    body = recovery_file.parse(content)
+    recovery_file.parse(content)  # a damaged file is refused before anybody types its words
+    current = _current_recovery_file()
     question = "The recovery file's words (they are not shown): "
     retries = _WORD_ATTEMPTS - 1 if in_terminal() else 0
     for _ in range(retries):
         try:
             # An extra Enter after pasting the file gives an empty answer, which is no attempt.
             words = ask_secret(question) or ask_secret(question)
-            return Recovery.unlock(body, words)
+            return recovery_file.open_file(content, words, current)
         except WrongWordsError as error:
             console.print_note(f"Try again: {error}.")
-    return Recovery.unlock(body, ask_or_read(question))
+    return recovery_file.open_file(content, ask_or_read(question), current)
+
+
+def _current_recovery_file() -> bytes:
+    """Return this server's newest recovery file. Another machine, or a bare one, has none."""
+    try:
+        return read_file(packaged.path(packaged.SERVER) / RECOVERY_FILE)
+    except LocalError:
+        return b""
 
 
 def _read_pasted_file() -> bytes:

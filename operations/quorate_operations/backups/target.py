@@ -36,6 +36,7 @@ _FORMS = (
 _SERVER = re.compile(
     r"@(?P<host>\w[\w.-]*|\[[0-9A-Fa-f:.]+\])(?::(?P<port>\d{1,5}))?(?=[/?]|$)", re.ASCII
 )
+_ADDRESS = re.compile(r"(?:(?P<scheme>\w+)://)?(?P<server>[\w.:\[\]-]+)(?P<path>/.*|)", re.ASCII)
 _REMOTE = re.compile(r"\w[\w.+@ -]*:.*")
 _MAX_PORT = 65535
 
@@ -92,6 +93,24 @@ class Target:
         )
         target._check()
         return target
+
+    @classmethod
+    def from_parts(
+        cls, kind: str, address: str, user: str, password: str, folder: str, **options: str
+    ) -> Self:
+        """Return the target of these answers, which need no escapes. Raises LocalError.
+
+        `address` is a host, or a URL as providers show it. `folder` is inside its path, if any.
+        """
+        parts = _ADDRESS.fullmatch(address)
+        if parts is None:
+            raise _invalid("needs a host such as storage.example.org, without a user or password")
+        if not all(text.isprintable() for text in (address, user, password, folder)):
+            raise _invalid("has an invisible character; type it instead of pasting it")
+        scheme = f"{kind}+http" if parts["scheme"] == "http" else kind
+        path = f"{unquote(parts['path']).strip('/')}/{folder.strip('/')}".strip("/")
+        given = {name: option for name, option in options.items() if option}
+        return cls.parse(_url(scheme, (user, password), parts["server"], path, given))
 
     def _check(self) -> None:
         """Raise LocalError if a part is missing or unknown, or credentials would travel openly."""
@@ -164,10 +183,7 @@ class Target:
         options = dict(self.options)
         if key := self.private_key():
             options["key"] = base64.b64encode(key.encode()).decode()
-        login = ":".join(quote(part, safe="") for part in (self.user, self.password) if part)
-        query = "&".join(f"{name}={quote(option)}" for name, option in options.items())
-        url = f"{self.scheme}://{login}@{self.address}/{quote(self.path)}"
-        return f"{url}?{query}" if query else url
+        return _url(self.scheme, (self.user, self.password), self.address, self.path, options)
 
     def redact(self, text: str) -> str:
         """Return another program's message without the credentials."""
@@ -182,6 +198,16 @@ class Target:
 def is_target(text: str) -> bool:
     """Return whether an argument is meant as a target, and not as a path."""
     return re.match(rf"[\w+]+://|{OWN_REMOTE}:", text) is not None
+
+
+def _url(
+    scheme: str, login: tuple[str, str], address: str, path: str, options: Mapping[str, str]
+) -> str:
+    """Return a setting with every part escaped. `login` is the user, and the password or ""."""
+    credentials = ":".join(quote(part, safe="") for part in login if part)
+    query = "&".join(f"{name}={quote(option)}" for name, option in options.items())
+    url = f"{scheme}://{credentials}@{address}/{quote(path)}"
+    return f"{url}?{query}" if query else url
 
 
 def _parse_options(query: str) -> dict[str, str]:

@@ -11,6 +11,7 @@ from dataclasses import dataclass, replace
 from functools import partial
 from pathlib import Path
 
+from quorate_client import LocalError
 from quorate_office.checks.on_demand import FolderReport
 from quorate_operations.doctor import server_checks
 from quorate_operations.doctor.backup_checks import check_backups
@@ -104,6 +105,19 @@ def with_folder_report(report: DoctorReport, folder: Path, addition: FolderRepor
     )
 
 
+def with_recovery_check(report: DoctorReport) -> DoctorReport:
+    """Return a server's report with the check of its recovery file. Run it as the desk's owner."""
+    try:
+        finding = server_checks.unsaved_recovery_file()
+    except LocalError as error:
+        return replace(report, unchecked=(*report.unchecked, skipped("recovery file", str(error))))
+    if finding is None:
+        return report
+    findings = tuple(sorted([*report.findings, finding], key=_rank))
+    fine = tuple(name for name in report.fine if name != "backups")
+    return replace(report, findings=findings, fine=fine)
+
+
 def run_checks(folder: Path) -> DoctorReport:
     """Check a cluster's or a node's folder and its running processes, within TIMEOUT_S.
 
@@ -119,6 +133,7 @@ def check_server() -> DoctorReport:
     checks = dict(CHECKS)
     checks["pages"] = server_checks.check_sites
     checks["certificates"] = server_checks.check_all_certificates
+    checks["updates"] = server_checks.check_updates
     del checks["settings"]  # it compares several nodes' folders
     report = _run(server_checks.load_server(), checks, deadline)
     findings = tuple(server_checks.with_server_advice(finding) for finding in report.findings)

@@ -36,6 +36,9 @@ def check_backups(target: Target) -> Iterator[Finding]:
         yield warning("backup-failed", "backups", what, todo)
     if status.off_site is not None:
         yield _judge_off_site(status.off_site)
+    elif status.last is not None and not target.distributed:
+        what = "backups stay on this machine, and would be lost with it"
+        yield note("off-site-missing", "backups", what, "give them an off-site target")
     if status.last is None:
         what = "no scheduled backup was made yet"
         todo = "quorate backups run backups"

@@ -7,11 +7,21 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 from quorate_client import LocalError, Profile
+from quorate_client.files.io import read_file
 from quorate_office.checks.voting_site import outage_problem
 from quorate_operations import packaged
-from quorate_operations.cluster_folder import SETTINGS, read_web_settings
+from quorate_operations.cluster_folder import RECOVERY_FILE, SETTINGS, read_web_settings
 from quorate_operations.doctor.certificate_checks import check_certificates
-from quorate_operations.doctor.model import SKIPPED, Finding, Target, load_target, skipped, warning
+from quorate_operations.doctor.model import (
+    SKIPPED,
+    Finding,
+    Level,
+    Target,
+    load_target,
+    skipped,
+    warning,
+)
+from quorate_operations.server.recovery_saving import is_saved
 
 _CONFIGURE = "sudo quorate server configure"
 _BACKUP_LOG = "sudo journalctl -n 50 -u quorate-backup"
@@ -19,6 +29,7 @@ _ADVICE = {
     **dict.fromkeys(("certificate-ends", "certificate-expired"), "sudo quorate server renew"),
     **dict.fromkeys(("node-stopped", "backup-none", "backup-old"), _CONFIGURE),
     **dict.fromkeys(("backup-failed", "off-site-old", "receipt-key-not-exported"), _BACKUP_LOG),
+    "off-site-missing": f"{_CONFIGURE} --off-site ask",
     "off-site-failed": f"if its address or password has changed: {_CONFIGURE} --off-site ask",
 }
 """The advice that replaces a finding's own, by its code."""
@@ -26,6 +37,8 @@ _ADVICE = {
 
 def with_server_advice(finding: Finding) -> Finding:
     """Return a finding whose advice has the commands of a packaged server."""
+    if finding.code == "off-site-missing":  # a note is enough only where people try things out
+        finding = replace(finding, level=Level.WARNING)
     return replace(finding, todo=_ADVICE.get(finding.code, finding.todo))
 
 
@@ -70,3 +83,23 @@ def check_sites(_: Target) -> Iterator[Finding]:
         reason = outage_problem(url) if url else ""
         if reason:
             yield warning("pages-down", url, reason, _CONFIGURE)
+
+
+def check_updates(target: Target) -> Iterator[Finding]:
+    """Check that no update of the system waits for a reboot."""
+    if any(packaged.awaits_reboot(node.pid) for node in target.here):
+        when = "one server at a time" if target.distributed else "while nobody is voting"
+        what = "updates of the system take effect only after a reboot"
+        yield warning("reboot-due", "this server", what, f"{when}: sudo reboot")
+
+
+def unsaved_recovery_file() -> Finding | None:
+    """Return a warning if no officer has saved the newest recovery file. Raises LocalError."""
+    file = packaged.path(packaged.REGISTRAR) / RECOVERY_FILE
+    if not file.exists():  # the operator's workstation has the keys
+        return None
+    if is_saved(read_file(file), packaged.path(packaged.DESK)):
+        return None
+    what = "nobody has saved the newest recovery file, which a restore needs"
+    todo = "at the desk, open Settings, and choose Recovery file"
+    return warning("recovery-unsaved", "backups", what, todo)

@@ -1,4 +1,4 @@
-"""The recovery file at a hosted desk."""
+"""The recovery file at a hosted desk, and the other chores of its server."""
 
 from dataclasses import replace
 from pathlib import Path
@@ -7,7 +7,9 @@ import pytest
 
 from quorate_office.accounts.model import Rights, Role
 from quorate_office.accounts.store import AccountStore
+from quorate_operations import packaged
 from quorate_operations.cluster_folder import RECOVERY_FILE
+from quorate_proto.v1.cluster_pb2 import NodeStatus
 from quorate_web.desk.hosted.app import make_hosted_desk
 from quorate_web.desk.settings.recovery import MAX_BYTES, PATH
 from support.browsers.passkeys import OFFICERS, DeskBrowser, signed_in_client
@@ -16,8 +18,8 @@ from support.fakes.fake_admin_cluster import OfficeStandIn
 pytestmark = pytest.mark.long
 
 
-def at_own_desk(folder: Path, name: str) -> DeskBrowser:
-    site = replace(OfficeStandIn().office(folder), hosted=True)
+def at_own_desk(folder: Path, name: str, cluster: OfficeStandIn | None = None) -> DeskBrowser:
+    site = replace((cluster or OfficeStandIn()).office(folder), hosted=True)
     return signed_in_client(make_hosted_desk(site, "https://desk.vote.example.org"), name)
 
 
@@ -57,3 +59,27 @@ def test_an_oversized_file_is_refused_and_leaves_the_first_page_working(tmp_path
     ada = at_own_desk(tmp_path, "Ada")
     assert save(ada).is_error
     assert "/" in links(ada)
+
+
+def test_download_has_the_files_date_in_its_name(tmp_path):
+    (tmp_path / RECOVERY_FILE).write_text("The recovery file, made 2030-05-06 07:08 UTC")
+    disposition = save(at_own_desk(tmp_path, "Ada")).headers["Content-Disposition"]
+    assert "quorate-recovery-2030-05-06.txt" in disposition
+
+
+def test_first_page_asks_for_an_off_site_target_and_a_reboot(tmp_path, monkeypatch):
+    monkeypatch.setattr(packaged, "ROOT", tmp_path)
+    monkeypatch.setattr(packaged, "REBOOT_FLAG", tmp_path / "reboot-required")
+    packaged.path(packaged.SERVER).mkdir()
+    packaged.REBOOT_FLAG.touch()
+    cluster = OfficeStandIn()
+    node = NodeStatus(reachable=True, ready=True)
+    node.last_backup.time.FromSeconds(1000)
+    cluster.nodes = [node]
+    ada = at_own_desk(tmp_path, "Ada", cluster)
+    page = ada.get("/").text
+    assert "Your backups stay on this server" in page
+    assert "wait for a reboot" in page
+
+    node.last_backup.off_site.time.FromSeconds(1000)
+    assert "Your backups stay on this server" not in ada.get("/").text

@@ -3,7 +3,13 @@
 import pytest
 
 from quorate_client import LocalError
-from quorate_operations.server.recovery_file import Recovery, WrongWordsError, parse
+from quorate_operations.server.recovery_file import (
+    Recovery,
+    WrongWordsError,
+    made_at,
+    open_file,
+    parse,
+)
 
 KEYS = Recovery("a CA's key", "a key of backups", {"quorate_domain": "vote.example.org"})
 KEPT = b"""\
@@ -63,3 +69,26 @@ def test_wrong_words_are_refused_without_being_repeated():
     ):
         with pytest.raises(WrongWordsError, match=f"^{problem}$"):
             Recovery.unlock(body, " ".join(typed))
+
+
+def test_date_survives_reformatting_and_an_earlier_releases_file_has_none():
+    content, _ = KEYS.lock()
+    assert made_at(content) is not None
+    assert made_at(content.decode().replace(" ", "\n> ").encode("utf-16")) == made_at(content)
+    assert made_at(KEPT) is None
+
+
+def test_error_tells_an_old_file_from_wrong_words():
+    old, old_words = KEYS.lock()
+    newest, words = KEYS.lock()
+    swapped = " ".join(reversed(words.split()))
+    assert open_file(old, old_words, newest) == KEYS
+    for content, typed, current, problem in (
+        (old, words, newest, r"words are right, but this recovery file \(made 2.*\) is an old one"),
+        (newest, swapped, newest, "this is the newest recovery file"),
+        (old, swapped, newest, "open neither this old recovery file"),
+        (old, words, b"", r"spelt right, but they do not open this recovery file \(made 2"),
+        (old, f"q{words}", newest, "word 1 is misspelt"),
+    ):
+        with pytest.raises(WrongWordsError, match=problem):
+            open_file(content, typed, current)

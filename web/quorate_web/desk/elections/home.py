@@ -28,6 +28,7 @@ from quorate_proto.v1.office_pb2 import Draft, RollFreeze
 from quorate_web.desk.continuous_checks import TroubleReport, current_troubles, report_troubles
 from quorate_web.desk.elections.freezes import orphaned_freezes
 from quorate_web.desk.elections.status import ElectionStatus, read_status
+from quorate_web.desk.hosting.chores import Chores, read_chores
 from quorate_web.desk.paging import PAGE_SIZE
 from quorate_web.desk.refusals import describe_error
 from quorate_web.desk.request import DeskContext, offline_page
@@ -70,6 +71,7 @@ class HomePage(Page):
     error_text: Callable[[str], Text]
     settings_error: Text | None
     is_recovery_unsaved: bool
+    chores: Chores
     restores: Sequence[Restore]
     on_hold: Sequence[str]
     attempts: Waiting
@@ -138,6 +140,7 @@ async def _home_page(
         error_text=error_text,
         settings_error=settings_error,
         is_recovery_unsaved=await asyncio.to_thread(recovery.is_unsaved, ctx),
+        chores=await read_chores(ctx),
         restores=await ctx.desk.run(open_restores),
         on_hold=await ctx.desk.run(held_elections),
         attempts=await count_attempts(ctx),

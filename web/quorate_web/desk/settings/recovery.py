@@ -1,22 +1,17 @@
-"""Hands a server's recovery file, which opens its backups, to the desk's administrators.
-
-The account log records each download as the download of a key, with the file's hash. So shared
-desks agree on whether the file was saved, and earlier releases can read the entry.
-"""
+"""Hands a server's recovery file, which opens its backups, to the desk's administrators."""
 
 import asyncio
 import os
 from dataclasses import dataclass
-from hashlib import sha256
 
 from starlette.exceptions import HTTPException
 from starlette.responses import Response
 
 from quorate_client import LocalError
 from quorate_client.files.io import read_file
-from quorate_office.accounts.model import EventKind
-from quorate_office.accounts.store import AccountStore
 from quorate_operations.cluster_folder import RECOVERY_FILE
+from quorate_operations.server.recovery_file import made_at
+from quorate_operations.server.recovery_saving import is_saved, log_subject
 from quorate_web.desk.request import DeskContext, desk_page, offline_page
 from quorate_web.server.page import Page
 
@@ -42,22 +37,19 @@ def is_unsaved(ctx: DeskContext) -> bool:
     if not is_offered(ctx):
         return False
     try:
-        subject = _log_subject(_read_file(ctx))
-        events = AccountStore(ctx.desk.folder).current().events
+        return not is_saved(_read_file(ctx), ctx.desk.folder)
     except LocalError:  # the download reports the error
         return True
-    return not any(
-        event.kind == EventKind.KEY_DOWNLOADED and event.subject == subject for event in events
-    )
 
 
 def _read_file(ctx: DeskContext) -> bytes:
     return read_file(ctx.desk.settings.cluster / RECOVERY_FILE, limit=MAX_BYTES)
 
 
-def _log_subject(content: bytes) -> str:
-    """Return how the account log names this version of the file."""
-    return f"{RECOVERY_FILE} ({sha256(content).hexdigest()[:16]})"
+def _download_name(content: bytes) -> str:
+    """Return a name with the file's date, so that an old download is not taken for it."""
+    made = made_at(content)
+    return f"quorate-recovery-{made:%Y-%m-%d}.txt" if made else RECOVERY_FILE
 
 
 @offline_page
@@ -74,6 +66,6 @@ async def download(ctx: DeskContext) -> Response:
     if not is_offered(ctx):
         raise HTTPException(404)
     content = await asyncio.to_thread(_read_file, ctx)
-    await ctx.request.app.state.confirm_key_download(ctx, _log_subject(content))
-    headers = {"Content-Disposition": f'attachment; filename="{RECOVERY_FILE}"'}
+    await ctx.request.app.state.confirm_key_download(ctx, log_subject(content))
+    headers = {"Content-Disposition": f'attachment; filename="{_download_name(content)}"'}
     return Response(content, media_type="application/octet-stream", headers=headers)
