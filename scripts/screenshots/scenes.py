@@ -229,6 +229,7 @@ def meeting(club: Club) -> None:
     club.import_members()
     desk, present = club.desk, (*BY_MAIL[:2], *BY_MAIL[3:12])
     page = desk.open("/meeting/settings")
+    page.check("[name='proxies'][value='yes']")
     _fill(page, {"title": "Annual meeting", "quorum": "1/2", "max_proxies": "2"})
     desk.press("#save")
     name = _name_on(page)

@@ -70,6 +70,7 @@ def test_the_desk_keeps_shares_paper_and_both_majorities(desk):
     desk.open("/meeting/settings")
     page.fill("#title", "Owners")
     page.check("[name=weighted][value=yes]")
+    page.check("[name=proxies][value=no]")
     page.check("#paper")
     press("Create the meeting", "Owners")
     desk.open("/meeting/settings?name=owners")

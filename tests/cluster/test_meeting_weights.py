@@ -186,7 +186,7 @@ def test_the_rule_outlives_a_file_whose_votes_now_all_override_it(chair):
 def test_the_desk_stores_a_files_rule_only_when_it_would_be_lost(chair, desk):
     chair.save("filed", BY_WEIGHT + MOTION)
     desk.open("/meeting/settings?name=filed")
-    desk.press("Save", {"max_proxies": "1"})
+    desk.press("Save", {"proxies": "yes", "max_proxies": "1"})
     assert chair.client.get_meeting("filed").terms.weighted is None
     desk.open("/meeting/vote?name=filed&vote=filed-1")
     desk.press("Save", {"weighted": "no"})

@@ -7,8 +7,10 @@ from unittest.mock import AsyncMock, MagicMock
 import pytest
 
 from quorate_client import LocalError
+from quorate_web.desk.fields import DeskForm, FormError
 from quorate_web.desk.meetings import chair_actions, meeting_key
 from quorate_web.desk.meetings.meeting_request import require_confirmed, review_of
+from quorate_web.desk.meetings.meetings import parse_terms
 from quorate_web.desk.portal import absent
 from quorate_web.desk.portal.sign_in_service import SignInService
 from quorate_web.desk.refusals import DeskError
@@ -64,6 +66,25 @@ def test_portal_takes_a_proxy_form_only_from_a_member_within_their_limit(
     page, sent_status = visit.render_page.call_args.args
     assert (type(page), sent_status) == (absent.CodePage, status)
     visit.desk.run.assert_not_called()
+
+
+def terms_with(**fields):
+    filled = {name: [value] for name, value in fields.items()}
+    return parse_terms(
+        DeskForm({"title": ["AGM"], "groups": ["owners"], **filled}), bytes(16), "UTC"
+    )
+
+
+def test_the_answer_about_proxies_outranks_their_number():
+    assert terms_with(proxies="yes", max_proxies="2").max_proxies == 2
+    assert terms_with(proxies="no", max_proxies="2").max_proxies == 0
+    assert terms_with(max_proxies="2").max_proxies == 2  # the form of an earlier release
+
+
+@pytest.mark.parametrize("number", ["", "0", "101"])
+def test_allowing_proxies_needs_their_number(number):
+    with pytest.raises(FormError):
+        terms_with(proxies="yes", max_proxies=number)
 
 
 def test_sign_in_flow_finishes_only_once(tmp_path):

@@ -103,7 +103,6 @@ async def settings(ctx: DeskContext) -> Response:
         meeting = await read_meeting(ctx)
         return await _show_form(ctx, meeting, _fields_of(meeting, ctx.zone))
     defaults = {
-        "max_proxies": ["0"],
         "quorum_counts": ["represented"],
         "check_in": ["self"],
         "codes": [ELECTION_CODES],
@@ -121,8 +120,9 @@ def _fields_of(meeting: Meeting, zone: str) -> FormFields:
         **rule_fields("quorum", quorum.as_json() if quorum else {}),
         "check_in": "self" if terms.self_check_in else "door",
         "description": terms.description,
-        "max_proxies": str(terms.max_proxies),
+        "max_proxies": str(terms.max_proxies or ""),
         "paper": "yes" if terms.paper else "",
+        "proxies": "yes" if terms.max_proxies else "no",
         "quorum_counts": quorum.counts if quorum else "represented",
         "starts": format_timestamp(from_microseconds(terms.starts_us), zone)
         if terms.starts_us
@@ -219,10 +219,7 @@ def parse_terms(form: DeskForm, meeting_id: bytes, zone: str) -> MeetingTerms:
     groups = groups_in(form.fields)
     if not groups:
         raise FormError(FieldError("groups", lazy("Choose at least one group.")))
-    max_proxies = form.number("max_proxies", default=0)
-    if max_proxies > MAX_PROXIES_HELD:
-        error = lazy("Enter a whole number from 0 to %(most)s.", most=MAX_PROXIES_HELD)
-        raise FormError(FieldError("max_proxies", error))
+    max_proxies = _parse_max_proxies(form)
     starts_us = 0
     if form.is_set("starts"):
         starts_us = timestamp(form.timestamp("starts", zone), "starts").ToMicroseconds()
@@ -242,6 +239,19 @@ def parse_terms(form: DeskForm, meeting_id: bytes, zone: str) -> MeetingTerms:
         officers_see_voters=form.is_set("officers_see_voters"),
     )
     return with_paper(terms, allowed=form.is_set("paper"))
+
+
+def _parse_max_proxies(form: DeskForm) -> int:
+    """Return how many proxies one member may hold. Raises FormError."""
+    answer = form.value("proxies")
+    if answer == "no":
+        return 0
+    count = form.number("max_proxies", default=0)
+    least = 1 if answer == "yes" else 0  # the form of an earlier release has only the number
+    if not least <= count <= MAX_PROXIES_HELD:
+        error = lazy("Enter a whole number from 1 to %(most)s.", most=MAX_PROXIES_HELD)
+        raise FormError(FieldError("max_proxies", error))
+    return count
 
 
 def check_length(field: str, text: str, most: int) -> None:
