@@ -63,8 +63,9 @@ x-health-check: &health-check
   start_period: 5m  # on a busy machine, a shorter one would make `up` fail while the desk starts
   retries: 3
 
-# The portal, where members ask for their link again, is off unless one of these is set.
+# The portal, where members ask for their link and give proxies.
 x-portal: &portal
+  QUORATE_PORTAL: ${QUORATE_PORTAL:-}
   QUORATE_PORTAL_DOMAIN: ${QUORATE_PORTAL_DOMAIN:-}
   QUORATE_PORTAL_PORT: ${QUORATE_PORTAL_PORT:-}
 
@@ -73,7 +74,10 @@ x-web: &web
   entrypoint:
     - sh
     - -ec
-    - . /web/addresses.env; exec quorate-web $${PORTAL_URL:+--portal-url "$$PORTAL_URL"} "$$@"
+    - >-
+      . /web/addresses.env;
+      exec quorate-web $${HAS_PORTAL:+--portal-url "$$PORTAL_URL"}
+      $${SITE_HAS_PORTAL:+--portal-upstream desk:7810} "$$@"
     - quorate-web
   environment: *portal
   command: ["--config", "/web/cluster/web.toml", "--desk-folder", "/organisation"]

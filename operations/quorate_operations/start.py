@@ -9,6 +9,7 @@ Rule 5: no off-site target stops a start. A new one that fails its check replace
 """
 
 import asyncio
+import tempfile
 import time
 from collections.abc import Callable, Collection, Iterator, Sequence
 from contextlib import ExitStack, suppress
@@ -17,8 +18,10 @@ from datetime import UTC, datetime
 from pathlib import Path
 
 from quorate_client import LocalError, NotDone, QuorateError, event_loop
+from quorate_client.files.io import write_file
 from quorate_common.address import is_local_url, parse_address
 from quorate_office.lan import LAN_URL_FILE, lan_url
+from quorate_office.portal import RUNNING_FILE
 from quorate_operations.backups.keys import ensure_backup_key
 from quorate_operations.backups.off_site import check_target
 from quorate_operations.backups.schedule import Schedule
@@ -63,12 +66,14 @@ def start(  # noqa: PLR0913 - one for each option
     public_url: str | None = None,
     lan: LanOptions | None = None,
     off_site: str | None = None,
+    portal: bool | None = None,
 ) -> None:
     """Make or reopen a workspace, and run it until SIGINT, SIGTERM or SIGHUP.
 
     For `port` and `public_url` see `Workspace.ensure_cluster` and `Workspace.set_public_url`.
     With `lan`, this run also serves the site on the local network. `off_site` replaces the
-    remembered target of backups, and "" removes it.
+    remembered target of backups, and "" removes it. `portal` switches the portal on or off, and is
+    remembered too.
     Raises LocalError and NotDone, as `run_up` does.
     """
     check_not_moved(workspace.folder)
@@ -80,6 +85,8 @@ def start(  # noqa: PLR0913 - one for each option
         while not _take_lock(stack, workspace):
             if link := _read_link(link_file):
                 _check_same_options(workspace, port, public_url, lan, off_site)
+                if portal not in {None, workspace.has_portal()}:
+                    raise LocalError("Quorate is already running; stop it to switch the portal")
                 report(_opened_event(workspace, link, already_running=True))
                 return
             if time.monotonic() > deadline:
@@ -97,6 +104,8 @@ def start(  # noqa: PLR0913 - one for each option
         workspace.check_ports()
         if public_url is not None:
             workspace.set_public_url(public_url)
+        if portal is not None:
+            workspace.set_portal(is_on=portal)
 
         servers = workspace.web_servers()
         if site is not None:
@@ -104,7 +113,18 @@ def start(  # noqa: PLR0913 - one for each option
         notes = list(_lan_notes(workspace, site, former_url))
         if off_site is not None:
             notes += change_off_site(workspace, off_site)
-        event_loop.run(_run(workspace, report, servers, tuple(notes)))
+        portal_socket = _prepare_portal(stack, workspace) if workspace.has_portal() else None
+        servers = [replace(server, portal_socket=portal_socket) for server in servers]
+        desk = Desk(workspace.cluster, workspace.folder, workspace.site_url(), portal_socket)
+        event_loop.run(_run(workspace, report, servers, desk, tuple(notes)))
+
+
+def _prepare_portal(stack: ExitStack, workspace: Workspace) -> Path:
+    """Let invitations link to the portal, and return the path of its socket until `stack` ends."""
+    write_file(workspace.folder / RUNNING_FILE, b"")
+    # The officer's folder will not do: a socket's path has at most 107 bytes.
+    private_folder = stack.enter_context(tempfile.TemporaryDirectory(prefix="quorate-"))
+    return Path(private_folder, "portal")
 
 
 def _check_same_options(
@@ -213,9 +233,9 @@ def _take_lock(stack: ExitStack, workspace: Workspace) -> bool:
 
 
 def _remove_run_files(workspace: Workspace) -> None:
-    """Remove the files that describe a running `start`: the desk's link and the hall's address."""
-    folder = workspace.folder
-    for file in (workspace.cluster / DESK_LINK, folder / BROWSER_PAGE, folder / LAN_URL_FILE):
+    """Remove the files that describe a running `start`, such as the desk's link."""
+    files = [workspace.folder / name for name in (BROWSER_PAGE, LAN_URL_FILE, RUNNING_FILE)]
+    for file in (workspace.cluster / DESK_LINK, *files):
         with suppress(OSError):
             file.unlink()
 
@@ -242,13 +262,14 @@ def _opened_event(workspace: Workspace, link: str, *, already_running: bool) -> 
 
 
 async def _run(
-    workspace: Workspace, report: Report, servers: Sequence[WebServer], notes: tuple[str, ...]
+    workspace: Workspace,
+    report: Report,
+    servers: Sequence[WebServer],
+    desk: Desk,
+    notes: tuple[str, ...],
 ) -> None:
     """Run the nodes, the site, the desk and the background tasks, until one of them ends."""
-    services: list[Service] = [
-        *servers,
-        Desk(workspace.cluster, workspace.folder, workspace.site_url()),
-    ]
+    services: list[Service] = [*servers, desk]
     watcher = _Watcher(report, {service.name for service in services})
     hall_servers = [server for server in servers if server.settings == LAN_SETTINGS]
     await wait_first(

@@ -7,6 +7,7 @@ address, so a port that is taken later is reported and never replaced.
 Rule 2: a new cluster takes one block of consecutive ports, away from those of `quorate init`.
 Rule 3: a hall's phones get a web server of their own, with its own settings. So `--lan` changes
 nothing that a later start, a backup or a move would read.
+Rule 4: a new folder has the portal. One from an earlier release has none until it is switched on.
 """
 
 import errno
@@ -53,6 +54,10 @@ PORT_COUNT = 1 + 4 * NODE_COUNT
 """A block has the site's port, and then the nodes' client, officer, peer and metrics ports."""
 SITE_PORTS = range(7900, 9900, 20)
 """The first port of each block that is tried."""
+_WITH_PORTAL = b"""
+# Members can ask for their link, and give proxies. `quorate start --no-portal` switches that off.
+portal = true
+"""
 _ADDRESS_SETTINGS = {
     "behind_proxy",
     "certificate",
@@ -97,6 +102,7 @@ class Workspace:
         """
         if not (self.cluster / PROFILE).exists():
             provision(self.cluster, _plan_on_free_ports(site_port))
+            write_file(self._web_settings, read_file(self._web_settings) + _WITH_PORTAL, mode=None)
         elif site_port not in {None, self.port}:
             raise LocalError(
                 f"the voting site is at {self.site_url()}, and invitations may hold that address; "
@@ -152,6 +158,22 @@ class Workspace:
             write_file(self._web_settings, to_toml(_made_public(settings, url)), mode=None)
         if organisation.site:
             change_settings(self.folder, lambda stored: replace(stored, site=url))
+
+    def has_portal(self) -> bool:
+        """Return whether to run the portal (rule 4). Raises LocalError."""
+        settings = read_web_settings(self.cluster)
+        has_another = settings.get("portal_url") or settings.get("portal_upstream")
+        return settings.get("portal") is True and not has_another
+
+    def is_portal_switched_off(self) -> bool:
+        """Return whether the officer has chosen to have no portal. Raises LocalError."""
+        return read_web_settings(self.cluster).get("portal") is False
+
+    def set_portal(self, *, is_on: bool) -> None:
+        """Remember whether to run the portal. Raises LocalError."""
+        settings = read_web_settings(self.cluster)
+        if settings.get("portal") is not is_on:
+            write_file(self._web_settings, to_toml(settings | {"portal": is_on}), mode=None)
 
     def last_lan_site(self) -> tuple[str, str]:
         """Return the IP address and the URL of the last start with `--lan`, or two empty texts."""

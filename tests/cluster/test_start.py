@@ -16,6 +16,7 @@ import httpx2
 import pytest
 
 from quorate_office.organisation.settings import Organisation, store_logo
+from quorate_office.portal import portal_address
 from quorate_operations.processes.process_table import running_nodes, running_web_servers
 from quorate_operations.supervisor import shut_down
 from quorate_operations.workspace import PORT_COUNT
@@ -99,6 +100,10 @@ def test_it_opens_once_survives_a_kill_and_keeps_its_address(folder, start, tmp_
         assert "You are practising" in desk.post("/practice/begin").text
         assert f"reverse_proxy 127.0.0.1:{port}" in desk.get("/going-public").text
 
+    assert 'name="email"' in httpx2.get(f"{site}/portal/").text
+    assert portal_address(folder, site) == f"{site}/portal"
+    eventually(lambda: "/portal" not in httpx2.get(site).text, "no link while there is no mail")
+
     logo = store_logo(folder, "ours.svg", b"<svg xmlns='http://www.w3.org/2000/svg'/>")
     Organisation(name="Rowing <Club>", contact="Ask Kim", logo=logo).save(folder)
     eventually(lambda: "Rowing &lt;Club&gt;" in httpx2.get(site).text, "the site has our name")
@@ -110,8 +115,10 @@ def test_it_opens_once_survives_a_kill_and_keeps_its_address(folder, start, tmp_
 
     first.kill()
     first.wait()
-    again, opened = start()
+    again, opened = start("--no-portal")
     assert opened["site"] == site
+    assert httpx2.get(f"{site}/portal/").status_code == 404
+    assert portal_address(folder, site) == ""
     assert not set(processes(folder).values()) & set(left.values())
     assert "Ask Kim" in httpx2.get(site).text
     with desk_of(opened) as desk:

@@ -50,6 +50,7 @@ def main(arguments: list[str] | None = None) -> int:
             listen=args.listen,
             desk_folder=args.desk_folder,
             portal_url=args.portal_url,
+            portal_upstream=args.portal_upstream,
         )
         if args.check:
             load_certificate(settings)
@@ -92,6 +93,12 @@ def _parser() -> argparse.ArgumentParser:
     )
     parser.add_argument(
         "--portal-url", default="", metavar="URL", help="link to this portal of a hosted desk"
+    )
+    parser.add_argument(
+        "--portal-upstream",
+        default="",
+        metavar="HOST:PORT",
+        help="serve at /portal the portal that listens there",
     )
     check_help = "check the settings, the cluster's file and the certificate, and exit"
     parser.add_argument("--check", action="store_true", help=check_help)

@@ -148,7 +148,9 @@ def desk(  # noqa: PLR0913  one argument per option
     portal_url: Annotated[
         str | None,
         _hosted_option(
-            "--portal-url", "URL", 'Also serve members the form "Send my link again", there.'
+            "--portal-url",
+            "URL",
+            "Also serve the portal there: at SITE/portal, or under a name of its own.",
         ),
     ] = None,
     portal_listen: Annotated[
@@ -156,7 +158,7 @@ def desk(  # noqa: PLR0913  one argument per option
         _hosted_option(
             "--portal-listen",
             "HOST:PORT",
-            f"Where the proxy reaches that form. Default: {DEFAULT_PORTAL_LISTEN}.",
+            f"Where the portal listens. Default: {DEFAULT_PORTAL_LISTEN}.",
         ),
     ] = None,
     trusted_proxy: Annotated[

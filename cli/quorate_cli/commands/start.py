@@ -213,6 +213,14 @@ def start(  # noqa: PLR0913, PLR0917 - one for each option
             "`none` stops copying.",
         ),
     ] = None,
+    portal: Annotated[
+        bool | None,
+        typer.Option(
+            "--portal/--no-portal",
+            help="Let members ask for their link and give proxies, on the voting site. It is "
+            "remembered. Default: on in a new folder.",
+        ),
+    ] = None,
     browser: Annotated[
         bool, typer.Option("--browser/--no-browser", help="Open the desk in your browser.")
     ] = True,
@@ -250,4 +258,5 @@ def start(  # noqa: PLR0913, PLR0917 - one for each option
         public_url=public_url,
         lan=lan_options,
         off_site=_parse_off_site(off_site),
+        portal=portal,
     )

@@ -1,4 +1,4 @@
-"""The hosted desk's public address. Passkeys are bound to its host name."""
+"""The public addresses of a hosted desk and the portal. Passkeys are bound to the desk's name."""
 
 from urllib.parse import urlsplit
 
@@ -6,6 +6,8 @@ from quorate_client.errors import UsageError
 from quorate_common.address import address_problem, is_local_url
 
 INVITATION_PATH = "/invitation"
+PORTAL_PATH = "/portal"
+"""Where the voting site serves a portal that has no host name of its own."""
 _DEFAULT_PORTS = {"http": 80, "https": 443}
 
 
@@ -56,10 +58,12 @@ def check_apart(desk: str, site: str) -> None:
 
 
 def parse_portal_url(url: str, *, desk: str, site: str) -> str:
-    """Return the origin of the members' portal. Raises UsageError.
+    """Return the address of the members' portal. Raises UsageError.
 
-    It needs HTTPS unless it is on this machine, and a host name of its own.
+    Unless the voting site serves it, it needs a host name of its own, and HTTPS beyond loopback.
     """
+    if site and url.removesuffix("/") == site + PORTAL_PATH:
+        return site + PORTAL_PATH
     origin = parse_origin(url, "--portal-url")
     host = host_of(origin)
     is_local = is_local_url(origin)
@@ -70,7 +74,7 @@ def parse_portal_url(url: str, *, desk: str, site: str) -> str:
         raise UsageError(
             f"--portal-url: {host} is the desk's or the voting site's name, whose cookies the "
             "portal would get; give it one of its own, such as https://members.example.org, or "
-            "http://127.0.0.1:PORT on this machine"
+            f"http://127.0.0.1:PORT on this machine, or write {site or 'SITE'}{PORTAL_PATH}"
         )
     return origin
 

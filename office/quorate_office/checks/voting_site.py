@@ -6,6 +6,7 @@ in how much they demand:
 - `identity_problem`, before opening: the certificate is valid, and the site is this cluster's.
 - `outage_problem`, for alerts: something answers. It must not raise a false alarm.
 - `readiness_problem`, for `quorate doctor`: one web server is ready, or what it lacks.
+- `portal_answers`, before opening: the certificate is valid, and a portal answers.
 """
 
 import ssl
@@ -27,7 +28,8 @@ _TIMEOUT_S = 4.0  # a web server waits up to 3 s for the nodes
 _TIMEOUTS_PER_DEADLINE = 3  # a name may also lead to dead servers, which are tried in turn
 _READY_BODY = b"ready\n"
 _NO_NODE_BODY = b"no node"
-_MAX_BODY_BYTES = 7  # enough to tell those two from any other body
+_PORTAL_BODY = b"alive\n"
+_MAX_BODY_BYTES = 7  # enough to tell those from any other body
 _NO_SITE_STATUSES = {HTTPStatus.NOT_FOUND, HTTPStatus.MISDIRECTED_REQUEST}
 
 
@@ -83,13 +85,24 @@ def readiness_problem(url: str) -> str:
     return f"it answers with HTTP {response.status}"
 
 
-def _request_ready(url: str, tls: TlsFactory, timeout_s: float) -> Response | None:
-    """Return the status and headers of `/ready`, or None if the server does not speak HTTP."""
+def portal_answers(url: str, timeout_s: float) -> bool:
+    """Return whether a portal answers at `url`."""
+    try:
+        response = _request_ready(url, system_context, timeout_s, _MAX_BODY_BYTES)
+    except (OSError, UnicodeError):
+        return False
+    return response is not None and response.body == _PORTAL_BODY
+
+
+def _request_ready(
+    url: str, tls: TlsFactory, timeout_s: float, max_bytes: int = 0
+) -> Response | None:
+    """Return the response of `/ready`, or None if the server does not speak HTTP."""
     path = f"{urlsplit(url).path}/ready"
     deadline_s = _TIMEOUTS_PER_DEADLINE * timeout_s
     try:
         with http_client.connect(url, deadline_s=deadline_s, timeout_s=timeout_s, tls=tls) as site:
-            return site.request(path, max_bytes=0, headers={"User-Agent": "Quorate"})
+            return site.request(path, max_bytes=max_bytes, headers={"User-Agent": "Quorate"})
     except ProtocolError:  # its text would quote whatever program listens there
         return None
 

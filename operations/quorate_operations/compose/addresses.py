@@ -7,12 +7,13 @@ writes the addresses into a file that Caddy, the desk and the web servers read a
 import shutil
 from collections.abc import Mapping
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Self
 from urllib.parse import urlsplit
 
 from quorate_client import LocalError
+from quorate_office.accounts.address import PORTAL_PATH
 from quorate_operations.backups.target import ENVIRONMENT, Target
 from quorate_operations.hostnames import LOOPBACK, parse_ip, validate_host
 from quorate_operations.pki.store import read_certificates
@@ -21,6 +22,7 @@ from quorate_operations.provision.plan import MAX_PORT
 ADDRESSES = "addresses.env"
 DOMAIN = "QUORATE_DOMAIN"
 DESK_DOMAIN = "QUORATE_DESK_DOMAIN"
+PORTAL = "QUORATE_PORTAL"
 PORTAL_DOMAIN = "QUORATE_PORTAL_DOMAIN"
 PORTAL_PORT = "QUORATE_PORTAL_PORT"
 ACME_DIRECTORY = "QUORATE_ACME_DIRECTORY"
@@ -32,15 +34,31 @@ _IS_ON = {"1": True, "true": True, "yes": True, "": False, "0": False, "false": 
 
 @dataclass(frozen=True, slots=True)
 class Addresses:
-    """The origins at which browsers reach the voting site, the desk, and its portal if any."""
+    """The addresses at which browsers reach the voting site, the desk, and its portal if any."""
 
     site: str
     desk: str
     portal: str = ""
+    """Either an origin of its own, or a path of the voting site."""
+    is_portal_chosen: bool = False
+    """Whether `.env` switches the portal on or off."""
 
     @classmethod
     def from_environment(cls, variables: Mapping[str, str]) -> Self:
         """Return the addresses that `variables` set. Raises LocalError for a bad setting."""
+        addresses = cls._from_names(variables)
+        text = variables.get(PORTAL, "")
+        if not text:
+            return addresses
+        is_on = _IS_ON.get(text.strip().lower())
+        if is_on is None:
+            raise _bad_setting(PORTAL, text, "is neither 1, for a portal, nor 0")
+        portal = addresses.with_default_portal().portal if is_on else ""
+        return replace(addresses, portal=portal, is_portal_chosen=True)
+
+    @classmethod
+    def _from_names(cls, variables: Mapping[str, str]) -> Self:
+        """Return the addresses that follow from the host names, or else from the ports."""
         desk_port = _read_port(variables, "QUORATE_DESK_PORT", 7800)
         site_port = _read_port(variables, "QUORATE_W1_PORT", 7801)
         portal_port = _read_port(variables, PORTAL_PORT, 0)
@@ -72,6 +90,12 @@ class Addresses:
         _check_acme(variables)
         return cls(f"https://{site}", f"https://{desk}", portal_url)
 
+    def with_default_portal(self) -> Self:
+        """Return the addresses with the portal on the voting site, unless `.env` says otherwise."""
+        if self.portal or self.is_portal_chosen:
+            return self
+        return replace(self, portal=self.site + PORTAL_PATH)
+
     @property
     def is_public(self) -> bool:
         """Whether other machines reach the voting site."""
@@ -80,7 +104,9 @@ class Addresses:
     def as_env_file(self) -> bytes:
         """Return the addresses as assignments that a shell and Caddy can read."""
         text = f"SITE_URL={self.site}\nDESK_URL={self.desk}\n"
-        if self.portal:
+        if self.portal == self.site + PORTAL_PATH:
+            text += f"PORTAL_URL={self.portal}\nSITE_HAS_PORTAL=yes\n"
+        elif self.portal:
             text += f"PORTAL_URL={self.portal}\nHAS_PORTAL=yes\n"
         return text.encode()
 

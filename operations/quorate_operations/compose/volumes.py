@@ -18,6 +18,8 @@ Rule 6: a restored state leaves the vault once its node has it, since no erasure
 Rule 7: certificates that are due are renewed in the vault and in every copy.
 Rule 8: the profiles and the nodes' settings record whether the volumes are a lab's. That never
 changes, because anyone could have written to a lab, and a lab would expose real ballots.
+Rule 9: a new installation has the portal unless `.env` switches it off. One that an earlier release
+made has none until `.env` switches it on.
 """
 
 import shutil
@@ -68,6 +70,8 @@ from quorate_operations.recovery.recover import Restored, restore
 CLUSTER = "cluster"
 NODE = "node"
 """The folder names inside the volumes: NODE in a node's volume, CLUSTER in most others."""
+_PORTAL_BY_DEFAULT = "portal-by-default"
+"""An empty file in the web volume of an installation that began with the portal (rule 9)."""
 _GUIDE = "docs/operations/compose-server.md"
 
 
@@ -104,6 +108,9 @@ class Volumes:
                 messages = self._renew()
             except LocalError as error:  # the present certificates may be valid for months
                 messages = [f"the certificates could not be renewed: {error}"]
+            is_new = not any(self._cluster_id_in(name) for name in names)
+            if is_new and self.web is not None:
+                (self.web / _PORTAL_BY_DEFAULT).touch()
             messages += self._fill(plan, names, replaced)
             messages += self._fill_registrar()
             if addresses is not None:
@@ -301,12 +308,14 @@ class Volumes:
         return [f"the web servers have the new {name}" for name in changed]
 
     def _set_addresses(self, addresses: Addresses, names: Sequence[str]) -> list[str]:
-        """Write the addresses into the web volume, and apply rule 5."""
+        """Write the addresses into the web volume, and apply rules 5 and 9."""
         messages = []
         if addresses.is_public and self._switch_course_login_off(names):
             messages.append("the site is public, so the nodes have course_login = false")
         if self.web is None:
             return messages
+        if (self.web / _PORTAL_BY_DEFAULT).exists():
+            addresses = addresses.with_default_portal()
         changed = _update([NewContent(self.web / ADDRESSES, addresses.as_env_file())])
         if changed:
             messages.append(f"the voting site is at {addresses.site}, the desk at {addresses.desk}")

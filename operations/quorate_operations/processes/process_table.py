@@ -139,13 +139,15 @@ def quorate_command(verb: str, directory: Path, *flags: str, user: str | None = 
 class WebServer:
     """A local `quorate-web` process, identified by its `listen` address.
 
-    It shows the organisation's settings in `desk_folder`, if one is given.
+    It shows the organisation's settings in `desk_folder`, and the portal at `portal_socket`, if
+    these are given.
     """
 
     directory: Path
     listen: str
     desk_folder: Path | None = None
     settings: str = WEB_SETTINGS
+    portal_socket: Path | None = None
 
     @property
     def name(self) -> str:
@@ -165,6 +167,8 @@ class WebServer:
         flags = [_CONFIG, str(config), "--listen", self.listen]
         if self.desk_folder is not None:
             flags += ["--desk-folder", str(self.desk_folder)]
+        if self.portal_socket is not None:
+            flags += ["--portal-upstream", str(self.portal_socket)]
         return [sys.executable, "-P", "-m", _WEB_MODULE, *flags]
 
 
@@ -179,6 +183,7 @@ class Desk:
     directory: Path
     folder: Path
     site: str
+    portal_socket: Path | None = None
     name = DESK
     log = DESK
 
@@ -187,6 +192,8 @@ class Desk:
         """Its command line, which `parse_web_address` recognizes."""
         directory = self.directory.resolve()
         flags = ["--folder", str(self.folder), "--site", self.site]
+        if self.portal_socket is not None:
+            flags += ["--portal-socket", str(self.portal_socket)]
         flags += ["--link-file", str(directory / DESK_LINK)]
         return [*desk_command(directory, 0, browser=False, as_json=False), *flags]
 
@@ -215,6 +222,8 @@ def parse_web_address(arguments: Sequence[str], directory: Path) -> str | None:
     """
     configs = [str(directory.resolve() / name) for name in (WEB_SETTINGS, LAN_SETTINGS)]
     match arguments:
+        case [*before, "--portal-upstream", _]:
+            return parse_web_address(before, directory)
         case [*_, module, "--config", config, "--listen", listen]:
             return listen if module == _WEB_MODULE and config in configs else None
         case [*_, module, "--config", config, "--listen", listen, "--desk-folder", _]:

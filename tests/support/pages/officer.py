@@ -73,6 +73,7 @@ def tour_of_desk(window: Window, secret: str, held: Elections, council: Council)
         "/going-public": "going public",
         "/hall": "hall",
         "/off-site-backups": "off-site backups",
+        "/members-portal": "portal, off",
         "/preflight": "check before opening",
         "/nothing": "no such page",
     }
@@ -266,6 +267,18 @@ def _chairing(window: Window, show: Callable[..., None]) -> Iterator[str]:
     yield "meeting, voting"
 
 
+def _new_meeting(window: Window, title: str) -> Iterator[str]:
+    page = window.page
+    window.open("/meeting/settings")
+    page.check("[name='proxies'][value='yes']")
+    for field, text in {"title": title, "quorum": "2", "max_proxies": "many"}.items():
+        page.fill(f"#{field}", text)
+    window.press("#save")
+    yield "meeting's settings, wrong"
+    page.fill("#max_proxies", "2")
+    window.press("#save")
+
+
 def _meeting(window: Window, title: str, council: Council) -> Iterator[str]:
     page = window.page
     name = title.replace(" ", "-")
@@ -277,13 +290,7 @@ def _meeting(window: Window, title: str, council: Council) -> Iterator[str]:
         page.evaluate(_HOLD_STILL)
         page.evaluate(_OPEN_ALL)
 
-    window.open("/meeting/settings")
-    for field, text in {"title": title, "quorum": "2", "max_proxies": "many"}.items():
-        page.fill(f"#{field}", text)
-    window.press("#save")
-    yield "meeting's settings, wrong"
-    page.fill("#max_proxies", "2")
-    window.press("#save")
+    yield from _new_meeting(window, title)
     window.press("a[href$='kind=election']")
     page.fill("[name='q0.text']", "Who shall chair?")
     page.fill("[name='q0.choices']", "Ann\nBen")

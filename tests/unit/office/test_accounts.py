@@ -101,8 +101,10 @@ def test_sign_ins_and_downloads_push_nothing_else_out_of_the_log(monkeypatch: py
 @pytest.mark.parametrize(
     "url", ["http://m.example.org", "https://desk.example.org:8443", "https://vote.example.org:1"]
 )
-def test_the_portal_needs_https_and_a_name_of_its_own(url):
+def test_the_portal_is_on_the_voting_site_or_has_https_and_a_name_of_its_own(url):
     others = {"desk": "https://desk.example.org", "site": "https://vote.example.org"}
     assert parse_portal_url("https://M.example.org/", **others) == "https://m.example.org"
+    on_the_site = "https://vote.example.org/portal"
+    assert parse_portal_url(on_the_site, **others) == on_the_site
     with pytest.raises(UsageError, match=r"^--portal-url: "):
         parse_portal_url(url, **others)

@@ -462,6 +462,26 @@ def test_the_portal_has_an_address_only_if_it_is_set() -> None:
     assert written() == written(DOMAIN="a.org", PORTAL_DOMAIN="", PORTAL_PORT="83") == []
     assert written(PORTAL_PORT="83") == ["PORTAL_URL=http://127.0.0.1:83", "HAS_PORTAL=yes"]
     assert written(DOMAIN="a.org", PORTAL_DOMAIN="M.a.org")[0] == "PORTAL_URL=https://m.a.org"
+    assert written(DOMAIN="a.org", PORTAL_DOMAIN="m.a.org", PORTAL="0") == []
+
+
+def test_only_a_new_installation_has_the_portal_by_default(volumes: Volumes, tmp_path) -> None:
+    volumes = replace(volumes, web=tmp_path / "web")
+    volumes.web.mkdir()
+
+    def written(**settings: str) -> list[str]:
+        variables = {f"QUORATE_{name}": value for name, value in settings.items()}
+        volumes.fill(PLAN, [], Addresses.from_environment(variables))
+        return (volumes.web / "addresses.env").read_text().split()[2:]
+
+    on_the_site = ["PORTAL_URL=https://a.org/portal", "SITE_HAS_PORTAL=yes"]
+    assert written()[0] == "PORTAL_URL=http://127.0.0.1:7801/portal"
+    assert written(DOMAIN="a.org") == on_the_site
+    assert written(DOMAIN="a.org", PORTAL="0") == []
+
+    (volumes.web / "portal-by-default").unlink()  # as in the volumes of an earlier release
+    assert written(DOMAIN="a.org") == []
+    assert written(DOMAIN="a.org", PORTAL="1") == on_the_site
 
 
 @pytest.mark.parametrize(
@@ -476,6 +496,7 @@ def test_the_portal_has_an_address_only_if_it_is_set() -> None:
         ("DOMAIN", "[2001:db8::1]", "is an IP address"),
         ("DOMAIN", "wähle.example.org", "xn--"),
         ("DESK_DOMAIN", "VOTE.example.org", "must differ"),
+        ("PORTAL", "members.example.org", "is neither 1"),
         ("PORTAL_DOMAIN", "desk.vote.example.org", "must differ"),
         ("DESK_PORT", "desk", "not a port"),
         ("ACME_DIRECTORY", "ca.example.org", "not an https:// address"),

@@ -3,6 +3,7 @@
 import asyncio
 import socket
 from contextlib import ExitStack
+from dataclasses import replace
 from datetime import UTC, datetime, timedelta
 
 import pytest
@@ -36,6 +37,26 @@ def test_the_default_is_at_home_unless_the_current_folder_has_a_cluster(
     monkeypatch.chdir(made.folder)
     assert Workspace.at(None) == made
     assert Workspace.at(made.cluster) == Workspace.at(made.cluster / "cluster.toml") == made
+
+
+def test_a_new_folder_has_the_portal_until_it_is_switched_off(made):
+    made.set_public_url("https://vote.example.org")
+    assert made.has_portal()
+    made.set_portal(is_on=False)
+    made.ensure_cluster()
+    assert not made.has_portal()
+    assert made.is_portal_switched_off()
+
+
+def test_a_folder_of_an_earlier_release_has_no_portal_until_it_is_switched_on(tmp_path):
+    workspace = Workspace.at(tmp_path)
+    provision(workspace.cluster, replace(plan_cluster(nodes=3, client_port=7901), site_port=7900))
+    workspace.ensure_cluster()
+    workspace.set_public_url("https://vote.example.org")
+    assert not workspace.has_portal()
+    assert not workspace.is_portal_switched_off()
+    workspace.set_portal(is_on=True)
+    assert workspace.has_portal()
 
 
 def test_a_new_cluster_avoids_taken_ports(tmp_path, monkeypatch):

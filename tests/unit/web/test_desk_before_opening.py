@@ -28,6 +28,7 @@ from quorate_office.elections import practice
 from quorate_office.mail import Mailer
 from quorate_office.organisation.mail_account import MailAccount
 from quorate_office.organisation.settings import Organisation, change_settings
+from quorate_office.portal import RUNNING_FILE
 from quorate_proto.v1.cluster_pb2 import NodeStatus
 from quorate_web.desk.app import make_desk
 from quorate_web.desk.auth import DeskSecret
@@ -167,7 +168,8 @@ def test_working_site_mail_and_backup_pass_without_a_mail_being_sent(
         set_up(tmp_path, mail_server.port, site=f"https://{HOST}:{port}")
         page = result(desk)
     assert page.url.path == "/draft"
-    assert ["Works" in row for row in rows(page).values()] == [True] * 3
+    working = [topic for topic, row in rows(page).items() if "Works" in row]
+    assert working == ["site", "mail", "backup"]
     assert (mail_server.logins, mail_server.mails) == (["right"], [])
     assert "Try the address on a phone too" in page.text
 
@@ -186,6 +188,34 @@ def test_each_failure_links_to_its_guide_and_the_election_still_opens(cluster, t
         seen = html.unescape(re.findall(r'name="hash" value="(.*?)"', page.text)[0])
         desk.post("/draft/announce", data={"name": "lunch", "hash": seen, "sure": "yes"})
     assert "lunch" in cluster.elections
+
+
+def test_a_desk_without_the_portal_says_how_to_switch_it_on(cluster, tmp_path):
+    with desk_of(replace(cluster.office(tmp_path), served_site="https://unknown.test")) as desk:
+        row = rows(result(desk))["portal"]
+        assert "The portal is switched off" in row
+        assert "/members-portal" in row
+        assert f"start {tmp_path} --portal" in desk.get("/members-portal").text
+
+
+def test_a_portal_that_does_not_answer_is_named(cluster, tmp_path):
+    with desk_of(replace(cluster.office(tmp_path), portal_url="https://unknown.test")) as desk:
+        row = rows(result(desk))["portal"]
+        assert "https://unknown.test does not answer" in row
+        assert "/members-portal" in row
+        assert "Does the name point to your server?" in desk.get("/members-portal").text
+
+
+def test_a_portal_that_answers_still_needs_a_mail_account(desk, keys, tmp_path):
+    (tmp_path / RUNNING_FILE).touch()
+    with serving(PlainTextResponse("alive\n"), *keys) as port:
+        site = f"https://{HOST}:{port}"
+        change_settings(tmp_path, lambda _: Organisation(site=site))
+        row = rows(result(desk))["portal"]
+        assert "No mail account is connected" in row
+        assert "/settings/mail" in row
+        set_up(tmp_path, free_ports(1), site=site)
+        assert f"The portal answers at {site}/portal" in rows(result(desk))["portal"]
 
 
 def test_a_practice_has_no_check(desk, cluster):

@@ -16,7 +16,7 @@ LAYOUT_VARIABLES = {
     *("asked_for", "is_form", "others", "owner", "path", "posted", "session", "shown"),
     *("assumed_zone", "practising", "hosted", "may", "officer", "sharing", "shows_all"),
     *("sign_in_with", "served_site", "lan_url", "local_site", "invited_site", "section"),
-    *("guide", "id", "again", "voting_site", "styles", "inline_styles", "movable_login"),
+    *("guide", "id", "again", "root", "voting_site", "styles", "inline_styles", "movable_login"),
 }
 """The request contexts add these to every page."""
 READ_BY_THE_CONTEXT = {"is_secret"}

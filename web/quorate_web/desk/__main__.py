@@ -8,7 +8,7 @@ import os
 import socket
 import sys
 from collections.abc import AsyncGenerator, Generator
-from contextlib import asynccontextmanager, contextmanager, suppress
+from contextlib import asynccontextmanager, contextmanager, nullcontext, suppress
 from pathlib import Path
 
 import uvicorn
@@ -21,6 +21,7 @@ from quorate_common.memory import reuse_freed_memory
 from quorate_web.desk import jobs
 from quorate_web.desk.app import make_desk
 from quorate_web.desk.auth import DeskSecret
+from quorate_web.desk.portal.local import listen_at, serving_portal
 from quorate_web.desk.state import DeskSite, local_zone
 from quorate_web.server.cluster import TIMEOUT_S, ClusterClient
 from quorate_web.server.cluster_watch import reload_profile
@@ -38,6 +39,7 @@ def main(arguments: list[str] | None = None) -> int:
     try:
         profile = load_officer_profile(args.cluster)
         listener = _listen(args.port)
+        portal = listen_at(args.portal_socket) if args.portal_socket else None
     except LocalError as error:
         print(f"error: {error}", file=sys.stderr)  # noqa: T201 - it is for people
         return error.exit_code
@@ -59,7 +61,7 @@ def main(arguments: list[str] | None = None) -> int:
         connect=lambda: POOL.client(client.profile),
     )
     config = uvicorn.Config(
-        make_desk(desk, key, lambda _: _following_profile(desk)),
+        make_desk(desk, key, lambda _: _background_tasks(desk, portal)),
         ws="none",
         lifespan="on",
         log_config=None,
@@ -83,18 +85,20 @@ def _parser() -> argparse.ArgumentParser:
     parser.add_argument("--json", action="store_true")
     parser.add_argument("--site", default="", help="the voting site that runs beside the desk")
     parser.add_argument("--folder", type=Path, default=Path.cwd(), help="for the officer's files")
+    parser.add_argument("--portal-socket", type=Path, help="serve the portal on this Unix socket")
     parser.add_argument("--link-file", type=Path, help="write the link there instead of showing it")
     return parser
 
 
 @asynccontextmanager
-async def _following_profile(desk: DeskSite) -> AsyncGenerator[None]:
-    """Reload the desk's profile whenever it changes, as when its certificate is renewed."""
+async def _background_tasks(desk: DeskSite, portal: socket.socket | None) -> AsyncGenerator[None]:
+    """Serve any portal, and reload the desk's profile when a renewal changes it."""
     reloading = asyncio.create_task(
         reload_profile(desk.client, desk.settings.cluster, load_officer_profile)
     )
     try:
-        yield
+        async with serving_portal(desk, portal) if portal else nullcontext():
+            yield
     finally:
         reloading.cancel()
 

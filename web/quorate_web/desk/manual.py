@@ -41,6 +41,7 @@ _SCREENS = {
     "operations/hall": "/hall",
     "operations/monitoring": "/settings/alerts",
     "operations/off-site-backups": "/off-site-backups",
+    "operations/portal": "/members-portal",
     "quickstart": "/practice",
     "reference/cli/election": "/settings/creators",
 }

@@ -106,7 +106,7 @@ class DeskSite(Site):
     hosted: bool = False
     """Whether the desk runs on a server, so that its officers have nothing but a browser."""
     portal_url: str = ""
-    """The address of a hosted desk's public pages for members, if it has them."""
+    """The origin of a hosted desk's portal, if that has a host name of its own."""
     state: DeskState = field(default_factory=DeskState)
     organisation: Organisation = field(default_factory=Organisation)
 

@@ -12,13 +12,22 @@ from typing import Annotated, Self, cast
 from urllib.parse import urlsplit
 from zoneinfo import ZoneInfo
 
-from pydantic import BaseModel, ConfigDict, Field, ValidationError, field_validator, model_validator
+from pydantic import (
+    BaseModel,
+    ConfigDict,
+    Field,
+    ValidationError,
+    ValidationInfo,
+    field_validator,
+    model_validator,
+)
 
 from quorate_client import LocalError
 from quorate_client.files.io import read_toml
 from quorate_common.address import parse_address
 from quorate_common.logs import LogFormat
 from quorate_common.messages import describe_setting_error
+from quorate_office.accounts.address import PORTAL_PATH
 from quorate_office.i18n import LANGUAGES
 from quorate_office.lan import is_lan_address
 from quorate_office.organisation.colour import (
@@ -135,8 +144,12 @@ class Settings(BaseModel):
     """
     desk_url: Annotated[str, Field(pattern=_DESK_URL)] = ""
     """A hosted desk on another machine. Those settings are copied from it into `desk_folder`."""
-    portal_url: Annotated[str, Field(pattern=_DESK_URL)] = ""
-    """A hosted desk's `--portal-url`. Pages then offer "Send my link again"."""
+    portal: bool = False
+    """Whether `quorate start` runs the portal. Its `--portal` and `--no-portal` set this."""
+    portal_upstream: str = ""
+    """A desk's `--portal-listen`, or a Unix socket. This server then has its portal at /portal."""
+    portal_url: Annotated[str, Field(pattern=_DESK_URL, validate_default=True)] = ""
+    """In place of `portal_upstream`: the address of a portal that has a host name of its own."""
     portal_mails: bool = True
     """If false, pages do not offer "Send my link again". A desk without a mail account sets it."""
     sign_in: Annotated[str, Field(max_length=200)] = ""
@@ -167,10 +180,22 @@ class Settings(BaseModel):
                 ) from None
         return value
 
+    @field_validator("portal_upstream")
+    @classmethod
+    def _is_upstream(cls, value: str) -> str:
+        if value and not value.startswith("/"):
+            parse_address(value)
+        return value
+
     @field_validator("portal_url")
     @classmethod
-    def _has_no_slash(cls, value: str) -> str:
-        return value.removesuffix("/")
+    def _as_start_of_links(cls, value: str, info: ValidationInfo) -> str:
+        """Return how pages begin a link to the portal: with its origin, or with its path here."""
+        if not info.data.get("portal_upstream"):
+            return value.removesuffix("/")
+        if value:
+            raise ValueError("set either this or portal_upstream")
+        return PORTAL_PATH
 
     @field_validator("language")
     @classmethod
@@ -277,7 +302,12 @@ class Settings(BaseModel):
 
 
 def load_settings(
-    path: Path, *, listen: str | None = None, desk_folder: Path | None = None, portal_url: str = ""
+    path: Path,
+    *,
+    listen: str | None = None,
+    desk_folder: Path | None = None,
+    portal_url: str = "",
+    portal_upstream: str = "",
 ) -> Settings:
     """Read `web.toml`. Raises LocalError."""
     table = read_toml(path)
@@ -287,6 +317,8 @@ def load_settings(
         table["desk_folder"] = desk_folder
     if portal_url:
         table["portal_url"] = portal_url
+    if portal_upstream:
+        table["portal_upstream"] = portal_upstream
     for name in ("cluster", "certificate", "key", "logo", "desk_folder"):
         if isinstance(table.get(name), str):
             table[name] = path.parent / cast("str", table[name])

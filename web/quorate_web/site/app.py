@@ -1,5 +1,6 @@
 """The voters' ASGI application: its routes and middleware."""
 
+import asyncio
 from collections.abc import Callable, Collection
 
 from starlette.applications import Starlette
@@ -31,6 +32,7 @@ from quorate_web.site.views import (
     elections,
     login,
     meeting,
+    portal,
     receipt,
     results,
     site,
@@ -68,6 +70,7 @@ _ROUTES = [  # tried in this order
     Route("/certificate", results.site_certificate),
     *meeting.ROUTES,
     *TRUSTEE_PAGE,
+    Route(portal.PREFIX + "{page:path}", portal.portal, methods=["GET", "POST"]),
     Route("/about", site.about_page),
     Route("/small-print", small_print_page),
     Route("/alive", site.alive),
@@ -80,8 +83,8 @@ _ROUTES = [  # tried in this order
 ]
 _BALLOTS = frozenset({"/cast", "/meeting/cast", "/meeting/cast-all", "/sealed/cast"})
 """The paths that a busy server serves first."""
-_NEVER_QUEUED = ("/alive", "/ready", "/looks/", "/booth/")
-"""They cost little, and a busy server must not look dead."""
+_NEVER_QUEUED = ("/alive", "/ready", "/looks/", "/booth/", portal.PREFIX)
+"""They cost little, and a busy server must not look dead. The portal has slots of its own."""
 
 
 def make_app(
@@ -115,6 +118,7 @@ def make_app(
     )
     app.state.site = Site(settings, client, Renderer(settings))
     app.state.queue = queue
+    app.state.portal_slots = asyncio.Semaphore(portal.SLOTS)
     app.state.records = RecordCache(client)
     app.state.readiness = Readiness(client)
     return app

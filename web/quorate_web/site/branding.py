@@ -58,7 +58,8 @@ def _overridden(settings: Settings, organisation: Organisation, logo: Path | Non
         "colour": organisation.colour,
         "time_zone": organisation.time_zone,
         "logo": logo,
-        "sign_in": organisation.sign_in,
+        # Members sign in only at a portal that has a host name of its own.
+        "sign_in": "" if settings.portal_upstream else organisation.sign_in,
         # The language has a default, so it counts only once the officers have filled in the form.
         "language": organisation.language if organisation.name else "",
     }
@@ -122,7 +123,8 @@ async def follow_organisation(app: Starlette) -> None:
         return
     applied_version = None
     while True:
-        version = _version_of(folder / FILE_NAME)
+        # A new desk may make its store after this server has started.
+        version = (_version_of(folder / FILE_NAME), (folder / _STORE_FILE).exists())
         if version != applied_version:
             applied_version = version
             try:

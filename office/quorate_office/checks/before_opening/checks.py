@@ -111,6 +111,40 @@ def check_sign_in(provider: Provider, portal: str) -> Finding:
     return Finding(Verdict.PASSED, Message(text, code="check-sign-in-ok", name=provider.name))
 
 
+def check_portal(url: str) -> Finding:
+    """Test that the portal answers at the address that members get. `url` is "" if it is off."""
+    if not url:
+        text = (
+            "the portal is switched off, so members have neither “I cannot come” nor “Send my "
+            "link again”"
+        )
+        return Finding(Verdict.LIMITED, Message(text, code="check-portal-off"))
+    host = urlsplit(url).hostname or ""
+    if is_exempt(host):
+        return _skipped(host)
+    if not voting_site.portal_answers(url, TIMEOUT_S):
+        problem = (
+            f"{url} does not answer, so the links “I cannot come” and “Send my link again” lead "
+            "nowhere"
+        )
+        return failed(Message(problem, code="check-portal-silent", address=url))
+    text = f"the portal answers at {url}"
+    return Finding(Verdict.PASSED, Message(text, code="check-portal-ok", address=url))
+
+
+def with_portal_needs(finding: Finding, *, has_mail: bool, forbids_proxies: bool) -> Finding:
+    """Return the finding of `check_portal`, or what else the portal's pages need."""
+    if finding.verdict not in {Verdict.PASSED, Verdict.SKIPPED}:
+        return finding
+    if forbids_proxies:
+        text = "this meeting allows no proxies, so members have no link “I cannot come”"
+        return Finding(Verdict.LIMITED, Message(text, code="check-portal-no-proxies"))
+    if not has_mail:
+        text = "no mail account is connected, so members have no link “Send my link again”"
+        return Finding(Verdict.LIMITED, Message(text, code="check-portal-no-mail"))
+    return finding
+
+
 def check_backup(connect: Callable[[], Client]) -> Finding:
     """Test that a recent backup was verified on another machine."""
     with connect() as client:

@@ -11,6 +11,7 @@ class Topic(StrEnum):
     SITE = auto()
     MAIL = auto()
     SIGN_IN = auto()
+    PORTAL = auto()
     BACKUP = auto()
 
 
@@ -19,6 +20,8 @@ class Verdict(StrEnum):
 
     PASSED = auto()
     LAN_ONLY = auto()
+    LIMITED = auto()
+    """Nothing is broken, but members lack something that the officer can switch on."""
     SKIPPED = auto()
     FAILED = auto()
 

@@ -22,6 +22,7 @@ MAX_AGE_S: Mapping[Topic, float] = {
     Topic.SITE: 30,
     Topic.MAIL: 300,
     Topic.SIGN_IN: 60,
+    Topic.PORTAL: 30,
     Topic.BACKUP: 10,
 }
 """How long a finding is reused (rule 2)."""

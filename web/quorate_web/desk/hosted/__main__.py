@@ -26,6 +26,7 @@ from quorate_common.messages import message_of
 from quorate_common.process import prepare_process
 from quorate_office import sharing
 from quorate_office.accounts.address import (
+    PORTAL_PATH,
     check_apart,
     parse_origin,
     parse_portal_url,
@@ -37,7 +38,7 @@ from quorate_web.desk import jobs
 from quorate_web.desk.__main__ import load_officer_profile
 from quorate_web.desk.hosted.access import Access
 from quorate_web.desk.hosted.app import make_hosted_desk
-from quorate_web.desk.portal.app import close_portal, make_portal
+from quorate_web.desk.portal.app import close_portal, make_portal, make_site_portal
 from quorate_web.desk.state import WRITABLE, DeskSite
 from quorate_web.server.cluster import ClusterClient
 from quorate_web.server.cluster_watch import reload_profile
@@ -56,7 +57,7 @@ _THIS_MACHINE = ("127.0.0.0/8", "::1")
 class _Listener:
     """A site's public address, and the settings of the listener behind its proxy."""
 
-    origin: str
+    url: str
     settings: Settings
 
 
@@ -66,7 +67,7 @@ class _Options:
 
     desk: _Listener
     portal: _Listener | None
-    """The members' public pages, which the same process serves under another host name."""
+    """The members' public pages, which the same process serves on another listener."""
     site: str
     """The voting site's origin, or ""."""
     folder: Path
@@ -74,7 +75,12 @@ class _Options:
 
     @property
     def portal_url(self) -> str:
-        return self.portal.origin if self.portal else ""
+        return self.portal.url if self.portal else ""
+
+    @property
+    def portal_origin(self) -> str:
+        """The portal's origin, or "" unless it has one of its own."""
+        return "" if self.portal_url == self.site + PORTAL_PATH else self.portal_url
 
 
 def main(arguments: list[str] | None = None) -> int:
@@ -163,10 +169,10 @@ async def _serve(options: _Options) -> None:
             folder=options.folder,
             served_site=options.site,
             hosted=True,
-            portal_url=options.portal_url,
+            portal_url=options.portal_origin,
             connect=lambda: POOL.client(client.profile),
         )
-        app = make_hosted_desk(desk, options.desk.origin)
+        app = make_hosted_desk(desk, options.desk.url)
         access: Access = app.state.access
         portal = options.portal
         with (
@@ -177,15 +183,22 @@ async def _serve(options: _Options) -> None:
             with jobs.running(desk):
                 await _save_addresses(access, options)
                 await _print_addresses(access, options)
-                async with _background_tasks(desk, access):
+                async with _background_tasks(desk, access), _portal_app(desk) as portal_app:
                     servers = {desk_socket: make_server(app, settings)}
-                    portal_app: Starlette | None = None
                     if portal and portal_socket:
-                        portal_app = make_portal(desk, portal.origin)
                         servers[portal_socket] = make_server(portal_app, portal.settings)
                     await _serve_all(servers)
-                    if portal_app is not None:
-                        await close_portal(portal_app)
+
+
+@asynccontextmanager
+async def _portal_app(desk: DeskSite) -> AsyncGenerator[Starlette]:
+    """Yield the portal's application: for its own origin if it has one, or for the voting site."""
+    if not desk.portal_url:
+        yield make_site_portal(desk)
+        return
+    app = make_portal(desk, desk.portal_url)
+    yield app
+    await close_portal(app)
 
 
 @asynccontextmanager
@@ -231,7 +244,7 @@ async def _save_addresses(access: Access, options: _Options) -> None:
     """Save the public addresses with the accounts, where commands find them."""
 
     def set_addresses(accounts: Accounts) -> None:
-        accounts.public_url = options.desk.origin
+        accounts.public_url = options.desk.url
         accounts.site_url = options.site
         accounts.portal_url = options.portal_url
 
@@ -241,11 +254,11 @@ async def _save_addresses(access: Access, options: _Options) -> None:
 
 async def _print_addresses(access: Access, options: _Options) -> None:
     desk = options.desk
-    lines = [f"The desk at {desk.origin} listens on {desk.settings.listen}."]
-    document: dict[str, object] = {"url": desk.origin, "listen": desk.settings.listen}
+    lines = [f"The desk at {desk.url} listens on {desk.settings.listen}."]
+    document: dict[str, object] = {"url": desk.url, "listen": desk.settings.listen}
     if portal := options.portal:
-        lines.append(f"The portal at {portal.origin} listens on {portal.settings.listen}.")
-        document["portal"] = {"url": portal.origin, "listen": portal.settings.listen}
+        lines.append(f"The portal at {portal.url} listens on {portal.settings.listen}.")
+        document["portal"] = {"url": portal.url, "listen": portal.settings.listen}
     if await _lacks_officers(access):
         lines.append("No officer has a passkey for it yet: `quorate desk invite` prints a link.")
     text = json.dumps(document) if options.as_json else "\n".join(lines)

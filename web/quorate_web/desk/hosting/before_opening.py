@@ -13,12 +13,14 @@ from urllib.parse import parse_qsl
 
 from starlette.responses import Response
 
-from quorate_client import LocalError
+from quorate_client import LocalError, Meeting
+from quorate_common.address import is_local_url
 from quorate_office.checks.before_opening.checks import (
     check_backup,
     check_mail,
     check_sign_in,
     check_site,
+    with_portal_needs,
 )
 from quorate_office.checks.before_opening.findings import Finding, Topic
 from quorate_office.checks.before_opening.runs import DEADLINE_S, Probe, RunCache
@@ -27,6 +29,7 @@ from quorate_office.lan import lan_url
 from quorate_office.organisation.settings import load_password
 from quorate_office.sign_in import load_provider
 from quorate_web.desk.mail.mail_state import mailer_for, site_for
+from quorate_web.desk.mail.portal_state import portal_probe
 from quorate_web.desk.request import DeskContext, offline_page
 from quorate_web.desk.state import DeskSite
 from quorate_web.server.i18n import Text
@@ -56,6 +59,8 @@ class Card(NamedTuple):
     rows: Sequence[Row]
     page: str
     is_secret: bool
+    meeting: str
+    """The name of the meeting that is checked, or ""."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -67,13 +72,35 @@ class CheckPage(Page):
 
 
 async def check_before_opening(
-    ctx: DeskContext, groups: Sequence[str], page: str, *, is_secret: bool = False
+    ctx: DeskContext,
+    groups: Sequence[str],
+    page: str,
+    *,
+    is_secret: bool = False,
+    meeting: Meeting | None = None,
 ) -> Card | None:
     """Begin the check for a vote of these groups, and return its card. A practice has none."""
     if practice.is_practice(groups):
         return None
-    rows = await asyncio.to_thread(_run_tests, ctx.desk, GRACE_S, is_secret=is_secret)
-    return Card(rows, page, is_secret)
+    findings = await asyncio.to_thread(_run_tests, ctx.desk, GRACE_S, is_secret=is_secret)
+    is_election = bool(groups) and meeting is None
+    if is_election and is_local_url(site_for(ctx.desk, ctx.desk.organisation, ())):
+        del findings[Topic.PORTAL]  # members cannot reach the voting site yet, and that comes first
+    forbids_proxies = meeting is not None and not meeting.terms.max_proxies
+    rows = [
+        _row(ctx.desk, topic, finding, forbids_proxies=forbids_proxies)
+        for topic, finding in findings.items()
+    ]
+    return Card(rows, page, is_secret, meeting.name if meeting else "")
+
+
+def _row(desk: DeskSite, topic: Topic, finding: Finding | None, *, forbids_proxies: bool) -> Row:
+    if finding is None:
+        return Row(topic, None, None)
+    if topic is Topic.PORTAL:
+        has_mail = desk.organisation.mail.is_set_up
+        finding = with_portal_needs(finding, has_mail=has_mail, forbids_proxies=forbids_proxies)
+    return Row(topic, finding, error_text(finding.message))
 
 
 @offline_page
@@ -104,17 +131,15 @@ def _return_to(page: str) -> Response:
     return response
 
 
-def _run_tests(desk: DeskSite, wait_s: float, *, is_secret: bool, again: bool = False) -> list[Row]:
+def _run_tests(
+    desk: DeskSite, wait_s: float, *, is_secret: bool, again: bool = False
+) -> dict[Topic, Finding | None]:
+    """Return each test's finding, or None if it still runs after `wait_s`."""
     cache = desk.state.of(RunCache)
     probes = _choose_probes(desk, is_secret=is_secret)
     # All are started before the first is awaited, so that they run side by side.
     runs = {topic: cache.start(topic, probe, again=again) for topic, probe in probes.items()}
-    rows: list[Row] = []
-    for topic, run in runs.items():
-        finding = run.finding(wait_s)
-        text = None if finding is None else error_text(finding.message)
-        rows.append(Row(topic, finding, text))
-    return rows
+    return {topic: run.finding(wait_s) for topic, run in runs.items()}
 
 
 def _choose_probes(desk: DeskSite, *, is_secret: bool) -> Mapping[Topic, Probe]:
@@ -131,6 +156,7 @@ def _choose_probes(desk: DeskSite, *, is_secret: bool) -> Mapping[Topic, Probe]:
     if account.is_set_up or not provider:  # members who sign in need no mail
         mail_settings = (account, _mail_login_hash(desk))
         probes[Topic.MAIL] = Probe(mail_settings, lambda: check_mail(mailer_for(desk)))
+    probes[Topic.PORTAL] = portal_probe(desk)
     probes[Topic.BACKUP] = Probe((), partial(check_backup, desk.connect))
     return probes
 

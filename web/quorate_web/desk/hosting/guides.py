@@ -1,5 +1,6 @@
-"""The pages that say how to host the voting site and copy backups, for this installation."""
+"""The pages that say how to host the voting site, the portal and backups, for this installation."""
 
+import asyncio
 import os
 import shlex
 import sys
@@ -9,8 +10,10 @@ from pathlib import Path
 from starlette.responses import Response
 
 from quorate_common.address import is_local_url
+from quorate_office.accounts.address import PORTAL_PATH
 from quorate_operations import packaged
 from quorate_web.desk.mail.mail_state import site_for
+from quorate_web.desk.mail.portal_state import portal_for
 from quorate_web.desk.request import DeskContext, offline_page
 from quorate_web.desk.state import DeskSite
 from quorate_web.server.page import Page
@@ -42,6 +45,16 @@ class OffSiteBackupsPage(GuidePage):
     template = "desk/hosting/off_site_backups.html"
 
 
+@dataclass(frozen=True, kw_only=True)
+class PortalPage(GuidePage):
+    """How to switch the portal on, or make it answer."""
+
+    template = "desk/hosting/portal.html"
+    address: str
+    """The portal's address, or "" if it is switched off."""
+    is_on_site: bool
+
+
 @offline_page
 async def going_public(ctx: DeskContext) -> Response:
     """Explain how members can reach the voting site from their own devices."""
@@ -62,6 +75,20 @@ async def off_site_backups(ctx: DeskContext) -> Response:
         installation=installation_of(ctx.desk),
         program=quoted_program(),
         folder=shlex.quote(str(ctx.desk.folder)),
+    )
+    return ctx.render_page(page)
+
+
+@offline_page
+async def portal(ctx: DeskContext) -> Response:
+    """Explain how members get the portal."""
+    address = await asyncio.to_thread(portal_for, ctx.desk)
+    page = PortalPage(
+        installation=installation_of(ctx.desk),
+        program=quoted_program(),
+        folder=shlex.quote(str(ctx.desk.folder)),
+        address=address,
+        is_on_site=address.endswith(PORTAL_PATH),
     )
     return ctx.render_page(page)
 

@@ -9,4 +9,5 @@ ROUTES = [
     Route(before_opening.PATH, before_opening.submit, methods=["POST"]),
     Route("/going-public", guides.going_public),
     Route("/off-site-backups", guides.off_site_backups),
+    Route("/members-portal", guides.portal),
 ]

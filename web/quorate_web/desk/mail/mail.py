@@ -31,6 +31,7 @@ from quorate_web.desk.mail.mail_state import (
     subject_of,
     uses_lasting_codes,
 )
+from quorate_web.desk.mail.portal_state import PortalLack, portal_for, portal_lack
 from quorate_web.desk.paging import CURRENT, PAGE_SIZE, TablePage, fetch_page
 from quorate_web.desk.refusals import describe_error
 from quorate_web.desk.request import DeskContext, confirmed, desk_page
@@ -126,6 +127,7 @@ class WritePage(Page):
     words: Words
     problem: Text | None
     """Why the last run has stopped."""
+    portal_lack: PortalLack | None
     tested_address: str
     """Where a test has just been sent, or ""."""
     done: str
@@ -236,7 +238,7 @@ async def mail(ctx: DeskContext) -> Response:
     page = OverviewPage(
         account=ctx.desk.organisation.mail,
         offers_letters=has_current or await uses_lasting_codes(ctx),
-        portal_url=ctx.desk.portal_url,
+        portal_url=await asyncio.to_thread(portal_for, ctx.desk),
         usage=await asyncio.to_thread(usage, ctx.desk.folder),
         mailbox=await asyncio.to_thread(mailbox_warning, mailer_for(ctx.desk)),
         cards=[
@@ -284,12 +286,14 @@ async def _show(
         return redirect(
             "/settings/mail", election=name, opened=opened, language=ctx.chosen_language
         )
+    is_real_invitation = topic.kind == Kind.INVITATION and not topic.is_practice
     page = WritePage(
         topic=topic,
         mail_status=mail_status,
         plan=plan,
         words=await asyncio.to_thread(topic.mailer.words, name, topic.kind),
         problem=error_text(mail_status.problem) if mail_status.problem else None,
+        portal_lack=await portal_lack(ctx, topic.election) if is_real_invitation else None,
         tested_address=tested_address,
         done=ctx.query("done"),
         errors=errors,

@@ -122,7 +122,7 @@ async def chair(ctx: DeskContext) -> Response:
     if meeting.state == MeetingState.PLANNED:
         this_page = f"/meeting?{urlencode({'name': meeting.name})}"
         preflight = await check_before_opening(
-            ctx, terms.groups, this_page, is_secret=bool(terms.charter)
+            ctx, terms.groups, this_page, is_secret=bool(terms.charter), meeting=meeting
         )
         is_invited = await _is_invited(ctx, meeting)
 

@@ -1,5 +1,6 @@
 """Desk views of absent members' requests: their list, a paper form, and the pages to print."""
 
+import asyncio
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 
@@ -22,6 +23,7 @@ from quorate_office.meetings.request_overview import (
 from quorate_office.roll.directory import Directory
 from quorate_web.desk.documents import document_response
 from quorate_web.desk.fields import FieldError, FormError
+from quorate_web.desk.mail.portal_state import portal_for
 from quorate_web.desk.meetings.meeting_request import (
     MeetingFormPage,
     MeetingPage,
@@ -116,7 +118,7 @@ async def _show_list(ctx: DeskContext, errors: Sequence[FieldError] = ()) -> Res
         overview=overview,
         items_of=lambda request: form_items(meeting, request, ctx.gettext),
         can_mail=ctx.desk.organisation.mail.is_set_up,
-        has_portal=bool(ctx.desk.portal_url),
+        has_portal=bool(await asyncio.to_thread(portal_for, ctx.desk)),
     )
     return show_form(ctx, page)
 
@@ -139,7 +141,8 @@ async def blank_form(ctx: DeskContext) -> Response:
     """Show the form without a name, for printing."""
     about, _ = await ctx.desk.run(lambda client: election_from_cluster(client, meeting_name(ctx)))
     sender = ctx.desk.organisation
-    mailing = Mailing(sender.name, sender.contact, (), ballot=about, portal=ctx.desk.portal_url)
+    portal = await asyncio.to_thread(portal_for, ctx.desk)
+    mailing = Mailing(sender.name, sender.contact, (), ballot=about, portal=portal)
     return document_response(blank_proxy_form(mailing, sender.language).encode())
 
 

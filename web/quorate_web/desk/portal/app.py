@@ -1,12 +1,13 @@
 """The portal's ASGI application: its routes and middleware."""
 
-from functools import partial
+from collections.abc import Sequence
 
 from starlette.applications import Starlette
 from starlette.middleware import Middleware
 from starlette.routing import Route
 from starlette.types import ASGIApp, Receive, Scope, Send
 
+from quorate_office.accounts.address import PORTAL_PATH
 from quorate_office.sign_in.flow import CALLBACK_PATH, PAGE_PATH, START_PATH
 from quorate_web.desk.portal import absent, send_link, sign_in
 from quorate_web.desk.portal.request import colours, logo
@@ -25,55 +26,88 @@ MAX_BODY_BYTES = 2 << 10
 BODY_TIMEOUT_S = 5.0
 
 
-def _with_request_checks(app: ASGIApp, origin: str) -> ASGIApp:
-    """Return the application behind the checks of each request's origin and size."""
-    from_own_origin = partial(CsrfMiddleware, site_urls=(origin,), loopback_only=False, exact=True)
-    with_small_body = BodyLimitMiddleware(app, MAX_BODY_BYTES, BODY_TIMEOUT_S)
-    by_path: dict[str, ASGIApp] = {
-        "/proxy": from_own_origin(BodyLimitMiddleware(app)),  # it may be as large as a ballot
-        absent.INSTRUCTIONS_PATH: with_small_body,  # the voting site asks, from its own origin
-    }
-    default = from_own_origin(with_small_body)
-
-    async def dispatch(scope: Scope, receive: Receive, send: Send) -> None:
-        checked = by_path.get(scope.get("path", ""), default)
-        await checked(scope, receive, send)
-
-    return dispatch
-
-
 def make_portal(desk: DeskSite, origin: str) -> Starlette:
-    """Return the application of a portal that browsers reach at `origin`. Call `close_portal`."""
+    """Return the application of a portal that has its own `origin`. Call `close_portal`."""
+    routes = [
+        Route(PAGE_PATH, sign_in.offer),
+        Route(START_PATH, sign_in.start),
+        Route(CALLBACK_PATH, sign_in.callback),
+        Route(sign_in.OTHERS_PATH, sign_in.others),
+        Route("/looks/portal-code.js", StaticFilesApp()),
+        Route("/looks/colours.css", colours),
+        Route("/looks/logo", logo),
+        Route("/looks/icon.svg", StaticFilesApp()),
+        Route("/booth/style.css", StaticFilesApp()),
+    ]
+    middleware = [
+        Middleware(SecurityHeadersMiddleware, (), secure=origin.startswith("https:")),
+        Middleware(_with_origin_check, origin),
+    ]
+    app = _make_app(desk, "", routes, middleware)
+    app.state.sign_in = SignInService(desk, origin)
+    return app
+
+
+def make_site_portal(desk: DeskSite) -> Starlette:
+    """Return the application of a portal that browsers reach through the voting site.
+
+    The web server checks each request's origin, sets the security headers, and serves the files.
+    """
+    return _make_app(desk, PORTAL_PATH, (), ())
+
+
+def _make_app(
+    desk: DeskSite, root: str, routes: Sequence[Route], middleware: Sequence[Middleware]
+) -> Starlette:
+    """Return an application with the pages of every portal below the path `root`, and `routes`."""
     app = Starlette(
         routes=[
-            Route("/", send_link.form),
-            Route("/", send_link.ask, methods=["POST"]),
-            Route("/sent", send_link.sent),
-            Route(PAGE_PATH, sign_in.offer),
-            Route(START_PATH, sign_in.start),
-            Route(CALLBACK_PATH, sign_in.callback),
-            Route(sign_in.OTHERS_PATH, sign_in.others),
-            Route("/proxy", absent.entrance),
-            Route("/proxy", absent.form, methods=["POST"]),
-            Route(absent.INSTRUCTIONS_PATH, absent.instructions, methods=["POST"]),
-            Route("/looks/portal-code.js", StaticFilesApp()),
-            Route("/ready", alive),  # its pages say what does not work
-            Route("/looks/colours.css", colours),
-            Route("/looks/logo", logo),
-            Route("/looks/icon.svg", StaticFilesApp()),
-            Route("/booth/style.css", StaticFilesApp()),
+            Route(f"{root}/", send_link.form),
+            Route(f"{root}/", send_link.ask, methods=["POST"]),
+            Route(f"{root}/sent", send_link.sent),
+            Route(f"{root}/proxy", absent.entrance),
+            Route(f"{root}/proxy", absent.form, methods=["POST"]),
+            Route(f"{root}{absent.INSTRUCTIONS_PATH}", absent.instructions, methods=["POST"]),
+            Route(f"{root}/ready", alive),  # its pages say what does not work
+            *routes,
         ],
         middleware=[
             Middleware(AccessLogMiddleware),
-            Middleware(SecurityHeadersMiddleware, (), secure=origin.startswith("https:")),
+            *middleware,
             Middleware(ErrorMiddleware),
-            Middleware(_with_request_checks, origin),
+            Middleware(_with_body_limits, root),
         ],
     )
+    # Such a redirect names the Host header's server, which behind the voting site is not public.
+    app.router.redirect_slashes = not root
     app.state.site = desk
     app.state.settings = desk.settings
-    app.state.sign_in = SignInService(desk, origin)
+    app.state.root = root
     return app
+
+
+def _with_origin_check(app: ASGIApp, origin: str) -> ASGIApp:
+    """Return the application behind the check of each request's origin."""
+    checked = CsrfMiddleware(app, (origin,), loopback_only=False, exact=True)
+    # The voting site asks for instructions, from its own origin.
+    return _except_at(absent.INSTRUCTIONS_PATH, app, checked)
+
+
+def _with_body_limits(app: ASGIApp, root: str) -> ASGIApp:
+    """Return the application behind the limit on each request's size."""
+    with_small_body = BodyLimitMiddleware(app, MAX_BODY_BYTES, BODY_TIMEOUT_S)
+    # A proxy form may be as large as a ballot.
+    return _except_at(f"{root}/proxy", BodyLimitMiddleware(app), with_small_body)
+
+
+def _except_at(path: str, exception: ASGIApp, default: ASGIApp) -> ASGIApp:
+    """Return an application that is `default`, but `exception` at one path."""
+
+    async def dispatch(scope: Scope, receive: Receive, send: Send) -> None:
+        app = exception if scope.get("path") == path else default
+        await app(scope, receive, send)
+
+    return dispatch
 
 
 async def close_portal(app: Starlette) -> None:

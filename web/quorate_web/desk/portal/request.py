@@ -47,11 +47,16 @@ def current_site(request: Request) -> DeskSite:
 
 
 class Visit:
-    """One request to the portal. `client` is the network that limits count by."""
+    """One request to the portal.
+
+    `client` is the network that limits count by. `root` is the portal's path on the voting site,
+    or "" if it has a host name of its own.
+    """
 
     def __init__(self, request: Request) -> None:
         self.request = request
         self.desk = current_site(request)
+        self.root: str = request.app.state.root
         self.client = client_network(request.client.host[:100]) if request.client else ""
         query = request.query_params
         accepted = request.headers.get("accept-language", "")[:200]
@@ -64,7 +69,9 @@ class Visit:
         layout = {
             # The links to other languages append `language=…` to this.
             "again": f"{self.request.scope['path']}?",
-            "voting_site": self.desk.served_site,
+            "root": self.root,
+            # On the voting site, links stay at whichever of its addresses the member has used.
+            "voting_site": "" if self.root else self.desk.served_site,
             # A member comes once, so a file for the styles would only cost a request.
             "styles": renderer.inline_styles,
         }

@@ -111,7 +111,7 @@ async def ask(visit: Visit) -> Response:
     if answer != Answer.TAKEN:
         return _form(visit, 429, _LIMITS[answer], typed)
     await asyncio.sleep(confirm_at - time.monotonic())
-    return redirect("/sent", language=visit.language)
+    return redirect(f"{visit.root}/sent", language=visit.language)
 
 
 @portal_page

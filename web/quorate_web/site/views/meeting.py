@@ -151,8 +151,9 @@ async def _show(
         asked_for={"name": meeting_name(ctx)},
     )
     response = ctx.render_page(whole_page, status)
-    if portal := ctx.site.settings.portal_url:  # which has the holders' instructions
-        policy = content_security_policy([*ctx.site.settings.urls, portal])
+    settings = ctx.site.settings
+    if settings.portal_url and not settings.portal_upstream:  # it has the holders' instructions
+        policy = content_security_policy([*settings.urls, settings.portal_url])
         response.headers["Content-Security-Policy"] = policy
     if ctx.session == session:
         ctx.store_session(response, extend_session(session, member), storage_key(ctx))

@@ -1,0 +1,145 @@
+"""Passes requests below `/portal/` on to the portal, which runs in the desk's process.
+
+The portal then needs no host name and no line in a proxy. But its pages share the origin of the
+booth, whose secrets the desk must not reach.
+
+Rule 1. No cookie passes in either direction, and no other header than those named here.
+Rule 2. The portal can serve no script. Its pages may run only `_SCRIPT`, which this server serves.
+Rule 3. A desk that hangs delays no ballot: these requests wait for slots of their own.
+"""
+
+import asyncio
+from contextlib import closing
+from typing import NamedTuple
+from urllib.parse import quote
+
+import h11
+from starlette.datastructures import Headers
+from starlette.requests import Request
+from starlette.responses import Response
+
+from quorate_common.address import parse_address
+from quorate_common.logs import once_a_minute
+from quorate_office.accounts.address import PORTAL_PATH
+from quorate_web.server.i18n import lazy
+from quorate_web.server.request import RequestContext
+
+PREFIX = f"{PORTAL_PATH}/"
+SLOTS = 32
+TIMEOUT_S = 20.0
+MAX_RESPONSE_BYTES = 8 << 20
+_CHUNK_BYTES = 64 << 10
+_SCRIPT = "/looks/portal-code.js"
+_REQUEST_HEADERS = (b"accept-language", b"content-type")
+_MEDIA_TYPES = frozenset({"application/json", "text/html", "text/plain"})
+"""Browsers run none of these as a script, because every response says `nosniff`."""
+_UNAVAILABLE = (
+    lazy("This page is not available at the moment"),
+    lazy("Reload it in a minute, or ask the election officers."),
+)
+_log = once_a_minute(__name__)
+
+
+class _Reply(NamedTuple):
+    """The portal's response, before the rules apply to it."""
+
+    status: int
+    headers: Headers
+    body: bytes
+
+
+async def portal(request: Request) -> Response:
+    """Respond with the portal's page, or say that it is not available."""
+    upstream: str = request.app.state.site.settings.portal_upstream
+    if not upstream:  # earlier invitations may still link here
+        return RequestContext(request, {}).show_message(*_UNAVAILABLE, status=404)
+    body = await request.body()
+    try:
+        async with asyncio.timeout(TIMEOUT_S), request.app.state.portal_slots:
+            reply = await _exchange(upstream, _request_head(request, len(body)), body)
+    except (OSError, h11.ProtocolError) as error:
+        # The error's text may quote the request.
+        _log.warning(f"the portal at {upstream} does not answer: {type(error).__name__}")
+        return RequestContext(request, {}).show_message(*_UNAVAILABLE, status=503)
+    return Response(reply.body, reply.status, _response_headers(request, reply))
+
+
+def _request_head(request: Request, body_bytes: int) -> h11.Request:
+    """Return the request line and the headers that the portal gets (rule 1)."""
+    target = quote(request.scope["path"]).encode()
+    if query := request.scope["query_string"]:
+        target += b"?" + query
+    headers = [(name, value) for name, value in request.headers.raw if name in _REQUEST_HEADERS]
+    headers += [
+        (b"connection", b"close"),
+        (b"content-length", str(body_bytes).encode()),
+        (b"host", b"localhost"),
+    ]
+    if request.client:  # the portal's limits count by it
+        headers.append((b"x-forwarded-for", request.client.host.encode()))
+    return h11.Request(method=request.method, target=target, headers=headers)
+
+
+async def _exchange(upstream: str, head: h11.Request, body: bytes) -> _Reply:
+    """Send one request on a connection of its own. Raises OSError and h11.ProtocolError."""
+    if upstream.startswith("/"):
+        reader, writer = await asyncio.open_unix_connection(upstream)
+    else:
+        reader, writer = await asyncio.open_connection(*parse_address(upstream))
+    with closing(writer):
+        connection = h11.Connection(h11.CLIENT)
+        for event in (head, h11.Data(body), h11.EndOfMessage()):
+            writer.write(connection.send(event) or b"")
+        return await _read_reply(connection, reader)
+
+
+async def _read_reply(connection: h11.Connection, reader: asyncio.StreamReader) -> _Reply:
+    status = 0
+    headers = Headers()
+    body = bytearray()
+    while len(body) <= MAX_RESPONSE_BYTES:
+        event = connection.next_event()
+        if event is h11.NEED_DATA:
+            connection.receive_data(await reader.read(_CHUNK_BYTES))
+        elif isinstance(event, h11.Response):
+            status = event.status_code
+            headers = Headers(raw=list(event.headers))
+        elif isinstance(event, h11.Data):
+            body += event.data
+        elif isinstance(event, h11.EndOfMessage):
+            return _Reply(status, headers, bytes(body))
+        else:
+            break
+    raise h11.RemoteProtocolError("the response is too long, or no page")
+
+
+def _response_headers(request: Request, reply: _Reply) -> dict[str, str]:
+    """Return the headers that the browser gets (rules 1 and 2)."""
+    media_type, _, _ = reply.headers.get("content-type", "").partition(";")
+    if media_type not in _MEDIA_TYPES:
+        media_type = "text/plain"
+    headers = {
+        "Content-Security-Policy": _policy(request),
+        "Content-Type": f"{media_type}; charset=utf-8",
+    }
+    location = reply.headers.get("location", "")
+    if location.startswith(PREFIX):
+        headers["Location"] = location
+    return headers
+
+
+def _policy(request: Request) -> str:
+    """Return the security policy of the portal's pages (rule 2)."""
+    # A proxy may send another Host header than the browser's, so the site's addresses count too.
+    hosts = (request.url.netloc, *request.app.state.site.settings.urls)
+    scripts = " ".join(f"{host}{_SCRIPT}" for host in hosts)
+    directives = (
+        "default-src 'none'",
+        f"script-src {scripts}",
+        "style-src 'unsafe-inline'",
+        "img-src 'self'",
+        "form-action 'self'",
+        "base-uri 'none'",
+        "frame-ancestors 'none'",
+    )
+    return "; ".join(directives)
