@@ -221,7 +221,8 @@ def test_invitations_lead_to_the_meeting_and_carry_its_fingerprint(run, cluster)
     account = f"--from vote@example.org --url {SITE} --zone UTC --rate 10000"
     with MailServer() as server:
         assert run.json(f"mail invite autumn {account} --smtp {server.url} --yes")["sent"] == 40
-        assert "only mail" in run(f"mail remind autumn {account} --smtp {server.url} --yes", 6)
+        refusal = run(f"mail extension autumn {account} --smtp {server.url} --yes", 6)
+        assert "no such mail" in refusal
     [mail] = server.to("m07@example.org")
     link = run(f"meeting link autumn m07@ --url {SITE}").strip()
     assert mail["Subject"] == "Invitation: General <meeting>"

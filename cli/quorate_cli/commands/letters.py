@@ -27,7 +27,7 @@ from quorate_cli.output.roll import print_skipped
 from quorate_client import LocalError
 from quorate_office.letters.mailing import FILES, LetterElection, election_from_file
 from quorate_office.letters.render import MAX_OWN_LINES, write_folder
-from quorate_office.mail import Words
+from quorate_office.mail import Kind, Words
 from quorate_office.mail.printing import (
     PAGES_FILE,
     TABLE_FILE,
@@ -48,6 +48,16 @@ class Paper(StrEnum):
 
     A4 = "a4"
     LETTER = "letter"
+
+
+class LetterKind(StrEnum):
+    """The kinds of mail that can also be a letter."""
+
+    INVITATION = Kind.INVITATION
+    CORRECTION = Kind.CORRECTION
+    REMINDER = Kind.REMINDER
+    RESULTS = Kind.RESULTS
+    CANCELLATION = Kind.CANCELLATION
 
 
 @with_settings
@@ -81,6 +91,10 @@ def letters(  # noqa: PLR0913 - what letters differ in
             "it, the letters have the lasting codes.",
         ),
     ] = None,
+    kind: Annotated[
+        LetterKind,
+        typer.Option("--kind", help="For a meeting: which letter, as in `quorate mail`."),
+    ] = LetterKind.INVITATION,
     only: Annotated[
         list[str] | None,
         typer.Option("--only", metavar="VOTER", help="Write only this voter's letter. Repeatable."),
@@ -155,6 +169,7 @@ def letters(  # noqa: PLR0913 - what letters differ in
         language=language or stored.language,
         paper=paper.value,
         zone=stored.zone if zone is None else ZoneInfo(zone),
+        kind=Kind(kind),
     )
     prepared = _prepare(settings, code_list, order)
     target = folder or codes.with_suffix("")
@@ -247,7 +262,9 @@ def _print_written(
     fingerprint = prepared.mailing.ballot.e if prepared.mailing.ballot else ""
     document = {"folder": str(target), "files": file_names, "letters": count, "e": fingerprint}
     amount = count_of(count, "letter")
-    lines = [f"written: {target}, {amount}; keep them secret, since anyone can vote with them"]
+    lines = [f"written: {target}, {amount}"]
+    if prepared.order.kind.has_code:
+        lines[0] += "; keep them secret, since anyone can vote with them"
     if fingerprint:
         lines.append(f"  fingerprint  {fingerprint}")
     lines.append(f"Open {file_names[0]} in a browser, and print it on one side of the paper")

@@ -47,7 +47,7 @@ _FAILURES = Search(category="failed", limit=10)
 
 app = typer.Typer(help="E-mail invitations, reminders and results to voters.")
 
-Election = Annotated[str, name_argument("ELECTION", "The election's name.")]
+Election = Annotated[str, name_argument("ELECTION", "The election's or meeting's name.")]
 Subject = Annotated[
     str | None,
     typer.Option("--subject", metavar="TEXT", help="Your own subject. It is remembered."),
@@ -103,9 +103,9 @@ _add_sending_command(
     Kind.INVITATION,
     """Send each voter their link and code.
 
-    For the registrar. ELECTION may also be a meeting. You can stop it at any time and run it again:
-    it writes only to voters who have not had the mail, or who have a new address or code. The
-    defaults of the options come from `quorate organisation set`.
+    For the registrar. You can stop it at any time and run it again: it writes only to voters who
+    have not had the mail, or who have a new address or code. The defaults of the options come from
+    `quorate organisation set`.
 
     Example: quorate mail invite board --codes letters.csv --smtp smtp://127.0.0.1:2525
     --from vote@example.org --url https://vote.example.org
@@ -117,7 +117,7 @@ _add_sending_command(
     f"""Remind those who have not voted, or everybody if the election does not tell.
 
     For the registrar. If the last reminder is unfinished or less than {REMINDER_GAP_S // 3600}
-    hours old, this continues it and writes to nobody twice.
+    hours old, this continues it and writes to nobody twice. A meeting reminds every member.
 
     Example: quorate mail remind board
     """,
@@ -135,12 +135,23 @@ _add_sending_command(
 _add_sending_command(
     "correction",
     Kind.CORRECTION,
-    """Tell the voters of withdrawals and of notices on the ballot, with their link and code.
+    """Tell the voters of changes to a ballot or a meeting, with their link and code.
 
-    For the registrar, until voting ends. Each voter gets it once, whether or not they have voted.
-    After another withdrawal or notice, run it again.
+    For the registrar, until voting ends. An election's mail has the withdrawals and notices, and
+    each voter gets it once. A meeting's mail has what has changed since each member was last told.
+    After another change, run it again.
 
     Example: quorate mail correction board
+    """,
+)
+_add_sending_command(
+    "cancellation",
+    Kind.CANCELLATION,
+    """Tell the invited members that a meeting does not take place.
+
+    For the registrar, after `quorate meeting delete`.
+
+    Example: quorate mail cancellation agm
     """,
 )
 _add_sending_command(
@@ -160,7 +171,7 @@ _add_sending_command(
     Kind.RESULTS,
     """Send the published result to the election's voters.
 
-    For the registrar.
+    For the registrar. A meeting must have ended. Its mail has the outcome of every item.
 
     Example: quorate mail results board
     """,
@@ -457,8 +468,11 @@ def _print_report(
         f"  {failure.state}: {failure.name} <{failure.address}>: {failure.reply}"
         for failure in failures
     ]
-    if (failures or counts[State.NO_ADDRESS]) and document["kind"] == Kind.INVITATION:
-        command = ("quorate", "letters", str(mailer.codes), "--election", name, "--not-mailed")
+    is_invitation = document["kind"] == Kind.INVITATION
+    if (failures or counts[State.NO_ADDRESS]) and (is_invitation or plan.audience.meeting):
+        command = ["quorate", "letters", str(mailer.codes), "--election", name, "--not-mailed"]
+        if not is_invitation:
+            command += ["--kind", str(document["kind"])]
         lines.append(f"Print letters for those without mail: {console.command_line(*command)}")
 
     result = {

@@ -39,7 +39,7 @@ def plan_lines(plan: Plan, kind: Kind) -> Iterator[str]:
         yield "  the voters get new codes first; their old mail and letters stop working"
     if sent := plan.counts[State.SENT]:
         yield f"  {count_of(sent, 'voter')} had it already"
-    if kind == Kind.REMINDER and plan.audience.voted is None:
+    if kind == Kind.REMINDER and plan.audience.voted is None and not plan.audience.meeting:
         yield "  everybody is reminded, since this election does not tell who has voted"
     elif plan.audience.voted:
         yield f"  left out, since they have voted: {plan.audience.voted:,}"

@@ -21,10 +21,16 @@ _MEETINGS = Message(
     "show today's names, or numbers",
     code="lost-meetings",
 )
+_MAILINGS = Message(
+    "some records of meetings' mailings could not be read; the minutes may lack them, and members "
+    "may not be told of a change; send the invitations of planned meetings again",
+    code="lost-mailings",
+)
 _LOST = {
     **dict.fromkeys(("mail_batches", "mail_deliveries", "mail_handovers"), _MAIL),
     **dict.fromkeys(("code_lists", "codes", "erased_numbers", "intents"), _CODES),
     **dict.fromkeys(("meetings", "meeting_names"), _MEETINGS),
+    **dict.fromkeys(("meeting_mailings", "meeting_editions"), _MAILINGS),
     "meeting_notes": Message(
         "the officers' names or the chair's notes in some minutes may be missing; enter them again",
         code="lost-notes",

@@ -29,6 +29,7 @@ from quorate_office.letters.mailing import election_or_meeting, under_way
 from quorate_office.mail.ledger import LEASE, TRANSIENT, BusyError
 from quorate_office.mail.link_requests import send_requested
 from quorate_office.mail.mailer import Mailer, Request, describe_reason
+from quorate_office.mail.meeting_mail import find_topic
 from quorate_office.mail.microsoft import keep_alive
 from quorate_office.mail.queue import Kind, MailQueue, new_token
 from quorate_office.mail.runs import Note, Runs
@@ -306,7 +307,7 @@ class BackgroundSender:
             return None
         try:
             with self._connect() as client:
-                groups = list(election_or_meeting(client, run.request.election).groups)
+                groups = list(find_topic(client, self._folder, run.request.election).groups)
                 mailer = self._mailer(groups)
                 if problem := self._missing_login(mailer, groups):
                     return _Result(is_over=False, problem=problem)

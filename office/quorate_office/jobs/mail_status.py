@@ -15,14 +15,14 @@ from quorate_client.models import count_ballot_changes
 from quorate_office.jobs.mail import BackgroundSender, Run
 from quorate_office.mail import Batch, Kind, Mailer, Plan, Progress, Request, State
 from quorate_office.mail.audience import digest_ballot_changes
-from quorate_office.mail.printed import count_letters
+from quorate_office.mail.printed import count_due_letters, count_letters
 from quorate_office.mail.queue import by_category
 from quorate_office.organisation.settings import Organisation
 from quorate_proto.v1.election_pb2 import Election
 
 _CURRENT = frozenset({ElectionState.OPEN, ElectionState.ANNOUNCED})
-_RECURRING_KINDS = frozenset({Kind.EXTENSION, Kind.RESTORE, Kind.CORRECTION})
-"""Each new end, restore or correction gets a new batch of these kinds."""
+_RECURRING_KINDS = frozenset({Kind.EXTENSION, Kind.RESTORE, Kind.CORRECTION, Kind.RESULTS})
+"""Each new end, restore, correction or result of a meeting gets a new batch of these kinds."""
 
 
 class MailState(NamedTuple):
@@ -120,6 +120,7 @@ class MailStatus:
         problem: why its last run has ended early, or an empty string.
         plan: what sending would do now. None during a run, and if there is an obstacle.
         obstacle: why nothing can be sent, such as that voting is over.
+        letters_due: how many members it has missed, who should get a letter instead.
     """
 
     request: Request
@@ -128,6 +129,7 @@ class MailStatus:
     problem: str
     plan: Plan | None
     obstacle: LocalError | None
+    letters_due: int = 0
 
     @property
     def latest_batch_id(self) -> int:
@@ -202,5 +204,22 @@ def read_mail_status(
         except LocalError as error:
             obstacle = error
     return MailStatus(
-        request=request, state=state, runs=runs, problem=problem, plan=plan, obstacle=obstacle
+        request=request,
+        state=state,
+        runs=runs,
+        problem=problem,
+        plan=plan,
+        obstacle=obstacle,
+        letters_due=_count_due_letters(mailer.folder, election, state, request.kind),
     )
+
+
+def _count_due_letters(folder: Path, election: Election, state: MailState, kind: Kind) -> int:
+    batch = state.latest(kind)
+    if kind == Kind.INVITATION:
+        return state.letters_due
+    if batch is None:
+        return 0
+    if election.meeting:
+        return count_due_letters(folder, election, batch)
+    return batch.counts[State.NO_ADDRESS] + batch.failed if kind == Kind.RESTORE else 0

@@ -26,10 +26,10 @@ class AgendaItem(NamedTuple):
 
         A title that only repeats or abbreviates the questions is not given twice.
         """
-        title = _one_line(self.draft.title)
+        title = one_line(self.draft.title)
         if not is_whole:
             return title
-        questions = " / ".join(_one_line(question.text) for question in self.draft.questions)
+        questions = " / ".join(one_line(question.text) for question in self.draft.questions)
         if questions.startswith(title.removesuffix("…")):
             return questions
         if title.endswith(questions):
@@ -40,11 +40,12 @@ class AgendaItem(NamedTuple):
         """Return a sentence for each question; none before the result."""
         if not self.publication:
             return []
-        question_sections = sections(self.publication, gettext, _one_line)
+        question_sections = sections(self.publication, gettext, one_line)
         return [section.verdict.headline for section in question_sections]
 
 
-def _one_line(text: str) -> str:
+def one_line(text: str) -> str:
+    """Return a text with single spaces for its line breaks, and no control characters."""
     return visible(" ".join(text.split()))
 
 

@@ -80,6 +80,7 @@ class LetterElection:
         notices: the notices on the ballot. Set only for a correction's mail, like the next two.
         withdrawn: the names of the candidates who have withdrawn.
         revote: whether voters may vote again.
+        has_ended: it is a meeting that has ended or is deleted, so its members no longer change.
     """
 
     name: str
@@ -102,6 +103,7 @@ class LetterElection:
     notices: tuple[str, ...] = ()
     withdrawn: tuple[str, ...] = ()
     revote: bool = False
+    has_ended: bool = False
 
     @classmethod
     def of_meeting(cls, name: str, terms: MeetingTerms) -> "LetterElection":
@@ -261,23 +263,28 @@ class Mailing:
             return f"{page}?e={ballot.e.replace('-', '')}"
         return self.page_url(SMALL_PRINT_PATH)
 
-    def page_url(self, path: str) -> str:
-        """Return the link to a page about the election, which opens without a login."""
+    def page_url(self, path: str, vote: str = "") -> str:
+        """Return the link to a page about the election or a meeting's vote. It needs no login."""
         page = f"{self.sites[0]}{path}"
         if self.ballot is None:
             return page
-        query = urlencode({"name": self.ballot.name}, quote_via=quote)
+        query = urlencode({"name": vote or self.ballot.name}, quote_via=quote)
         if not self.ballot.read_token:
             return f"{page}?{query}"
         return f"{page}?{query}#t={to_base64(self.ballot.read_token)}"
 
     def local(self, moment_us: int) -> datetime:
-        """Return a time in the mailing's zone, or in UTC if that would overflow."""
-        moment = from_microseconds(moment_us)
-        try:
-            return moment.astimezone(self.zone)
-        except OverflowError:
-            return moment
+        """Return a time in the mailing's zone."""
+        return local_time(moment_us, self.zone)
+
+
+def local_time(moment_us: int, zone: tzinfo | None) -> datetime:
+    """Return a time in a zone, or in UTC if that would overflow. None is this machine's zone."""
+    moment = from_microseconds(moment_us)
+    try:
+        return moment.astimezone(zone)
+    except OverflowError:
+        return moment
 
 
 def with_servers(mailing: Mailing) -> Mailing:
@@ -351,12 +358,7 @@ def election_from_cluster(client: Client, name: str) -> tuple[LetterElection, bo
     try:
         details = client.get_election_details(name)
     except NotFound as error:
-        meeting = _meeting_instead(client, name, error)
-        if meeting.state == MeetingState.ENDED:
-            problem = f"{name} has ended, so nobody is invited"
-            raise local_error(problem, code="meeting-over", name=name) from None
-        election = LetterElection.of_meeting(name, meeting.terms).with_read_token(client)
-        return replace(election, agenda=read_agenda(client, meeting)), True
+        return invitation_to(client, _meeting_instead(client, name, error)), True
     if details.election.state in _OVER:
         text = f"{name} is over, so no letters are needed"
         raise local_error(text, code="election-over", name=name)
@@ -377,6 +379,15 @@ def election_from_cluster(client: Client, name: str) -> tuple[LetterElection, bo
         restored_at_us=restore.restore_time.ToMicroseconds(),
     )
     return election.with_read_token(client), is_trusted
+
+
+def invitation_to(client: Client, meeting: Meeting) -> LetterElection:
+    """Describe a meeting with its agenda. Raises LocalError if it has ended."""
+    if meeting.state == MeetingState.ENDED:
+        problem = f"{meeting.name} has ended, so nobody is invited"
+        raise local_error(problem, code="meeting-over", name=meeting.name)
+    election = LetterElection.of_meeting(meeting.name, meeting.terms).with_read_token(client)
+    return replace(election, agenda=read_agenda(client, meeting))
 
 
 def is_set_up_in(folder: Path, election: LetterElection) -> bool:

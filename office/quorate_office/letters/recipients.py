@@ -15,6 +15,7 @@ from quorate_office.roll.credentials import CodeList, Letter
 from quorate_office.roll.directory import Directory
 from quorate_office.roll.languages import language_of
 from quorate_office.roll.roll_copy import PAGE_SIZE, trait_hashes
+from quorate_office.store.database import Store
 
 # ruff: noqa: S608 - only constants are put into statements
 
@@ -80,7 +81,7 @@ class AddressBook:
 
     def excluded(self, only: Only = None) -> frozenset[str]:
         """Return the login ids that the election refuses despite their group."""
-        if self._election is None:
+        if self._election is None or self._election.has_ended:
             return frozenset()
         numbers = self._roll_numbers(only)
         if numbers is None:
@@ -151,6 +152,15 @@ def address_hash(address: str) -> int | None:
     """Return the key by which the store's copy of the roll finds an address."""
     _, email_hash, *_ = trait_hashes("", address, "", "")
     return email_hash
+
+
+def printed_numbers(store: Store, election: str, identity: str) -> set[int]:
+    """Return the roll numbers of those who have a printed invitation; see `mail.printed`."""
+    sql = "SELECT text FROM mail_words WHERE (election, subject) = (?, ?) AND kind LIKE 'printed-%'"
+    numbers: set[int] = set()
+    for (text,) in store.query(sql, (election, identity)):
+        numbers.update(int(word) for word in text.split() if word.isdecimal())
+    return numbers
 
 
 def _rows(only: Only) -> str:

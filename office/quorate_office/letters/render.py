@@ -17,6 +17,7 @@ from quorate_client.files.io import write_error
 from quorate_common.files.writing import atomic_write, folder_entries, sync_folder
 from quorate_counting.shares import WeightUnit
 from quorate_office.letters.mailing import PAPERS, Mailing
+from quorate_office.letters.news import News, NewsWriter
 from quorate_office.letters.proxy_form import proxy_form
 from quorate_office.letters.wording import Wording
 from quorate_office.print_templates import print_template
@@ -28,33 +29,43 @@ from quorate_proto.signing.codes import format_code
 MAX_OWN_LINES = 10
 """A sheet has room for so many lines of the organisation's own words, notes and agenda."""
 _LINE_CHARACTERS = 75
+_WITH_AGENDA = frozenset({"invitation", "reminder"})
+_WITH_PROXY_FORM = frozenset({"invitation", "correction"})
 _SERVER_CODES = 2
 """A sheet has QR codes for so many servers. While one server is dead, one of them works."""
 
 
-def write_pages(
+def write_pages(  # noqa: PLR0913 - what letters differ in
     mailing: Mailing,
     letters: Iterable[Letter],
     *,
     language: str = "en",
     paper: str = "a4",
     own: Mapping[str, str] | None = None,
+    kind: str = "invitation",
+    news: News | None = None,
 ) -> Iterator[str]:
     """Yield the HTML in chunks, with a sheet and any proxy form for each voter.
 
-    `own` has the voters' own languages by login id. The others get `language`.
+    `own` has the voters' own languages by login id. The others get `language`. Only a meeting has
+    `news` and other kinds of letter. News is never shortened, so it may take further sheets.
     """
     own_languages = own or {}
     wordings = {tag: Wording(tag) for tag in {language, *own_languages.values()}}
-    common = {tag: _common_fields(mailing, wording) for tag, wording in wordings.items()}
+    common = {tag: _common_fields(mailing, wording, kind) for tag, wording in wordings.items()}
+    news_writers = {tag: NewsWriter(news, mailing, tag) for tag in wordings}
 
     def sheet(letter: Letter) -> dict[str, object]:
         tag = own_languages.get(letter.name, language)
+        passages = news_writers[tag].passages(letter.name)
+        has_form = kind in _WITH_PROXY_FORM
         return {
             **common[tag],
             **_personal_fields(mailing, wordings[tag], letter),
             "language": tag,
-            "form": proxy_form(mailing, tag, letter.display_name),
+            "preface": news_writers[tag].preface(kind, passages),
+            "passages": passages,
+            "form": proxy_form(mailing, tag, letter.display_name) if has_form else "",
         }
 
     return print_template("letters/letter.html", language).generate(
@@ -90,7 +101,7 @@ def has_room_for_words(mailing: Mailing, wording: Wording) -> bool:
     return fits_letter(_join_lines(" ".join(wording.loss(mailing)), text))
 
 
-def _common_fields(mailing: Mailing, wording: Wording) -> dict[str, object]:
+def _common_fields(mailing: Mailing, wording: Wording, kind: str) -> dict[str, object]:
     """Return the template variables that all letters of one language share."""
     ballot = mailing.ballot
     title: str = wording("letter.invitation")
@@ -98,6 +109,9 @@ def _common_fields(mailing: Mailing, wording: Wording) -> dict[str, object]:
     if ballot is not None:
         title = ballot.title or ballot.name
         opening = wording("meeting.text" if ballot.meeting else "mail.invitation.text", title=title)
+        if kind != "invitation":
+            opening = wording(f"meeting.{kind}.text", title=title)
+            title = wording.standard(ballot, kind, "subject", title)
     words, _ = wording.reworded(mailing.text)
     own_words = words if has_room_for_words(mailing, wording) else ""
     pages = mailing.pages
@@ -106,14 +120,21 @@ def _common_fields(mailing: Mailing, wording: Wording) -> dict[str, object]:
         "title": title,
         "text": wording,
         "own_words": own_words,
-        "notes": _notes(mailing, wording, own_words),
+        "notes": _notes(mailing, wording, own_words) if kind in _WITH_AGENDA else "",
         "opening": opening,
-        "when": wording.period(mailing),
+        "when": _when(mailing, wording, kind),
+        "has_ended": ballot is not None and ballot.has_ended,
         "scan": wording("letter.scan" if len(pages) == 1 else "letter.scan_several"),
         "pages": pages,
         "help": wording("letter.ask", contact=mailing.contact) if mailing.contact else "",
         "small_print": mailing.small_print_url,
     }
+
+
+def _when(mailing: Mailing, wording: Wording, kind: str) -> str:
+    if kind == "results":
+        return ""
+    return wording.cancelled(mailing) if kind == "cancellation" else wording.period(mailing)
 
 
 def _notes(mailing: Mailing, wording: Wording, own_words: str) -> str:
@@ -167,7 +188,7 @@ COLUMNS = (
     "display_name",
     "small_print",
 )
-"""The table's columns. `share`, `language` and `server_links` follow where they apply."""
+"""The table's columns. `share`, `language`, `server_links` and `news` follow where they apply."""
 _BOM = "\ufeff"  # by which spreadsheets know UTF-8
 
 
@@ -176,10 +197,12 @@ def write_table(
     letters: Iterable[Letter],
     list_unit: str = "",
     languages: Mapping[str, str] | None = None,
+    news: Mapping[str, str] | None = None,
 ) -> Iterator[str]:
     """Yield CSV rows. The `link` column contains the code, and is suitable for a QR code.
 
-    Letters without an election have their shares in `list_unit`. `languages` are by login id.
+    Letters without an election have their shares in `list_unit`. `languages` and the texts of
+    `news` are by login id.
     """
     unit = _share_unit(mailing, list_unit)
     columns = list(COLUMNS)
@@ -189,6 +212,8 @@ def write_table(
         columns.append("language")
     if mailing.servers:
         columns.append("server_links")
+    if news:
+        columns.append("news")
     yield _BOM + _csv_row(columns)
 
     common_cells = _common_cells(mailing)
@@ -206,6 +231,7 @@ def write_table(
             "share": unit.format(letter.weight) if unit else "",
             "language": languages[letter.name] if languages else "",
             "server_links": " ".join(mailing.server_links(letter).values()),
+            "news": news.get(letter.name, "") if news else "",
         }
         yield _csv_row(escape_formulas([cells[column] for column in columns]))
 

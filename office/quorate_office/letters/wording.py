@@ -83,6 +83,42 @@ TEXTS: Mapping[str, str] = {
     "meeting.proxy": "If you cannot come, somebody can vote for you. Ask us for a proxy form.",
     "meeting.open": "Open the meeting",
     "meeting.fingerprint": "Meeting fingerprint",
+    # A meeting's later mailings. Their keys have the kind of mail.
+    "meeting.correction.subject": "Changes to the meeting: {title}",
+    "meeting.correction.text": "The meeting “{title}” has changed since we last wrote to you.",
+    "meeting.reminder.subject": "Reminder: {title}",
+    "meeting.reminder.text": "We would like to remind you of the meeting “{title}”.",
+    "meeting.results.subject": "Results: {title}",
+    "meeting.results.text": "The meeting “{title}” has ended. These are its results.",
+    "meeting.cancellation.subject": "Cancelled: {title}",
+    "meeting.cancellation.text": "The meeting “{title}” is cancelled.",
+    "meeting.cancelled": "It will not take place on {starts}.",
+    "meeting.changed": "Please note these changes since we last wrote to you.",
+    "meeting.without_vote": "Item without a vote",
+    "change.before": "Before: {text}",
+    "change.now": "Now: {text}",
+    "change.title": "Title",
+    "change.time": "Date and time",
+    "change.notes": "Place and notes",
+    "change.rules": "Rules of the meeting",
+    "change.anywhere": "You can check in from anywhere, with your link.",
+    "change.at_door": "You can check in only at the door.",
+    "change.item": "Item {number}",
+    "change.added": "New on the agenda: item {number}",
+    "change.removed": "No longer on the agenda",
+    "change.wording": "Item {number}: wording",
+    "change.choices": "Item {number}: candidates or options",
+    "change.item_rules": "Item {number}: rules of the vote",
+    "change.open_vote": "Vote, not secret",
+    "change.seats": "Seats: {seats}",
+    "change.marks": "Choices on a ballot: {least} to {most}",
+    "change.order": "New order of the agenda",
+    "change.renumbered": "{item} (was item {number})",
+    "lapsed.heading": "Please give your instructions again",
+    "lapsed.text": "These items have changed, so your instructions for them no longer hold:",
+    "lapsed.holder": "Without new ones, the person who votes for you decides.",
+    "lapsed.open": "Open your proxy form",
+    "lapsed.paper": "To give them, send us a new proxy form.",
     # Mail to trustees, and to the officer who waits for them.
     "trustee.button": "Open your trustee page",
     "trustee.keep": (
@@ -413,6 +449,21 @@ class Wording:
                     subject = self.plain("repeat.subject", title=title)
                 return self.plain("repeat.text", title=title), subject
         return text, subject
+
+    def standard(self, ballot: LetterElection, kind: str, part: str, title: str) -> str:
+        """Return the "subject" or the "text" of a kind of mail, without markup."""
+        if ballot.meeting is None:
+            prefix = f"mail.{kind}"
+        else:
+            prefix = "meeting" if kind == "invitation" else f"meeting.{kind}"
+        return self.plain(f"{prefix}.{part}", title=title)
+
+    def cancelled(self, mailing: Mailing) -> str:
+        """Return when a meeting will not take place, without markup; "" if it had no time."""
+        if mailing.ballot is None or not mailing.ballot.opens_us:
+            return ""
+        starts = self._local_time(mailing, mailing.ballot.opens_us)
+        return self.plain("meeting.cancelled", starts=starts)
 
     def period(self, mailing: Mailing) -> str:
         """Return the sentence on when to vote, without markup."""

@@ -29,10 +29,12 @@ from quorate_office.letters.mailing import (
     election_or_meeting,
 )
 from quorate_office.letters.recipients import AddressBook, Only
+from quorate_office.mail.meeting_mail import MeetingMail, find_meeting_mail
 from quorate_office.mail.queue import Kind
 from quorate_office.publishing import fetch_publication
 from quorate_office.refusal import require_no_paper_awaited
-from quorate_office.roll.credentials import Letter
+from quorate_office.roll.credentials import CodeList, Letter
+from quorate_office.roll.directory import Directory
 from quorate_office.roll.roll_copy import in_pages
 from quorate_proto.signing.encoding import from_json
 from quorate_proto.v1.election_pb2 import Election
@@ -54,6 +56,7 @@ class Audience:
         on_paper: the login ids that are no longer asked to vote, because they are marked for paper.
         sealed: the secret ballot that `publication` is about.
         changes: what a correction reports, as `digest_ballot_changes` names it.
+        meeting: what a mail about a meeting says, and to whom it is limited.
     """
 
     election: LetterElection
@@ -67,12 +70,20 @@ class Audience:
     on_paper: frozenset[str] = frozenset()
     sealed: SealedElection | None = None
     changes: str = ""
+    meeting: MeetingMail | None = None
+
+    @property
+    def readers(self) -> frozenset[str] | None:
+        """The login ids that the mail is limited to, or None if it is for all voters."""
+        return self.meeting.readers if self.meeting else None
 
     def occasion(self, kind: Kind) -> str:
         """Return the `identity` of a new batch.
 
         Each new end, restore or correction gives another one, so that voters get another mail.
         """
+        if self.meeting:
+            return f"{self.identity} {self.meeting.occasion}".strip()
         events = {
             Kind.EXTENSION: self.election.ends_us,
             Kind.RESTORE: self.election.restored_at_us,
@@ -98,18 +109,33 @@ def identity_of(election: Election) -> str:
     return (election.sealed or election.definition_hash or sha256(ballot).digest()).hex()
 
 
-def find_subject(client: Client, name: str, kind: Kind, language: str) -> Audience:
+def find_subject(
+    client: Client, name: str, kind: Kind, language: str, codes: CodeList | None = None
+) -> Audience:
     """Return an audience without voters. Raises NotFound, and LocalError if it is not the time.
 
-    For a notice, `name` may also be a draft's, or the path of an election file.
+    For a notice, `name` may also be a draft's, or the path of an election file. The store of
+    `codes` knows what a meeting's members have been told.
     """
     if kind == Kind.NOTICE:
         return Audience(_planned_election(client, name), "", letters=(), skipped={}, only=())
+    if kind == Kind.CANCELLATION:
+        return _meeting_subject(Directory(client, codes), name, kind)
     election = election_or_meeting(client, name)
-    _check_meeting(election, kind)
+    if election.meeting:
+        require_whole_meeting(election)
+        if kind.has_code:
+            _check_open(election, kind)
+        return _meeting_subject(Directory(client, codes), name, kind)
     if kind == Kind.RESULTS:
         return _results_subject(client, name, election, language)
     return _voting_subject(client, name, election, kind)
+
+
+def _meeting_subject(directory: Directory, name: str, kind: Kind) -> Audience:
+    mail = find_meeting_mail(directory, name, kind)
+    identity = mail.news.edition.terms.meeting_id.hex()
+    return Audience(mail.election, identity, letters=(), skipped={}, only=(), meeting=mail)
 
 
 def _results_subject(client: Client, name: str, election: Election, language: str) -> Audience:
@@ -177,8 +203,10 @@ def who_has_voted(
 ) -> Collection[str] | None:
     """Return the login ids that get no reminder.
 
-    Returns None if the mail is no reminder, or officers may not know who has voted.
+    Returns None if the mail is no reminder of an election, or officers may not know who has voted.
     """
+    if subject.meeting:
+        return None
     may_know = subject.election.sealed is None or subject.election.officers_see_voters
     return book.voted(only) if kind == Kind.REMINDER and may_know else None
 
@@ -190,16 +218,20 @@ def with_voters(
     voted: Collection[str] | None,
 ) -> Audience:
     """Return the audience of those among `letters` who have not voted, online or on paper."""
+    if subject.readers is not None:
+        letters = [letter for letter in letters if letter.name in subject.readers]
     left_out = subject.on_paper.union(voted or ())
     remaining = [letter for letter in letters if letter.name not in left_out]
     voted_count = None if voted is None else len(letters) - len(remaining)
     return replace(subject, letters=remaining, skipped=skipped, voted=voted_count, only=None)
 
 
-def _check_meeting(subject: Election, kind: Kind) -> None:
-    """Raise LocalError for any mail about a meeting or its votes but the meeting's invitation."""
-    if subject.meeting and (subject.meeting != subject.name or kind != Kind.INVITATION):
-        problem = f"{subject.meeting} is a meeting, whose only mail is its invitation"
+def require_whole_meeting(subject: Election) -> None:
+    """Raise LocalError for one vote of a meeting, which has no mail of its own."""
+    if subject.meeting not in {"", subject.name}:
+        problem = (
+            f"this is a vote of the meeting {subject.meeting}; send the meeting's mail instead"
+        )
         raise local_error(problem, code="mail-meeting", name=subject.meeting)
 
 

@@ -13,13 +13,12 @@ import jinja2
 
 from quorate_common.messages import Message
 from quorate_counting.display import visible
-from quorate_counting.publishing.corrections import describe_corrections, describe_dispute
 from quorate_counting.publishing.publication import Publication
-from quorate_counting.publishing.sections import wording
-from quorate_counting.publishing.turnout import describe_counting
-from quorate_counting.publishing.verdict import announcement
 from quorate_office.i18n import translations
 from quorate_office.letters.mailing import LetterElection, Mailing
+from quorate_office.letters.meeting_changes import Passage
+from quorate_office.letters.news import News, NewsWriter
+from quorate_office.letters.outcomes import FOOTER_LINES, describe_election
 from quorate_office.letters.wording import Wording
 from quorate_office.mail.message import LOGO_ID, Mail, one_line
 from quorate_office.mail.queue import Kind
@@ -31,8 +30,6 @@ from quorate_proto.signing.codes import format_code
 MAX_SUBJECT_CHARS = 200
 MAX_TEXT_CHARS = 5000
 MAX_AGENDA_CHARS = 10_000
-_FOOTER_LINES = 2
-"""The first lines of `Publication.about_sealed`, the fingerprint and who held the keys."""
 _TEXT_AFTER_PERIOD = {
     Kind.NOTICE: "mail.notice.next",
     Kind.REMINDER: "mail.reminder.done",
@@ -72,6 +69,8 @@ class _Body:
     """The parts of one mail, in the order of its plain text. `mail.html` describes them."""
 
     paragraphs: Sequence[str]
+    passages: Sequence[Passage]
+    details: Sequence[str]
     button: _Link
     absent: _Link
     facts: Sequence[tuple[str, str]]
@@ -92,6 +91,7 @@ class Composer:
         language: one of `quorate_office.i18n.LANGUAGES`.
         publication: the result, for that kind of mail.
         logo: the organisation's logo, from `logo_part`.
+        news: a meeting's changes or results.
     """
 
     def __init__(  # noqa: PLR0913 - all that a mail is made of
@@ -103,6 +103,7 @@ class Composer:
         publication: Publication | None = None,
         *,
         logo: str = "",
+        news: News | None = None,
     ) -> None:
         if mailing.ballot is None:
             raise ValueError("mail is about one election")
@@ -115,31 +116,49 @@ class Composer:
         self._wording = Wording(language)
         self._text = cache(self._wording.plain)  # most texts are the same for every voter
         self._title = one_line(self._election.title or self._election.name)
+        self._news = NewsWriter(news, mailing, language)
 
-        key_prefix = "meeting" if self._election.meeting else f"mail.{kind}"
         text, subject = self._wording.reworded(words.text, words.subject)
-        self._subject = subject.strip() or self._text(f"{key_prefix}.subject", title=self._title)
-        self._opening = self._opening_paragraphs(text, f"{key_prefix}.text")
+        self._subject = subject.strip() or self._standard("subject")
+        own_paragraphs = [part.strip("\n") for part in text.split("\n\n") if part.strip()]
+        self._opening = own_paragraphs or [self._standard("text")]
+        if own_paragraphs and kind == Kind.CANCELLATION:  # nobody may miss that
+            self._opening.insert(0, self._standard("text"))
+        self._details = [paragraph for paragraph in self._detail_paragraphs() if paragraph]
 
-    def _opening_paragraphs(self, own_text: str, standard_key: str) -> list[str]:
-        """Return the paragraphs between the greeting and the button, the same for all voters."""
-        paragraphs = [part.strip("\n") for part in own_text.split("\n\n") if part.strip()]
-        if not paragraphs:
-            paragraphs.append(self._text(standard_key, title=self._title))
-        paragraphs += _corrections(self._election, self.language)
-        if self._publication is None:
-            paragraphs += self._period()
-        else:
-            paragraphs += _outcomes(self._publication, self.language)
+    def _standard(self, part: str) -> str:
+        return self._wording.standard(self._election, self._kind, part, self._title)
+
+    def _detail_paragraphs(self) -> list[str]:
+        """Return the paragraphs between the news and the button, the same for all voters."""
+        if self._publication:
+            return describe_election(self._publication, self.language)
+        if self._election.meeting:
+            return self._meeting_paragraphs()
+        return [*_corrections(self._election, self.language), *self._period()]
+
+    def _meeting_paragraphs(self) -> list[str]:
+        if self._kind == Kind.RESULTS:
+            return []
+        if self._kind == Kind.CANCELLATION:
+            return [self._wording.cancelled(self._mailing)]
+        period = self._wording.period(self._mailing)
+        if self._kind == Kind.CORRECTION:
+            return [period]
         notes = visible(self._election.notes, keep="\n\t")
         agenda = self._wording.agenda(
             self._election.agenda, fits=lambda text: len(text) <= MAX_AGENDA_CHARS
         )
-        paragraphs += [paragraph for paragraph in (notes, agenda) if paragraph]
-        return paragraphs
+        return [period, notes, agenda]
 
     def compose(
-        self, letter: Letter, address: str, *, addressee: str = "", is_requested: bool = False
+        self,
+        letter: Letter,
+        address: str,
+        *,
+        addressee: str = "",
+        is_requested: bool = False,
+        news_of: str = "",
     ) -> Mail:
         """Return one voter's mail.
 
@@ -148,6 +167,7 @@ class Composer:
             address: where the mail goes.
             addressee: a name that begins the subject, for members who share an address.
             is_requested: somebody has asked for the mail at the portal.
+            news_of: for a preview, the login id of the member whose news it shows.
         """
         subject = one_line(self._subject)
         if addressee:
@@ -158,8 +178,11 @@ class Composer:
         greeting = self._wording.plain("mail.greeting", name=one_line(letter.display_name))
         proxy_link = self._mailing.proxy_link(letter.code) if has_code else ""
         small_print_url = self._mailing.small_print_url if self._kind.has_code else ""
+        passages = self._news.passages(news_of or letter.name, proxy_link)
         body = _Body(
-            paragraphs=[greeting, *self._opening],
+            paragraphs=[greeting, *self._opening, *self._news.preface(self._kind, passages)],
+            passages=passages,
+            details=self._details,
             button=self._button(letter),
             absent=_Link(self._text("meeting.absent"), proxy_link),
             facts=[(self._text("letter.secret"), format_code(letter.code))] if has_code else [],
@@ -180,6 +203,8 @@ class Composer:
         servers = [self._text("mail.servers"), *body.server_links.values()]
         blocks = (
             *body.paragraphs,
+            *(f"{passage.text}\n{passage.link}".strip() for passage in body.passages),
+            *body.details,
             link_text(body.button),
             link_text(body.absent),
             "\n".join(f"{label}{colon} {value}" for label, value in body.facts),
@@ -199,6 +224,8 @@ class Composer:
             logo=LOGO_ID if self._logo else "",
             title=self._title,
             paragraphs=body.paragraphs,
+            passages=body.passages,
+            details=body.details,
             button=body.button.label,
             link=body.button.url,
             absent=body.absent if body.absent.url else None,
@@ -226,15 +253,15 @@ class Composer:
         return [period]
 
     def _button(self, letter: Letter) -> _Link:
-        """Return the mail's main link. A notice has none."""
+        """Return the mail's main link. A notice has none, and a meeting's results have one each."""
         if self._kind.has_code:
             label = "meeting.open" if self._election.meeting else "mail.vote"
             return _Link(self._text(label), self._mailing.link(letter))
-        if self._kind != Kind.RESULTS:
+        if self._publication is None:
             return _Link("", "")
         page = self._mailing.page_url("result")
         publication = self._publication
-        if publication and publication.about_sealed and publication.definition_hash and letter.code:
+        if publication.about_sealed and publication.definition_hash and letter.code:
             election_hash = bytes.fromhex(publication.definition_hash)
             url = checking_link(page, letter.code, election_hash)
             return _Link(self._text("mail.results.check"), url)
@@ -261,7 +288,7 @@ class Composer:
         """Return the lines at the mail's foot, for voters who check."""
         if not self._kind.has_code:
             about_sealed = self._publication.about_sealed if self._publication else ()
-            return [one_line(line) for line in about_sealed[:_FOOTER_LINES]]
+            return [one_line(line) for line in about_sealed[:FOOTER_LINES]]
         return self._wording.reference(self._election, letter)
 
 
@@ -271,27 +298,6 @@ def _corrections(election: LetterElection, language: str) -> Iterator[str]:
         yield gettext("%(name)s has withdrawn and cannot be chosen.") % {"name": one_line(name)}
     for text in election.notices:
         yield gettext("Notice on the ballot: “{text}”").format(text=one_line(text))
-
-
-def _outcomes(publication: Publication, language: str) -> Sequence[str]:
-    """Return each question with its outcome, and what else is published with the result."""
-    gettext = translations(language).gettext
-
-    paragraphs: list[str] = []
-    for question, result in publication.counted:
-        question_text = "\n".join(one_line(line) for line in question.text.splitlines())
-        outcome = announcement(wording(publication, question, result, gettext, one_line))
-        dispute = describe_dispute(publication, question, result, gettext)
-        paragraphs.append(f"{question_text}\n{outcome}\n{dispute}".strip())
-
-    remarks = (
-        *publication.about_sealed[_FOOTER_LINES:],
-        *describe_counting(publication, gettext),
-        *describe_corrections(publication, gettext, name=str),
-    )
-    if last_paragraph := "\n".join(one_line(remark) for remark in remarks):
-        paragraphs.append(last_paragraph)
-    return paragraphs
 
 
 @cache

@@ -14,7 +14,7 @@ from quorate_office.store.schema.mail import CATEGORIES
 
 
 class Kind(StrEnum):
-    """What a mail is for. Notices and results contain no code."""
+    """What a mail is for. Notices, results and cancellations contain no code."""
 
     NOTICE = "notice"
     INVITATION = "invitation"
@@ -25,12 +25,14 @@ class Kind(StrEnum):
     RESTORE = "restore"
     """It says that a restore has lost ballots, and how to vote again."""
     CORRECTION = "correction"
-    """It has the withdrawals and the notices on the ballot."""
+    """It has the withdrawals and the notices on the ballot, or the changes to a meeting."""
+    CANCELLATION = "cancellation"
+    """It says that a meeting does not take place."""
 
     @property
     def has_code(self) -> bool:
         """Whether the mail lets its reader vote."""
-        return self not in {Kind.NOTICE, Kind.RESULTS}
+        return self not in {Kind.NOTICE, Kind.RESULTS, Kind.CANCELLATION}
 
 
 class State(StrEnum):

@@ -48,7 +48,7 @@ def address_book(client: Client, codes: CodeList, election: LetterElection | Non
     electorate = Electorate.of(client, codes, election.name)
     if electorate is None:
         raise LocalError(f"{election.name}: its list of voters is deleted, so nobody is written to")
-    if electorate.is_meeting:
+    if electorate.is_meeting and not election.has_ended:
         electorate.sync()
     replace_misdirected(client, codes, [electorate])
     return _ElectorateBook(client, codes, election, electorate)

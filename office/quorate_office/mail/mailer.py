@@ -12,8 +12,8 @@ result that later searches only update (see `marks`).
 
 import time
 from collections import Counter
-from collections.abc import Callable, Collection, Iterator
-from contextlib import closing, suppress
+from collections.abc import Callable, Collection, Generator, Iterator, Sequence
+from contextlib import closing, contextmanager, suppress
 from dataclasses import replace
 from functools import cache, partial
 from threading import Event
@@ -173,7 +173,8 @@ class Mailer(Carrier, Reminders, Tracking):
         if publication and subject.sealed:
             about_sealed = tuple(describe_sealed(subject.sealed, language))
             publication = replace(publication, about_sealed=about_sealed)
-        return Composer(mailing, kind, words, language, publication, logo=logo)
+        news = subject.meeting.news if subject.meeting else None
+        return Composer(mailing, kind, words, language, publication, logo=logo, news=news)
 
     def check_account(self, plan: Plan) -> None:
         """Raise LocalError if the plan needs a mail account, and none is set up."""
@@ -288,7 +289,8 @@ class Mailer(Carrier, Reminders, Tracking):
     def _subject(self, client: Client, request: Request) -> _Voters:
         """Return a request's audience without voters, and the book to find them in."""
         codes = self._code_list()
-        subject = find_subject(client, request.election, request.kind, self.organisation.language)
+        language = self.organisation.language
+        subject = find_subject(client, request.election, request.kind, language, codes)
         if not subject.is_verified:
             subject = replace(subject, is_verified=is_set_up_in(self._folder, subject.election))
         return _Voters(subject, address_book(client, codes, subject.election))
@@ -371,7 +373,7 @@ class Mailer(Carrier, Reminders, Tracking):
             deliveries=deliveries,
             pending=pending,
             estimate_s=estimate_s(account, handovers, to_send, now),
-            preview=composer.compose(sample_voter, ""),
+            preview=composer.compose(sample_voter, "", news_of=_typical_reader(audience, pending)),
             composer=composer,
             renews_codes=request.fresh_codes and planner.batch is None and kind in _RENEWING_KINDS,
             lacks_invitation=kind == Kind.REMINDER and not has_invitation,
@@ -399,14 +401,15 @@ class Mailer(Carrier, Reminders, Tracking):
             ledger = Ledger(queue, is_shared=is_shared)
             if is_shared and not plan.is_practice:
                 ledger = ClaimingLedger(queue, run, loop.wait, account.daily_limit)
-            ending = loop.run(
-                ledger,
-                plan.pending,
-                write=write,
-                pacer=Pacer(account, queue.handovers(time.time(), account.daily_limit or 1)),
-                until=time.time() + REPLAN_S,
-                already_sent=queue.counts(saved_batch)[State.SENT],
-            )
+            with _recording(queue, request.kind, plan, saved_batch):
+                ending = loop.run(
+                    ledger,
+                    plan.pending,
+                    write=write,
+                    pacer=Pacer(account, queue.handovers(time.time(), account.daily_limit or 1)),
+                    until=time.time() + REPLAN_S,
+                    already_sent=queue.counts(saved_batch)[State.SENT],
+                )
             return ending, saved_batch
 
     def _mail_writer(
@@ -440,6 +443,8 @@ class Mailer(Carrier, Reminders, Tracking):
         now = time.time()
         runs = Runs(queue.store)
         queue.recover(now)
+        if audience.meeting:
+            audience.meeting.mailings(queue.store).settle()
         note = runs.find(run)
         if run and note is None:
             raise PausedError
@@ -466,6 +471,35 @@ class Mailer(Carrier, Reminders, Tracking):
             also=begin,
         )
         return plan, saved_batch
+
+
+@contextmanager
+def _recording(queue: MailQueue, kind: Kind, plan: Plan, batch: int) -> Generator[None]:
+    """Record in a meeting's `Mailings` whom the block mails. It does nothing for an election."""
+    meeting = plan.audience.meeting
+    if meeting is None or not plan.pending:
+        yield
+        return
+    mailings = meeting.mailings(queue.store)
+    logins = {delivery.voter for delivery in plan.pending}
+    numbers = [letter.number for letter in plan.audience.letters if letter.name in logins]
+
+    def begin() -> None:
+        with queue.store.transaction():
+            meeting.keep_edition(queue.store)
+            mailings.begin_round(kind, meeting.digest, batch, numbers)
+
+    sharing.retrying(begin)
+    yield
+    with suppress(*TRANSIENT):  # the next round does it
+        sharing.retrying(mailings.settle)
+
+
+def _typical_reader(audience: Audience, pending: Sequence[Delivery]) -> str:
+    """Return the login id of a member whose news the preview shows, or ""."""
+    outdated = audience.meeting.news.outdated if audience.meeting else {}
+    waiting = [delivery.voter for delivery in pending if delivery.voter in outdated]
+    return next(iter(waiting or outdated), "")
 
 
 def _resume_time(ending: Ending | None, progress: Progress, long_pauses: Iterator[int]) -> float:

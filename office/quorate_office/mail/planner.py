@@ -32,8 +32,8 @@ class Request:
     """One kind of mail about one election.
 
     Attributes:
-        election: its name. For an invitation also a meeting's name. For a notice also a draft's
-            name, or the path of an election file.
+        election: its name, or a meeting's. For a notice also a draft's name, or the path of an
+            election file.
         kind: what the mail is for.
         again: begin a new batch, although everybody has had this mail lately.
         resend: the login ids of voters who get the mail once more. Nobody else gets any.
@@ -189,6 +189,11 @@ class Planner:
         """Return the few voters whom `compare` has to look at, and the states of all others."""
         subject = self._subject
         queue = self._queue
+        if subject.readers is not None:  # the stored counts say nothing about who these are
+            only = {*subject.readers, *queue.voters(self.batch or 0)}
+            recipients = book.recipients(subject.readers)
+            audience = with_voters(subject, recipients.letters, recipients.others, voted=None)
+            return replace(audience, only=only), Counter()
         voted = who_has_voted(book, subject, self._request.kind)
         book.catch_up()
         excluded = self._excluded_voters(book)

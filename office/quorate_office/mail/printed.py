@@ -2,17 +2,23 @@
 
 The members' roll numbers are kept in the table of the organisation's words, `mail_words`, under
 kinds that no mail has: `printed-0`, `printed-50000` and so on. So they are shared, backed up and
-forgotten with the election's mail, and an earlier release passes over them.
+forgotten with the election's mail, and an earlier release passes over them. All letters about a
+meeting are also in its `Mailings`.
 """
 
 import json
 from collections.abc import Collection
+from functools import partial
 from pathlib import Path
 from typing import NamedTuple
 
+from quorate_office.letters.recipients import printed_numbers
 from quorate_office.mail.audience import identity_of
-from quorate_office.mail.queue import Batch, State
+from quorate_office.mail.meeting_mail import MeetingMail
+from quorate_office.mail.queue import Batch, Kind, State
+from quorate_office.meetings.mailings import Mailings
 from quorate_office.store.database import Store
+from quorate_office.store.locks import retrying
 from quorate_office.store.schema.mail import CATEGORY_OF
 from quorate_proto.v1.election_pb2 import Election
 
@@ -28,19 +34,31 @@ The last parameter leaves out those who have an account to sign in with.
 
 
 class Printed(NamedTuple):
-    """Letters for an election, by login id. `identity` is as in `identity_of`."""
+    """Letters for an election or a meeting, by login id. `identity` is as in `identity_of`."""
 
     election: str
     identity: str
     logins: Collection[str]
+    kind: Kind = Kind.INVITATION
+    meeting: MeetingMail | None = None
 
     def save(self, folder: Path) -> None:
         """Add them to those that were printed before. Raises LocalError."""
-        with Store(folder, create=True) as store, store.transaction() as database:
+        with Store(folder, create=True) as store:
+            retrying(partial(self._save, store))
+
+    def _save(self, store: Store) -> None:
+        with store.transaction() as database:
             sql = "SELECT number FROM json_each(?) CROSS JOIN members ON login = value"
             rows = store.query(sql, (json.dumps(list(self.logins)),))
             new_numbers = {number for (number,) in rows}
-            numbers = sorted(new_numbers | _printed_numbers(store, self.election, self.identity))
+            if self.meeting:
+                self.meeting.keep_edition(store)
+                mailings = self.meeting.mailings(store)
+                mailings.add_letters(self.kind, self.meeting.digest, new_numbers)
+            if self.kind != Kind.INVITATION:
+                return
+            numbers = sorted(new_numbers | printed_numbers(store, self.election, self.identity))
             for start in range(0, len(numbers), _NUMBERS_PER_ROW):
                 text = " ".join(map(str, numbers[start : start + _NUMBERS_PER_ROW]))
                 row = (self.election, f"printed-{start}", self.identity, text)
@@ -55,18 +73,21 @@ def count_letters(
     With `signs_in`, a member who has an account needs none. Raises LocalError.
     """
     with Store(folder, create=False) as store:
-        printed = _printed_numbers(store, election.name, identity_of(election))
-        unreached: set[int] = set()
-        if invitation:
-            categories = (CATEGORY_OF[State.NO_ADDRESS], CATEGORY_OF[State.REFUSED])
-            rows = store.query(_UNREACHED, (invitation.id, *categories, signs_in))
-            unreached = {number for (number,) in rows}
+        printed = printed_numbers(store, election.name, identity_of(election))
+        unreached = _unreached(store, invitation, signs_in=signs_in) if invitation else set[int]()
     return len(printed), len(unreached - printed)
 
 
-def _printed_numbers(store: Store, election: str, identity: str) -> set[int]:
-    sql = "SELECT text FROM mail_words WHERE (election, subject) = (?, ?) AND kind LIKE 'printed-%'"
-    numbers: set[int] = set()
-    for (text,) in store.query(sql, (election, identity)):
-        numbers.update(int(word) for word in text.split() if word.isdecimal())
-    return numbers
+def count_due_letters(folder: Path, meeting: Election, batch: Batch) -> int:
+    """Return how many members a meeting's later mail has missed, and no letter has told.
+
+    Raises LocalError.
+    """
+    with Store(folder, create=False) as store:
+        printed = Mailings(store, meeting.name, meeting.definition_hash).printed(batch.kind)
+        return len(_unreached(store, batch, signs_in=False) - printed)
+
+
+def _unreached(store: Store, batch: Batch, *, signs_in: bool) -> set[int]:
+    categories = (CATEGORY_OF[State.NO_ADDRESS], CATEGORY_OF[State.REFUSED])
+    return {number for (number,) in store.query(_UNREACHED, (batch.id, *categories, signs_in))}

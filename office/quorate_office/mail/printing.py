@@ -3,7 +3,9 @@
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime, tzinfo
+from functools import cache, partial
 from pathlib import Path
+from typing import NamedTuple
 
 from quorate_client import Client, LocalError
 from quorate_client.errors import local_error
@@ -16,24 +18,26 @@ from quorate_office.letters.mailing import (
     Mailing,
     Recipients,
     election_from_cluster,
-    election_or_meeting,
     in_groups,
     is_set_up_in,
     parse_root_url,
     with_portal,
     with_servers,
 )
+from quorate_office.letters.news import News, NewsWriter
 from quorate_office.letters.render import has_room_for_words, write_folder, write_pages, write_table
 from quorate_office.letters.wording import Wording
 from quorate_office.mail.audience import identity_of
 from quorate_office.mail.compose import Words
 from quorate_office.mail.entries import address_book
 from quorate_office.mail.mailer import Mailer
+from quorate_office.mail.meeting_mail import MeetingMail, find_meeting_mail, find_topic
 from quorate_office.mail.printed import Printed
 from quorate_office.mail.queue import Kind
 from quorate_office.organisation.mail_account import check_line, checking
 from quorate_office.organisation.settings import MAX_NAME_CHARS, Organisation, change_settings
 from quorate_office.roll.credentials import CodeList, Letter
+from quorate_office.roll.directory import Directory
 from quorate_office.roll.languages import has_languages, language_of
 from quorate_office.roll.shares.units import weight_unit
 from quorate_proto.signing.confusables import spellings
@@ -54,10 +58,11 @@ class Order:
             future elections.
         only: login ids as typed. Nobody else gets a letter.
         not_mailed: leave out the voters whom mail reaches.
-        words: the organisation's own words, if not those of the invitation by mail.
+        words: the organisation's own words, if not those of the mail.
         language: one of `quorate_office.i18n.LANGUAGES`, for members without their own.
         paper: one of `PAPERS`.
         zone: None for this machine's.
+        kind: what the letters are for. An election has only invitations.
     """
 
     organisation: str
@@ -70,6 +75,7 @@ class Order:
     language: str = "en"
     paper: str = "a4"
     zone: tzinfo | None = None
+    kind: Kind = Kind.INVITATION
 
 
 @dataclass(frozen=True, slots=True)
@@ -84,6 +90,7 @@ class Letters:
         list_unit: the unit of the member list's shares, for letters without an election.
         printed: to save once the officer has the letters, for an election of the cluster.
         languages: each letter's language by login id, if any member has their own.
+        news: a meeting's changes or results.
     """
 
     order: Order
@@ -93,6 +100,7 @@ class Letters:
     list_unit: str = ""
     printed: Printed | None = None
     languages: Mapping[str, str] = field(default_factory=dict[str, str])
+    news: News | None = None
 
     @property
     def is_practice(self) -> bool:
@@ -124,12 +132,31 @@ class Letters:
         letters = self.recipients.letters if part is None else part
         order = self.order
         return write_pages(
-            self.mailing, letters, language=order.language, paper=order.paper, own=self.languages
+            self.mailing,
+            letters,
+            language=order.language,
+            paper=order.paper,
+            own=self.languages,
+            kind=order.kind,
+            news=self.news,
         )
 
     def table(self) -> Iterator[str]:
         """Yield the letters as CSV."""
-        return write_table(self.mailing, self.recipients.letters, self.list_unit, self.languages)
+        letters = self.recipients.letters
+        return write_table(
+            self.mailing, letters, self.list_unit, self.languages, self._news_texts()
+        )
+
+    def _news_texts(self) -> dict[str, str]:
+        """Return the news as plain text, by the login ids of those who have any."""
+        writer_in = cache(partial(NewsWriter, self.news, self.mailing))
+        texts: dict[str, str] = {}
+        for letter in self.recipients.letters:
+            writer = writer_in(self.languages.get(letter.name, self.order.language))
+            if passages := writer.passages(letter.name):
+                texts[letter.name] = "\n\n".join(passage.text for passage in passages)
+        return texts
 
     def write_new_folder(self, codes: CodeList) -> Path:
         """Write the letters beside their code list, named after the time. Raises LocalError."""
@@ -164,6 +191,15 @@ class Letters:
             change_settings(folder, fill_gaps)
 
 
+class _Subject(NamedTuple):
+    """What letters are about. Only an election or meeting of the cluster has an `identity`."""
+
+    election: LetterElection | None
+    is_verified: bool = True
+    identity: str = ""
+    meeting: MeetingMail | None = None
+
+
 class NoLettersError(LocalError):
     """Nobody gets a letter. `others` is as in `Recipients`."""
 
@@ -184,13 +220,15 @@ def prepare_letters(client: Client | None, codes: CodeList, order: Order) -> Let
         sites = tuple(parse_root_url(site, allow_lan=True) for site in order.sites)
     only = {_listed_login(codes, typed) for typed in order.only} or None
     folder = codes.path.parent
-    election, is_verified = _find_election(client, order, folder)
+    election, is_verified, identity, meeting = _find_subject(client, codes, order)
     name = election.name if election else None
     mailer = Mailer(folder)
 
     recipients, has_voters = _find_candidates(client, codes, election, only, order, mailer)
     if order.not_mailed:
         recipients = replace(recipients, letters=mailer.unreachable(name, recipients.letters))
+    if meeting:
+        recipients = replace(recipients, letters=_letters_for(meeting, recipients.letters))
     if not recipients.letters:
         problem = f"{codes.path}: nobody on this list gets a letter; nothing was written"
         if has_voters:
@@ -199,30 +237,50 @@ def prepare_letters(client: Client | None, codes: CodeList, order: Order) -> Let
             message = Message(problem, code="letter-nobody", file=codes.path)
         raise NoLettersError(message, recipients.others)
 
-    words = order.words or mailer.words(name or "", Kind.INVITATION)
+    words = order.words or mailer.words(name or "", order.kind)
     mailing = Mailing(order.organisation, order.contact, sites, order.zone, election, words.text)
     mailing = with_portal(with_servers(mailing), folder)
     logins = [letter.name for letter in recipients.letters]
-    printed = None
-    if client is not None and name and isinstance(order.election, str):
-        printed = Printed(name, identity_of(election_or_meeting(client, name)), logins)
+    printed = Printed(name, identity, logins, order.kind, meeting) if name and identity else None
     languages: dict[str, str] = {}
     if has_languages(codes):
         languages = {login: language_of(codes, login) or order.language for login in logins}
     list_unit = weight_unit(codes).text
-    return Letters(order, mailing, recipients, is_verified, list_unit, printed, languages)
+    news = meeting.news if meeting else None
+    return Letters(order, mailing, recipients, is_verified, list_unit, printed, languages, news)
 
 
-def _find_election(
-    client: Client | None, order: Order, folder: Path
-) -> tuple[LetterElection | None, bool]:
-    """Return an order's election, and whether its fingerprint needs no comparison."""
+def _find_subject(client: Client | None, codes: CodeList, order: Order) -> _Subject:
+    """Return what an order is about. Raises NotFound and LocalError."""
     if not isinstance(order.election, str):
-        return order.election, True
+        _require_invitation(order)
+        return _Subject(order.election)
     if client is None:
         raise ValueError("an election's name needs a client")
-    election, is_verified = election_from_cluster(client, order.election)
-    return election, is_verified or is_set_up_in(folder, election)
+    name = order.election
+    folder = codes.path.parent
+    topic = find_topic(client, folder, name)
+    if topic.meeting == name:
+        meeting = find_meeting_mail(Directory(client, codes), name, order.kind)
+        return _Subject(meeting.election, identity=identity_of(topic), meeting=meeting)
+    _require_invitation(order)
+    election, is_verified = election_from_cluster(client, name)
+    return _Subject(election, is_verified or is_set_up_in(folder, election), identity_of(topic))
+
+
+def _require_invitation(order: Order) -> None:
+    if order.kind != Kind.INVITATION:
+        problem = "only a meeting has other letters than the invitation"
+        raise local_error(problem, code="letter-only-invitation")
+
+
+def _letters_for(meeting: MeetingMail, letters: Sequence[Letter]) -> Sequence[Letter]:
+    """Keep those whom a meeting's mailing is for. After the meeting, they need no code."""
+    if meeting.readers is not None:
+        letters = [letter for letter in letters if letter.name in meeting.readers]
+    if meeting.election.has_ended:
+        return [letter._replace(code="") for letter in letters]
+    return letters
 
 
 def _find_candidates(  # noqa: PLR0913, PLR0917 - the order, and where to look

@@ -83,6 +83,7 @@ _CATEGORY_NUMBERS = {name: number for number, name in enumerate(CATEGORIES)}
 _INSERT_HANDOVER = "INSERT INTO mail_handovers VALUES (?)"
 _REUSE_HANDOVER = """UPDATE mail_handovers SET at = ?
     WHERE rowid = (SELECT rowid FROM mail_handovers ORDER BY at LIMIT 1)"""
+_FORGET_READERS = "UPDATE meeting_mailings SET readers = '' WHERE name = ? AND readers != ''"
 _UPSERT = """
     INSERT INTO mail_deliveries VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12)
     ON CONFLICT (voter, batch) DO UPDATE SET name = ?3, address = ?4, code_hash = ?5, token = ?6,
@@ -406,6 +407,9 @@ class MailQueue:
             for table in ("batches", "words", "reminders", "runs", "problems", "marks"):
                 sql = f"DELETE FROM mail_{table} WHERE election = ?"
                 erased += database.execute(sql, (election,)).rowcount
+            # A meeting's minutes keep the date and the count of each mailing.
+            erased += database.execute(_FORGET_READERS, (election,)).rowcount
+            database.execute("DELETE FROM meeting_editions WHERE name = ?", (election,))
         self.store.scrub()
         with open_queue((self.store.folder / RELEASED_QUEUE).parent) as released:
             released.forget(election)

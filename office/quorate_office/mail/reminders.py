@@ -5,12 +5,16 @@ from collections.abc import Callable, Collection
 from datetime import UTC, datetime
 from pathlib import Path
 
-from quorate_client import Client, ElectionState
+from quorate_client import Client, ElectionState, Meeting, MeetingState
 from quorate_client.errors import local_error
+from quorate_client.validation import from_microseconds
 from quorate_common.messages import Message
+from quorate_office.letters.mailing import election_or_meeting
+from quorate_office.mail.audience import require_whole_meeting
 from quorate_office.mail.planner import Request
 from quorate_office.mail.queue import Kind, MailQueue
 from quorate_office.organisation.mail_account import SettingError
+from quorate_office.roll.cards import unended_meetings
 
 MAX_REMINDERS = 10
 
@@ -34,9 +38,13 @@ class Reminders:
         self, client: Client, election: str, times: Collection[datetime], *, clear: bool = False
     ) -> None:
         """Schedule reminders, with `clear` instead of the others. Raises SettingError too."""
-        ends = client.get_election(election).end_time.ToDatetime(UTC)
+        subject = election_or_meeting(client, election)
+        require_whole_meeting(subject)
         for due in times:
-            _check_reminder_time(due, ends)
+            if subject.meeting:
+                _check_meeting_reminder_time(due, client.get_meeting(election))
+            else:
+                _check_reminder_time(due, subject.end_time.ToDatetime(UTC))
         added = {due.timestamp() for due in times}
         self._change_reminders(election, lambda scheduled: added if clear else scheduled | added)
 
@@ -60,18 +68,29 @@ class Reminders:
     def due_reminders(self, client: Client) -> list[Request]:
         """Return the reminders to `send` now. Several that were missed become one.
 
-        The schedule of an election that is over is dropped.
+        The schedule of an election that is over is dropped, like that of a meeting that has begun.
         """
         with MailQueue.open(self._folder, create=False) as queue:
             names = dict.fromkeys(name for name, due in queue.reminders() if due <= time.time())
             if not names:
                 return []
-            states = {election.name: election.state for election in client.list_elections()}
+            states = _states(client, names)
             for name in names:
                 if states.get(name) not in {ElectionState.OPEN, ElectionState.ANNOUNCED}:
                     queue.set_reminders(name, [])
         open_names = [name for name in names if states.get(name) == ElectionState.OPEN]
         return [Request(name, Kind.REMINDER, again=True) for name in open_names]
+
+
+def _states(client: Client, names: Collection[str]) -> dict[str, int]:
+    """Return the elections' states by name. A meeting counts as OPEN until it is due to begin."""
+    states: dict[str, int] = {election.name: election.state for election in client.list_elections()}
+    if any(name not in states for name in names):
+        for meeting in unended_meetings(client):
+            is_past = 0 < meeting.starts_us <= time.time() * 1e6
+            if meeting.state == MeetingState.PLANNED and not is_past:
+                states[meeting.name] = ElectionState.OPEN
+    return states
 
 
 def _check_reminder_time(due: datetime, voting_ends: datetime) -> None:
@@ -82,3 +101,16 @@ def _check_reminder_time(due: datetime, voting_ends: datetime) -> None:
     else:
         return
     raise SettingError("at", Message(f"{due.isoformat()} {why}", code="mail-reminder-time"))
+
+
+def _check_meeting_reminder_time(due: datetime, meeting: Meeting) -> None:
+    starts_us = meeting.terms.starts_us
+    if due <= datetime.now(UTC):
+        why = "has passed"
+    elif meeting.state != MeetingState.PLANNED:
+        why = "is too late: the meeting has begun"
+    elif starts_us and due >= from_microseconds(starts_us):
+        why = f"is too late: the meeting begins at {from_microseconds(starts_us).isoformat()}"
+    else:
+        return
+    raise SettingError("at", Message(f"{due.isoformat()} {why}", code="mail-reminder-meeting"))

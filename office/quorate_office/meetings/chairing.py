@@ -4,7 +4,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from quorate_client import ActionOutcome, Client, LocalError, MeetingState, NotFound
-from quorate_office.meetings import guards, participants, secret
+from quorate_office.meetings import guards, mailings, participants, secret
 from quorate_office.meetings.codes import follow_members
 from quorate_office.meetings.door import end_stale_proxies
 from quorate_office.meetings.meeting_key import retire
@@ -59,6 +59,7 @@ def end_meeting(
             follow_members(client, codes, meeting)
             end_stale_proxies(client, name)
             participants.keep_names(client, folder, codes, meeting)
+        mailings.take_up_invitation(client, folder, meeting)
         result = client.end_meeting(name)
         if result.outcome == ActionOutcome.MEETING_ENDED:
             is_new = False  # another officer was faster
@@ -66,6 +67,7 @@ def end_meeting(
             require(result)
         meeting = client.get_meeting(name)
     follow_meeting(client, folder, name)
+    mailings.drop_editions(folder, meeting)
     if not meeting.is_attendance_deleted:
         events = client.list_attendance(name)
         participants.fixed_participants(client, folder, codes, meeting, events)
@@ -76,9 +78,11 @@ def end_meeting(
 def delete_meeting(client: Client, folder: Path, name: str) -> None:
     """Delete a meeting in which no vote has opened, and its secrets. Raises MeetingRefused."""
     try:
-        terms = client.get_meeting(name).terms
+        meeting = client.get_meeting(name)
     except NotFound:
         raise MeetingRefused(ActionOutcome.MEETING_NOT_FOUND) from None
+    terms = meeting.terms
+    mailings.take_up_invitation(client, folder, meeting)  # so that its members can be told
     require(client.delete_meeting(name))
     record_abandoned(folder, terms.meeting_id)
     retire(client, folder, name, terms)

@@ -1,4 +1,4 @@
-"""The tables of meetings: the attendance as it was at each one's end, and notes for the minutes."""
+"""The tables of meetings: the attendance at each one's end, notes for the minutes, and mailings."""
 
 from quorate_office.store.schema.table import Holds, Table
 
@@ -16,7 +16,7 @@ MEETINGS = Table(
     """,
     key=("id",),
 )
-"""A row for each meeting. The other tables refer to its `id`."""
+"""A row for each meeting. The next two tables refer to its `id`."""
 MEETING_NAMES = Table(
     "meeting_names",
     Holds.PERSONAL,
@@ -46,5 +46,31 @@ MEETING_NOTES = Table(
     key=("meeting", "field"),
     parent="meetings",
 )
+MAILINGS = Table(
+    "meeting_mailings",
+    Holds.PLAIN,
+    """
+    CREATE TABLE meeting_mailings (
+        meeting_id BLOB NOT NULL, serial INTEGER NOT NULL, name TEXT NOT NULL,
+        kind TEXT NOT NULL, edition TEXT NOT NULL, batch INTEGER NOT NULL, at REAL NOT NULL,
+        readers TEXT NOT NULL,  -- roll numbers, with spaces between them
+        sent INTEGER,           -- how many went out; NULL while they are being sent
+        PRIMARY KEY (meeting_id, serial)
+    );
+    """,
+    key=("meeting_id", "serial"),
+)
+"""See `meetings.mailings`. Its rows outlast the attendance, so they do not refer to `meetings`."""
+EDITIONS = Table(
+    "meeting_editions",
+    Holds.PERSONAL,  # an agenda may name people
+    """
+    CREATE TABLE meeting_editions (
+        meeting_id BLOB NOT NULL, digest TEXT NOT NULL, name TEXT NOT NULL, content TEXT NOT NULL,
+        PRIMARY KEY (meeting_id, digest)
+    );
+    """,
+    key=("meeting_id", "digest"),
+)
 
-TABLES = (MEETINGS, MEETING_NAMES, MEETING_NOTES)
+TABLES = (MEETINGS, MEETING_NAMES, MEETING_NOTES, MAILINGS, EDITIONS)

@@ -71,7 +71,7 @@ def test_an_invitation_has_a_personal_link_at_each_server(
 ):
     def mail(site, kind=Kind.INVITATION):
         mailer = Mailer(tmp_path, Organisation(site=site, language=language))
-        subject = SimpleNamespace(election=election, publication=None)
+        subject = SimpleNamespace(election=election, publication=None, meeting=None)
         return mailer.composer(subject, kind, Words()).compose(ADA, "ada@example.org")
 
     assert words not in mail("https://vote.test").text

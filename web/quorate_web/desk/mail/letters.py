@@ -23,6 +23,8 @@ from quorate_office.accounts.model import EventKind
 from quorate_office.elections import practice
 from quorate_office.i18n import LANGUAGES
 from quorate_office.letters.mailing import PAPERS
+from quorate_office.mail import Kind
+from quorate_office.mail.meeting_mail import kinds_for
 from quorate_office.mail.printed import Printed
 from quorate_office.mail.printing import PAGES_FILE, TABLE_FILE, Letters, Order, prepare_letters
 from quorate_office.organisation.mail_account import SettingError
@@ -69,6 +71,8 @@ class LettersPage(Page):
     """The elections to choose from, if the request names none."""
     has_lasting_codes: bool
     """Whether to offer letters for all elections to come."""
+    kinds: Sequence[Kind]
+    """The kinds of letter to choose from. Only a meeting has any."""
     only_name: str
     """The name of the one member who gets a letter, or ""."""
     errors: Sequence[FieldError]
@@ -91,10 +95,11 @@ class PrintedPage(Page):
 
 
 def parse_order(form: Form, desk: DeskSite) -> Order:
-    """Read the form for letters. An unknown language or paper size gives the default."""
+    """Read the form for letters. An unknown kind, language or paper size gives the default."""
     only = form.text("only")
     language = form.value("language")
     paper = form.value("paper")
+    kind = form.value("kind")
     return Order(
         organisation=form.text("organisation"),
         contact=form.text("contact"),
@@ -105,6 +110,7 @@ def parse_order(form: Form, desk: DeskSite) -> Order:
         language=language if language in LANGUAGES else desk.organisation.language,
         paper=paper if paper in PAPERS else "a4",
         zone=ZoneInfo(desk.settings.time_zone),
+        kind=Kind(kind) if kind in set(Kind) else Kind.INVITATION,
     )
 
 
@@ -117,6 +123,7 @@ async def letters(ctx: DeskContext) -> Response:
     who = ctx.query("who") or "not-mailed"
     fields = {
         "election": name,
+        "kind": ctx.query("kind"),
         "only": ctx.query("only"),
         "who": "everybody" if practice.is_practice(groups) else who,
         "organisation": organisation.name,
@@ -130,7 +137,11 @@ async def letters(ctx: DeskContext) -> Response:
 async def _show_form(ctx: DeskContext, form: Form, *errors: FieldError) -> Response:
     name = form.value("election")
     election = await subject_of(ctx, name) if name else None
+    kinds = kinds_for(election) if election and election.meeting else ()
+    if kinds and form.value("kind") not in kinds:
+        form = Form({**form.fields, "kind": [kinds[0]]})
     page = LettersPage(
+        kinds=kinds,
         election=election,
         is_practice=election is not None and practice.is_practice(election.groups),
         only_name=await _display_name(ctx, form.value("only")),

@@ -15,6 +15,7 @@ ROUTES = [
     Route("/mail/pause", mail.pause, methods=_POST),
     Route("/mail/resend", mail.resend, methods=_POST),
     Route("/mail/schedule", mail.schedule, methods=_POST),
+    Route("/mail/dismiss", mail.dismiss, methods=_POST),
     Route("/mail/bounces", mail.read_bounces, methods=_POST),
     Route("/mail/outbox", mail.outbox),
     Route("/settings/mail", mail_account.show),

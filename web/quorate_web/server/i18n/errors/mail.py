@@ -14,6 +14,11 @@ TEXTS = {
     "mail-no-password": lazy("Enter the password of %(user)s in the mail settings."),
     "mail-no-tls": lazy("%(server)s offers no encryption, so nothing was sent. Try port 465."),
     "mail-reminder-time": lazy("Choose a time between now and the end of voting."),
+    "mail-reminder-meeting": lazy("Choose a time between now and the start of the meeting."),
+    "mail-not-changed": lazy("Nothing has changed since the members were last told."),
+    "mail-meeting-not-ended": lazy("You can send the results once the meeting has ended."),
+    "mail-not-cancelled": lazy("To cancel a meeting, first delete it in its settings."),
+    "mail-not-for-meetings": lazy("A meeting has no such e-mail."),
     "mail-queue-unusable": lazy("The mail queue %(file)s cannot be used: %(reason)s"),
     "renewal-frozen": lazy(
         "The member list is frozen for this secret ballot, so it is too late for new codes."

@@ -1,0 +1,128 @@
+"""The outcomes of an election, or of a meeting's agenda, as mail and letters announce them."""
+
+from collections.abc import Iterator, Sequence
+from typing import NamedTuple
+
+from quorate_client import Client, Meeting, MeetingVote, SealedElection, VoteState
+from quorate_counting.publishing.corrections import describe_corrections, describe_dispute
+from quorate_counting.publishing.publication import Publication
+from quorate_counting.publishing.sections import wording
+from quorate_counting.publishing.sentences import Translate
+from quorate_counting.publishing.turnout import describe_counting
+from quorate_counting.publishing.verdict import announcement, quorum_reasons
+from quorate_counting.questions import Question
+from quorate_counting.result import Result
+from quorate_office.agenda_numbers import vote_numbers
+from quorate_office.i18n import translations
+from quorate_office.letters.agenda import AgendaItem, one_line
+from quorate_office.letters.mailing import Mailing
+from quorate_office.letters.meeting_changes import Passage
+from quorate_office.letters.wording import Wording
+from quorate_office.publishing import describe_irregularities, find_publication
+from quorate_office.sealed.restored import REASON
+
+FOOTER_LINES = 2
+"""The first lines of `Publication.about_sealed`, the fingerprint and who held the keys."""
+
+
+class ItemResult(NamedTuple):
+    """An item of an ended meeting. It has a `publication` only if its result is published."""
+
+    number: str
+    vote: MeetingVote
+    publication: Publication | None = None
+    sealed: SealedElection | None = None
+    annulled_because: str = ""
+
+
+def describe_election(publication: Publication, language: str) -> list[str]:
+    """Return paragraphs: each question with its outcome, and what else is published."""
+    gettext = translations(language).gettext
+    paragraphs: list[str] = []
+    for question, result in publication.counted:
+        question_text = "\n".join(one_line(line) for line in question.text.splitlines())
+        outcome = _outcome(publication, question, result, gettext)
+        paragraphs.append(f"{question_text}\n{outcome}".strip())
+    remarks = [*publication.about_sealed[FOOTER_LINES:], *_remarks(publication, gettext)]
+    if last_paragraph := "\n".join(one_line(remark) for remark in remarks):
+        paragraphs.append(last_paragraph)
+    return paragraphs
+
+
+def read_results(client: Client, meeting: Meeting) -> list[ItemResult]:
+    """Return every item of a meeting's agenda, with what has become of it."""
+    numbers = vote_numbers(meeting)
+    return [_read_result(client, numbers[vote.name], vote) for vote in meeting.agenda]
+
+
+def _read_result(client: Client, number: str, vote: MeetingVote) -> ItemResult:
+    item = ItemResult(number, vote)
+    if vote.state == VoteState.ANNULLED:
+        return item._replace(annulled_because=client.get_election(vote.name).annulled_because)
+    if vote.state != VoteState.PUBLISHED:
+        return item
+    sealed = client.get_sealed_election(vote.name, e=vote.sealed) if vote.sealed else None
+    return item._replace(publication=find_publication(client, vote.name), sealed=sealed)
+
+
+def describe_results(items: Sequence[ItemResult], mailing: Mailing, language: str) -> list[Passage]:
+    """Return a passage for each item. That of a counted vote links to its full result."""
+    link_label = Wording(language).plain("mail.results.open")
+    passages: list[Passage] = []
+    for item in items:
+        heading = f"{item.number}. {AgendaItem(item.vote.draft).wording(is_whole=True)}"
+        if item.publication is None:
+            passages.append(Passage(heading, list(_without_result(item, language))))
+        else:
+            lines = _counted(item, item.publication, translations(language).gettext)
+            link = mailing.page_url("result", item.vote.name)
+            passages.append(Passage(heading, list(lines), link, link_label))
+    return passages
+
+
+def _counted(item: ItemResult, publication: Publication, gettext: Translate) -> Iterator[str]:
+    for question, result in publication.counted:
+        if len(publication.results) > 1:
+            yield one_line(question.text)
+        yield _outcome(publication, question, result, gettext)
+        if result.decision == "no-quorum":
+            words = wording(publication, question, result, gettext, one_line)
+            yield " ".join(quorum_reasons(words))
+    if item.sealed:
+        yield gettext("Secret vote") + "."
+        yield from describe_irregularities(item.sealed, gettext)
+    yield from map(one_line, _remarks(publication, gettext))
+
+
+def _without_result(item: ItemResult, language: str) -> Iterator[str]:
+    gettext = translations(language).gettext
+    state = item.vote.state
+    if not item.vote.draft.questions:
+        yield Wording(language).plain("meeting.without_vote") + "."
+    elif state in {VoteState.PREPARED, VoteState.OPENING}:
+        yield gettext("Not put to the vote") + "."
+    elif state != VoteState.ANNULLED:
+        yield gettext("No result yet") + "."
+    else:
+        yield gettext("Annulled") + "."
+    if item.annulled_because == REASON:
+        yield gettext(
+            "The voting system failed, and was restored from a backup that may lack ballots."
+        )
+    elif item.annulled_because:
+        yield one_line(item.annulled_because)
+
+
+def _outcome(
+    publication: Publication, question: Question, result: Result, gettext: Translate
+) -> str:
+    outcome = announcement(wording(publication, question, result, gettext, one_line))
+    dispute = describe_dispute(publication, question, result, gettext)
+    return f"{outcome}\n{dispute}".strip()
+
+
+def _remarks(publication: Publication, gettext: Translate) -> list[str]:
+    return [
+        *describe_counting(publication, gettext),
+        *describe_corrections(publication, gettext, name=str),
+    ]
