@@ -109,6 +109,7 @@ function showForm(prefix, fields, handle) {
   const form = make(
     "form",
     {
+      class: "card",
       autocomplete: "off",
       onsubmit: (/** @type {SubmitEvent} */ event) => {
         event.preventDefault();

@@ -110,7 +110,7 @@ class Monitor {
     this.#heading.append(localized(subject.ballot || subject.hasVoted || subject.isOnPaper ? "watch.fate" : "watch.nobody"));
     this.element = make(
       "section",
-      { "aria-labelledby": "status" },
+      { class: "card", "aria-labelledby": "status" },
       this.#heading,
       this.#stage,
       this.#progress,

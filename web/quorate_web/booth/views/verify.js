@@ -76,7 +76,7 @@ function showReport(report, misplaced) {
       make("h2", {}, localized("verify.checked")),
       make(
         "ul",
-        { class: "looks" },
+        { class: "card looks" },
         passed(meeting ? "verify.signatures-meeting" : "verify.signatures"),
         passed("verify.officers"),
         Boolean(meeting) && passed("verify.entitled"),

@@ -56,7 +56,7 @@ export function form(key, submit, ...fields) {
     event.preventDefault();
     submit(Object.fromEntries(new FormData(/** @type {HTMLFormElement} */ (event.target))));
   };
-  return make("form", { onsubmit }, fields, make("button", { type: "submit" }, say(key)));
+  return make("form", { class: "card", onsubmit }, fields, make("button", { type: "submit" }, say(key)));
 }
 
 /** @param {Blob} file */
