@@ -16,6 +16,7 @@ from quorate_office.jobs.mail import Run
 from quorate_office.jobs.mail_status import MailState, MailStatus, read_mail_status
 from quorate_office.mail import Delivery, Kind, Mail, Mailer, Plan, Request, Search, Words
 from quorate_office.mail.link_requests import Usage, usage
+from quorate_office.mail.meeting_mail import kinds_for
 from quorate_office.mail.queue import Listing
 from quorate_office.organisation.mail_account import MailAccount, SettingError
 from quorate_proto.v1.election_pb2 import Election
@@ -220,6 +221,8 @@ async def _read_topic(ctx: DeskContext) -> Topic:
     has_form = bool(ctx.form.fields)
     offers_result = election.state == ElectionState.PUBLISHED and not has_form
     default_kind = Kind.RESULTS if offers_result else Kind.INVITATION
+    if election.meeting:
+        default_kind = kinds_for(election)[0]
     return Topic(
         election=election,
         kind=KINDS.get(_parameter(ctx, "kind"), default_kind),
@@ -423,6 +426,15 @@ def _drop_reminder(topic: Topic, iso_time: str) -> None:
     for due in topic.mailer.reminders(topic.election.name):
         if due.isoformat() == iso_time:
             topic.mailer.drop_reminder(topic.election.name, due)
+
+
+@desk_page
+async def dismiss(ctx: DeskContext) -> Response:
+    """Forget the mail of a deleted meeting, whose members need not be told."""
+    topic = await _read_topic(ctx)
+    if Kind.CANCELLATION in kinds_for(topic.election) and topic.election.meeting:
+        await asyncio.to_thread(topic.mailer.forget, topic.election.name)
+    return redirect("/meetings")
 
 
 @desk_page

@@ -2,10 +2,13 @@
 
 import asyncio
 from collections.abc import Sequence
+from contextlib import suppress
 from dataclasses import replace
 from datetime import datetime
 from typing import NamedTuple
+from zoneinfo import ZoneInfo
 
+from quorate_client import LocalError, Meeting
 from quorate_common.commands import command_output
 from quorate_counting.definition import LASTING_CODES
 from quorate_office.elections import practice
@@ -13,9 +16,14 @@ from quorate_office.jobs.mail import BackgroundSender
 from quorate_office.jobs.mail_status import MailState as MailState  # noqa: PLC0414 - for other views
 from quorate_office.jobs.mail_status import read_mail_state
 from quorate_office.lan import lan_url
-from quorate_office.letters.mailing import election_or_meeting
 from quorate_office.mail import Mailer
 from quorate_office.mail.health import MailHealth
+from quorate_office.mail.meeting_mail import (
+    Untold,
+    find_topic,
+    find_untold,
+    find_untold_cancellations,
+)
 from quorate_office.organisation.settings import Organisation
 from quorate_proto.v1.election_pb2 import Election
 from quorate_web.desk.paging import PAGE_SIZE
@@ -66,8 +74,8 @@ def mailbox_warning(mailer: Mailer) -> MailboxWarning | None:
 
 
 async def subject_of(ctx: DeskContext, name: str) -> Election:
-    """Return the election or meeting that mail is about; see `election_or_meeting`."""
-    return await ctx.desk.run(lambda client: election_or_meeting(client, name))
+    """Return the election or meeting that mail is about; see `find_topic`."""
+    return await ctx.desk.run(lambda client: find_topic(client, ctx.desk.folder, name))
 
 
 async def uses_lasting_codes(ctx: DeskContext) -> bool:
@@ -118,3 +126,21 @@ async def mail_state(ctx: DeskContext, election: Election | str) -> MailState:
 async def meeting_mail(ctx: DeskContext, name: str) -> MailState:
     """Return a meeting's mail, with its letters."""
     return await mail_state(ctx, await subject_of(ctx, name))
+
+
+async def untold_members(ctx: DeskContext, meeting: Meeting) -> Untold | None:
+    """Return who does not know of a meeting's changes. An unusable store counts as empty."""
+    language = ctx.language
+    zone = ZoneInfo(ctx.zone)
+    with suppress(LocalError):
+        return await ctx.desk.members(
+            lambda directory: find_untold(directory, meeting, language, zone)
+        )
+    return None
+
+
+async def untold_cancellations(ctx: DeskContext) -> Sequence[Untold]:
+    """Return the deleted meetings whose members have not been told, like `untold_members`."""
+    with suppress(LocalError):
+        return await ctx.desk.members(find_untold_cancellations)
+    return ()

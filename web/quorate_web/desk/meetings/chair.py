@@ -16,6 +16,7 @@ from quorate_common.sample_members import is_practice
 from quorate_office.agenda_numbers import vote_numbers
 from quorate_office.jobs.secret_count import SecretCount
 from quorate_office.lan import lan_url
+from quorate_office.mail.meeting_mail import Untold
 from quorate_office.meetings import guards, votes
 from quorate_office.meetings.chair_overview import ChairOverview, read_chair_overview
 from quorate_office.meetings.hands import hands_name, objection_to_hands
@@ -24,7 +25,7 @@ from quorate_office.qr_code import qr_svg
 from quorate_record.formats.charter import Charter
 from quorate_record.formats.meeting_vote import MIN_BALLOTS
 from quorate_web.desk.hosting.before_opening import Card, check_before_opening
-from quorate_web.desk.mail.mail_state import meeting_mail, site_for
+from quorate_web.desk.mail.mail_state import meeting_mail, site_for, untold_members
 from quorate_web.desk.meetings.meeting_request import (
     MeetingPage,
     meeting_name,
@@ -65,6 +66,8 @@ class ChairPage(MeetingPage):
     # Preparing the meeting
     preflight: Card | None
     is_invited: bool
+    untold: Untold | None
+    """The invited members who do not know of a change."""
     is_early: bool
     is_rehearsal: bool
     public_link: PublicLink | None
@@ -119,12 +122,14 @@ async def chair(ctx: DeskContext) -> Response:
 
     preflight = None
     is_invited = False
+    untold = None
     if meeting.state == MeetingState.PLANNED:
         this_page = f"/meeting?{urlencode({'name': meeting.name})}"
         preflight = await check_before_opening(
             ctx, terms.groups, this_page, is_secret=bool(terms.charter), meeting=meeting
         )
         is_invited = await _is_invited(ctx, meeting)
+        untold = await untold_members(ctx, meeting)
 
     overview = await desk.run(
         lambda client: read_chair_overview(
@@ -140,6 +145,7 @@ async def chair(ctx: DeskContext) -> Response:
         overview=overview,
         preflight=preflight,
         is_invited=is_invited,
+        untold=untold,
         is_early=await desk.run(lambda client: guards.is_early(client, meeting)),
         is_rehearsal=is_practice(terms.groups),
         public_link=public_link(desk, meeting.name, terms.groups),

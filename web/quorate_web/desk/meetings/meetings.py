@@ -25,6 +25,7 @@ from quorate_counting.definition import (
 from quorate_counting.questions import MAX_TEXT_BYTES, QuestionError
 from quorate_counting.rules import Quorum
 from quorate_office.elections import practice
+from quorate_office.mail.meeting_mail import Untold
 from quorate_office.meetings import weighting
 from quorate_office.meetings.chairing import delete_meeting
 from quorate_office.meetings.changes import change_terms, create_meeting, with_paper
@@ -35,7 +36,7 @@ from quorate_web.desk.elections.drafts import count_groups
 from quorate_web.desk.elections.election_form import groups_in, names_for
 from quorate_web.desk.elections.question_form import rule_fields, rule_table
 from quorate_web.desk.fields import DeskForm, FieldError, FormError, format_timestamp
-from quorate_web.desk.mail.mail_state import site_for
+from quorate_web.desk.mail.mail_state import site_for, untold_cancellations
 from quorate_web.desk.meetings.meeting_request import (
     after_saving,
     back_to,
@@ -64,6 +65,8 @@ class MeetingsPage(Page):
     template = "desk/meetings/list.html"
 
     meetings: Sequence[MeetingSummary]
+    cancellations: Sequence[Untold]
+    """The deleted meetings whose members have not been told."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -89,7 +92,8 @@ async def meetings(ctx: DeskContext) -> Response:
     if not practice.is_running(ctx.desk.folder):
         summaries = [summary for summary in summaries if not _is_past_rehearsal(summary)]
     summaries.sort(key=lambda summary: (_ORDER[summary.state], -summary.starts_us))
-    return ctx.render_page(MeetingsPage(meetings=summaries))
+    page = MeetingsPage(meetings=summaries, cancellations=await untold_cancellations(ctx))
+    return ctx.render_page(page)
 
 
 def _is_past_rehearsal(summary: MeetingSummary) -> bool:
