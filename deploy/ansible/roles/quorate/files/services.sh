@@ -15,7 +15,7 @@ package=/var/lib/dpkg/info/quorate.list
 web=/var/lib/quorate-web
 
 fail() {
-    echo "error: $1" >&2
+    printf 'error: %s\n' "$1" >&2
     # Caddy logs a failed health check every 2 seconds, which would hide why it has no certificate.
     journalctl --no-pager --output cat --lines 2000 --unit "$2" | grep -v health_checker | tail -n 8 >&2
     exit 1
@@ -135,6 +135,27 @@ ask() {
     curl --silent --fail --max-time 10 --noproxy '*' --output /dev/null --resolve "$resolve" "$@" "$url"
 }
 
+# refusal DOMAIN: print why Caddy's last attempt got no certificate, in the CA's words. After a
+# failed challenge, Caddy sums up with "no solvers", and only the challenge's line has the reason.
+refusal() {
+    journalctl --no-pager --output cat --lines 2000 --unit caddy |
+        grep -E 'could not get certificate|challenge failed' | grep -v 'no solvers' |
+        grep -F "\"$1\"" | tail -n 1 |
+        sed -nE 's/.*"(error|detail)": ?"(([^"\\]|\\.)*)".*/\2/p' | sed -e 's/\\"/"/g' -e 's/\\n/ /g'
+}
+
+# await_https SECONDS DOMAIN
+await_https() {
+    status=0
+    ask "$2" --insecure --retry "$1" --retry-max-time "$1" --retry-delay 1 --retry-all-errors || status=$?
+    [ $status != 0 ] || return 0
+    # 35 is curl's status for a failed handshake. With any other, a refusal in the log is an old one.
+    if [ $status = 35 ] && reason=$(refusal "$2") && [ -n "$reason" ]; then
+        fail "the certificate authority gave no certificate for $2: $reason" caddy
+    fi
+    fail "https://$2 does not answer. Check that the name points at this machine and at no dead one, that ports 80 and 443 are open, and that quorate_site_root names a private root" caddy
+}
+
 publish() {
     seconds=$1
     shift
@@ -142,8 +163,7 @@ publish() {
     roots=/etc/caddy/quorate-site-root.pem
     grep -qs $roots /etc/caddy/Caddyfile || roots=/etc/ssl/certs/ca-certificates.crt
     for domain in "$@"; do
-        ask "$domain" --insecure --retry "$seconds" --retry-max-time "$seconds" --retry-delay 1 --retry-all-errors || fail \
-            "https://$domain does not answer. Check that the name points at this machine and at no dead one, that ports 80 and 443 are open, and that quorate_site_root names a private root" caddy
+        await_https "$seconds" "$domain"
         ! grep -q :7809 /etc/caddy/Caddyfile || ask "$domain" --cacert $roots ||
             echo "warning: this machine cannot verify the certificate of $domain, so it cannot pass requests to another one. Set quorate_site_root." >&2
     done
