@@ -32,8 +32,11 @@ copy() {
 
 try() {
     clear_scratch
-    needed=$(($(du -smc /var/lib/quorate/. /var/lib/quorate-desk/. | tail -n 1 | cut -f1) + 1000))
-    [ "$(df -m --output=avail $scratch | tail -n 1)" -gt $needed ] || fail "an upgrade needs $needed MB free in /var/cache"
+    # Only options of POSIX: Ubuntu's coreutils, which are uutils, lack some of GNU's.
+    used_kb=$(du -sk /var/lib/quorate/. /var/lib/quorate-desk/. | awk '{ sum += $1 } END { print sum }')
+    free_kb=$(df -Pk $scratch | awk 'NR == 2 { print $4 }')
+    needed_mb=$((used_kb / 1024 + 1000))
+    [ $((free_kb / 1024)) -gt $needed_mb ] || fail "an upgrade needs $needed_mb MB free in /var/cache"
     dpkg-deb --extract "$1" $scratch/package
     # The desk first, so that its store is not ahead of the node's.
     for folder in quorate-desk quorate-web quorate; do copy $folder; done

@@ -27,7 +27,8 @@
         apt-get install --yes --quiet -o DPkg::Lock::Timeout=300 unattended-upgrades
     fi
     systemctl enable --now --no-block apt-daily.timer apt-daily-upgrade.timer
-    install -m 0644 /dev/stdin /etc/apt/apt.conf.d/52quorate <<END
+    umask 022
+    cat >/etc/apt/apt.conf.d/52quorate <<END
     APT::Periodic::Enable "1";
     APT::Periodic::Update-Package-Lists "1";
     APT::Periodic::Unattended-Upgrade "1";
