@@ -1,4 +1,4 @@
-.PHONY: start server bench deb demo live docs reference screenshots animation pictures test test-all test-long simulate chaos lifecycle soak coverage commands venv dev clean help
+.PHONY: start server supported-system bench deb demo live docs reference screenshots animation pictures test test-all test-long simulate chaos lifecycle soak coverage commands venv dev clean help
 
 help:  ## say what can be made
 	@grep -E '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed 's/:.*## /\t/' | expand -t 18
@@ -11,10 +11,15 @@ start: .venv/ready  ## run Quorate on this machine, and open your desk in the br
 
 PASSED = QUORATE_ACME_DIRECTORY,QUORATE_ACME_ROOT
 SUDO = $(if $(filter 0,$(shell id -u)),,sudo --preserve-env=$(PASSED))
+# First of all, so that nothing is installed on a system that would then be refused.
+supported-system:
+	@sh deploy/ansible/roles/quorate/files/probe.sh n1 2>/dev/null | grep -q '"supported": true' || { \
+		echo "error: a server needs Debian 12, Ubuntu 24.04 or newer, with systemd, on amd64 or arm64" >&2; exit 6; }
+
 /usr/bin/python3:
 	$(SUDO) sh -c 'apt-get -qq update && apt-get -qq -o DPkg::Lock::Timeout=300 install python3-venv'
 
-server: /usr/bin/python3 .venv/ready  ## make this rented server your voting site: DOMAIN=vote.example.org
+server: supported-system /usr/bin/python3 .venv/ready  ## make this rented server your voting site: DOMAIN=vote.example.org
 	@$(SUDO) .venv/bin/quorate server install $(if $(DOMAIN),--domain "$(DOMAIN)") $(OPTIONS)
 
 demo: .venv/ready  ## an election on three nodes that loses its leader, in under a minute
@@ -37,7 +42,7 @@ POOL = $(LONG) --numprocesses=4
 CHAOS_RUNS = tests/chaos/test_chaos.py tests/chaos/test_command.py
 PLAYBOOKS = tests/cluster/test_operating.py
 MOVING = tests/cluster/test_moving.py
-ONE_SERVER = tests/cluster/test_one_server.py
+ONE_SERVER = tests/cluster/test_one_server.py tests/cluster/test_behind_nat.py tests/cluster/test_name_lookup.py
 THREE_SERVERS = tests/cluster/test_three_servers.py tests/cluster/test_adopting.py
 APART = $(addprefix --ignore=,$(CHAOS_RUNS) $(PLAYBOOKS) $(MOVING) $(ONE_SERVER) $(THREE_SERVERS) tests/compose)
 GATE = -m "long and not extended"

@@ -20,6 +20,16 @@ _LOOPBACK_ALIASES = {
     "ip6-loopback": (_LOOPBACK_6,),
 }
 
+# `is_private` of the standard library lacks carrier-grade NAT, and has the ranges for examples.
+_PRIVATE_NETWORKS = (
+    ipaddress.ip_network("10.0.0.0/8"),
+    ipaddress.ip_network("172.16.0.0/12"),
+    ipaddress.ip_network("192.168.0.0/16"),
+    ipaddress.ip_network("100.64.0.0/10"),  # carrier-grade NAT, RFC 6598
+    ipaddress.ip_network("192.0.0.0/29"),  # IPv4 inside IPv6, RFC 7335
+    ipaddress.ip_network("fc00::/7"),
+)
+
 
 def parse_ip(host: str) -> ipaddress.IPv4Address | ipaddress.IPv6Address | None:
     """Parse an IP address without a zone, or return None.
@@ -56,6 +66,14 @@ def is_loopback(host: str) -> bool:
     """Return whether `host` is a loopback address or a name for one."""
     address = parse_ip(canonical_hosts(host)[0])
     return address is not None and address.is_loopback
+
+
+def is_private(text: str) -> bool:
+    """Return whether an IP address is out of the internet's reach."""
+    address = ipaddress.ip_address(text)
+    if address.is_loopback or address.is_link_local:
+        return True
+    return any(address in network for network in _PRIVATE_NETWORKS)
 
 
 NODE_NAME = re.compile(r"[A-Za-z0-9]([A-Za-z0-9-]{0,61}[A-Za-z0-9])?", re.ASCII)  # as in node.toml

@@ -72,6 +72,15 @@ def upgrade_with(club, fault, file="node/quorate_node/__main__.py"):
         file.write_text(right)
 
 
+def test_an_old_system_is_refused_before_anything_is_installed(club):
+    output = club.console(f"""mkdir old; echo 'echo glibc 2.35' >old/getconf; chmod +x old/getconf
+cd quorate; export PATH=/root/old:$PATH
+! {INSTALL}
+! .venv/bin/quorate server install --domain {SITE}""")
+    assert output.count("needs Debian 12, Ubuntu 24.04 or newer") == 2
+    assert "Python" not in output
+
+
 def test_it_waits_for_dns_and_a_kill_leaves_no_keys_in_memory(club):
     machine, log = club["n1"], club["n1"].files / "root/install.log"
 
@@ -86,7 +95,7 @@ def test_it_waits_for_dns_and_a_kill_leaves_no_keys_in_memory(club):
     log.touch()
     club.console(f"cd quorate; setsid {INSTALL} >../install.log 2>&1 & echo $! >../pid")
     shows(f"no record yet for {SITE}, {DESK}, {PORTAL}")
-    assert re.search(rf" {SITE} +A +10\.0\.0\.1\n +{DESK} +CNAME +{SITE}", log.read_text())
+    assert re.search(rf" {SITE} +A +.*TTL 300\n +{DESK} +CNAME +{SITE}", log.read_text())
     club.network.point(DESK, "10.0.0.254")
     shows(f"{DESK} leads to 10.0.0.254")
     assert not list(machine.files.glob("var/lib/quorate*"))

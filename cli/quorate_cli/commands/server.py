@@ -18,7 +18,7 @@ import typer
 
 from quorate_cli.options.backups import MoreTimeOption, parse_more_time
 from quorate_cli.options.common import JsonOption, as_usage_error, file_argument, non_empty
-from quorate_cli.options.prompts import YesOption, confirm
+from quorate_cli.options.prompts import YesOption, ask_once, confirm, in_terminal
 from quorate_cli.options.server import (
     AcmeDirectoryOption,
     AcmeRootOption,
@@ -98,7 +98,12 @@ class _Session(Installation):
         if recovery_file:
             load_recovery()  # ask for its words now, before any password and any waiting
         operator = Operator(
-            console.print_note, ask_or_read, load_recovery, self._show_words, _parse_logins(logins)
+            report=console.print_note,
+            ask_secret=ask_or_read,
+            recovery=load_recovery,
+            show_words=self._show_words,
+            logins=_parse_logins(logins),
+            pause=_pause if in_terminal() else None,
         )
         super().__init__(operator)
 
@@ -159,6 +164,10 @@ class _Session(Installation):
         if self.desks:
             lines.append(f"  Your desk:        {installed.link or self._url(DESK)}")
         self.conclude(*lines, warnings=[*warnings, *installed.warnings], link=installed.link)
+
+
+def _pause() -> None:
+    ask_once("Make the records, wait five minutes, and then press Enter: ")
 
 
 def _parse_logins(typed: Sequence[str] | None) -> list[Login]:

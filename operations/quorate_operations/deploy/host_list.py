@@ -36,6 +36,12 @@ def text_of(value: object) -> str:
     return str(value) if value else ""
 
 
+def has_public_ca(variables: Mapping[str, Any]) -> bool:
+    """Return whether these playbook variables take certificates from a CA on the internet."""
+    own_files = ("quorate_acme_root", "quorate_site_root", "quorate_certificate")
+    return not any(variables.get(name) for name in own_files)
+
+
 def write_host_list(
     file: Path, variables: Mapping[str, object], hosts: Mapping[str, object] | None = None
 ) -> None:

@@ -12,11 +12,14 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 from dataclasses import dataclass
 from functools import partial
+from ipaddress import ip_address
 from typing import Self
 
 from quorate_client import LocalError, NotDone
 from quorate_operations.deploy.bootstrap import shipped
+from quorate_operations.deploy.name_lookup import addresses_of, resolved_here
 from quorate_operations.deploy.ssh import Server
+from quorate_operations.hostnames import LOOPBACK, is_private
 
 NODE = "n1"
 """The name of the node on a single server."""
@@ -24,6 +27,9 @@ WEB_PORTS = (80, 443)
 NODE_PORTS = (7401, 7501)
 DESK_FILES = "/var/lib/quorate-desk/files"
 CONNECT_TIMEOUT_S = 8.0
+PROXY_ADVICE = (
+    "If your DNS provider's proxy is on, such as Cloudflare's orange cloud, switch it off"
+)
 
 MIN_PYTHON = (3, 11)
 
@@ -51,6 +57,9 @@ host=$1; shift
 for port; do timeout 8 bash -c ': <"/dev/tcp/$0/$1"' "$host" $port 2>/dev/null || echo $port & done
 wait
 """
+# Adds the line $1 to /etc/hosts, unless it is there.
+_ADD_HOSTS = """grep -qxF "$1" /etc/hosts || printf '\\n%s\\n' "$1" >>/etc/hosts"""
+_RESOLVE = 'getent ahosts "$1" | cut -d" " -f1'
 # The node's folder goes last and at once, so that an interrupted run is recognised again.
 _DISCARD = f"""
 set -e
@@ -111,10 +120,10 @@ class Machine:
     def problem(self, probed: Mapping[str, object]) -> str:
         """Return why Quorate cannot be installed there, or "" if it can."""
         is_old = bool(self.python) and tuple(map(int, self.python.split("."))) < MIN_PYTHON
-        if is_old or not probed["systemd"] or not self.architecture:
-            return "needs Debian 12, Ubuntu 24.04 or newer"
-        if self.architecture not in {"amd64", "arm64"}:
+        if self.architecture not in {"amd64", "arm64", ""}:
             return f"has the processor {self.architecture}, but Quorate needs amd64 or arm64"
+        if is_old or not probed["supported"] or not self.architecture:
+            return "needs Debian 12, Ubuntu 24.04 or newer"
         if probed["by_hand"] or probed["own_web_settings"]:
             return "has a Quorate that was installed by hand: use a bare server"
         if probed["other_web_server"] or probed["own_caddyfile"]:
@@ -124,31 +133,60 @@ class Machine:
             return f"has another program on port {min(taken)}: use a bare server"
         return ""
 
+    def public_addresses(self, version: int) -> list[str]:
+        """Return its addresses of one IP version that are not private."""
+        return [
+            address
+            for address in self.addresses
+            if ip_address(address).version == version and not is_private(address)
+        ]
+
 
 def role_script(name: str) -> str:
     """Return a shell script of the playbooks."""
     return (shipped() / f"deploy/ansible/roles/quorate/files/{name}.sh").read_text()
 
 
-def resolve(domains: Sequence[str]) -> dict[str, list[str]]:
-    """Return each name's addresses. Raises NotDone if one has none."""
-    addresses = {domain: addresses_of(domain) for domain in domains}
-    if missing := [domain for domain in domains if not addresses[domain]]:
+def resolve(domains: Sequence[str], *, has_public_ca: bool) -> dict[str, list[str]]:
+    """Return each name's addresses on this computer. Raises NotDone if a record is unfit."""
+    published = {domain: addresses_of(domain) for domain in domains}
+    if missing := [domain for domain in domains if not published[domain]]:
         raise NotDone(
-            f"DNS does not know {' and '.join(missing)}. Where you manage your domain, give both"
-            f" {' and '.join(domains)} an A record with the server's IP address. That can take an"
-            " hour to work; nothing was changed"
+            f"DNS does not know {' and '.join(missing)}. Where you manage your domain, give each"
+            " an A record with the server's public IP address, and a TTL of 300. Then repeat this"
+            " command; nothing was changed"
+        )
+    if has_public_ca and (problem := private_address_problem(published)):
+        raise NotDone(f"{problem}; nothing was changed")
+    addresses = {domain: resolved_here(domain) for domain in domains}
+    if unknown := [domain for domain in domains if not addresses[domain]]:
+        raise NotDone(
+            f"this computer still remembers that DNS did not know {' and '.join(unknown)}. That"
+            " can last an hour, so repeat this command later; nothing was changed"
         )
     return addresses
 
 
-def addresses_of(domain: str) -> list[str]:
-    """Return the IP addresses of a name, or none if it does not resolve."""
-    try:
-        resolved = socket.getaddrinfo(domain, 0, type=socket.SOCK_STREAM)
-    except OSError:
-        return []
-    return sorted({str(address[0]) for *_, address in resolved})
+def private_address_problem(published: Mapping[str, Sequence[str]]) -> str:
+    """Return why a public CA cannot reach these names at their addresses, or ""."""
+    names = [name for name, addresses in published.items() if any(map(is_private, addresses))]
+    if not names:
+        return ""
+    address = next(filter(is_private, published[names[0]]))
+    return (
+        f"the address {address} of {', '.join(names)} is private, so neither members nor the"
+        " certificate authority can reach it. Put the server's public address in its place"
+    )
+
+
+def resolved_on(server: Server, domain: str) -> list[str]:
+    """Return the IP addresses that a server's programs get for a name."""
+    return sorted(set(server.run(_RESOLVE, domain).split()))
+
+
+def point_at_loopback(server: Server, domains: Sequence[str]) -> None:
+    """Have a server's programs find these names on the server itself. Raises NotDone."""
+    server.run(_ADD_HOSTS, f"{LOOPBACK} {' '.join(domains)}  # added by Quorate")
 
 
 def check_ports(server: Server, machine: Machine, addresses: Mapping[str, Sequence[str]]) -> None:
@@ -198,6 +236,15 @@ def closed_ports(server: Server, host: str, ports: Sequence[int]) -> list[int]:
     return sorted(map(int, server.run(_REACH, host, *map(str, ports)).split()))
 
 
+def accepts_connection(address: str, port: int) -> bool:
+    """Return whether this computer can connect to a port."""
+    try:
+        socket.create_connection((address, port), CONNECT_TIMEOUT_S).close()
+    except OSError:
+        return False
+    return True
+
+
 def _answers(token: str, free: Collection[int], address: str, port: int) -> bool:
     """Return whether an address accepts a connection, and on a `free` port sends the token."""
     try:
@@ -217,7 +264,8 @@ def _unreachable(server: Server, name: str, closed: Sequence[int], tried: Sequen
         return NotDone(f"{name} does not answer on port {ports}: {firewall}; nothing was changed")
     return NotDone(
         f"{name} does not lead to {server.login.host}: point that name at the server and nowhere"
-        f" else, and {firewall}; nothing was changed"
+        f" else, and {firewall}. {PROXY_ADVICE}. A changed record can take an hour to work;"
+        " nothing was changed"
     )
 
 

@@ -38,7 +38,7 @@ from quorate_operations.deploy import bootstrap
 from quorate_operations.deploy import machine as remote
 from quorate_operations.deploy.ansible import Tools, require_programs
 from quorate_operations.deploy.health import wait_for_copy
-from quorate_operations.deploy.host_list import literal, text_of, write_host_list
+from quorate_operations.deploy.host_list import has_public_ca, literal, text_of, write_host_list
 from quorate_operations.deploy.inventory import check_domains
 from quorate_operations.deploy.machine import NODE, Machine
 from quorate_operations.deploy.ssh import Login, Server, connect
@@ -121,7 +121,7 @@ def move(
         if not (moved or request.restore):
             old_folder.check_finished(workspace)
         report(f"Checking {' and '.join(job.domains)}")
-        addresses = remote.resolve(job.domains)
+        addresses = remote.resolve(job.domains, has_public_ca=job.has_public_ca)
         with connect(request.login, ask_secret) as server:
             machine = Machine.survey(server)
             job.check_machine(machine, moved)
@@ -169,6 +169,7 @@ class _Move:
         self._desk_domain = text_of(self._settings[_DESK_DOMAIN])
         self.domains = [self._site_domain, self._desk_domain]
         check_domains(self.domains)
+        self.has_public_ca = has_public_ca(self._settings)
         self._site = f"https://{self._site_domain}"
 
     def _merge_settings(self, stored: dict[str, Any]) -> dict[str, Any]:

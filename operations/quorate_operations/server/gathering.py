@@ -80,11 +80,17 @@ find var/lib/quorate/*/* {_BACKUPS}/* {_DESK}/* {_HOME}/* var/lib/quorate-web/lo
 
 @dataclass(slots=True)
 class Host:
-    """A server as a command found it. `files` are its settings and keys, by their paths below /."""
+    """A server as a command found it.
+
+    Attributes:
+        files: its settings and keys, by their paths below /.
+        outside_address: for a server behind NAT, the IPv4 address that is known to lead to it.
+    """
 
     server: Server
     machine: Machine
     files: dict[str, bytes] = field(repr=False)
+    outside_address: str = ""
 
     @classmethod
     def read(cls, server: Server) -> Self:

@@ -31,14 +31,18 @@ from quorate_operations.cluster_folder import (
 from quorate_operations.deploy.bootstrap import tool
 from quorate_operations.deploy.health import wait_for_copy
 from quorate_operations.deploy.inventory import check_domains
-from quorate_operations.deploy.machine import NODE, invite_first_officer
+from quorate_operations.deploy.machine import (
+    NODE,
+    closed_ports,
+    invite_first_officer,
+    point_at_loopback,
+)
 from quorate_operations.deploy.ssh import Login
-from quorate_operations.hostnames import LOOPBACK
+from quorate_operations.hostnames import LOOPBACK, is_private
 from quorate_operations.pki.ca import LEAF_LIFETIME
 from quorate_operations.pki.staleness import can_sign
 from quorate_operations.provision import Ports, plan_machines, provision
 from quorate_operations.recovery import recover
-from quorate_operations.server import dns
 from quorate_operations.server.gathering import HOME, Host
 from quorate_operations.server.installation import Installation
 from quorate_operations.server.keys import issue_recovery_file
@@ -152,11 +156,14 @@ def configure(servers: Installation, changes: Mapping[str, Any]) -> Installed:
     if any(before.get(name) != after.get(name) for name in (DAYS, DESK)):
         servers.unlock()  # these changes need new certificates
     new_names = [name for name in public_names(after) if name not in public_names(before)]
-    if new_names:
-        dns.wait_for(dict.fromkeys(new_names, tuple(servers.hosts.values())), servers.report)
+    records = {name: list(servers.hosts.values()) for name in new_names}
     if after[OWN_NAMES] and not before[OWN_NAMES]:
-        dns.wait_for(servers.own_records(), servers.report)
+        records |= servers.own_records()
+    if records:
+        servers.learn_addresses(working=servers.hosts)
     servers.settings = after
+    if records:
+        servers.wait_for_dns(records)
     if WEB in changes:
         _check_web_settings(servers)
 
@@ -225,7 +232,7 @@ def _set_up(servers: Installation, desk: Path | None = None, choice: str = "") -
     """Wait for DNS, store the keys and a restored `desk` on the server (rule 2), and finish."""
     _check_web_settings(servers)
     names = public_names(servers.settings)
-    dns.wait_for(dict.fromkeys(names, (servers.hosts[NODE],)), servers.report)
+    servers.wait_for_dns(dict.fromkeys(names, (servers.hosts[NODE],)), is_restore=bool(desk))
     shutil.rmtree(HOME, ignore_errors=True)  # what an earlier attempt left (rule 1)
     servers.store_keys()
     if desk:
@@ -252,6 +259,25 @@ def finish(servers: Installation) -> Installed:
     if servers.desks:
         link = invite_first_officer(servers.hosts[servers.desks[0]].server)
     if can_sign(servers.cluster) and not (servers.cluster / RECOVERY_FILE).exists():
+        _let_server_reach_itself(servers)
         issue_recovery_file(servers)
     shutil.rmtree(_RESTORED_DESK, ignore_errors=True)  # no erasure would reach it
     return Installed(link, tuple(warnings))
+
+
+def _let_server_reach_itself(servers: Installation) -> None:
+    """Lead a new server's names to its loopback, if its router does not lead them back to it.
+
+    Otherwise the doctor and the desk's alerts would report a working site as down.
+    """
+    if not servers.is_single:
+        return
+    servers.learn_addresses(working=servers.hosts)
+    [host] = servers.hosts.values()
+    address = host.outside_address
+    if not address or is_private(address) or not closed_ports(host.server, address, [443]):
+        return
+    point_at_loopback(host.server, public_names(servers.settings))
+    servers.report(
+        f"  The server cannot reach itself at {address}, so it now checks its pages from inside"
+    )

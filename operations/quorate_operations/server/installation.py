@@ -28,13 +28,15 @@ from quorate_operations.cluster_folder import BACKUP_KEY, RECOVERY_FILE
 from quorate_operations.deploy import bundle
 from quorate_operations.deploy.ansible import Tools
 from quorate_operations.deploy.bootstrap import cache, tool
-from quorate_operations.deploy.host_list import literal, write_host_list
+from quorate_operations.deploy.host_list import has_public_ca, literal, write_host_list
 from quorate_operations.deploy.machine import install_python, role_script
+from quorate_operations.deploy.name_lookup import addresses_of
 from quorate_operations.deploy.ssh import Login, Server, connect
-from quorate_operations.hostnames import is_loopback
+from quorate_operations.hostnames import is_loopback, is_private, parse_ip
 from quorate_operations.pki.inventory import officer_profile
 from quorate_operations.pki.staleness import can_sign
 from quorate_operations.pki.store import CA_KEY, CertificateStore, load_ca_keys
+from quorate_operations.server import dns
 from quorate_operations.server.gathering import (
     HOME,
     ISSUED,
@@ -44,7 +46,14 @@ from quorate_operations.server.gathering import (
     issued_certificates,
 )
 from quorate_operations.server.recovery_file import Recovery
-from quorate_operations.server.settings import DAYS, DESK_NODES, DOMAIN, public_names
+from quorate_operations.server.settings import (
+    CHECK_DNS,
+    DAYS,
+    DESK_NODES,
+    DOMAIN,
+    OWN_NAMES,
+    public_names,
+)
 
 ADOPT = (
     "it was installed by `quorate move` or the playbooks: on your workstation, run"
@@ -87,6 +96,7 @@ class Operator:
         recovery: opens their recovery file, and asks only once.
         show_words: shows the words of a new recovery file.
         logins: servers that they have named. These replace the logins that are remembered.
+        pause: waits until they have made the DNS records. It is None without a terminal.
     """
 
     report: Callable[[str], None]
@@ -94,6 +104,7 @@ class Operator:
     recovery: Callable[[], Recovery]
     show_words: Callable[[str], None]
     logins: Sequence[Login] = ()
+    pause: Callable[[], None] | None = None
 
 
 class Installation(ExitStack):
@@ -192,7 +203,8 @@ class Installation(ExitStack):
         """Return the DNS names where a working server should be, by the recovery file's domain."""
         domain = self.operator.recovery().settings[DOMAIN]
         if not without:
-            return [f"n1.{domain}", domain]
+            # SSH must not ask for a name that `add` will need: the resolver would remember.
+            return [f"n1.{domain}", domain] if addresses_of(f"n1.{domain}") else [domain]
         return [f"{node}.{domain}" for node in ("n1", "n2", "n3") if node not in without]
 
     def include(self, host: Host) -> None:
@@ -241,6 +253,46 @@ class Installation(ExitStack):
     def own_records(self) -> dict[str, list[Host]]:
         """Return the DNS records of the servers' own names."""
         return {self.own_name(node): [host] for node, host in self.hosts.items()}
+
+    def learn_addresses(self, working: Collection[str]) -> None:
+        """Find the outside addresses of servers behind NAT, by their logins or their names.
+
+        Only the names of the `working` nodes can be trusted to lead to them.
+        """
+        for node, host in self.hosts.items():
+            if host.machine.public_addresses(4):
+                continue
+            login = host.server.login
+            candidates = []
+            if node in working and self.settings.get(OWN_NAMES):
+                candidates = addresses_of(self.own_name(node))
+            elif node in working and self.is_single:
+                candidates = addresses_of(self.settings[DOMAIN])
+            elif parse_ip(login.host) and not is_private(login.host) and not login.port:
+                candidates = [login.host]  # with another port, it might be a shared gateway
+            ipv4 = [address for address in candidates if ":" not in address]
+            if len(ipv4) == 1 and not is_loopback(ipv4[0]):
+                host.outside_address = ipv4[0]
+
+    def wait_for_dns(self, records: dns.Records, *, is_restore: bool = False) -> None:
+        """Show the DNS records to make, and wait for them. Raises NotDone."""
+        if not self.settings.get(CHECK_DNS, True):
+            for line in ("These DNS records are needed, and not checked:", *dns.describe(records)):
+                self.report(line)
+            return
+        dns.wait_for(
+            records,
+            self.report,
+            has_public_ca=has_public_ca(self.settings),
+            is_restore=is_restore,
+            pause=self.operator.pause,
+        )
+
+    def wait_for_own_names(self, nodes: Collection[str]) -> None:
+        """Wait until this computer and all servers find these nodes by name. Raises NotDone."""
+        if self.settings.get(CHECK_DNS, True):
+            records = {self.own_name(node): [self.hosts[node]] for node in nodes}
+            dns.wait_for_resolvers(records, self.hosts, self.report)
 
     def client(self) -> Client:
         """Return a client with the servers' own certificates."""

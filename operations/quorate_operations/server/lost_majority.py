@@ -11,7 +11,6 @@ from quorate_operations.deploy.machine import closed_ports
 from quorate_operations.members.change import update_profile
 from quorate_operations.recovery.inspect import Survey, survey
 from quorate_operations.recovery.recover import recover_cluster
-from quorate_operations.server import dns
 from quorate_operations.server.gathering import Host
 from quorate_operations.server.install import Installed, finish, this_server
 from quorate_operations.server.installation import Installation
@@ -33,6 +32,7 @@ def recover(servers: Installation, confirm: Callable[[Survey], None]) -> Install
     servers.complete(without=servers.logins)
     servers.unlock()
     [node] = servers.hosts
+    servers.learn_addresses(working=[node])
     node_folder = packaged.path(packaged.NODES) / node
     if not servers.is_single:  # otherwise an interrupted run has recovered the node already
         _check_others_are_down(servers, host, node)
@@ -52,7 +52,7 @@ def recover(servers: Installation, confirm: Callable[[Survey], None]) -> Install
     servers.settings[DESK_NODES] = [node] if servers.desks else []
     servers.settings[OWN_NAMES] = False
     servers.store_keys()
-    dns.wait_for(dict.fromkeys(public_names(servers.settings), (host,)), servers.report)
+    servers.wait_for_dns(dict.fromkeys(public_names(servers.settings), (host,)))
     installed = finish(servers)
     reminder = f"{node_folder}.former has names and ballots; delete it once all is well"
     return Installed(installed.link, (reminder, *installed.warnings))

@@ -16,13 +16,8 @@ from quorate_client import LocalError, NotDone, Profile, UsageError
 from quorate_common.address import parse_address
 from quorate_operations.backups.receipt_keys import KeySource
 from quorate_operations.cluster_folder import BACKUP_KEY, NODES, SETTINGS, read_node_settings
-from quorate_operations.deploy.machine import (
-    NODE_PORTS,
-    WEB_PORTS,
-    addresses_of,
-    answering,
-    closed_ports,
-)
+from quorate_operations.deploy.machine import NODE_PORTS, WEB_PORTS, answering, closed_ports
+from quorate_operations.deploy.name_lookup import addresses_of
 from quorate_operations.deploy.ssh import Login
 from quorate_operations.hostnames import is_loopback
 from quorate_operations.members.change import Membership, update_moved_node, update_profile
@@ -70,7 +65,9 @@ def add(servers: Installation, logins: Sequence[Login]) -> list[str]:
         raise UsageError(
             f"that would make {len(servers.hosts)} servers; this command makes {_SERVERS}"
         )
-    dns.wait_for(servers.own_records(), servers.report)
+    servers.learn_addresses(working=old)
+    servers.wait_for_dns(servers.own_records())
+    servers.wait_for_own_names(servers.hosts)
     servers.report("Checking the ports")
     for name in new:
         _check_ports(servers, name)
@@ -123,11 +120,13 @@ def replace(servers: Installation, node: str, login: Login) -> list[str]:
     servers.check_version()
     _check_dead(servers, node)
 
+    others = [name for name in servers.hosts if name != node]
+    servers.learn_addresses(working=others)
     records = {name: list(servers.hosts.values()) for name in public_names(servers.settings)}
-    dns.wait_for({servers.own_name(node): [host]} | records, servers.report)
+    servers.wait_for_dns({servers.own_name(node): [host]} | records)
+    servers.wait_for_own_names([node])
     servers.report("Checking the ports")
     _check_ports(servers, node)
-    others = [name for name in servers.hosts if name != node]
     has_key = any(_backed_up_keys(servers, holder, [node]) for holder in others)
     _check_replaceable(servers, node, has_key=has_key)
 
@@ -178,7 +177,10 @@ def missing_records(servers: Installation) -> list[str]:
     hosts = list(servers.hosts.values())
     names = public_names(servers.settings)
     lacking = [name for name in names if len(addresses_of(name)) < len(hosts)]
-    return list(dns.describe(dict.fromkeys(lacking, hosts))) if lacking else []
+    if not lacking:
+        return []
+    servers.learn_addresses(working=servers.hosts)
+    return list(dns.describe(dict.fromkeys(lacking, hosts)))
 
 
 def _enlist(servers: Installation, login: Login) -> str:
@@ -205,12 +207,19 @@ def _check_ports(servers: Installation, node: str) -> None:
             for origin, origin_host in servers.hosts.items()
         }
         closed["this computer"] = [port for port in NODE_PORTS if not leads_there(name, port)]
-    for origin, ports in closed.items():
-        if ports:
-            raise NotDone(
-                f"{origin} cannot reach {name}: open TCP {', '.join(map(str, ports))} in the"
-                " firewalls of that server and its provider, or wait for DNS. Then repeat this"
-            )
+    blocked = [origin for origin, ports in closed.items() if ports]
+    outsiders = [origin for origin in servers.hosts if origin != node]
+    if node in blocked and not any(origin in blocked for origin in outsiders):
+        raise NotDone(
+            f"{node} cannot reach itself as {name}, although the other servers can. That is usual"
+            f" behind a router: add `127.0.0.1 {name}` to its /etc/hosts. Then repeat this"
+        )
+    if blocked:
+        ports = ", ".join(map(str, closed[blocked[0]]))
+        raise NotDone(
+            f"{blocked[0]} cannot reach {name}: open TCP {ports} in the firewalls of that server"
+            " and its provider. Then repeat this"
+        )
 
 
 def _move_to_own_name(servers: Installation, node: str) -> None:

@@ -20,6 +20,7 @@ OFF_SITE = "quorate_backup_off_site"
 WEB = "quorate_web"
 OWN_NAMES = "quorate_server_names"
 """Whether each server also has a DNS name of its own, such as n1.vote.example.org."""
+CHECK_DNS = "quorate_check_dns"
 PORTABLE = {
     DOMAIN: str,
     DESK: str,
@@ -33,7 +34,7 @@ PORTABLE = {
     "quorate_wait_seconds": int,
 }
 """The settings that also fit a restored server, with their types. The recovery file has them."""
-VALUES = PORTABLE | {DESK_NODES: list, DAYS: int, OWN_NAMES: bool}
+VALUES = PORTABLE | {DESK_NODES: list, DAYS: int, OWN_NAMES: bool, CHECK_DNS: bool}
 """All settings that are plain values, with their types."""
 FILES = {
     "quorate_acme_root": "etc/caddy/quorate-acme-root.pem",

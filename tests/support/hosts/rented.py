@@ -53,13 +53,13 @@ choices = ["Ann", "Ben"]
 class Rented(Servers):
     """Servers that are set up by hand. The desk runs Pebble, an SFTP server and the browser."""
 
-    def __init__(self, network: Network) -> None:
+    def __init__(self, network: Network, **ca_options: str) -> None:
         super().__init__(network)
         self.hosts = {}
         self.codes = []
         self.words = ""
         self.recovery = b""
-        public_ca.start(network)
+        public_ca.start(network, **ca_options)
         network.desk.run("""mkdir off-site
 rclone serve sftp off-site --addr :2022 --user club --pass hunter2 >/dev/null 2>&1 &""")
 

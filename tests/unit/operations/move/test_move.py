@@ -55,6 +55,7 @@ def test_a_failed_login_is_explained(printed, advice):
     ("machine", "probed", "problem"),
     [
         (replace(BARE, python="3.10"), {}, "Ubuntu 24.04"),
+        (replace(BARE, python=""), {"supported": False}, "Ubuntu 24.04"),
         (replace(BARE, architecture=""), {}, "Debian 12"),
         (replace(BARE, architecture="armhf"), {}, "amd64 or arm64"),
         (replace(BARE, busy_ports=frozenset({7501})), {}, "port 7501"),
@@ -63,11 +64,11 @@ def test_a_failed_login_is_explained(printed, advice):
     ],
 )
 def test_an_unfit_server_is_refused(machine, probed, problem):
-    assert problem in machine.problem(PROBED | {"systemd": True} | probed)
+    assert problem in machine.problem(PROBED | {"supported": True} | probed)
 
 
 def test_server_without_python_is_accepted():
-    assert not replace(BARE, python="").problem(PROBED | {"systemd": True})
+    assert not replace(BARE, python="").problem(PROBED | {"supported": True})
 
 
 def test_a_playbooks_failure_is_cut_to_its_cause():

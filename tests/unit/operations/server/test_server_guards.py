@@ -72,6 +72,7 @@ class FakeServers(installation.Installation):
         pytest.fail("the servers would have been changed")
 
     enter = include = complete = skip
+    learn_addresses = wait_for_dns = wait_for_own_names = skip
     play = deliver = back_up = store_keys = fail
 
 
@@ -84,7 +85,6 @@ def template(tmp_path_factory):
 
 @pytest.fixture
 def servers(template, tmp_path, monkeypatch):
-    monkeypatch.setattr("quorate_operations.server.dns.wait_for", lambda *_: None)
     for module in (install, lost_majority):
         monkeypatch.setattr(module, "this_server", lambda servers: servers.new_host)
     monkeypatch.setattr(install, "HOME", str(tmp_path / "home"))

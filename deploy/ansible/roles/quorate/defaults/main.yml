@@ -4,6 +4,7 @@
 quorate_address: "{{ ansible_host | default(inventory_hostname) }}"
 quorate_peer_address: ""
 quorate_server_names: false
+quorate_check_dns: true  # only `quorate server` reads it
 
 quorate_web: {}
 quorate_logo: ""

@@ -13,6 +13,13 @@ version() {
         sed -n 's/^installed //p'
 }
 
+# The package needs the C library of Debian 12. Ubuntu 22.04 has 2.35, whichever Python is added.
+is_supported() {
+    [ -d /run/systemd/system ] &&
+        dpkg --print-architecture 2>/dev/null | grep -qxE 'amd64|arm64' &&
+        dpkg --compare-versions "$(getconf GNU_LIBC_VERSION | cut -d' ' -f2)" ge 2.36
+}
+
 is_foreign() { [ -e "$1" ] && ! grep -q "Quorate's playbook" "$1"; }
 
 has_own_caddyfile() {
@@ -51,7 +58,7 @@ cat <<END
 {
   "node": "$node",
   "other_addresses": "$(addresses "$@")",
-  "systemd": $(flag [ -d /run/systemd/system ]),
+  "supported": $(flag is_supported),
   "architecture": "$(dpkg --print-architecture 2>/dev/null)",
   "python": "$(/usr/bin/python3 -c 'import sys; print(*sys.version_info[:2], sep=".")')",
   "version": "$(version quorate)",

@@ -55,8 +55,8 @@
 - name: Check the machine
   ansible.builtin.fail:
     msg: >-
-      {% if not (machine.systemd and machine.architecture) %}
-      This machine needs Debian or Ubuntu, with systemd. For other systems, see docs/operations/experts/install-by-hand.md.
+      {% if not machine.supported %}
+      This machine needs Debian 12, Ubuntu 24.04 or newer, with systemd, on amd64 or arm64. For other systems, see docs/operations/experts/install-by-hand.md.
       {% elif machine.by_hand or machine.own_web_settings %}
       Quorate was installed here by hand. Follow "Adopt a cluster" in docs/operations/experts/install-by-hand.md.
       {% elif machine.own_caddyfile %}
@@ -65,7 +65,7 @@
       Another program listens on port 80 or 443, which Caddy needs. Stop and disable it.
       {% endif %}
   when: >-
-    not (machine.systemd and machine.architecture)
+    not machine.supported
     or not (upgrading | default(false))
     and (machine.by_hand or machine.own_web_settings or machine.own_caddyfile or machine.other_web_server)
 
