@@ -20,10 +20,10 @@ from quorate_common.messages import Message
 from quorate_counting.definition import LASTING_CODES, MEMBERS
 from quorate_counting.definition import Definition as PlainDefinition
 from quorate_counting.publishing.markdown import to_text
-from quorate_office.accounts.store import AccountStore
 from quorate_office.election_toml import read_election_file
 from quorate_office.lan import is_lan_address
 from quorate_office.letters.agenda import AgendaItem, read_agenda
+from quorate_office.portal import portal_address
 from quorate_office.roll.apply import public_keys_of
 from quorate_office.roll.cards import unended_meetings
 from quorate_office.roll.credentials import Letter
@@ -301,9 +301,10 @@ def with_servers(mailing: Mailing) -> Mailing:
 
 
 def with_portal(mailing: Mailing, folder: Path) -> Mailing:
-    """Add the portal of the folder's hosted desk to a meeting's mailing. Raises LocalError."""
-    portal = AccountStore(folder).current().portal_url if mailing.allows_proxies else ""
-    return replace(mailing, portal=portal)
+    """Add the portal, if there is one, to a meeting's mailing. Raises LocalError."""
+    if not mailing.allows_proxies:
+        return mailing
+    return replace(mailing, portal=portal_address(folder, mailing.sites[0]))
 
 
 def parse_site_url(typed: str, *, allow_lan: bool = False) -> str:
