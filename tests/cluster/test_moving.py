@@ -196,6 +196,7 @@ def test_one_command_moves_everything(club: Club, officer: HostedOfficer, finger
     assert "Di" in officer.open("/roll")
     curl = f"curl -fsS --cacert {public_ca.ROOTS} https://{SITE}"
     assert "<svg" in club.run(f"{curl}/looks/logo --retry 60 --retry-delay 1 --retry-all-errors")
+    assert 'name="email"' in club.run(f"{curl}/portal/")
     club.run(f"""cd ~/quorate-elections/server
 quorate record fetch past --output /root/past.qrecord
 quorate audit /root/past.qrecord --fingerprint {fingerprint}

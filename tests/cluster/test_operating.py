@@ -232,6 +232,15 @@ def test_voters_are_passed_on_when_a_web_server_stops(servers: Servers, voters: 
     servers["n2"].run("systemctl start quorate-web")
 
 
+def test_every_server_leads_to_the_portal_on_the_voting_site(servers: Servers) -> None:
+    for address in servers.addresses:
+        curl = f"{CURL} --connect-to ::{address} --retry 20 --retry-delay 1"
+        assert 'name="email"' in servers.type(f"{curl} https://{SITE}/portal/")
+        form = f"-H 'Origin: https://{SITE}' -d code=wrong"
+        page = servers.type(f"{curl} --no-fail {form} 'https://{SITE}/portal/proxy?meeting=agm'")
+        assert 'action="/portal/proxy?meeting=agm' in page
+
+
 def test_the_portal_is_added_while_members_vote(servers: Servers, voters: Voters) -> None:
     """Voters may have to reload a page: a reload of Caddy can fail a TLS handshake."""
     servers.type(f"echo '    quorate_portal_domain: {PORTAL}' >>hosts.yml")

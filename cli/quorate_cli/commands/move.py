@@ -62,6 +62,14 @@ def move(  # noqa: PLR0913 - one argument per option
             " docs/operations/off-site-backups.md.",
         ),
     ] = None,
+    portal: Annotated[
+        bool | None,
+        typer.Option(
+            "--portal/--no-portal",
+            help="Let members ask for their link and give proxies, on the voting site. It is"
+            " remembered. Default: on, unless you have switched it off.",
+        ),
+    ] = None,
     restore: Annotated[
         bool,
         typer.Option(
@@ -115,6 +123,7 @@ def move(  # noqa: PLR0913 - one argument per option
             without_off_site=off_site == "none",
             acme_directory=acme_directory,
             acme_root=acme_root,
+            portal=portal,
             restore=restore,
             backup=backup,
             key=key,

@@ -35,6 +35,7 @@ from quorate_cli.output.backups import contents_lines, created_at, restored_cont
 from quorate_cli.output.recovery import survey_lines
 from quorate_cli.output.times import format_time
 from quorate_cli.version import VERSION_LINE
+from quorate_office.accounts.address import PORTAL_PATH
 from quorate_operations.backups.off_site import LABEL, OffSiteFolder
 from quorate_operations.backups.source import Source
 from quorate_operations.backups.target import Target
@@ -49,7 +50,14 @@ from quorate_operations.server.adopt import adopt as adopt_servers
 from quorate_operations.server.gathering import HOME
 from quorate_operations.server.install import Installed
 from quorate_operations.server.installation import Installation, Operator
-from quorate_operations.server.settings import DESK, DOMAIN, OFF_SITE, PORTAL, parse_changes
+from quorate_operations.server.settings import (
+    DESK,
+    DOMAIN,
+    OFF_SITE,
+    PORTAL,
+    SITE_PORTAL,
+    parse_changes,
+)
 from quorate_operations.server.upgrade import upgrade as upgrade_programs
 
 app = typer.Typer(help="Install, upgrade and restore your rented servers.")
@@ -133,7 +141,7 @@ class _Session(Installation):
         document = {
             "site": self._url(DOMAIN),
             "desk": self._url(DESK),
-            "portal": self._url(PORTAL),
+            "portal": self._portal_url(),
             **fields,
             "words": self._words or None,
             "warnings": list(warnings),
@@ -145,6 +153,11 @@ class _Session(Installation):
     def _url(self, setting: str) -> str | None:
         domain = self.settings.get(setting)
         return f"https://{domain}" if domain else None
+
+    def _portal_url(self) -> str | None:
+        if self.settings.get(SITE_PORTAL) and not self.settings.get(PORTAL):
+            return f"{self._url(DOMAIN)}{PORTAL_PATH}"
+        return self._url(PORTAL)
 
     def conclude_with_links(
         self, installed: Installed, *first_lines: str, warnings: Sequence[str] = ()

@@ -54,6 +54,7 @@ HOST_LIST = "hosts.yml"
 LOG = "move.log"
 _DOMAIN = "quorate_domain"
 _DESK_DOMAIN = "quorate_desk_domain"
+_PORTAL = "quorate_portal"
 _OFF_SITE = "quorate_backup_off_site"
 
 
@@ -68,6 +69,7 @@ class Request:
     without_off_site: bool = False
     acme_directory: str | None = None
     acme_root: Path | None = None
+    portal: bool | None = None
     restore: bool = False
     backup: Path | None = None
     key: Path | None = None
@@ -181,6 +183,9 @@ class _Move:
             raise LocalError("name the voting site with --domain, such as vote.example.org")
         if not stored and (self._workspace.cluster / WEB_SETTINGS).exists():
             stored["quorate_web"] = literal(old_folder.site_settings(self._workspace))
+            stored[_PORTAL] = not self._workspace.is_portal_switched_off()
+        if request.portal is not None:
+            stored[_PORTAL] = request.portal
         if request.without_off_site:
             stored[_OFF_SITE] = ""
         target = request.off_site

@@ -45,7 +45,7 @@ from quorate_operations.pki.store import (
 )
 from quorate_operations.provision import write_files
 from quorate_operations.provision.layout import NewFile
-from quorate_operations.server.settings import FILES, OFF_SITE, VALUES
+from quorate_operations.server.settings import FILES, OFF_SITE, SITE_PORTAL, VALUES
 
 HOME = packaged.path(packaged.SERVER).as_posix()
 """Root's folder on each server."""
@@ -129,6 +129,7 @@ class Host:
         """
         stored = self.record.get("settings") or default or {}
         settings = {name: stored[name] for name in VALUES if name in stored}
+        settings.setdefault(SITE_PORTAL, False)  # earlier releases had none
         for name, path_pattern in FILES.items():
             suffix = Path(stored.get(name, "")).suffix.lower()
             path = path_pattern.format(suffix=suffix)

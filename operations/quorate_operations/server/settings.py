@@ -14,6 +14,8 @@ from quorate_client import UsageError
 DOMAIN = "quorate_domain"
 DESK = "quorate_desk_domain"
 PORTAL = "quorate_portal_domain"
+SITE_PORTAL = "quorate_portal"
+"""Whether the voting site serves the portal, unless that has a name of its own."""
 DESK_NODES = "quorate_desk_nodes"
 DAYS = "quorate_certificate_days"
 OFF_SITE = "quorate_backup_off_site"
@@ -25,6 +27,7 @@ PORTABLE = {
     DOMAIN: str,
     DESK: str,
     PORTAL: str,
+    SITE_PORTAL: bool,
     WEB: dict,
     "quorate_backup_every": str,
     "quorate_backup_keep": str,
@@ -63,6 +66,8 @@ def parse_changes(given: Iterable[str]) -> dict[str, Any]:
             changes[name] = _parse_value(short_name, VALUES[name], text)
         else:
             raise _unknown_setting()
+    if changes.get(SITE_PORTAL) is False:  # it switches off either kind
+        changes.setdefault(PORTAL, "")
     return changes
 
 

@@ -36,7 +36,11 @@ def render(folder: Path, addresses: Mapping[str, str], **variables: object) -> N
     for name in hosts:
         (folder / name).mkdir()
         shutil.copy(DEPLOY / "caddy/snippets", folder / name / "quorate-snippets")
-    variables = {"desk_nodes": [], "machine": {"other_addresses": ""}} | variables
+    variables = {
+        "desk_nodes": [],
+        "site_has_portal": False,
+        "machine": {"other_addresses": ""},
+    } | variables
     command = ["ansible-playbook", "-i", "hosts.json", "-e", json.dumps(variables), "play.json"]
     process = subprocess.run(
         command, cwd=folder, input="", capture_output=True, text=True, check=False

@@ -77,7 +77,11 @@ def test_services_certificates_last_as_long_as_the_ca_by_default(cluster, tmp_pa
 def test_servers_settings_cannot_name_a_program_or_file_of_the_operator(tmp_path):
     settings = {"quorate_domain": "a.example", "quorate_command": "x", "quorate_logo": "/a/ca.key"}
     host = Host(None, None, {f"{HOME[1:]}/server.json": json.dumps({"settings": settings})})
-    assert host.settings(tmp_path) == {"quorate_domain": "a.example", "quorate_backup_off_site": ""}
+    assert host.settings(tmp_path) == {
+        "quorate_domain": "a.example",
+        "quorate_backup_off_site": "",
+        "quorate_portal": False,
+    }
 
 
 def test_settings_get_their_types():
@@ -107,3 +111,8 @@ def test_settings_get_their_types():
 def test_a_mistyped_setting_is_refused(typed, advice):
     with pytest.raises(UsageError, match=advice):
         parse_changes([typed])
+
+
+def test_switching_the_portal_off_also_drops_its_own_name():
+    assert parse_changes(["portal=true"]) == {"quorate_portal": True}
+    assert parse_changes(["portal=false"]) == {"quorate_portal": False, "quorate_portal_domain": ""}

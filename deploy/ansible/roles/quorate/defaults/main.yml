@@ -13,6 +13,7 @@ quorate_desk_domain: ""
 quorate_desk_nodes: []
 quorate_desk_node: ""
 quorate_desk_files: ""
+quorate_portal: ""
 quorate_portal_domain: ""
 
 quorate_backup_every: 1h

@@ -39,6 +39,8 @@ can_share() { ls /opt/quorate/lib/*/site-packages/quorate_office/sharing.py >/de
 
 has_portal() { ls -d /opt/quorate/lib/*/site-packages/quorate_web/desk/portal >/dev/null 2>&1; }
 
+serves_portal() { ls /opt/quorate/lib/*/site-packages/quorate_web/site/views/portal.py >/dev/null 2>&1; }
+
 lacks_tools() { ! { command -v caddy && getent passwd caddy && command -v curl; } >/dev/null; }
 
 lacks_rclone() { ! { command -v rclone && command -v ssh-keyscan; } >/dev/null; }
@@ -73,6 +75,7 @@ cat <<END
   "checksums": "$(checksums)",
   "can_share": $(flag can_share),
   "has_portal": $(flag has_portal),
+  "serves_portal": $(flag serves_portal),
   "by_hand": $(flag is_by_hand),
   "own_web_settings": $(flag is_foreign /var/lib/quorate-web/web.toml),
   "own_caddyfile": $(flag has_own_caddyfile),

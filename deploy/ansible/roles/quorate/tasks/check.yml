@@ -25,6 +25,9 @@
     - about: quorate_portal_domain
       ok: "{{ quorate_portal_domain is string and (quorate_portal_domain == '' or quorate_desk_domain != '') }}"
       problem: "quorate_portal_domain must be a name such as members.vote.example.org, and needs quorate_desk_domain."
+    - about: quorate_portal
+      ok: "{{ quorate_portal | string | lower in ['', 'true', 'false', 'yes', 'no'] }}"
+      problem: "quorate_portal must be true or false. For a name, set quorate_portal_domain."
     - about: quorate_web
       ok: "{{ quorate_web is mapping }}"
       problem: "quorate_web must map settings of web.toml to their values."
@@ -73,6 +76,7 @@
   run_once: true
   ansible.builtin.set_fact:
     desk_nodes: "{{ (named_desks or unnamed_desks) if quorate_desk_domain else [] }}"
+    site_has_portal: "{{ quorate_desk_domain != '' and quorate_portal_domain == '' and wants_portal | bool }}"
 
 - name: Require a version that can run several desks
   ansible.builtin.fail:
@@ -83,6 +87,11 @@
   ansible.builtin.fail:
     msg: "quorate_portal_domain needs a newer Quorate than this machine's {{ machine.version }}. Run upgrade.yml first."
   when: quorate_portal_domain != '' and not (upgrading | default(false)) and machine.version != '' and not machine.has_portal
+
+- name: Require a version whose voting site serves the portal
+  ansible.builtin.fail:
+    msg: "quorate_portal needs a newer Quorate than this machine's {{ machine.version }}. Run upgrade.yml first."
+  when: site_has_portal and not (upgrading | default(false)) and machine.version != '' and not machine.serves_portal
 
 - name: Require a version that copies backups off the machine
   ansible.builtin.fail:

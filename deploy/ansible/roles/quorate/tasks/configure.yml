@@ -137,4 +137,4 @@
            ~ " The administrator of each desk's server holds the registrar's powers.",
            'Point ' ~ quorate_desk_domain ~ ' at all servers, so that officers go on when one fails.' if several_desks
            else 'Officers cannot work while that server is down. For a second desk, name two nodes.'])
-         + (['Members ask for a lost link at https://' ~ quorate_portal_domain] if quorate_portal_domain else []) }}
+         + (['Members ask for a lost link at ' ~ portal_url] if portal_url else []) }}

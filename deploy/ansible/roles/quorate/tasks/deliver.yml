@@ -1,5 +1,15 @@
 # Bring each machine its keys, certificates and profiles from the cluster's folder.
 
+- name: Record whether the voting site has the portal
+  run_once: true
+  delegate_to: localhost
+  become: false
+  ansible.builtin.copy:
+    content: "{{ site_has_portal }}\n"
+    dest: "{{ portal_record }}"
+    mode: "0644"
+  when: site_has_portal != (portal_record is file and lookup('file', portal_record) | bool)
+
 - name: Record the desks' servers
   run_once: true
   delegate_to: localhost

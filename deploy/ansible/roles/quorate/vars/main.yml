@@ -49,6 +49,21 @@ desks_here: "{{ desk_nodes | select('in', ansible_play_hosts) | list }}"  # a ru
 several_desks: "{{ desk_nodes | length > 1 }}"
 serves_desk: "{{ hosts_desk or several_desks }}"
 
+# check.yml sets `site_has_portal`. Unless the host list decides, a new desk gets the portal, and an
+# installation that has a desk stays as it is.
+portal_record: "{{ cluster }}/portal"
+is_desk_new: >-
+  {{ desk_record is not file and (cluster ~ '/officers/hosted-desk') is not exists
+     and machines | selectattr('desk') | list == [] }}
+can_serve_portal: "{{ machines | selectattr('version') | rejectattr('serves_portal') | list == [] }}"
+wants_portal: >-
+  {{ quorate_portal | bool if quorate_portal != ''
+     else lookup('file', portal_record) | bool if portal_record is file
+     else is_desk_new and can_serve_portal }}
+portal_url: >-
+  {{ 'https://' ~ quorate_portal_domain if quorate_portal_domain
+     else 'https://' ~ quorate_domain ~ '/portal' if site_has_portal else '' }}
+
 has_off_site: "{{ (quorate_backup_off_site or '') != '' }}"
 
 machines: "{{ ansible_play_hosts | map('extract', hostvars, ['probe', 'stdout']) | map('from_json') | list }}"
