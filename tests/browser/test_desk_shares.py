@@ -34,7 +34,7 @@ def test_the_desk_keeps_shares_paper_and_both_majorities(desk):
     page.evaluate("document.querySelector('#file')?.form.submit()")
     press("See what would change", "What does the share 125,500 mean?")
     press("It has three decimals", "Do some owners have several lines?")
-    press("Add up each owner's lines", "The shares add up to 1000.000.")
+    press("Add up each owner's lines", "The shares add up to 1,000.")
     expect(main).to_contain_text("The lines 2, 5 of Ann Adler are added up to 200.000.")
     press("Import 3 members", "Your members are imported")
 

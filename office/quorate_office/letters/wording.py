@@ -14,7 +14,7 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from datetime import datetime
 
 from babel.lists import format_list
-from babel.numbers import format_decimal, get_decimal_symbol
+from babel.numbers import format_decimal, get_decimal_symbol, get_group_symbol
 from babel.units import format_unit
 from markupsafe import Markup, escape
 
@@ -572,7 +572,8 @@ class Wording:
 
     def share(self, weight: int, unit: str) -> str:
         """Format a weight as the share that it stands for."""
-        return WeightUnit(unit).format(weight, get_decimal_symbol(self._locale))
+        decimal_mark = get_decimal_symbol(self._locale)
+        return WeightUnit(unit).readable(weight, decimal_mark, get_group_symbol(self._locale))
 
     def names(self, names: Sequence[str]) -> Markup:
         """Format a list of names, such as `Ann, Ben and Cyn`."""

@@ -22,6 +22,7 @@ from quorate_office.letters.outcomes import FOOTER_LINES, describe_election
 from quorate_office.letters.wording import Wording
 from quorate_office.mail.message import LOGO_ID, Mail, one_line
 from quorate_office.mail.queue import Kind
+from quorate_office.organisation.colour import USUAL_COLOUR
 from quorate_office.organisation.mail_account import SettingError, check_line
 from quorate_office.roll.credentials import Letter
 from quorate_office.roll.links import checking_link
@@ -91,6 +92,7 @@ class Composer:
         language: one of `quorate_office.i18n.LANGUAGES`.
         publication: the result, for that kind of mail.
         logo: the organisation's logo, from `logo_part`.
+        colour: the organisation's colour, if it has chosen one.
         news: a meeting's changes or results.
     """
 
@@ -103,12 +105,14 @@ class Composer:
         publication: Publication | None = None,
         *,
         logo: str = "",
+        colour: str = "",
         news: News | None = None,
     ) -> None:
         if mailing.ballot is None:
             raise ValueError("mail is about one election")
         self.language = language
         self._logo = logo
+        self._colour = colour or USUAL_COLOUR
         self._mailing = mailing
         self._election = mailing.ballot
         self._kind = kind
@@ -221,6 +225,7 @@ class Composer:
             language=self.language,
             subject=subject,
             organisation=body.organisation,
+            colour=self._colour,
             logo=LOGO_ID if self._logo else "",
             title=self._title,
             paragraphs=body.paragraphs,

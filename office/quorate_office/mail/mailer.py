@@ -174,7 +174,10 @@ class Mailer(Carrier, Reminders, Tracking):
             about_sealed = tuple(describe_sealed(subject.sealed, language))
             publication = replace(publication, about_sealed=about_sealed)
         news = subject.meeting.news if subject.meeting else None
-        return Composer(mailing, kind, words, language, publication, logo=logo, news=news)
+        colour = self.organisation.colour
+        return Composer(
+            mailing, kind, words, language, publication, logo=logo, colour=colour, news=news
+        )
 
     def check_account(self, plan: Plan) -> None:
         """Raise LocalError if the plan needs a mail account, and none is set up."""

@@ -59,7 +59,7 @@ class Organisation:
         contact: whom voters can ask for help.
         site: the address of the voting site.
         mail: the account that mail is sent through.
-        colour: of the voting site's buttons, as `#rrggbb`.
+        colour: of the header and the buttons of members' pages and mails, as `#rrggbb`.
         sign_in: the provider that members can sign in with. Saving the provider sets it.
     """
 

@@ -8,6 +8,7 @@ from collections.abc import Sequence
 from quorate_office.letters.wording import Wording
 from quorate_office.mail.compose import html_template
 from quorate_office.mail.message import Mail, one_line
+from quorate_office.organisation.colour import USUAL_COLOUR
 from quorate_office.organisation.settings import Organisation
 from quorate_office.relay.turns import Turn
 
@@ -61,6 +62,7 @@ def compose_note(  # noqa: PLR0913 - one for each part of the mail
         language=organisation.language,
         subject=subject,
         organisation=sender,
+        colour=organisation.colour or USUAL_COLOUR,
         logo="",
         title=title,
         paragraphs=paragraphs,

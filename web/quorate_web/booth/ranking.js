@@ -26,6 +26,9 @@ function rowOf(list, item, rows, status) {
   row.rank = document.createElement("span");
   row.rank.className = "rank";
   item.prepend(row.rank);
+  const moves = document.createElement("span");
+  moves.className = "moves";
+  select.before(moves);
   const button = (sign, what, wanted) => {
     const made = document.createElement("button");
     Object.assign(made, { type: "button", className: "plain", textContent: sign });
@@ -40,7 +43,7 @@ function rowOf(list, item, rows, status) {
       const named = Object.assign(document.createElement("bdi"), { textContent: label.textContent, translate: false });
       status.replaceChildren(before, named, after);
     });
-    select.before(made);
+    moves.append(made);
     return made;
   };
   row.add = button("+", "add", () => rows.filter((each) => each.select.value).length + 1);

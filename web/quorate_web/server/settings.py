@@ -136,7 +136,7 @@ class Settings(BaseModel):
     logo: Path | None = None
     """The logo at the top of every page: SVG, PNG, WebP or JPEG, at most 256 KiB."""
     colour: Annotated[str, Field(pattern=COLOUR_PATTERN)] = USUAL_COLOUR
-    """The colour of buttons and the top edge, as `#rrggbb`. It must be dark enough for white."""
+    """The colour of the header and buttons, as `#rrggbb`. It must be dark enough for white."""
     desk_folder: Path | None = None
     """A desk's folder. Its name, logo, colour, contact, language and time zone override these.
 

@@ -16,6 +16,7 @@ from quorate_office.letters.wording import Wording
 from quorate_office.mail import Kind, Mailer, Words
 from quorate_office.mail.compose import Composer
 from quorate_office.mail.message import MAX_LOGO_BYTES, Sender, encode, logo_part
+from quorate_office.organisation.colour import USUAL_COLOUR
 from quorate_office.organisation.settings import Organisation
 from quorate_office.relay.turn_mail import compose_turn
 from quorate_office.relay.turns import Task, Turn
@@ -130,6 +131,13 @@ def test_the_logo_travels_inside_the_mail(tmp_path):
     _html, attached = read.get_body(("related",)).iter_parts()
     assert (attached.get_content_type(), attached.get_content()) == ("image/png", image)
     assert f'src="cid:{attached["Content-ID"].strip("<>")}"' in mail.html
+
+
+def test_a_mail_has_the_organisations_colour():
+    composer = Composer(MAILING, Kind.INVITATION, Words(), "en", colour="#8a1538")
+    html = composer.compose(ADA, "a@example.org").html
+    assert "background:#8a1538" in html
+    assert USUAL_COLOUR not in html
 
 
 def test_a_logo_that_does_not_suit_mail_is_left_out(tmp_path):

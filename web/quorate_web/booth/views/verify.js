@@ -65,9 +65,13 @@ function showReport(report, misplaced) {
     make("li", {}, make("span", { class: "done", "aria-hidden": "true" }, "✓ "), localized(keyFor(definition, key), values));
   showFinalStep(
     verdictHeading(report),
-    verbatim("p", headingOf(definition), { class: "lead" }),
-    meeting ? make("p", {}, make("strong", {}, localized("verify.meeting"), ": "), grouped(meeting)) : fingerprintOf(definition),
-    hint(meeting ? "verify.compare-meeting" : "verify.compare"),
+    make(
+      "div",
+      { class: "card" },
+      verbatim("p", headingOf(definition), { class: "lead" }),
+      meeting ? make("p", {}, make("strong", {}, localized("verify.meeting"), ": "), grouped(meeting)) : fingerprintOf(definition),
+      hint(meeting ? "verify.compare-meeting" : "verify.compare"),
+    ),
     isSound && !meeting && closedEarly && paragraph("verify.closed-early", { when: closedEarly }),
     isSound && corrections && correctionLines(definition, corrections, Number(doubts.disputedMarks)),
     isSound && paper && paperLines(paper),
