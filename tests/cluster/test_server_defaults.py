@@ -24,7 +24,7 @@ pytestmark = [
 OWNER, DESK = 12345, "https://desk.example.org"
 # Any user can read the package's libraries. These may lie below a private folder, such as tox's.
 PROGRAM = """
-import os, pathlib, sys
+import encodings.utf_8_sig, os, pathlib, sys  # other users may be unable to read this Python
 sys.path = [f"/proc/self/fd/{os.open(it, os.O_RDONLY)}" for it in sys.path if os.path.isdir(it)]
 from quorate_cli.main import main
 from quorate_operations import packaged

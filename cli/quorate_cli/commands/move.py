@@ -57,7 +57,7 @@ def move(  # noqa: PLR0913 - one argument per option
         typer.Option(
             "--off-site",
             metavar="TARGET",
-            help="Where the server copies its backups: a URL, `ask` to type it unseen, or `none`."
+            help="Where the server copies its backups: `ask` for the details, a URL, or `none`."
             " Default: $QUORATE_BACKUP_OFF_SITE, or the folder's. See"
             " docs/operations/off-site-backups.md.",
         ),

@@ -11,6 +11,7 @@ import functools
 import os
 import sys
 from collections.abc import Iterator, Sequence
+from datetime import UTC, datetime
 from pathlib import Path
 from typing import Annotated, Any
 
@@ -75,7 +76,7 @@ OffSiteOption = Annotated[
     typer.Option(
         "--off-site",
         metavar="TARGET",
-        help="Where backups are copied: `ask` to type its URL unseen, or `none`. Default:"
+        help="Where backups are copied: `ask` for its host and login, or `none`. Default:"
         " $QUORATE_BACKUP_OFF_SITE, or the present one.",
     ),
 ]
@@ -120,7 +121,8 @@ class _Session(Installation):
         if not self._as_json:
             console.print_line(
                 "",
-                "Write these words on paper. They open your recovery file, and are shown once:",
+                f"Write these words on paper, with the date {datetime.now(UTC):%Y-%m-%d}.",
+                "They open the recovery file of that date, and are shown once:",
                 "",
                 f"  {words}",
                 "",

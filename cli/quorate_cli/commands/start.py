@@ -8,7 +8,6 @@ from typing import Annotated
 
 import typer
 
-from quorate_cli.options.backups import ask_target
 from quorate_cli.options.common import (
     CLUSTER_VARIABLE,
     Settings,
@@ -17,6 +16,7 @@ from quorate_cli.options.common import (
     file_option,
     with_settings,
 )
+from quorate_cli.options.off_site import ask_target
 from quorate_cli.output.console import TolerantConsole
 from quorate_cli.output.supervisor_events import to_json
 from quorate_client import LocalError, Profile

@@ -47,5 +47,6 @@ def _describe_totals(words: CountWording) -> str:
         # Points, grades and preferences need their name. Plain votes do not.
         needs_title = question.kind != "choosing" and not question.counting_method.yes_or_no
         if parts and needs_title:
-            parts[0] = f"{chart.title}: {parts[0]}"
+            colon = words.gettext(":")
+            parts[0] = f"{chart.title}{colon} {parts[0]}"
     return ", ".join((*parts, *words.set_aside())) + "."

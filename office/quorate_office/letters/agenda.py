@@ -21,7 +21,7 @@ class AgendaItem(NamedTuple):
     publication: Publication | None = None
     number: str = ""
 
-    def wording(self, *, is_whole: bool) -> str:
+    def wording(self, *, is_whole: bool, colon: str = ":") -> str:
         """Return the item on one line: its title, and with `is_whole` its questions' text too.
 
         A title that only repeats or abbreviates the questions is not given twice.
@@ -34,7 +34,7 @@ class AgendaItem(NamedTuple):
             return questions
         if title.endswith(questions):
             return title
-        return f"{title}: {questions}"
+        return f"{title}{colon} {questions}"
 
     def outcomes(self, gettext: Translate) -> list[str]:
         """Return a sentence for each question; none before the result."""

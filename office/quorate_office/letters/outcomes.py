@@ -68,9 +68,11 @@ def _read_result(client: Client, number: str, vote: MeetingVote) -> ItemResult:
 def describe_results(items: Sequence[ItemResult], mailing: Mailing, language: str) -> list[Passage]:
     """Return a passage for each item. That of a counted vote links to its full result."""
     link_label = Wording(language).plain("mail.results.open")
+    colon = Wording(language).plain("colon")
     passages: list[Passage] = []
     for item in items:
-        heading = f"{item.number}. {AgendaItem(item.vote.draft).wording(is_whole=True)}"
+        wording = AgendaItem(item.vote.draft).wording(is_whole=True, colon=colon)
+        heading = f"{item.number}. {wording}"
         if item.publication is None:
             passages.append(Passage(heading, list(_without_result(item, language))))
         else:

@@ -514,7 +514,7 @@ class Wording:
 
     def _agenda_lines(self, items: Sequence[AgendaItem], *, is_whole: bool) -> Iterator[str]:
         for number, item in enumerate(items, 1):
-            line = item.wording(is_whole=is_whole)
+            line = item.wording(is_whole=is_whole, colon=self.plain("colon"))
             if item.draft.secret:
                 line = self.plain("meeting.secret", item=line)
             elif item.draft.roll_call:

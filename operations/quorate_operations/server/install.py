@@ -115,7 +115,10 @@ def restore(
             source, servers.cluster, _PLAN, key=key, desk_folder=desk, more_time=more_time
         )
     except LocalError as error:
-        raise LocalError(f"{error}. To choose a backup, add --backup FILE") from error
+        raise LocalError(
+            f"{error}. To choose a backup, add --backup FILE. A recovery file from before"
+            " `quorate server new-ca` opens no later backup"
+        ) from error
     confirm(restored)
     return _set_up(servers, desk, choice)
 

@@ -104,7 +104,7 @@ const SHOWN = {
           "li",
           {},
           nameOf(question, choice),
-          ": ",
+          live(() => `${_(":")} `),
           make("strong", {}, verbatim("bdi", live(() => gradeName(question, score)))),
         ),
       ),

@@ -22,7 +22,7 @@ export function headingOf({ meeting, questions, title }) {
 
 /** Return the election's fingerprint, grouped as on the letter. @param {Definition} definition */
 export const fingerprintOf = ({ printed }) =>
-  make("p", {}, make("strong", {}, localized("e.label"), ": "), grouped(printed));
+  make("p", {}, make("strong", {}, localized("e.label"), live(() => `${_(":")} `)), grouped(printed));
 
 /**
  * Return what careful voters compare with their letter, folded.
@@ -31,7 +31,7 @@ export const fingerprintOf = ({ printed }) =>
  * @param {Voter} voter
  */
 export function comparison(definition, { number }) {
-  const own = make("p", {}, make("strong", {}, localized("number.label"), ": "), String(number));
+  const own = make("p", {}, make("strong", {}, localized("number.label"), live(() => `${_(":")} `)), String(number));
   return Object.assign(fold("careful", paragraph("compare.how"), fingerprintOf(definition), own), { className: "aside" });
 }
 

@@ -69,7 +69,7 @@ function showReport(report, misplaced) {
       "div",
       { class: "card" },
       verbatim("p", headingOf(definition), { class: "lead" }),
-      meeting ? make("p", {}, make("strong", {}, localized("verify.meeting"), ": "), grouped(meeting)) : fingerprintOf(definition),
+      meeting ? make("p", {}, make("strong", {}, localized("verify.meeting"), live(() => `${_(":")} `)), grouped(meeting)) : fingerprintOf(definition),
       hint(meeting ? "verify.compare-meeting" : "verify.compare"),
     ),
     isSound && !meeting && closedEarly && paragraph("verify.closed-early", { when: closedEarly }),
