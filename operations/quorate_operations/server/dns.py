@@ -186,7 +186,7 @@ class _Check:
 
     def _unprovable_address(self, published: Mapping[str, Sequence[str]]) -> str:
         """Return the address that passes by rule 3, or ""."""
-        ipv4 = set()
+        ipv4: set[str] = set()
         for addresses in published.values():
             ipv4.update(address for address in addresses if ":" not in address)
         if len(ipv4) != 1:
