@@ -89,9 +89,9 @@ def cast(page, answer, part=".ballot:not(.proxy)"):
     expect(page.locator(f"{part} .cast.done")).to_be_visible()
 
 
-def follow(page, ballots):
+def follow(page, total):
     page.get_by_role("button", name="Cast as instructed").click()
-    expect(page.locator(".instructed")).to_contain_text(f"Ballots cast: {ballots} of {ballots}.")
+    expect(page.locator(".instructed .total")).to_have_text(f"Ballots cast: {total}")
 
 
 def test_absent_owners_are_represented_as_they_instructed(chromium, house, pictures):  # noqa: PLR0915 - one meeting
@@ -137,7 +137,7 @@ def test_absent_owners_are_represented_as_they_instructed(chromium, house, pictu
     sees(desk, "Refuse the request", "change")
     sees(officer.open("/meeting/instructions?name=agm"), "For Hal")
     desk.pdf(path=pictures / "instructions.pdf")
-    sees(officer.open("/meeting/proxy-form?name=agm"), "Date and signature", "blank")
+    sees(officer.open("/meeting/proxy-form?name=agm"), "I authorise the person", "blank")
     house.run("letters letters.csv --election agm --only Lea --output post")
     desk.goto(next((house.folder / "desk1/post").glob("*.html")).as_uri())
     printed = desk.pdf(path=pictures / "proxy-letter.pdf", prefer_css_page_size=True)
@@ -150,8 +150,13 @@ def test_absent_owners_are_represented_as_they_instructed(chromium, house, pictu
         sees(page, text, "code" * (code == "typo"))
     ida = phone(mails("Ida"), "Open the meeting:")
     expect(ida.locator("#meeting")).to_have_attribute("data-state", "waiting")
+    sees(ida, re.compile(rf"Your instructions\s+{ROOF[:-1]}\?\s+Instruction: No"), "own")
     ida.get_by_role("link", name="I cannot come").click()
     sees(ida, "Your request is accepted")
+
+    house.run("meeting reword agm 1 'Replace the roof?'")
+    sees(phone(mails("Hal"), "I cannot come:"), f"Earlier wording: {ROOF}", "outdated")
+    house.run(f"meeting reword agm 1 '{ROOF}'")  # the instructions count again
 
     house.run("meeting begin agm")
     house.run("meeting check-in agm Ada Ben Cyd Dan Eve Fay Gus 'Tom Tenant'")
@@ -164,24 +169,44 @@ def test_absent_owners_are_represented_as_they_instructed(chromium, house, pictu
     expect(ada.locator(".all-ballots")).to_be_hidden()
     ada.evaluate("release()")
     sees(ada, "Ida: No", "holder")
-    cast(ada, "Yes", ".all-ballots")  # her own and Lea's
-    for holder, ballots in ((ada, 2), (ben, 1), (tom, 1)):
-        follow(holder, ballots)
+    ada.locator(".all-ballots").get_by_label("Yes").check()
+    ada.get_by_role("button", name="Cast for all").click()  # her own and Lea's
+    sees(ada, "Ballots cast: 2 of 4. Still to cast: Hal, Ida")
+    follow(ada, "4 of 4.")
+
+    for_jon = ben.locator(".proxy")
+    for_jon.get_by_label("Yes").check()
+    for_jon.get_by_role("button").click()
+    sees(ben, "Jon has instructed you: No. Do you want to cast another answer?", "against")
+    ben.get_by_role("button", name="Back to the instruction").click()
+    follow(ben, "1 of 2. Still to cast: Your own ballot")
+    expect(ben.locator(".total.done")).to_have_count(0)
+    sees(ben, "Still to cast", "own-uncast")
     cast(ben, "No")
-    close(yes="Ada Lea Hal", no="Ben Ida Jon")
+    expect(ben.locator(".total.done")).to_have_text("Ballots cast: 2 of 2.")
+
+    tom.get_by_label("No", exact=True).check()
+    tom.get_by_role("button", name="Cast for Kim").click()
+    tom.get_by_role("button", name="Cast against the instruction").click()
+    sees(tom, "The ballot is counted.")
+    close(yes="Ada Lea Hal", no="Ben Ida Jon Kim")
 
     for place, field, text in ((2, "q0.text", "Build a stair lift?"), (3, "excluded", "Ben")):
         officer.open(f"/meeting/vote?name=agm&vote=agm-{place}")
         desk.locator(f'[name="{field}"]').evaluate("(it, text) => (it.value = text)", text)
+        if field == "q0.text":
+            desk.get_by_label("Yes, the meaning changes").check()
+            sees(desk, "instructions for this wording: 3", "meaning")
         with next_page(desk):
             desk.click("button[value=save]")
     house.run("meeting open agm")
-    sees(ben, "The wording has changed, so you decide. The instruction was: Yes", "amended")
+    sees(ben, "The instruction was: Yes", "amended")
     expect(ben.locator("#meeting :checked, .instructed:visible")).to_have_count(0)
     cast(ben, "No", ".proxy")
-    expect(ada.locator(".to-decide")).to_contain_text(re.compile("Hal.*was: Yes\nIda.*was: No"))
-    expect(ada.locator(".all-ballots .amended")).to_contain_text(re.compile("Hal.*Yes.*Ida.*No"))
-    sees(ada, "Cast for all", "amended-all")
+    expect(ada.locator(".instruction:visible")).to_contain_text(["was: Yes", "was: No"])
+    sees(ada, f"Earlier wording: {LIFT}", "amended-all")
+    assert ada.inner_text("main").count("The wording has changed") == 1
+    ada.get_by_text("The same answer for all").click()
     cast(ada, "Yes", ".all-ballots")
     close(yes="Ada Hal Ida Lea", no="Jon")
 
@@ -191,7 +216,7 @@ def test_absent_owners_are_represented_as_they_instructed(chromium, house, pictu
     sees(ben, "You are excluded")
     ada.reload()
     sees(ada, "may be out of date. Ask", "stale")
-    follow(ada, 2)
+    follow(ada, "2 of 3. Still to cast: Your own ballot")
     tom = phone(house.run("meeting link agm 'Tom Tenant'"), "")  # another phone
     sees(tom, "Instructions could not be loaded", "no-portal")
     cast(tom, "No", ".proxy")
@@ -200,7 +225,7 @@ def test_absent_owners_are_represented_as_they_instructed(chromium, house, pictu
 
     house.start_desk(1)
     house.run("meeting open agm")
-    follow(tom, 1)
+    follow(tom, "1 of 1.")
     assert "Blue" in house.run("meeting close agm --yes")
     house.run("meeting repeat agm agm-4")
     sees(ada, "Instructions for the earlier vote", "repeat")
@@ -211,4 +236,5 @@ def test_absent_owners_are_represented_as_they_instructed(chromium, house, pictu
     house.run("meeting close agm --yes")
     house.run("meeting end agm --yes")
     minutes = officer.open("/meeting/minutes?name=agm").inner_text("body")
-    assert re.findall(r"Proxy ballots with instructions: (\d+)", minutes) == ["4", "0", "3", "1"]
+    assert re.findall(r"had given an instruction: (\d+)", minutes) == ["4", "3", "1"]
+    assert minutes.count("It is not recorded whether the holders followed") == 3

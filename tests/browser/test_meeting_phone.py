@@ -51,8 +51,9 @@ def test_a_holder_votes_through_a_dead_server_and_a_lost_network(
     own, proxy = page.locator(".ballot").first, page.locator(".ballot.proxy")
     expect(proxy.locator("h3")).to_contain_text(f"For {away.name}")
     assert not barriers(page, "meeting-ballot", "dark", "phone")
-    own.get_by_role("button").click()
-    expect(own).to_contain_text("Choose your answer first.")
+    expect(own.get_by_role("button")).to_have_count(0)  # a row has it once an answer is chosen
+    page.get_by_role("button", name="Cast for all").click()
+    expect(page.locator(".all-ballots")).to_contain_text("Choose your answer first.")
     assert not window.complaints
 
     proxy.get_by_label("No", exact=True).check()

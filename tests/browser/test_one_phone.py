@@ -221,7 +221,7 @@ def test_a_holder_casts_forty_proxies_at_once_through_a_lost_network(
     page.route("**/meeting/cast*", lose_answers)
     together.get_by_label("Yes").check()
     press(page, "Cast for all")
-    expect(together).to_contain_text("Ballots cast: 39 of 39.")
+    expect(together).to_contain_text("Ballots cast: 40 of 40.")
     expect(page.locator(".ballot .cast.done")).to_have_count(40)
     save_picture(page, "phone/one-phone-all-cast")
     club.site.close(vote)

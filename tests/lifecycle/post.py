@@ -16,7 +16,11 @@ from quorate_office.letters.wording import TEXTS, Wording
 from quorate_office.mail import Mailer
 from support.services.mail_server import text_of
 
-_DESK_SUBJECTS = "%(name)s votes on paper: %(title)s", "Your proxy: %(title)s"
+_DESK_SUBJECTS = (
+    "%(name)s votes on paper: %(title)s",
+    "Your proxy: %(title)s",
+    "Proxies that you hold: %(title)s",
+)
 """Subjects that gettext translates. The others have keys in the letters' `TEXTS`."""
 _SUBJECT_KEY = re.compile(r"(mail\.\w+|repeat)\.subject")
 _PAPER_ALERTS = "Count the paper", "Paper ballots were not counted"
@@ -182,7 +186,7 @@ class Post:
         if notice:
             self._read_notice(address, *notice.groups())
             return True
-        if subject.startswith("Your proxy:"):
+        if subject.startswith(("Your proxy:", "Proxies that you hold:")):
             choices = "|".join(MOTION + CANDIDATES)
             assert not re.search(rf"\b({choices})\b", text), "a mail has a choice"
             return True

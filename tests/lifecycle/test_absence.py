@@ -15,7 +15,7 @@ from lifecycle.steps.absence import Absentee
 from lifecycle.steps.recovery import back_up
 from lifecycle.steps.sign_in import portal_of
 from lifecycle.story import Story, play
-from quorate_office.jobs import proxies
+from quorate_office.jobs import proxies, proxy_holders
 from quorate_office.mail import Mailer
 from quorate_office.meetings.proxy_requests import change_requests, read_requests, settle
 from support.pages.parsing import Reader
@@ -111,9 +111,9 @@ class Planned:
         by_giver = self.world.post.voter(holder, meeting).instructions(self.portal, meeting)
         return sum(map(len, by_giver.values()))
 
-    def await_mail(self, text):
+    def await_mail(self, text, person=None):
         server = self.world.post.server
-        address = self.person.email
+        address = (person or self.person).email
         wait_until(
             lambda: any(text in text_of(mail) for mail in server.to(address)), "it is mailed"
         )
@@ -129,7 +129,8 @@ class Planned:
 
 
 @pytest.fixture
-def planned():
+def planned(monkeypatch):
+    monkeypatch.setattr(proxy_holders, "POLL_S", 0.5)
     with closing(Story()) as story:
         steps = [
             found(seed=1, setting=ELECTORATES, mishap="none"),
@@ -159,7 +160,9 @@ def test_request_or_decision_on_an_outdated_page_is_refused(planned):
     assert "has changed since you saw it" in desk.press(ACCEPT)
     assert not planned.meeting.proxies
     planned.accept()
-    assert "is accepted" in member.send(planned.other.name, 1)
+    answer = member.send(planned.other.name, 1)
+    assert re.search(f"{holder} holds your proxy.*You named: {planned.other.name}", answer)
+    assert "is accepted" not in answer
     assert "yet to accept" in member.send("")
     assert not planned.meeting.proxies
 
@@ -176,6 +179,31 @@ def test_request_or_decision_on_an_outdated_page_is_refused(planned):
     planned.run("begin")
     assert "This form is closed" in member.send(holder)
     assert planned.stored[0].state == "refused"
+
+
+def test_officer_says_what_a_rewording_means_and_member_and_holder_are_told(planned):
+    member = planned.member
+    desk = planned.desk
+    assert "and so may the chair" in member.send(planned.holder.name, 1)
+    planned.accept()
+
+    desk.open(f"/meeting/vote?name={planned.name}&vote=1")
+    assert "Say whether its meaning changes" in desk.press("Save", {"q0.text": "Sell the boat?"})
+    assert "Instructions that stay: 1." in desk.press("Save", {"meaning": "same"})
+    assert "has changed" not in member.post()
+
+    messages = []
+    words = ["meeting", "reword", planned.name, "1", "Sell the yacht?"]
+    planned.installation.run(*words, messages=messages)
+    assert "no longer count: 1" in " ".join(messages)
+    assert re.search("check your instructions.*Earlier wording: ", member.post())
+    assert f"asks them again. {planned.person.name}" in planned.requests()
+    member.send(planned.holder.name, 0)
+    assert "asks them again" not in planned.requests()
+
+    planned.await_mail(f"you vote by proxy for {planned.person.name}", planned.holder)
+    member.post(withdraw="yes")
+    planned.await_mail(f"You no longer vote for {planned.person.name}", planned.holder)
 
 
 @pytest.mark.extended
@@ -212,8 +240,8 @@ def test_instructions_go_with_the_proxy_and_end_with_their_vote(planned):
     planned.run("open")
     planned.installation.client.close_election(meeting.agenda[1].name)
     wait_until(lambda: not planned.stored[0].instructions, "the desk deletes them")
-    counts = re.findall(r"(\w+) with instructions: (\d)", planned.run("minutes"))
-    assert counts == [("members", "1"), ("ballots", "0")]
+    counts = re.findall(r"(\w+ \w+) had given an instruction: (\d)", planned.run("minutes"))
+    assert counts == [("members who", "1")]
     planned.run("end", "--yes")
     assert not planned.stored
 
@@ -269,7 +297,7 @@ def test_earlier_proxy_stays_until_a_new_request_is_accepted(planned):
 
     planned.run("revoke-proxy", planned.person.number)
     planned.give(planned.person, other)
-    assert "is accepted" in member.post()
+    assert re.search(f"{other.name} holds your proxy.*You named: {holder.name}", member.post())
     edited = copy(planned.person)
     edited.email = "corrected@club.example"
     Desk(planned.world).edit(planned.person, edited, replace_code=False)
@@ -407,7 +435,7 @@ def test_an_edited_request_lapses_with_its_code_and_a_paper_in_its_place_does_no
     ]
 
 
-def save_agenda(planned, *items):
+def save_agenda(planned, *items, options=()):
     """Replace the agenda by a file. An item is a motion's text, and then any further keys."""
     file = planned.world.scratch / "meeting.toml"
     text, _, _ = file.read_text().partition("\n[[questions]]")
@@ -417,7 +445,7 @@ def save_agenda(planned, *items):
         if keys != "vote = false":
             text += '\nmethod = "motion"'
     file.write_text(text)
-    planned.installation.run("meeting", "create", file, "--replace")
+    planned.installation.run("meeting", "create", file, "--replace", *options)
 
 
 @pytest.mark.extended
@@ -435,6 +463,17 @@ def test_a_file_may_amend_a_vote_with_instructions_but_not_shift_it(planned):
         save_agenda(planned, *items)
         assert [item.draft.title for item in planned.meeting.agenda] == [*items]
         assert planned.stored[0].instructions == before[1]
+
+
+@pytest.mark.extended
+def test_a_file_keeps_instructions_only_if_the_officer_calls_it_a_correction(planned):
+    save_agenda(planned, "Sell the boat")
+    planned.member.post()
+    planned.member.send("", 0)
+    save_agenda(planned, "Sell the boat?", options=["--same-meaning"])
+    assert not planned.stored[0].outdated_votes(planned.meeting)
+    save_agenda(planned, "Sell the yacht?")
+    assert planned.stored[0].outdated_votes(planned.meeting)
 
 
 @pytest.mark.extended

@@ -9,7 +9,7 @@ from functools import lru_cache, partial
 from hashlib import sha256
 
 from quorate_counting.publishing.sentences import display_names
-from quorate_office.i18n import translations
+from quorate_office.i18n import format_time, translations
 from quorate_office.letters.mailing import Mailing
 from quorate_office.print_templates import grade_names, print_template
 from quorate_record.meetings import VoteDraft
@@ -33,8 +33,10 @@ def proxy_form(mailing: Mailing, language: str, name: str = "") -> str:
     if not mailing.allows_proxies:
         return ""
     gettext = translations(language).gettext
+    starts_us = mailing.ballot.opens_us if mailing.ballot else 0
     return print_template("letters/proxy_form.html", language).render(
         mailing=mailing,
+        starts=format_time(mailing.local(starts_us), language) if starts_us else "",
         member=name,
         digest=wording_digest,
         names_of=partial(display_names, gettext=gettext),

@@ -9,6 +9,7 @@ LocalError or MeetingRefused.
 """
 
 import json
+import re
 import time
 from collections.abc import Mapping, Sequence
 from pathlib import Path
@@ -35,6 +36,7 @@ from quorate_office.meetings.proxy_requests import (
 from quorate_office.meetings.refusals import MeetingRefused
 from quorate_office.meetings.votes import is_unopened
 from quorate_office.roll.directory import Directory
+from quorate_proto.signing.folding import fold
 
 MAX_TEXT_CHARS = 200
 """The limit for a holder's name, and for the reason of a refusal."""
@@ -266,20 +268,36 @@ def refuse(directory: Directory, meeting: Meeting, number: int, seen: str, reaso
 
 def describe_request(request: Request, holder: str, gettext: Translate) -> list[str]:
     """Return sentences on the state of a request. `holder` names who has the proxy, or is ""."""
+    is_as_named = _is_named(holder, request.holder)
     texts = {
         "waiting": gettext("We have your request. The election officers have yet to accept it."),
-        "accepted": gettext("Your request is accepted.") if holder else "",
+        "accepted": gettext("Your request is accepted.") if is_as_named else "",
         "refused": gettext("Your request was refused."),
         "withdrawn": gettext("Your request is withdrawn."),
         "lapsed": gettext("Your request has lapsed, because your code was replaced."),
     }
     lines = [texts[request.state] if request.at_us else "", request.reason]
+    named = request.holder or gettext("The chair of the meeting")
+    you_named = gettext("You named: %(name)s") % {"name": named}
     if request.state == "waiting":
-        named = request.holder or gettext("The chair of the meeting")
-        lines.append(gettext("You named: %(name)s") % {"name": named})
+        lines.append(you_named)
     if holder:
         text = gettext("%(name)s holds your proxy, and votes for you while you are absent.")
         lines.append(text % {"name": holder})
+        if request.state == "accepted" and not is_as_named:
+            lines.append(you_named)
     elif request.at_us and request.state != "waiting":
         lines.append(gettext("Nobody holds your proxy."))
     return [line for line in lines if line]
+
+
+def _is_named(holder: str, written: str) -> bool:
+    """Return whether a member has written a holder's name, a part of it, or a phrase with it.
+
+    Nothing records who the chair is, so a request for the chair names nobody.
+    """
+    holder_words = set(re.findall(r"\w+", fold(holder)))
+    written_words = set(re.findall(r"\w+", fold(written)))
+    if not holder_words or not written_words:
+        return False
+    return holder_words <= written_words or written_words <= holder_words

@@ -3,9 +3,10 @@
 from pathlib import Path
 
 from quorate_client import ActionOutcome, Client, Meeting, MeetingVote, VoteResult
-from quorate_office.meetings.minutes_notes import forget_note, keep_wording
+from quorate_office.meetings.minutes_notes import forget_note
 from quorate_office.meetings.proxy_requests import follow_meeting
 from quorate_office.meetings.refusals import MeetingRefused, require
+from quorate_office.meetings.rewording import plan_rewording, record_rewording, require_correction
 from quorate_office.meetings.weighting import keep_rule
 from quorate_record.meetings import MAX_MEETING_VOTES, VoteDraft
 
@@ -37,11 +38,13 @@ def reword_vote(  # noqa: PLR0913 - a vote, its place, and what the officer saw
     *,
     position: int = 0,
     seen: str | None = None,
+    is_correction: bool = False,
 ) -> VoteResult:
     """Change or move a vote that has not opened, unless somebody has changed it meanwhile.
 
     `seen` is the hexadecimal digest of the draft that the officer began with, if that was earlier.
     A repeat with it changes nothing. `folder` keeps the former wording for the minutes.
+    With `is_correction`, the meaning is the same, and absent members' instructions stay.
     """
     if seen is not None and vote.draft == draft and not position:
         return VoteResult(ActionOutcome.DONE, name=vote.name)
@@ -49,7 +52,10 @@ def reword_vote(  # noqa: PLR0913 - a vote, its place, and what the officer saw
     old_digest = vote.draft.digest
     if seen not in {None, old_digest.hex()} and old_digest != draft.digest:
         raise MeetingRefused(ActionOutcome.DRAFT_CHANGED)
-    keep_wording(client, folder, meeting, vote, draft)
+    rewording = plan_rewording(folder, meeting, vote, draft)
+    if is_correction:
+        require_correction(folder, rewording)
+    record_rewording(client, folder, meeting, rewording, is_correction=is_correction)
     result = client.put_vote(
         meeting.name, draft, name=vote.name, replaces=old_digest, position=position
     )

@@ -10,7 +10,7 @@ from dataclasses import replace
 from pathlib import Path
 from typing import NamedTuple
 
-from quorate_client import Client, LocalError, Meeting, MeetingState, NotFound
+from quorate_client import Client, LocalError, Meeting, MeetingState, MeetingVote, NotFound
 from quorate_counting.definition import LASTING_CODES
 from quorate_office.agenda_numbers import renumbering_warning
 from quorate_office.letters.proxy_form import wording_digest
@@ -19,8 +19,14 @@ from quorate_office.meetings.changes import change_meeting, with_access_of
 from quorate_office.meetings.codes import creating, follow_members
 from quorate_office.meetings.meeting_toml import WrittenMeeting
 from quorate_office.meetings.members import MeetingMembers
-from quorate_office.meetings.minutes_notes import keep_wording, wording_of
+from quorate_office.meetings.minutes_notes import wording_of
 from quorate_office.meetings.proxy_requests import follow_meeting, standing_requests
+from quorate_office.meetings.rewording import (
+    Rewording,
+    plan_rewording,
+    record_rewording,
+    require_correction,
+)
 from quorate_office.roll.credentials import CodeList
 from quorate_office.roll.directory import Directory
 from quorate_office.roll.shares.units import with_unit_of
@@ -38,13 +44,19 @@ class Saved(NamedTuple):
 
 
 def save_meeting(
-    client: Client, codes: CodeList | None, written: WrittenMeeting, *, replaces: bool = False
+    client: Client,
+    codes: CodeList | None,
+    written: WrittenMeeting,
+    *,
+    replaces: bool = False,
+    is_correction: Callable[[Rewording], bool] = lambda _: False,
 ) -> Saved:
     """Create the meeting and the votes that the cluster lacks.
 
     Votes that are not in the file stay, and follow a new rule of weighting. A difference between
-    the cluster and the file is an error unless `replaces` is set. Raises LocalError and
-    MeetingRefused, after which nothing has changed.
+    the cluster and the file is an error unless `replaces` is set. `is_correction` says whether a
+    changed vote keeps its meaning. Raises LocalError and MeetingRefused, after which nothing has
+    changed.
     """
     name = written.name
     folder = Path() if codes is None else codes.path.parent
@@ -60,7 +72,7 @@ def save_meeting(
         elif terms.weighted != known.terms.weighted:
             drafts = weighting.follow_rule(known, weighted=terms.weighted) | drafts
         _refuse_shifts(folder, known, drafts)
-        _keep_wordings(client, folder, known, drafts)
+        _record_rewordings(client, folder, known, drafts, is_correction)
 
     with creating(codes, terms) if known is None else nullcontext():
         changed = change_meeting(client, name, known, terms, drafts)
@@ -194,15 +206,41 @@ def _shifted_names(old: _Drafts, new: _Drafts, identify: Callable[[VoteDraft], s
     return moved | changed if moved else set()
 
 
-def _keep_wordings(client: Client, folder: Path, known: Meeting, drafts: _Drafts) -> None:
-    """Store the wordings that the file replaces. A question that only moves is not reworded."""
+def _record_rewordings(
+    client: Client,
+    folder: Path,
+    known: Meeting,
+    drafts: _Drafts,
+    is_correction: Callable[[Rewording], bool],
+) -> None:
+    """Store the wordings that the file replaces, once none of them can be refused."""
+    rewordings = [
+        plan_rewording(folder, known, vote, drafts[vote.name])
+        for vote in _changed_votes(known, drafts)
+    ]
+    corrected = set[str]()
+    for rewording in rewordings:
+        if is_correction(rewording):
+            require_correction(folder, rewording)
+            corrected.add(rewording.vote.name)
+    for rewording in rewordings:
+        is_corrected = rewording.vote.name in corrected
+        record_rewording(client, folder, known, rewording, is_correction=is_corrected)
+
+
+def _changed_votes(known: Meeting, drafts: _Drafts) -> list[MeetingVote]:
+    """Return the votes that the file changes. A question that only moves is not changed."""
     old_wordings = {wording_of(vote.draft) for vote in known.votes}
     new_wordings = {wording_of(draft) for draft in drafts.values()}
     staying = old_wordings & new_wordings
+    changed = list[MeetingVote]()
     for vote in known.votes:
         new = drafts.get(vote.name, vote.draft)
-        if wording_of(vote.draft) not in staying and wording_of(new) not in staying:
-            keep_wording(client, folder, known, vote, new)
+        wordings = {wording_of(vote.draft), wording_of(new)}
+        has_moved = len(wordings) > 1 and not wordings.isdisjoint(staying)
+        if new.digest != vote.draft.digest and not has_moved:
+            changed.append(vote)
+    return changed
 
 
 def _weighting_warnings(

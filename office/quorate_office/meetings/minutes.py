@@ -27,7 +27,13 @@ from quorate_office.i18n import SOURCE_LANGUAGE
 from quorate_office.meetings.attendance import Attendee, attendees, by_name, unnamed_member
 from quorate_office.meetings.exclusions import lost_in_vote
 from quorate_office.meetings.members import MeetingMembers
-from quorate_office.meetings.minutes_notes import earlier_field, read_notes, wording_of
+from quorate_office.meetings.minutes_notes import (
+    corrected_field,
+    earlier_field,
+    read_notes,
+    whole_wording_of,
+    wording_of,
+)
 from quorate_office.meetings.participants import fixed_participants, forget_deleted, numbers_in
 from quorate_office.meetings.proxy_requests import instructed_ballots
 from quorate_office.paper_tellers import tellers_of
@@ -71,6 +77,7 @@ class VoteRecord(NamedTuple):
         annulled_hands: the totals of a show of hands that was annulled.
         label: its number on the agenda, such as "2a".
         instructed: how many ballots had an instruction. None if no member gave one.
+        corrected: its wordings before corrections that kept the meaning.
     """
 
     number: int
@@ -85,6 +92,7 @@ class VoteRecord(NamedTuple):
     annulled_hands: Hands | None = None
     label: str = ""
     instructed: int | None = None
+    corrected: Sequence[str] = ()
 
 
 class Corrections(NamedTuple):
@@ -212,6 +220,7 @@ def read_minutes(
             label=labels[record.vote.name],
             instructed=instructed.get(record.vote.name),
             earlier=_earlier_wordings(record.vote, notes),
+            corrected=_corrected_wordings(record.vote, notes),
             lost_proxies=reader.read_lost_proxies(record.vote, log),
             annulled_hands=_annulled_hands(meeting, record.vote, log),
         )
@@ -275,10 +284,18 @@ class _VoteReader:
 
 
 def _earlier_wordings(vote: MeetingVote, notes: Mapping[str, str]) -> list[str]:
-    lines = notes.get(earlier_field(vote.name), "").splitlines()
-    wordings = [line for line in lines if line]
+    return _replaced_wordings(notes.get(earlier_field(vote.name), ""), wording_of(vote.draft))
+
+
+def _corrected_wordings(vote: MeetingVote, notes: Mapping[str, str]) -> list[str]:
+    note = notes.get(corrected_field(vote.name), "")
+    return _replaced_wordings(note, whole_wording_of(vote.draft))
+
+
+def _replaced_wordings(note: str, current: str) -> list[str]:
+    wordings = [line for line in note.splitlines() if line]
     # A wording is stored before it is replaced. If that was refused, it is still the current one.
-    if wordings and wordings[-1] == wording_of(vote.draft):
+    if wordings and wordings[-1] == current:
         wordings.pop()
     return wordings
 

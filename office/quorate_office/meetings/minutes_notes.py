@@ -36,6 +36,11 @@ def earlier_field(vote: str) -> str:
     return f"earlier-{vote}"
 
 
+def corrected_field(vote: str) -> str:
+    """Return the field that has a vote's wordings before corrections of the same meaning."""
+    return f"corrected-{vote}"
+
+
 def wording_of(draft: VoteDraft) -> str:
     """Return what a vote asks, on one line."""
     parts = [draft.description]
@@ -45,6 +50,23 @@ def wording_of(draft: VoteDraft) -> str:
     return visible(" ".join(words))
 
 
+def whole_wording_of(draft: VoteDraft) -> str:
+    """Like `wording_of`, with the candidates, and with a title that has words of its own."""
+    wording = wording_of(draft)
+    title = visible(draft.title)
+    if title.removesuffix("…") not in wording:
+        wording = f"{title}: {wording}"
+    for question in draft.questions:
+        if not question.counting_method.is_motion:
+            wording += f" ({visible(', '.join(question.choices))})"
+    return wording
+
+
+def has_store(folder: Path) -> bool:
+    """Return whether this is an officer's folder, and not just any that a command runs in."""
+    return any((folder / name).exists() for name in (STORE_FILE, CODES_FILE))
+
+
 def keep_wording(
     client: Client, folder: Path, meeting: Meeting, vote: MeetingVote, new: VoteDraft
 ) -> None:
@@ -52,23 +74,32 @@ def keep_wording(
     old_wording = wording_of(vote.draft)
     if old_wording == wording_of(new) or vote.opened_us or not new.questions:
         return
-    if not any((folder / name).exists() for name in (STORE_FILE, CODES_FILE)):
+    if not has_store(folder):
         log.warning(_NOT_KEPT, vote.name, "this folder has no member list; see --codes")
         return
-    field = earlier_field(vote.name)
     try:
-        earlier = read_notes(client, folder, meeting).get(field, "").splitlines()
-        distinct = dict.fromkeys([*earlier, old_wording])
-        save_notes(client, folder, meeting, {field: "\n".join(distinct)[:_MAX_EARLIER_LENGTH]})
+        _add_line(client, folder, meeting, earlier_field(vote.name), old_wording)
     except LocalError as error:  # the meeting must go on
         log.warning(_NOT_KEPT, vote.name, error)
+
+
+def keep_corrected(client: Client, folder: Path, meeting: Meeting, vote: MeetingVote) -> None:
+    """Store the wording that a correction is about to replace. Raises LocalError."""
+    _add_line(client, folder, meeting, corrected_field(vote.name), whole_wording_of(vote.draft))
+
+
+def _add_line(client: Client, folder: Path, meeting: Meeting, field: str, line: str) -> None:
+    lines = read_notes(client, folder, meeting).get(field, "").splitlines()
+    distinct = dict.fromkeys([*lines, line])
+    save_notes(client, folder, meeting, {field: "\n".join(distinct)[:_MAX_EARLIER_LENGTH]})
 
 
 def max_lengths(meeting: Meeting) -> dict[str, int]:
     """Return a meeting's fields, each with its limit in characters."""
     notes = {vote_field(vote.name): MAX_VOTE_NOTE_LENGTH for vote in meeting.agenda}
     earlier = {earlier_field(vote.name): _MAX_EARLIER_LENGTH for vote in meeting.votes}
-    return _MAX_LENGTHS | notes | earlier
+    corrected = {corrected_field(vote.name): _MAX_EARLIER_LENGTH for vote in meeting.votes}
+    return _MAX_LENGTHS | notes | earlier | corrected
 
 
 def tidy_note(field: str, text: str) -> str:
@@ -117,7 +148,8 @@ def save_notes(client: Client, folder: Path, meeting: Meeting, changed: Mapping[
 def forget_note(client: Client, folder: Path, meeting: Meeting, vote: str) -> None:
     """Remove the texts on a vote that is about to be deleted, so that no later vote has them."""
     notes = read_notes(client, folder, meeting)
-    fields = [field for field in (vote_field(vote), earlier_field(vote)) if field in notes]
+    of_vote = (vote_field(vote), earlier_field(vote), corrected_field(vote))
+    fields = [field for field in of_vote if field in notes]
     if fields:
         save_notes(client, folder, meeting, dict.fromkeys(fields, ""))
 

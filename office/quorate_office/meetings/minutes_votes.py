@@ -42,8 +42,10 @@ def _describe_hands(
 ) -> Iterator[str]:
     vote = record.vote
     yield gettext("Show of hands at {}.").format(clock(vote.opened_us))
-    if record.instructed is not None:
-        yield gettext("Represented members with instructions: {}.").format(record.instructed)
+    if record.instructed:
+        sentence = gettext("Represented members who had given an instruction: {}.")
+        yield sentence.format(record.instructed)
+        yield gettext("It is not recorded whether the holders followed the instructions.")
     if vote.hands_us - vote.opened_us >= _AFTERWARDS_US:
         yield gettext("The totals were entered afterwards: {}.").format(clock(vote.hands_us))
     if before is None or before.vote.state != VoteState.ANNULLED:
@@ -57,8 +59,10 @@ def _describe_ballots(
 ) -> Iterator[str]:
     vote = record.vote
     yield _describe_kind_and_time(vote, clock, gettext)
-    if record.instructed is not None:
-        yield gettext("Proxy ballots with instructions: {}.").format(record.instructed)
+    if record.instructed:
+        sentence = gettext("Proxy ballots whose member had given an instruction: {}.")
+        yield sentence.format(record.instructed)
+        yield gettext("It is not recorded whether the holders followed the instructions.")
     paper = record.publication.paper if record.publication else None
     if paper and paper.marks:
         yield from describe_paper(paper, gettext)

@@ -12,6 +12,8 @@ Rule 3. A proxy that is given while a request stands accepts it, even with anoth
         waits.
 Rule 4. A vote's instructions are counted and deleted in one transaction, once it takes no more
         ballots. Those of a secret or deleted vote are only deleted. Requests end with the meeting.
+Rule 5. Instructions are read for a vote's present wording if it was only corrected since: see
+        `former_wordings`.
 """
 
 import json
@@ -36,6 +38,12 @@ from quorate_client import (
 )
 from quorate_counting.answers import Answer
 from quorate_office.letters.proxy_form import wording_digest
+from quorate_office.meetings.former_wordings import (
+    FormerWordings,
+    corrections_since,
+    follow_choices,
+    former_wordings_in,
+)
 from quorate_office.meetings.members import electorate_id
 from quorate_office.roll.former_names import meeting_row
 from quorate_office.roll.roll_copy import in_pages
@@ -46,6 +54,8 @@ from quorate_proto.signing.folding import fold
 State = Literal["waiting", "accepted", "refused", "withdrawn", "lapsed"]
 _REQUESTS = """SELECT proxy_requests.* FROM meetings JOIN proxy_requests ON meeting = id
     WHERE meeting_id = ?1 AND (?2 IS NULL OR member IN (SELECT value FROM json_each(?2)))"""
+_TABLES = ("proxy_requests", "former_wordings", "holder_mails")
+"""Their rows are deleted when their meeting ends."""
 NOT_SENT = -1
 """The `mail_due` of a request whose member could not be mailed."""
 log = logging.getLogger(__name__)
@@ -64,6 +74,23 @@ class Instruction(NamedTuple):
     def fits(self, vote: MeetingVote | None) -> bool:
         """Return whether a vote is still worded as the member saw it."""
         return vote is not None and self.wording == wording_digest(vote.draft)
+
+    def earlier_wording(self, vote: MeetingVote, wordings: FormerWordings) -> str:
+        """Return the words that the member saw, if they are known and the vote has others now."""
+        former = wordings.get(vote.name, {}).get(self.wording)
+        return "" if former is None or self.fits(vote) else former.text
+
+    def corrected(self, vote: MeetingVote | None, wordings: FormerWordings) -> "Instruction":
+        """Return it for the vote's present wording, if only corrections lead there."""
+        if vote is None:
+            return self
+        corrections = corrections_since(self.wording, vote, wordings)
+        if not corrections:
+            return self
+        answers = self.answers
+        for places in corrections:
+            answers = follow_choices(vote, answers, places)
+        return self._replace(wording=wording_digest(vote.draft), answers=answers)
 
 
 class Request(NamedTuple):
@@ -98,6 +125,15 @@ class Request(NamedTuple):
     def stands(self) -> bool:
         """Whether it is waiting or accepted."""
         return self.state in {"waiting", "accepted"}
+
+    def outdated_votes(self, meeting: Meeting) -> list[MeetingVote]:
+        """Return the votes whose meaning has changed since the member gave their instruction."""
+        outdated = list[MeetingVote]()
+        for vote in meeting.votes:
+            instruction = self.instructions.get(vote.name)
+            if instruction is not None and not instruction.fits(vote):
+                outdated.append(vote)
+        return outdated
 
     def ended(self, state: State, reason: str = "") -> "Request":
         """Return the request without its content, and with a mail due."""
@@ -166,11 +202,14 @@ def count_outdated(meeting: Meeting, standing: Sequence[Request], vote: MeetingV
 
 def _read(store: Store, meeting: Meeting, members: Collection[int] | None) -> dict[int, Request]:
     wanted = None if members is None else json.dumps(list(members))
+    wordings = former_wordings_in(store, meeting)
     requests = list[Request]()
     # After the meeting's key, the table's columns are the fields of `Request`, in their order.
     for _, *fields, instructions_json in store.query(_REQUESTS, (meeting.terms.meeting_id, wanted)):
-        stored = json.loads(instructions_json)
-        instructions = {vote: Instruction(*values) for vote, values in stored.items()}
+        instructions = {
+            name: Instruction(*values).corrected(meeting.vote(name), wordings)
+            for name, values in json.loads(instructions_json).items()
+        }
         requests.append(Request._make((*fields, instructions)))
     requests.sort(key=lambda request: request.at_us)
     return {request.member: request for request in requests}
@@ -210,10 +249,11 @@ def change_requests(  # noqa: PLR0913 - all of one transaction
 
 
 def meetings_with_requests(folder: Path) -> list[str]:
-    """Return the names of the meetings that have requests. Raises LocalError."""
+    """Return the names of the meetings that have requests or related rows. Raises LocalError."""
     if not (folder / STORE_FILE).exists():
         return []
-    sql = "SELECT name FROM meetings WHERE EXISTS (SELECT 1 FROM proxy_requests WHERE meeting = id)"
+    with_rows = " UNION ".join(f"SELECT meeting FROM {table}" for table in _TABLES)  # noqa: S608
+    sql = f"SELECT name FROM meetings WHERE id IN ({with_rows})"  # noqa: S608
     with Store(folder, create=False) as store:
         return [name for (name,) in store.query(sql)]
 
@@ -234,7 +274,7 @@ def settle(client: Client, folder: Path, name: str) -> tuple[Meeting, dict[int, 
     meeting = client.get_meeting(name, numbers=True)  # so it is no older than any request
     _drop_instructions(client, folder, meeting, requests)
     if meeting.state == MeetingState.ENDED:
-        if requests:
+        if name in meetings_with_requests(folder):
             _delete_requests(folder, meeting)
         return meeting, {}
     _update_requests(client, folder, meeting, requests)
@@ -305,11 +345,14 @@ def _login_keys(
 
 
 def _delete_requests(folder: Path, meeting: Meeting) -> None:
-    sql = """DELETE FROM proxy_requests
-        WHERE meeting IN (SELECT id FROM meetings WHERE meeting_id = ?)"""
+    of_meeting = "meeting IN (SELECT id FROM meetings WHERE meeting_id = ?)"
+    deleted = list[object]()
     with Store(folder) as store:
-        retrying(partial(store.query, sql, (meeting.terms.meeting_id,)))
-        store.scrub()
+        for table in _TABLES:
+            sql = f"DELETE FROM {table} WHERE {of_meeting} RETURNING 1"  # noqa: S608
+            deleted += retrying(partial(store.query, sql, (meeting.terms.meeting_id,)))
+        if deleted:
+            store.scrub()
 
 
 def forget_holder(client: Client, folder: Path, number: int, names: Collection[str]) -> None:

@@ -382,6 +382,10 @@ class CommandLine:
         options.append(f"--request-id={secrets.token_hex(16)}")
         self._run("meeting", "add", vote.meeting.name, vote.id, *options)
 
+    def reword_vote(self, vote, *, same_meaning):
+        answer = "--same-meaning" if same_meaning else "--new-meaning"
+        self._run("meeting", "reword", vote.meeting.name, vote.name, vote.id, answer)
+
     def open_vote(self, vote):
         self._run("meeting", "open", vote.meeting.name, vote.name)
 

@@ -472,6 +472,11 @@ class Desk(CommandLine):
             asked["weighted"] = "yes" if vote.weighted else "no"
         self._send("/meeting/vote", given, if_asked=asked, button={"do": "save"})
 
+    def reword_vote(self, vote, *, same_meaning):
+        self._open("/meeting/vote", name=vote.meeting.name, vote=vote.name)
+        given = {"q0.text": vote.id, "meaning": "same" if same_meaning else "new"}
+        self._send("/meeting/vote", given, button={"do": "save"})
+
     def open_vote(self, vote):
         self._open("/meeting", name=vote.meeting.name)
         self._send("/meeting/open", vote=vote.name)

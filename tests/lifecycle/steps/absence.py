@@ -105,14 +105,20 @@ def _request_proxy(world, choose, portal, member, holder):
 
 
 def follow_instructions(world, choose):
-    """Hold the three votes. The second is amended. Before the third, an absentee arrives.
+    """Hold the three votes. Each is reworded after the forms have come in.
 
-    The third also excludes a holder. The minutes must count the instructions that were followed.
+    The first is only corrected. The second is amended in the hall. The third gets a new meaning
+    ahead of the meeting, and one member instructs again. Before it, an absentee arrives, and a
+    holder is excluded. The minutes must count the instructions, and note the correction.
     """
     meeting = world.club.meeting
     installation = world.installation
     counts = []
     first, amended, last = meeting.agenda
+    uncorrected = first.id
+    _reword(world, first, same_meaning=True)
+    _reword(world, last, same_meaning=False)
+    _instruct_again(world, choose, last)
     installation.run("meeting", "begin", meeting.name)
     _arrive(
         world, meeting, [member for member in world.club.members if member not in meeting.proxies]
@@ -127,12 +133,40 @@ def follow_instructions(world, choose):
     counts.append(_hold(world, choose, last, excluded))
     world.log(f"ballots with instructions: {counts}")
     for minutes in read_minutes(world, meeting).values():
-        stated = re.findall(r"ballots with instructions: ([1-9]\d*)", minutes)
+        corrected = re.findall(r"without a change of meaning\. It read ?: (\w+)", minutes)
+        assert corrected == [uncorrected], f"the minutes note corrections of {corrected}"
+        stated = re.findall(r"had given an instruction: (\d+)", minutes)
         assert stated == [str(count) for count in counts if count], f"the minutes count {stated}"
     requests = read_requests(
         installation.folder, installation.client.get_meeting(meeting.name)
     ).values()
     assert not any(request.instructions for request in requests), "instructions outlive their vote"
+
+
+def _reword(world, vote, *, same_meaning):
+    """Reword a vote. The desk asks about its meaning only if it has instructions."""
+    instructions = vote.meeting.instructions
+    is_instructed = any(vote.name in instructions[member] for member in vote.meeting.proxies)
+    officer = world.officer if is_instructed else CommandLine(world)
+    world.log(f"{vote.id} gets {'the same' if same_meaning else 'a new'} meaning in other words")
+    vote.id += "r"
+    officer.reword_vote(vote, same_meaning=same_meaning)
+    if not same_meaning:
+        for choices in instructions.values():
+            choices.pop(vote.name, None)
+
+
+def _instruct_again(world, choose, vote):
+    """One represented member answers the new wording. Their other instructions stay."""
+    meeting = vote.meeting
+    member = choose.pick("instructs again", meeting.proxies)
+    choice = choose.pick("anew", [0, 1, 2])
+    with portal_of(world.installation) as portal:
+        absentee = Absentee(world, portal, member)
+        form = absentee.page.forms[0]
+        item = form.fields["item"][meeting.agenda.index(vote)]
+        assert "is accepted" in absentee.post(**form.filled({f"{item}q0": str(choice)}))
+    meeting.instructions[member][vote.name] = choice
 
 
 def _arrive(world, meeting, people):

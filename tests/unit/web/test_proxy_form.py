@@ -1,6 +1,7 @@
 """A proxy form with every kind of question, and an item without a vote before them."""
 
 from dataclasses import replace
+from datetime import UTC
 
 import pytest
 
@@ -59,6 +60,15 @@ def test_only_the_wording_counts_as_an_amendment():
     reordered = replace(DRAFT, questions=(replace(first, choices=("B", "A", "<C>")), *others))
     assert wording_digest(replace(DRAFT, excluded=(7,), weighted=True)) == wording_digest(DRAFT)
     assert len({*map(wording_digest, (DRAFT, reordered, replace(DRAFT, description="Now")))}) == 3
+
+
+def test_the_paper_grants_authority_for_a_dated_meeting_and_states_the_limit():
+    terms = replace(TERMS, starts_us=1_900_000_000_000_000, max_proxies=3)
+    mailing = Mailing("Club", "", (), zone=UTC, ballot=LetterElection.of_meeting("agm", terms))
+    page = proxy_form(mailing, "en")
+    assert "I authorise the person chosen above to represent me" in page
+    assert "Date of the meeting: Sunday, 17 March 2030" in page
+    assert "up to 3 proxies, and so may the chair" in page
 
 
 def test_the_paper_has_the_votes_under_the_agendas_numbers():

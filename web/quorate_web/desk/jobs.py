@@ -5,7 +5,7 @@ from contextlib import closing, contextmanager
 from functools import partial
 
 from quorate_office import sharing
-from quorate_office.jobs import code_list, keys, paper, proxies
+from quorate_office.jobs import code_list, keys, paper, proxies, proxy_holders
 from quorate_office.sign_in.attempts import forget_old_attempts
 from quorate_web.desk.continuous_checks import monitor_of
 from quorate_web.desk.elections import relay_state, turnout
@@ -39,6 +39,8 @@ def _schedule(desk: DeskSite) -> None:
     paper.schedule(runner, desk.folder, desk.connect, get_mailer)
     follow_up_proxies = partial(proxies.follow_up, desk.folder, desk.connect, get_mailer)
     runner.every("proxies", proxies.POLL_S, follow_up_proxies, exclusive=True)
+    tell_holders = partial(proxy_holders.tell_holders, desk.folder, desk.connect, get_mailer)
+    runner.every("proxy holders", proxy_holders.POLL_S, tell_holders, exclusive=True)
     forget_sign_ins = partial(forget_old_attempts, desk.folder)
     runner.every("old sign-ins", _HOUR_S, forget_sign_ins, exclusive=True)
     monitor_of(desk).schedule(runner)

@@ -1,7 +1,15 @@
-// Fills in a holder's ballots with the members' instructions, which the portal has. Only the form for
-// all waits for them. The tab keeps them until their vote is over, in case the portal fails.
+// Fills in a holder's ballots with the members' instructions, which the portal has, and asks before
+// one is cast against its instruction. The tab keeps them until their vote is over, in case the portal fails.
 
-/** @typedef {{wording: string, text: string, fields: Record<string, string[]>, whole: boolean}} Instruction */
+/**
+ * @typedef {object} Instruction
+ * @property {string} wording the digest of the vote's wording, or "" if it is for an earlier one
+ * @property {string} text the answers in words
+ * @property {Record<string, string[]>} fields the answers as the fields of a ballot
+ * @property {boolean} whole whether it answers every question
+ * @property {string} [earlier] the wording that the member saw, if it has changed
+ * @property {string} [title] the title of the vote
+ */
 
 const [TIMEOUT_MS, RETRY_MS] = [5000, 10_000];
 const KEY = "quorate-instructions";
@@ -10,6 +18,7 @@ const texts = /** @type {Record<string, string>} */ (root.dataset);
 /** @type {Record<string, Record<string, Instruction>>} by card and vote */
 let known = {};
 let [askedFor, fetchState] = ["", "pending"];
+let firstAttempt = Promise.resolve();
 try {
   known = JSON.parse(sessionStorage.getItem(KEY) ?? "{}");
 } catch {
@@ -43,8 +52,7 @@ export function followInstructions(now, session, onChange) {
   keepInstructions(step ? known : {});
   const load = async () => {
     if (askedFor !== step) return;
-    const asked = { method: "POST", body: new URLSearchParams({ meeting: texts.name, session }), signal: AbortSignal.timeout?.(TIMEOUT_MS) };
-    const found = await fetch(texts.portal, asked).then((answer) => (answer.ok ? answer.json() : null)).catch(() => null);
+    const found = await fetchInstructions({ session });
     if (askedFor !== step) return;
     fetchState = found ? "done" : "failed";
     if (found) keepInstructions(found);
@@ -54,43 +62,168 @@ export function followInstructions(now, session, onChange) {
   };
   if (askedFor !== step) {
     [askedFor, fetchState] = [step, "pending"];
-    if (step) load();
+    if (step) firstAttempt = load();
   }
   show();
 }
 
-function show() {
+/**
+ * Return the portal's instructions by card and vote, or null if it does not answer.
+ *
+ * @param {Record<string, string>} fields
+ * @returns {Promise<typeof known | null>}
+ */
+export async function fetchInstructions(fields) {
+  const body = new URLSearchParams({ meeting: texts.name, ...fields });
+  try {
+    const answer = await fetch(texts.portal, { method: "POST", body, signal: AbortSignal.timeout?.(TIMEOUT_MS) });
+    return answer.ok ? await answer.json() : null;
+  } catch {
+    return null;
+  }
+}
+
+/**
+ * Return the ballot of a proxy in the open vote, with its instruction. `fits`: that is for this wording.
+ *
+ * @param {HTMLFormElement} form
+ */
+function proxyBallotOf(form) {
   const panel = /** @type {HTMLElement | null} */ (root.querySelector(".instructed"));
+  const element = /** @type {HTMLElement | null} */ (form.closest(".ballot.proxy"));
+  if (!panel || !element || element.dataset.vote !== panel.dataset.vote) return null;
+  const { card = "", vote = "", name = "" } = element.dataset;
+  const given = /** @type {Instruction | undefined} */ (known[card]?.[vote]);
+  return { element, card, name, given, fits: given?.wording === panel.dataset.wording };
+}
+
+function show() {
+  const panel = root.querySelector(".instructed");
   if (!panel) return;
   const lines = [];
   const warnings = [];
+  const amended = [];
   let isUnknown = false;
   for (const form of root.querySelectorAll("form")) {
-    const ballot = /** @type {HTMLElement | null} */ (form.closest(".ballot.proxy"));
-    const { card = "", vote = "", name = "" } = ballot?.dataset ?? {};
-    if (vote !== panel.dataset.vote || "sending" in form.dataset) continue;
-    const given = known[card]?.[vote];
-    const fits = given?.wording === panel.dataset.wording;
+    const ballot = proxyBallotOf(form);
+    if (!ballot || "sending" in form.dataset) continue;
+    const { card, name, given, fits } = ballot;
     const text = given ? (fits ? texts.instruction : texts.amended).replace("{}", () => given.text) : "";
-    const note = /** @type {HTMLElement} */ (ballot?.querySelector(".instruction"));
+    const note = /** @type {HTMLElement} */ (ballot.element.querySelector(".instruction"));
     isUnknown ||= !known[card];
     if (note.textContent !== text) {
       Object.assign(note, { textContent: text, hidden: !text });
-      const isFilled = !("changed" in form.dataset) && fill(form, fits ? given.fields : {});
-      form.dataset.instructed = !fits ? "" : isFilled && given.whole ? answersOf(form) : "decide";
-      if (given && ["", "decide"].includes(form.dataset.instructed)) form.closest("details")?.setAttribute("open", "");
+      prefill(form, fits ? given : undefined);
     }
     if (!given) continue;
-    if (!fits || form.dataset.instructed === "decide") warnings.push(`${name} – ${text}`);
+    if (!fits) amended.push({ name, earlier: given.earlier });
+    else if (form.dataset.instructed === "decide") warnings.push(`${name} – ${text}`);
     const line = Object.assign(document.createElement("li"), { textContent: `${name}: ${given.text}`, dir: "auto" });
     line.dataset.card = card;
     lines.push(line);
   }
   panel.querySelector("ul")?.replaceChildren(...lines);
+  showAmendment(amended);
   const status = /** @type {HTMLElement} */ (root.querySelector(".to-decide"));
   if (fetchState === "pending") warnings.push(texts.loading);
   else if (isUnknown || fetchState === "failed") warnings.push(isUnknown ? texts.notLoaded : texts.stale);
   Object.assign(status, { textContent: warnings.join("\n"), hidden: !warnings.length });
+}
+
+/**
+ * Say once that the wording has changed, and what the members had read.
+ *
+ * @param {{name: string, earlier?: string}[]} ballots
+ */
+function showAmendment(ballots) {
+  const note = /** @type {HTMLElement} */ (root.querySelector(".amended"));
+  if (!ballots.length) {
+    note.hidden = true;
+    return;
+  }
+  // The holder should see each member's instruction before casting one answer for all.
+  if (note.hidden && !root.querySelector(".apart")) root.querySelector(".all-ballots")?.removeAttribute("open");
+  note.hidden = false;
+  const wordings = new Set(ballots.map((ballot) => ballot.earlier));
+  const lines = [];
+  for (const wording of wordings) {
+    if (!wording) continue;
+    const readers = ballots.filter((ballot) => ballot.earlier === wording).map((ballot) => ballot.name);
+    const line = texts.earlier.replace("{}", () => wording);
+    lines.push(wordings.size > 1 ? `${readers.join(", ")} – ${line}` : line);
+  }
+  /** @type {HTMLElement} */ (note.lastElementChild).textContent = lines.join("\n");
+}
+
+/**
+ * Put an instruction into a form, unless the holder has begun to answer it.
+ *
+ * @param {HTMLFormElement} form
+ * @param {Instruction | undefined} given
+ */
+function prefill(form, given) {
+  const isFilled = !("changed" in form.dataset) && fill(form, given?.fields ?? {});
+  if (!given) {
+    form.dataset.instructed = "";
+  } else if (isFilled && given.whole) {
+    form.dataset.instructed = answersOf(form);
+  } else {
+    form.dataset.instructed = "decide";
+    form.closest("details")?.setAttribute("open", "");
+  }
+}
+
+/**
+ * Return whether a ballot may be cast now. If it goes against an instruction, ask the holder first.
+ *
+ * @param {HTMLFormElement} form
+ * @param {HTMLElement | null} pressed the button that has submitted the form
+ * @param {() => void} onChange
+ */
+export async function mayCast(form, pressed, onChange) {
+  const isConfirmed = Boolean(pressed?.closest(".against"));
+  if (!isConfirmed && proxyBallotOf(form)) await firstAttempt; // a quick holder is asked too
+  form.querySelector(".against")?.remove();
+  const ballot = proxyBallotOf(form);
+  const given = ballot?.given;
+  if (isConfirmed || !given || !ballot.fits || isFollowed(form, given)) return true;
+
+  const template = /** @type {HTMLTemplateElement} */ (document.getElementById("against"));
+  const question = /** @type {HTMLElement} */ (template.content.children[0].cloneNode(true));
+  const [text, back] = /** @type {Iterable<HTMLElement>} */ (question.children);
+  text.textContent = texts.against.replace(/\{name\}|\{answer\}/g, (place) => (place === "{name}" ? ballot.name : given.text));
+  back.addEventListener("click", () => {
+    question.remove();
+    delete form.dataset.changed;
+    prefill(form, given);
+    onChange();
+    /** @type {HTMLElement} */ (form.querySelector(":scope > button")).focus();
+  });
+  form.addEventListener("change", () => question.remove(), { once: true });
+  form.append(question);
+  text.focus();
+  question.scrollIntoView({ block: "nearest" });
+  return false;
+}
+
+/**
+ * Return whether a form has the instructed answer to every question that has one.
+ *
+ * @param {HTMLFormElement} form
+ * @param {Instruction} given
+ */
+function isFollowed(form, given) {
+  const questionOf = (/** @type {string} */ field) => field.split(".")[0];
+  const instructed = new Set(Object.keys(given.fields).map(questionOf));
+  const wanted = new Set();
+  for (const [field, values] of Object.entries(given.fields)) {
+    for (const value of values) if (value) wanted.add(`${field}=${value}`);
+  }
+  const chosen = [];
+  for (const [field, value] of new FormData(form)) {
+    if (value && instructed.has(questionOf(field))) chosen.push(`${field}=${value}`);
+  }
+  return chosen.length === wanted.size && chosen.every((mark) => wanted.has(mark));
 }
 
 /**

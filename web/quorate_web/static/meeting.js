@@ -5,7 +5,8 @@ import { quickest } from "/booth/api/server_order.js";
 import { toHex } from "/booth/formats/bytes.js";
 import { rankByButtons } from "/booth/ranking.js";
 import { recallLetter } from "/booth/voter/remembered_code.js";
-import { answersOf, awaitsInstructions, followInstructions, keepInstructions } from "/looks/meeting-instructions.js";
+import { answersOf, awaitsInstructions, followInstructions, keepInstructions, mayCast } from "/looks/meeting-instructions.js";
+import { followOwnInstructions } from "/looks/meeting-own-instructions.js";
 import { follow } from "/looks/meeting-stream.js";
 import { canFetch, hasChangedHands, request, servers, Tries } from "/looks/servers.js";
 
@@ -149,6 +150,7 @@ function view(now) {
     if (!old.includes(each)) prepare(each);
   });
   followInstructions(now, member.session, updateAll);
+  followOwnInstructions(now, member.session);
   updateAll();
   const step = `${now.vote} ${now.state} ${now.present} ${now.debated}`;
   if (shownStep !== null && shownStep !== step) {
@@ -213,6 +215,7 @@ async function submit(event) {
   if (form.closest(".all-ballots")) return castAll(form);
   if (form.closest(".instructed")) return castInstructed(form);
   const ballot = form.closest(".ballot");
+  if (!(await mayCast(form, event.submitter, updateAll)) || "sending" in form.dataset) return;
   await send(form, new FormData(form));
   ballot?.querySelector(".cast")?.focus();
 }
@@ -251,23 +254,18 @@ function updateAll() {
     const cards = forms.map((each) => each.elements.card.value);
     const isAlone = isSame && forms.length === 1 && root.querySelector(".instruction:not([hidden])") !== null;
     for (const name of all.querySelectorAll("[data-card]")) name.hidden = !cards.includes(name.dataset.card);
-    const notes = forms.flatMap((each) => each.closest(".ballot").querySelector(".instruction:not([hidden])") ?? []);
-    const innerText = notes.map((each) => `${each.parentElement.dataset.name} – ${each.textContent}`).join("\n");
-    if (isSame) Object.assign(all.querySelector(".amended") ?? {}, { innerText, hidden: !innerText });
     all.parentElement.hidden = !cards.length || isAlone;
     if (isAlone) forms[0].closest("details")?.setAttribute("open", "");
   }
+  updateTotal();
 }
 
 /** Cast each ballot that still has the answers of its instruction. */
 async function castInstructed(all) {
   const ballots = new Map(instructedForms(all).map((form) => [form, new FormData(form)]));
-  let cast = 0;
   for (const form of [all, ...ballots.keys()]) setSending(form, true);
-  await inTurns(ballots.keys(), async (form) => {
-    if ((await send(form, ballots.get(form)))?.outcome === "COUNTED") cast++;
-  });
-  showTotal(all, cast, ballots.size);
+  await inTurns(ballots.keys(), (form) => send(form, ballots.get(form)));
+  showTotal(all);
 }
 
 /** A few at a time, so that none waits in the browser until its timeout. */
@@ -280,10 +278,35 @@ function inTurns(queue, sendOne) {
 
 const progressText = (cast, count) => texts.progress.replace("{cast}", cast).replace("{count}", count);
 
-function showTotal(all, cast, count) {
-  const outcome = outcomeLine(cast === count, progressText(cast, count) + (cast === count ? "" : ` ${texts.seeBelow}`));
-  all.replaceWith(outcome);
-  outcome.focus();
+/** Replace a form for several ballots by the total of all the holder's ballots. One total is enough. */
+function showTotal(all) {
+  root.querySelector(".total")?.parentElement.setAttribute("hidden", "");
+  root.querySelector(".total")?.remove();
+  const total = Object.assign(document.createElement("p"), { className: "total", tabIndex: -1 });
+  total.dataset.vote = all.elements.vote.value;
+  all.replaceWith(total);
+  updateTotal();
+  total.focus();
+}
+
+/** The total is green only once every ballot is cast, the holder's own too. */
+function updateTotal() {
+  const total = root.querySelector(".total");
+  if (!total) return;
+  const ofVote = [...root.querySelectorAll(".ballot")].filter((ballot) => ballot.dataset.vote === total.dataset.vote);
+  const ballots = ofVote.filter((ballot) => !ballot.querySelector(".on-paper"));
+  const cast = ballots.filter((ballot) => ballot.querySelector(".cast.done"));
+  const uncast = ballots.filter((ballot) => ballot.querySelector("form"));
+  const hasFailed = cast.length + uncast.length < ballots.length;
+  const sentences = [progressText(cast.length, ballots.length)];
+  if (hasFailed) sentences.push(texts.seeBelow);
+  if (uncast.length) {
+    const names = uncast.map((ballot) => ballot.dataset.name || texts.ownBallot);
+    sentences.push(texts.uncast.replace("{}", () => names.join(", ")));
+  }
+  total.textContent = sentences.join(" ");
+  if (hasFailed) total.className = "total cast flaw";
+  else total.className = uncast.length ? "total note warn" : "total cast done";
 }
 
 /**
@@ -322,7 +345,7 @@ async function castAll(all) {
   }
   await inTurns(others.values(), sendOne);
   all.previousElementSibling.remove();
-  showTotal(all, cast, others.length + 1);
+  showTotal(all);
 }
 
 /** The answers must not change while they may be on their way. */

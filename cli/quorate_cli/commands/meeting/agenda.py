@@ -20,6 +20,7 @@ from quorate_cli.options.meeting import (
     readable_codes,
     vote_name,
 )
+from quorate_cli.options.rewording import MeaningQuestion, SameMeaningOption
 from quorate_cli.output import console
 from quorate_cli.output.meetings import vote_json, vote_traits
 from quorate_client import Client, LocalError, Meeting, MeetingVote, VoteResult
@@ -31,6 +32,7 @@ from quorate_counting.publishing.rule_wording import (
 )
 from quorate_office.agenda_numbers import renumbering_warning, vote_numbers
 from quorate_office.meetings import agenda, exclusions, weighting
+from quorate_office.meetings.rewording import plan_rewording
 from quorate_office.meetings.votes import draft_of, find_item, find_vote, title_for
 from quorate_record.meetings import VoteDraft
 
@@ -171,6 +173,7 @@ def reword(  # noqa: PLR0913 - a vote has that many properties
         bool, typer.Option("--exclude-nobody", help="Let the excluded members take part again.")
     ] = False,
     position: PositionOption = None,
+    same_meaning: SameMeaningOption = None,
     codes: CodesOption = None,
 ) -> None:
     """Change a vote that has not opened.
@@ -203,8 +206,19 @@ def reword(  # noqa: PLR0913 - a vote has that many properties
             draft = _with_rare_weights(meeting, draft, count_every_ballot=count_every_ballot)
 
         folder = officer_folder(codes)
-        result = agenda.reword_vote(client, folder, meeting, vote, draft, position=position or 0)
+        meaning = MeaningQuestion(same_meaning=same_meaning)
+        is_correction = meaning.is_correction(plan_rewording(folder, meeting, vote, draft))
+        result = agenda.reword_vote(
+            client,
+            folder,
+            meeting,
+            vote,
+            draft,
+            position=position or 0,
+            is_correction=is_correction,
+        )
         _report(settings, client, name, result, "changed")
+        meaning.report()
         _warn_of_new_numbers(client, meeting)
         _warn_of_lost_proxies(client, codes, meeting, draft)
         is_default = count_every_ballot is None and not had_choice

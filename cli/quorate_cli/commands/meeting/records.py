@@ -156,6 +156,7 @@ def _record_json(content: Minutes, record: VoteRecord) -> dict[str, object]:
         "instructed": record.instructed or 0,
         "lost_proxies": lost_proxies,
         "earlier_wordings": list(record.earlier),
+        "corrected_wordings": list(record.corrected),
         "annulled_hands": record.annulled_hands.as_json() if record.annulled_hands else None,
         "annulled_because": record.annulled_because or None,
         "result": json.loads(write_json(record.publication)) if record.publication else None,

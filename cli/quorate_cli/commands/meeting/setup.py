@@ -14,6 +14,7 @@ from quorate_cli.options.meeting import (
     print_vote_warnings,
 )
 from quorate_cli.options.prompts import YesOption, confirm
+from quorate_cli.options.rewording import MeaningQuestion, SameMeaningOption
 from quorate_cli.output import console
 from quorate_cli.output.console import command_line
 from quorate_cli.output.meetings import (
@@ -53,6 +54,7 @@ def create(
         bool,
         typer.Option("--replace", help="Overwrite the rules and unopened votes that differ."),
     ] = False,
+    same_meaning: SameMeaningOption = None,
     codes: CodesOption = None,
 ) -> None:
     """Create a meeting from a file, or update it.
@@ -62,14 +64,18 @@ def create(
     Example: quorate meeting create agm.toml
     """
     written = read_meeting_file(file)
+    meaning = MeaningQuestion(same_meaning=same_meaning)
     with settings.client() as client:
-        is_changed, warnings = save_meeting(client, code_list(codes), written, replaces=replace)
+        is_changed, warnings = save_meeting(
+            client, code_list(codes), written, replaces=replace, is_correction=meaning.is_correction
+        )
         meeting = client.get_meeting(written.name)
         print_vote_warnings(client, meeting, warnings, *(vote.name for vote in meeting.votes))
+    meaning.report()
     console.print_result(
         {
             "outcome": "DONE" if is_changed else "UNCHANGED",
-            "warnings": warnings,
+            "warnings": [*warnings, *meaning.warnings],
             **meeting_json(meeting),
         },
         f"{'saved' if is_changed else 'unchanged'}: {meeting.name}",

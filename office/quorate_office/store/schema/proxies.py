@@ -1,4 +1,4 @@
-"""The table of absent members' requests that somebody else votes for them at a meeting.
+"""The tables about absent members' requests that somebody else votes for them at a meeting.
 
 That person is the proxy's `holder`. `meetings.proxy_requests` explains the states of a request.
 """
@@ -23,4 +23,35 @@ REQUESTS = Table(
     parent="meetings",
 )
 
-TABLES = (REQUESTS,)
+FORMER_WORDINGS = Table(
+    "former_wordings",
+    Holds.PERSONAL,  # a motion may name somebody
+    """
+    CREATE TABLE former_wordings (  -- see `meetings.former_wordings`
+        meeting INTEGER NOT NULL REFERENCES meetings ON DELETE CASCADE, vote TEXT NOT NULL,
+        digest TEXT NOT NULL, text TEXT NOT NULL, corrected_to TEXT NOT NULL,
+        places TEXT NOT NULL,  -- JSON
+        PRIMARY KEY (meeting, vote, digest)
+    );
+    """,
+    key=("meeting", "vote", "digest"),
+    parent="meetings",
+)
+
+HOLDER_MAILS = Table(
+    "holder_mails",
+    Holds.PERSONAL,
+    """
+    CREATE TABLE holder_mails (  -- see `jobs.proxy_holders`
+        meeting INTEGER NOT NULL REFERENCES meetings ON DELETE CASCADE, holder INTEGER NOT NULL,
+        login TEXT NOT NULL, members TEXT NOT NULL,  -- JSON
+        failures INTEGER NOT NULL, retry_at REAL NOT NULL,
+        PRIMARY KEY (meeting, holder)
+    );
+    """,
+    person="login",
+    key=("meeting", "holder"),
+    parent="meetings",
+)
+
+TABLES = (REQUESTS, FORMER_WORDINGS, HOLDER_MAILS)

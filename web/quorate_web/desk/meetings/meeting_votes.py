@@ -1,5 +1,6 @@
 """The desk's form for one vote of a meeting. Its questions have the election form's fields."""
 
+import asyncio
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
@@ -20,6 +21,12 @@ from quorate_office.agenda_numbers import new_vote_name
 from quorate_office.meetings import agenda, weighting
 from quorate_office.meetings.members import MeetingMembers
 from quorate_office.meetings.refusals import MeetingRefused
+from quorate_office.meetings.rewording import (
+    Rewording,
+    count_instructions,
+    plan_rewording,
+    require_correction,
+)
 from quorate_office.meetings.votes import find_item, is_unopened, open_vote, title_for
 from quorate_record.formats.meeting_vote import MIN_BALLOTS
 from quorate_record.meetings import VoteDraft
@@ -66,6 +73,7 @@ _IN_FORM = {"weight-identifies", "secrecy-rare-weights"}
 """The nodes' warnings that the form gives while the officer can still choose."""
 _SECRET_ROLL_CALL = lazy("A vote cannot be both secret and a roll call. Untick one of them.")
 _NOT_OPEN = lazy("The vote is saved, but not open")
+_NO_MEANING = lazy("You have changed the wording. Say whether its meaning changes.")
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -84,6 +92,8 @@ class VotePage(MeetingFormPage):
     rule: bool | None
     """Whether the meeting counts by weight; None if it has no rule."""
     totals_warning: Text | None
+    instructions: int
+    """How many absent members have an instruction for the wording that is edited."""
     min_ballots: int = MIN_BALLOTS
 
 
@@ -102,6 +112,8 @@ class VoteForm:
     roll_call: bool
     excluded: Sequence[str]
     weighted: bool | None
+    same_meaning: bool | None
+    """Whether a new wording is only a correction. None if the officer has not said."""
     opens: bool
     """Whether the officer has pressed "Save and open the vote now"."""
 
@@ -117,6 +129,7 @@ def parse_vote_form(form: DeskForm) -> VoteForm:
         roll_call=form.is_set("roll_call"),
         excluded=form.lines("excluded"),
         weighted=read_weighted(form),
+        same_meaning={"same": True, "new": False}.get(form.value("meaning")),
         opens=form.value("do") == "open",
     )
 
@@ -193,6 +206,9 @@ async def _show(
     warning = await ctx.desk.members(
         lambda directory: weighting.totals_warning(directory, meeting, edited)
     )
+    instructions = 0
+    if vote := meeting.vote(edited):
+        instructions = await asyncio.to_thread(count_instructions, ctx.desk.folder, meeting, vote)
     page = VotePage(
         meeting=meeting,
         filled=filled,
@@ -204,6 +220,7 @@ async def _show(
         has_weights=weighting.has_weights(meeting),
         rule=weighting.rule_of(meeting),
         totals_warning=error_text(warning) if warning else None,
+        instructions=instructions,
     )
     return show_form(ctx, page)
 
@@ -222,7 +239,8 @@ async def save(ctx: DeskContext) -> Response:
         else:
             draft = await _vote_draft(ctx, meeting, submitted, old)
             draft = _with_weighting(ctx.form, meeting, draft, weighted=submitted.weighted)
-        result = await _store(ctx, meeting, draft, old, submitted.seen)
+        effects = await _check_meaning(ctx, meeting, draft, old, submitted)
+        result = await _store(ctx, meeting, draft, old, submitted)
     except FormError as invalid:
         return await _show(ctx, meeting, ctx.filled, invalid.errors)
     except (MeetingRefused, LocalError) as error:
@@ -231,18 +249,59 @@ async def save(ctx: DeskContext) -> Response:
             filled = {**ctx.filled, "replaces": [old.draft.digest.hex()]}
             return await _show(ctx, meeting, filled, [FieldError("save", _CHANGED)])
         return await _show(ctx, meeting, ctx.filled, [FieldError("save", refusal_text(error))])
-    return await _after_saving(ctx, meeting, result, opens=submitted.opens)
+    return await _after_saving(ctx, meeting, result, effects, opens=submitted.opens)
+
+
+async def _check_meaning(
+    ctx: DeskContext,
+    meeting: Meeting,
+    draft: VoteDraft,
+    old: MeetingVote | None,
+    submitted: VoteForm,
+) -> list[Text]:
+    """Return what saving does to instructions. Raises FormError if the officer has yet to say."""
+    if old is None:
+        return []
+    rewording = await asyncio.to_thread(plan_rewording, ctx.desk.folder, meeting, old, draft)
+    if rewording.needs_answer and submitted.same_meaning is None:
+        raise FormError(FieldError("meaning", _NO_MEANING))
+    if submitted.same_meaning:
+        try:
+            require_correction(ctx.desk.folder, rewording)
+        except LocalError as error:
+            raise FormError(FieldError("meaning", describe_error(error))) from None
+    return _describe_effects(meeting, rewording, is_correction=bool(submitted.same_meaning))
+
+
+def _describe_effects(meeting: Meeting, rewording: Rewording, *, is_correction: bool) -> list[Text]:
+    count = rewording.instructions
+    if rewording.deletes_instructions:
+        return [
+            lazy("A secret vote takes no instruction."),
+            lazy("Instructions deleted: %(count)s.", count=count),
+        ]
+    if not rewording.needs_answer:
+        return []
+    if is_correction:
+        effects = [lazy("Instructions that stay: %(count)s.", count=count)]
+        for old, new in rewording.respelled:
+            effects.append(lazy("Those for %(old)s now count for %(new)s.", old=old, new=new))
+        return effects
+    effects = [lazy("Instructions that no longer count: %(count)s.", count=count)]
+    if meeting.state == MeetingState.PLANNED:
+        effects.append(lazy("Tell the members about the change. That asks them again."))
+    return effects
 
 
 async def _after_saving(
-    ctx: DeskContext, meeting: Meeting, result: VoteResult, *, opens: bool
+    ctx: DeskContext, meeting: Meeting, result: VoteResult, effects: Sequence[Text], *, opens: bool
 ) -> Response:
     """Open the saved vote if asked to, unless the nodes warn about its secrecy."""
     risk = weighting.secrecy_risk(result.warnings)
     is_accepted = opens and risk == "secrecy-rare-weights"  # "Count every ballot" has said so
     if risk and not is_accepted:
         title = _NOT_OPEN if opens else lazy("Please check")
-        texts = [title, *map(error_text, result.warnings)]
+        texts = [title, *map(error_text, result.warnings), *effects]
         return with_notice(ctx, "/meeting", Notice("warn", texts, by_heads=result.name))
 
     def open_saved(client: Client) -> None:
@@ -256,16 +315,28 @@ async def _after_saving(
         except (MeetingRefused, LocalError) as error:
             return back_to(ctx, "/meeting", "bad", [_NOT_OPEN, *refusal_texts(error)])
     unseen = [text for text in result.warnings if getattr(text, "code", "") not in _IN_FORM]
+    if effects:
+        texts = [lazy("The vote is saved"), *effects, *map(error_text, unseen)]
+        return back_to(ctx, "/meeting", "warn" if unseen else "info", texts)
     return after_saving(ctx, unseen)
 
 
 async def _store(
-    ctx: DeskContext, meeting: Meeting, draft: VoteDraft, old: MeetingVote | None, seen: str
+    ctx: DeskContext,
+    meeting: Meeting,
+    draft: VoteDraft,
+    old: MeetingVote | None,
+    submitted: VoteForm,
 ) -> VoteResult:
     """Store the vote. A form that is sent twice makes one vote."""
     position = read_number("position", ctx.form.value("position") or "0")
     if old is not None:
-        reword = partial(agenda.reword_vote, position=position, seen=seen)
+        reword = partial(
+            agenda.reword_vote,
+            position=position,
+            seen=submitted.seen,
+            is_correction=bool(submitted.same_meaning),
+        )
         folder = ctx.desk.folder
         return await ctx.desk.run(lambda client: reword(client, folder, meeting, old, draft))
     # Once members know the agenda, an inserted vote gets a letter, so no other number changes.

@@ -44,6 +44,7 @@ class NotesPage(MeetingFormPage):
     """The agenda's numbers, by the name of the item."""
     vote_field: Callable[[str], str]
     earlier_field: Callable[[str], str]
+    corrected_field: Callable[[str], str]
 
 
 @desk_page
@@ -141,6 +142,7 @@ async def _show_form(
         numbers=vote_numbers(meeting),
         vote_field=minutes_notes.vote_field,
         earlier_field=minutes_notes.earlier_field,
+        corrected_field=minutes_notes.corrected_field,
     )
     return show_form(ctx, page)
 

@@ -12,6 +12,7 @@ from quorate_office.letters.mailing import Mailing, election_from_cluster
 from quorate_office.letters.render import blank_proxy_form
 from quorate_office.meetings import absence
 from quorate_office.meetings.codes import require_entry
+from quorate_office.meetings.former_wordings import read_former_wordings
 from quorate_office.meetings.members import MeetingMembers
 from quorate_office.meetings.proxy_requests import Request, settle
 from quorate_office.meetings.refusals import MeetingRefused
@@ -264,13 +265,14 @@ async def _show_paper_form(
 ) -> Response:
     names = await read_names(ctx, meeting, [request.member])
     name = names.get(request.member, "")
+    wordings = await asyncio.to_thread(read_former_wordings, ctx.desk.folder, meeting)
     page = PaperFormPage(
         meeting=meeting,
         filled=ctx.filled or {**filled_from(meeting, request), "member": [name]},
         errors=errors,
         request=request,
         member=name,
-        items=form_items(meeting, request, ctx.gettext),
+        items=form_items(meeting, request, ctx.gettext, wordings),
     )
     return show_form(ctx, page)
 

@@ -25,6 +25,7 @@ from quorate_common.logs import once_a_minute
 from quorate_counting.publishing.sentences import Translate
 from quorate_office.i18n import translations
 from quorate_office.meetings import absence
+from quorate_office.meetings.former_wordings import FormerWordings, read_former_wordings
 from quorate_office.meetings.proxy_requests import (
     Request,
     keeps_instructions,
@@ -142,6 +143,7 @@ async def form(visit: Visit) -> Response:
         async with desk.state.of(_Threads):
             errors = await desk.run(lambda client: _save(client, visit, name, sender, posted))
             meeting, requests = await desk.run(lambda client: settle(client, desk.folder, name))
+            wordings = await asyncio.to_thread(read_former_wordings, desk.folder, meeting)
         holder = (await desk.client.my_meeting(name, key)).represented_by  # saving may end it
     except _NO_MEMBER:
         return _ask_for_code(visit, 403, _OTHER_CODE, filled)
@@ -158,7 +160,7 @@ async def form(visit: Visit) -> Response:
         request=request,
         holder=holder,
         lines=absence.describe_request(request, holder, gettext),
-        items=form_items(meeting, request, gettext),
+        items=form_items(meeting, request, gettext, wordings),
         filled=filled if errors and "holder" in posted else filled_from(meeting, request),
         errors=errors,
     )
@@ -195,6 +197,7 @@ def _save(
 async def instructions(visit: Visit) -> Response:
     """Return the instructions for a login's voting cards, by card and vote.
 
+    With the field `own`, they are the member's own instructions instead, under the card 0.
     No cookie counts here, so the voting site may ask under any of its names.
     """
     filled, _ = await read_form(visit.request, max_files=0)
@@ -210,13 +213,19 @@ async def instructions(visit: Visit) -> Response:
         if not desk.rate_limiter.allow(HOLDER, mine.name):
             return respond({}, 429)
         meeting = await desk.client.get_meeting(name)
-        ballots = _held_ballots(meeting, mine)
+        ballots = _own_ballots(meeting, mine) if "own" in posted else _held_ballots(meeting, mine)
         members = {ballot.member for ballot in ballots}
         async with desk.state.of(_Threads):
             requests = await asyncio.to_thread(read_requests, desk.folder, meeting, members)
+            wordings = await asyncio.to_thread(read_former_wordings, desk.folder, meeting)
     except QuorateError as error:
         return respond({}, 403 if isinstance(error, _NO_MEMBER) else 503)
-    return respond(_instructions_json(ballots, requests, translations(visit.language).gettext))
+    gettext = translations(visit.language).gettext
+    return respond(_instructions_json(ballots, requests, wordings, gettext))
+
+
+def _own_ballots(meeting: Meeting, mine: MyMeeting) -> list[_HeldBallot]:
+    return [_HeldBallot(0, mine.number, vote) for vote in meeting.votes]
 
 
 def _held_ballots(meeting: Meeting, mine: MyMeeting) -> list[_HeldBallot]:
@@ -232,7 +241,10 @@ def _held_ballots(meeting: Meeting, mine: MyMeeting) -> list[_HeldBallot]:
 
 
 def _instructions_json(
-    ballots: Sequence[_HeldBallot], requests: Mapping[int, Request], gettext: Translate
+    ballots: Sequence[_HeldBallot],
+    requests: Mapping[int, Request],
+    wordings: FormerWordings,
+    gettext: Translate,
 ) -> dict[int, dict[str, object]]:
     by_card = {ballot.card: dict[str, object]() for ballot in ballots}
     for card, member, vote in ballots:
@@ -245,5 +257,7 @@ def _instructions_json(
                 "text": absence.describe(instruction, vote, gettext),
                 "fields": ballot_fields(instruction, vote),
                 "whole": None not in instruction.answers,
+                "earlier": instruction.earlier_wording(vote, wordings),
+                "title": vote.draft.title,
             }
     return by_card

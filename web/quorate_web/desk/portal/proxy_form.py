@@ -8,6 +8,7 @@ answer never moves to a wording that its form did not show.
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from hashlib import sha256
+from types import MappingProxyType
 from typing import Any, NamedTuple
 
 from quorate_client import Meeting, MeetingVote
@@ -15,6 +16,7 @@ from quorate_counting.publishing.sentences import Translate
 from quorate_office.agenda_numbers import vote_numbers
 from quorate_office.letters.proxy_form import wording_digest
 from quorate_office.meetings.absence import MAX_TEXT_CHARS, describe, instruct, instructable
+from quorate_office.meetings.former_wordings import FormerWording, FormerWordings
 from quorate_office.meetings.proxy_requests import Instruction, Request
 from quorate_office.meetings.votes import is_unopened
 from quorate_web.desk.fields import FieldError, FormError
@@ -38,6 +40,8 @@ class FormItem(NamedTuple):
         papers: its questions as on a ballot. Empty if it takes no instruction.
         given: the stored instruction in words, or "".
         is_outdated: whether that instruction is for an earlier wording.
+        given_for: that earlier wording, or "" if it is not known.
+        former: all wordings that the vote has had before.
     """
 
     vote: MeetingVote
@@ -47,6 +51,8 @@ class FormItem(NamedTuple):
     papers: Sequence[BallotQuestion]
     given: str
     is_outdated: bool
+    given_for: str = ""
+    former: Sequence[FormerWording] = ()
 
 
 @dataclass(frozen=True)
@@ -64,7 +70,12 @@ def _prefix(vote: MeetingVote) -> str:
     return f"v{digest[:12]}-"
 
 
-def form_items(meeting: Meeting, request: Request, gettext: Translate) -> list[FormItem]:
+def form_items(
+    meeting: Meeting,
+    request: Request,
+    gettext: Translate,
+    wordings: FormerWordings = MappingProxyType({}),
+) -> list[FormItem]:
     """Return the votes that are yet to open, or still have an instruction."""
     numbers = vote_numbers(meeting)
     items = list[FormItem]()
@@ -83,6 +94,8 @@ def form_items(meeting: Meeting, request: Request, gettext: Translate) -> list[F
             papers=papers,
             given=describe(instruction, vote, gettext) if instruction else "",
             is_outdated=instruction is not None and not instruction.fits(vote),
+            given_for=instruction.earlier_wording(vote, wordings) if instruction else "",
+            former=list(wordings.get(vote.name, {}).values()),
         )
         items.append(item)
     return items
