@@ -30,6 +30,7 @@ MEETING = """\
 name = "agm"
 title = "Annual meeting"
 groups = ["members"]
+max_proxies = 1
 self_check_in = true
 codes = "election"
 [[questions]]
@@ -99,10 +100,14 @@ def test_a_phone_votes_in_the_open_and_no_secret_vote_opens(chromium, hall, addr
     quorate("meeting create agm.toml")
     quorate("meeting key agm")
     quorate("letters letters.csv --election agm --from Club --contact Kim")
-    quorate("meeting begin agm")
     [table] = tmp_path.glob("letters/*.csv")
     letter = next(csv.DictReader(table.read_text("utf-8-sig").splitlines()))
     assert letter["link"].startswith(f"{site}/?")
+    [printed] = tmp_path.glob("letters/*.html")
+    assert f"{site}/portal/proxy?meeting=agm" in printed.read_text()
+    absent = Window(chromium, site).open(f"/portal/proxy?meeting=agm#code={letter['code']}")
+    expect(absent.locator("#holder")).to_be_visible()
+    quorate("meeting begin agm")
 
     desk = Window(chromium, here)
     expect(desk.open(f"/#{secret}").locator(".reach")).to_contain_text("codes and choices")

@@ -33,6 +33,7 @@ SETTINGS = (
     "LAB",
     "DOMAIN",
     "DESK_DOMAIN",
+    "PORTAL",
     "PORTAL_DOMAIN",
     "PORTAL_PORT",
     "ACME_DIRECTORY",
