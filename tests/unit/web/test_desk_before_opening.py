@@ -21,7 +21,7 @@ from quorate_counting.definition import Definition
 from quorate_counting.questions import Question
 from quorate_office.checks.before_opening import checks, runs
 from quorate_office.checks.before_opening.checks import check_backup, check_mail, check_site
-from quorate_office.checks.before_opening.findings import Verdict
+from quorate_office.checks.before_opening.findings import Finding, Verdict
 from quorate_office.checks.cluster_header import CLUSTER_HEADER
 from quorate_office.checks.connections import UNCHECKED_DOMAINS
 from quorate_office.elections import practice
@@ -216,6 +216,14 @@ def test_a_portal_that_answers_still_needs_a_mail_account(desk, keys, tmp_path):
         assert "/settings/mail" in row
         set_up(tmp_path, free_ports(1), site=site)
         assert f"The portal answers at {site}/portal" in rows(result(desk))["portal"]
+
+
+def test_a_meeting_without_proxies_is_told_so_once_the_portal_works():
+    def code_of(finding):
+        return checks.with_portal_needs(finding, has_mail=True, forbids_proxies=True).message.code
+
+    assert code_of(Finding(Verdict.PASSED, "")) == "check-portal-no-proxies"
+    assert code_of(checks.check_portal("")) == "check-portal-off"
 
 
 def test_a_practice_has_no_check(desk, cluster):

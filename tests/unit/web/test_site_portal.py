@@ -31,12 +31,13 @@ def socket_path():
         yield Path(folder, "portal")
 
 
-def browser_at(upstream):
+def browser_at(upstream, portal_url=""):
     settings = Settings(
         cluster=Path("cluster.toml"),
         site_urls=[SITE],
         behind_proxy=True,
         portal_upstream=str(upstream),
+        portal_url=portal_url,
     )
     app = make_app(settings, StandIn(("a", "b"), "?").client)
     transport = httpx2.ASGITransport(app, client=("192.0.2.7", 1234))
@@ -149,6 +150,12 @@ async def test_a_site_without_the_portal_links_to_none():
         earlier_link = await browser.get("/portal/proxy?meeting=agm")
     assert earlier_link.status_code == 404
     assert "ask the election officers" in earlier_link.text
+
+
+async def test_an_earlier_link_follows_the_portal_to_its_own_name():
+    async with browser_at("", "https://members.example.org") as browser:
+        page = await browser.get("/portal/proxy?meeting=agm")
+    assert page.headers["location"] == "https://members.example.org/proxy?meeting=agm"
 
 
 @pytest.mark.parametrize(

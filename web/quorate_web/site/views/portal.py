@@ -16,7 +16,7 @@ from urllib.parse import quote
 import h11
 from starlette.datastructures import Headers
 from starlette.requests import Request
-from starlette.responses import Response
+from starlette.responses import RedirectResponse, Response
 
 from quorate_common.address import parse_address
 from quorate_common.logs import once_a_minute
@@ -51,8 +51,8 @@ class _Reply(NamedTuple):
 async def portal(request: Request) -> Response:
     """Respond with the portal's page, or say that it is not available."""
     upstream: str = request.app.state.site.settings.portal_upstream
-    if not upstream:  # earlier invitations may still link here
-        return RequestContext(request, {}).show_message(*_UNAVAILABLE, status=404)
+    if not upstream:
+        return _answer_earlier_link(request)
     body = await request.body()
     try:
         async with asyncio.timeout(TIMEOUT_S), request.app.state.portal_slots:
@@ -62,6 +62,15 @@ async def portal(request: Request) -> Response:
         _log.warning(f"the portal at {upstream} does not answer: {type(error).__name__}")
         return RequestContext(request, {}).show_message(*_UNAVAILABLE, status=503)
     return Response(reply.body, reply.status, _response_headers(request, reply))
+
+
+def _answer_earlier_link(request: Request) -> Response:
+    """Respond to a link from before the portal was switched off, or got a name of its own."""
+    own_origin = request.app.state.site.settings.portal_url
+    if not own_origin:
+        return RequestContext(request, {}).show_message(*_UNAVAILABLE, status=404)
+    page = quote(request.path_params["page"])
+    return RedirectResponse(f"{own_origin}/{page}?{request.url.query}", 303)
 
 
 def _request_head(request: Request, body_bytes: int) -> h11.Request:
