@@ -82,7 +82,7 @@ def renumbering_warning(before: Meeting, after: Meeting) -> str:
     warning = "other votes have new numbers now; rewording or skipping a vote keeps them"
     if after.began_us:
         return warning
-    return warning + "; if the members are invited, tell them: see `quorate mail invite --again`"
+    return warning + "; if the members are invited, tell them: see `quorate mail correction`"
 
 
 def _is_renumbered(before: Meeting, after: Meeting) -> bool:

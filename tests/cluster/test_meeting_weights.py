@@ -288,7 +288,7 @@ def test_numbers_that_shift_before_the_meeting_get_a_warning(chair):
     assert "new numbers" not in chair("meeting remove shift 4").err
     assert "new numbers" in chair.save("shift", ITEM("Report") + agenda, "--replace").err
     for line in ("add shift 'Sell?' --position 1", "reword shift 2 --position 1", "remove shift 1"):
-        assert "mail invite --again" in chair(f"meeting {line}").err
+        assert "mail correction" in chair(f"meeting {line}").err
 
 
 def test_a_file_with_an_item_changes_nothing_before_format_7(chair, monkeypatch):

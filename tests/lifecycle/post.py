@@ -22,9 +22,9 @@ _DESK_SUBJECTS = (
     "Proxies that you hold: %(title)s",
 )
 """Subjects that gettext translates. The others have keys in the letters' `TEXTS`."""
-_SUBJECT_KEY = re.compile(r"(mail\.\w+|repeat)\.subject")
+_SUBJECT_KEY = re.compile(r"(mail\.\w+|meeting\.\w+|repeat)\.subject")
 _PAPER_ALERTS = "Count the paper", "Paper ballots were not counted"
-_NO_INVITATION = re.compile("Reminder|More time|Change to the|check your vote")
+_NO_INVITATION = re.compile("Reminder|More time|Changes? to the|check your vote")
 """The subjects of mails that have a link, and may follow an invitation."""
 
 

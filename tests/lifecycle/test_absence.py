@@ -28,6 +28,7 @@ STEPS = [
     found(seed=1, setting=ELECTORATES, mishap="none"),
     Step("call_for_proxies", seed=1, mishap="none"),
     Step("send_apologies", seed=1, mishap="none"),
+    Step("move_meeting", seed=1, mishap="none"),
     Step("follow_instructions", seed=1, mishap="none"),
 ]
 
@@ -66,6 +67,7 @@ def test_instructions_survive_mishaps(setting, seed, mishap):
         found(seed=seed, setting=setting, mishap="none"),
         Step("call_for_proxies", seed=1, mishap="none"),
         Step("send_apologies", seed=setting + seed, mishap=mishap),
+        Step("move_meeting", seed=setting + seed, mishap=mishap),
         Step("follow_instructions", seed=setting + seed, mishap=mishap),
         Step("end_meeting", seed=1),
         Step("erase", seed=1),

@@ -137,17 +137,23 @@ class _Describer:
             _Fact(self._text("change.title"), [one_line(terms.title)]),
             _Fact(self._text("change.time"), starts),
             _Fact(self._text("change.notes"), _lines(terms.description)),
-            _Fact(self._text("change.rules"), list(self._meeting_rules(terms)), is_rules=True),
+            _Fact(self._gettext("Quorum"), self._quorum(terms)),
+            _Fact(self._gettext("Proxies"), [self._proxies(terms)]),
+            _Fact(self._text("change.rules"), list(self._ways_to_vote(terms)), is_rules=True),
         ]
 
-    def _meeting_rules(self, terms: MeetingTerms) -> Iterator[str]:
+    def _quorum(self, terms: MeetingTerms) -> list[str]:
+        if terms.quorum is None:
+            return []
+        return describe_quorum(terms.quorum, gettext=self._gettext, weight_unit=terms.weight_unit)
+
+    def _proxies(self, terms: MeetingTerms) -> str:
         gettext = self._gettext
-        if terms.quorum:
-            yield from describe_quorum(terms.quorum, gettext=gettext, weight_unit=terms.weight_unit)
-        if terms.max_proxies:
-            yield gettext("The most proxies that a member may hold: {}.").format(terms.max_proxies)
-        else:
-            yield gettext("Proxies are not allowed.")
+        if not terms.max_proxies:
+            return gettext("Proxies are not allowed.")
+        return gettext("The most proxies that a member may hold: {}.").format(terms.max_proxies)
+
+    def _ways_to_vote(self, terms: MeetingTerms) -> Iterator[str]:
         yield self._text("change.anywhere" if terms.self_check_in else "change.at_door")
         if terms.paper:
             yield self._text("meeting.paper")

@@ -20,15 +20,15 @@ from typing import NamedTuple
 from quorate_client import Client, Meeting, MeetingState, NotFound
 from quorate_client.errors import local_error
 from quorate_office.i18n import SOURCE_LANGUAGE
+from quorate_office.instructions.instruction import read_lapsed
 from quorate_office.letters.editions import Edition
 from quorate_office.letters.mailing import LetterElection, election_or_meeting, invitation_to
 from quorate_office.letters.meeting_changes import Passage, describe_changes
 from quorate_office.letters.news import News
 from quorate_office.letters.outcomes import read_results
+from quorate_office.mail.mailings import CANCELLED, Mailings, count_earlier, last_editions
 from quorate_office.mail.planning import failed_addresses, stalled_addresses
 from quorate_office.mail.queue import Kind, MailQueue
-from quorate_office.meetings.mailings import CANCELLED, Mailings, count_earlier, last_editions
-from quorate_office.meetings.proxy_requests import keeps_instructions, standing_requests
 from quorate_office.roll.directory import Directory
 from quorate_office.store.database import Store
 from quorate_proto.v1.election_pb2 import ELECTION_STATE_ANNULLED, ELECTION_STATE_CLOSED, Election
@@ -120,7 +120,7 @@ def find_meeting_mail(directory: Directory, name: str, kind: Kind) -> MeetingMai
     before = rows[:earlier] + [row for row in rows[earlier:] if row.kind != kind]  # rule 2
     readers, editions = _outdated(directory, mailings, mailings.known_editions(before), edition)
     outdated = {reader.login: editions[reader.digest] for reader in readers}
-    lapsed = _lapsed_instructions(directory.store.folder, meeting) if outdated else {}
+    lapsed = read_lapsed(directory.store, meeting) if outdated else {}
     mail = MeetingMail(election, News(edition, outdated, lapsed), edition.digest)
     if kind != Kind.CORRECTION:
         return mail
@@ -265,15 +265,3 @@ def _readers(directory: Directory, edition: Edition, known: Mapping[int, str]) -
     }
     rows = directory.store.query(_MEMBERS, values)
     return [_Reader(login, email, known[number]) for number, login, email in rows]
-
-
-def _lapsed_instructions(folder: Path, meeting: Meeting) -> dict[str, Collection[str]]:
-    """Return the votes that were reworded after a member gave an instruction, by login id."""
-    lapsed: dict[str, Collection[str]] = {}
-    for request in standing_requests(folder, meeting):
-        lapsed[request.login] = [
-            name
-            for name, instruction in request.instructions.items()
-            if keeps_instructions(meeting.vote(name)) and not instruction.fits(meeting.vote(name))
-        ]
-    return lapsed

@@ -14,9 +14,9 @@ from typing import NamedTuple
 
 from quorate_office.letters.recipients import printed_numbers
 from quorate_office.mail.audience import identity_of
+from quorate_office.mail.mailings import Mailings
 from quorate_office.mail.meeting_mail import MeetingMail
 from quorate_office.mail.queue import Batch, Kind, State
-from quorate_office.meetings.mailings import Mailings
 from quorate_office.store.database import Store
 from quorate_office.store.locks import retrying
 from quorate_office.store.schema.mail import CATEGORY_OF

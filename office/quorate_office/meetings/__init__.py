@@ -10,7 +10,7 @@ only by their numbers.
 |---|---|
 | Preparing | `changes`, `meeting_toml`, `file_import`, `agenda`, `weighting`, `settings_overview` |
 | Keys and codes | `meeting_key`, `codes` |
-| Absent members | `absence`, `proxy_requests`, `request_overview`, `rewording`, `former_wordings` |
+| Absent members | `absence`, `proxy_requests`, `request_overview`, `rewording` |
 | The door | `members`, `door`, `door_lists`, `guests`, `walk_ins` |
 | Chairing | `chairing`, `votes`, `secret`, `hands`, `guards`, `overview`, `chair_overview` |
 | Afterwards | `minutes`, `attendance`, `participants`, `audit` |

@@ -4,7 +4,8 @@ from pathlib import Path
 from typing import NamedTuple
 
 from quorate_client import ActionOutcome, Client, LocalError, MeetingState, NotFound
-from quorate_office.meetings import guards, mailings, participants, secret
+from quorate_office.mail import mailings
+from quorate_office.meetings import guards, participants, secret
 from quorate_office.meetings.codes import follow_members
 from quorate_office.meetings.door import end_stale_proxies
 from quorate_office.meetings.meeting_key import retire

@@ -24,8 +24,8 @@ from quorate_client import (
 from quorate_client.errors import local_error
 from quorate_common.data_format import NEEDS_FORMAT_6, NEEDS_FORMAT_7, DataFormat
 from quorate_counting.definition import LASTING_CODES
+from quorate_office.mail.mailings import take_up_invitation
 from quorate_office.meetings.codes import creating, follow_members
-from quorate_office.meetings.mailings import take_up_invitation
 from quorate_office.meetings.refusals import MeetingRefused, require
 from quorate_office.meetings.votes import is_unopened
 from quorate_office.meetings.weighting import can_store_rule, follow_rule, rule_of, sorts_by_weight

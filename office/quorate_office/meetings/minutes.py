@@ -24,6 +24,7 @@ from quorate_counting.answers import Answer
 from quorate_counting.publishing.publication import Publication
 from quorate_office.agenda_numbers import vote_numbers
 from quorate_office.i18n import SOURCE_LANGUAGE
+from quorate_office.mail.mailings import Row, read_rows
 from quorate_office.meetings.attendance import Attendee, attendees, by_name, unnamed_member
 from quorate_office.meetings.exclusions import lost_in_vote
 from quorate_office.meetings.members import MeetingMembers
@@ -108,7 +109,8 @@ class Minutes(NamedTuple):
     """A meeting so far. `attendance` has those who took part, and `votes` also the unopened.
 
     `officers` has a row of the audit log for each person who ran it through a shared certificate.
-    `notes` has the texts of `minutes_notes`, by field.
+    `notes` has the texts of `minutes_notes`, by field. `mailings` are the mails and letters that
+    went out.
     """
 
     meeting: Meeting
@@ -117,6 +119,7 @@ class Minutes(NamedTuple):
     officers: Sequence[AuditLogEntry] = ()
     corrections: Corrections = Corrections()
     notes: Mapping[str, str] = MappingProxyType({})
+    mailings: Sequence[Row] = ()
 
 
 @dataclass(frozen=True)
@@ -226,7 +229,8 @@ def read_minutes(
         )
         for record in records
     ]
-    return Minutes(meeting, attendance, votes, officers, corrections, notes)
+    mailings = read_rows(client, folder, meeting)
+    return Minutes(meeting, attendance, votes, officers, corrections, notes, mailings)
 
 
 @dataclass(frozen=True)

@@ -21,6 +21,7 @@ from quorate_office.agenda_numbers import vote_numbers
 from quorate_office.i18n import SOURCE_LANGUAGE, format_time, translations
 from quorate_office.letters.mailing import LetterElection
 from quorate_office.letters.wording import Wording
+from quorate_office.mail.mailings import summarise
 from quorate_office.meetings.attendance import only_represented
 from quorate_office.meetings.members import is_guest
 from quorate_office.meetings.minutes import Minutes, VoteRecord, distinct_names
@@ -91,6 +92,27 @@ class _Words:
     def corrections(self, publication: Publication) -> Sequence[str]:
         """Return sentences on the corrections of one vote."""
         return describe_corrections(publication, self.gettext, self.moment)
+
+    def mailings(self) -> list[tuple[str, str]]:
+        """Return what each mailing was, and sentences on when and how it went out."""
+        gettext = self.gettext
+        labels = {
+            "invitation": gettext("Invitation"),
+            "correction": gettext("Notice of changes"),
+            "reminder": gettext("Reminder"),
+            "results": gettext("Notice of the results"),
+            "cancellation": gettext("Cancellation"),
+        }
+        lines = list[tuple[str, str]]()
+        for mailing in summarise(self._minutes.mailings, self._zone):
+            sentences = [f"{self.moment(mailing.at_us)}."] if mailing.at_us else []
+            if mailing.mails:
+                sentences.append(gettext("E-mails sent: {}.").format(self.number(mailing.mails)))
+            if mailing.letters:
+                letters = self.number(mailing.letters)
+                sentences.append(gettext("Letters printed: {}.").format(letters))
+            lines.append((labels[mailing.kind], " ".join(sentences)))
+        return lines
 
     def changes_of_members(self) -> list[str]:
         """Return sentences on the replaced codes, and on late changes of the members."""

@@ -13,8 +13,10 @@ Rule 3. A proxy that is given while a request stands accepts it, even with anoth
 Rule 4. A vote's instructions are counted and deleted in one transaction, once it takes no more
         ballots. Those of a secret or deleted vote are only deleted. Requests end with the meeting.
 Rule 5. Instructions are read for a vote's present wording if it was only corrected since: see
-        `former_wordings`.
+        `instructions.former_wordings`.
 """
+
+# ruff: noqa: PLC0414 - `Instruction` keeps its released path
 
 import json
 import logging
@@ -36,14 +38,10 @@ from quorate_client import (
     QuorateError,
     VoteState,
 )
-from quorate_counting.answers import Answer
+from quorate_office.instructions.former_wordings import former_wordings_in
+from quorate_office.instructions.instruction import Instruction as Instruction
+from quorate_office.instructions.instruction import parse_instructions
 from quorate_office.letters.proxy_form import wording_digest
-from quorate_office.meetings.former_wordings import (
-    FormerWordings,
-    corrections_since,
-    follow_choices,
-    former_wordings_in,
-)
 from quorate_office.meetings.members import electorate_id
 from quorate_office.roll.former_names import meeting_row
 from quorate_office.roll.roll_copy import in_pages
@@ -59,38 +57,6 @@ _TABLES = ("proxy_requests", "former_wordings", "holder_mails")
 NOT_SENT = -1
 """The `mail_due` of a request whose member could not be mailed."""
 log = logging.getLogger(__name__)
-
-
-class Instruction(NamedTuple):
-    """A member's answers in one vote. None leaves a question to the holder.
-
-    `wording` is the digest of what the member saw. `words` keep the answers legible after a change.
-    """
-
-    wording: str
-    answers: Sequence[Answer | None]
-    words: Sequence[str]
-
-    def fits(self, vote: MeetingVote | None) -> bool:
-        """Return whether a vote is still worded as the member saw it."""
-        return vote is not None and self.wording == wording_digest(vote.draft)
-
-    def earlier_wording(self, vote: MeetingVote, wordings: FormerWordings) -> str:
-        """Return the words that the member saw, if they are known and the vote has others now."""
-        former = wordings.get(vote.name, {}).get(self.wording)
-        return "" if former is None or self.fits(vote) else former.text
-
-    def corrected(self, vote: MeetingVote | None, wordings: FormerWordings) -> "Instruction":
-        """Return it for the vote's present wording, if only corrections lead there."""
-        if vote is None:
-            return self
-        corrections = corrections_since(self.wording, vote, wordings)
-        if not corrections:
-            return self
-        answers = self.answers
-        for places in corrections:
-            answers = follow_choices(vote, answers, places)
-        return self._replace(wording=wording_digest(vote.draft), answers=answers)
 
 
 class Request(NamedTuple):
@@ -206,10 +172,7 @@ def _read(store: Store, meeting: Meeting, members: Collection[int] | None) -> di
     requests = list[Request]()
     # After the meeting's key, the table's columns are the fields of `Request`, in their order.
     for _, *fields, instructions_json in store.query(_REQUESTS, (meeting.terms.meeting_id, wanted)):
-        instructions = {
-            name: Instruction(*values).corrected(meeting.vote(name), wordings)
-            for name, values in json.loads(instructions_json).items()
-        }
+        instructions = parse_instructions(instructions_json, meeting, wordings)
         requests.append(Request._make((*fields, instructions)))
     requests.sort(key=lambda request: request.at_us)
     return {request.member: request for request in requests}

@@ -13,8 +13,8 @@ from typing import NamedTuple
 from quorate_client import Client, LocalError, Meeting, MeetingVote, VoteDraft
 from quorate_client.errors import local_error
 from quorate_counting.questions import Question
+from quorate_office.instructions.former_wordings import FormerWording, Places, save_former_wording
 from quorate_office.letters.proxy_form import wording_digest
-from quorate_office.meetings.former_wordings import FormerWording, Places, save_former_wording
 from quorate_office.meetings.minutes_notes import (
     has_store,
     keep_corrected,

@@ -169,12 +169,11 @@ class CommandLine:
 
         self._run(*words, repeatable=False, again=again)
 
-    def print_letters(self, occasion):
+    def print_letters(self, occasion, kind="invitation"):
         """Return the table and the pages of the letters for those whom mail misses."""
         folder = self.world.installation.folder / f"letters-{secrets.token_hex(4)}"
-        self.world.installation.run(
-            "letters", "letters.csv", f"--election={occasion.name}", "--not-mailed", "-o", folder
-        )
+        options = f"--election={occasion.name}", f"--kind={kind}", "--not-mailed"
+        self.world.installation.run("letters", "letters.csv", *options, "-o", folder)
         return [(folder / name).read_text() for name in ("merge.csv", "letters.html")]
 
     # Elections

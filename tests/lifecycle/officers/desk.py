@@ -218,8 +218,8 @@ class Desk(CommandLine):
         if 'id="sending"' in self._html or self.world.mishap:
             self._await_mail([occasion], kind)
 
-    def print_letters(self, occasion):
-        self._open("/letters", election=occasion.name)
+    def print_letters(self, occasion, kind="invitation"):
+        self._open("/letters", election=occasion.name, kind=kind)
         self._send("/letters")
         links = self._page.links.values()
         [table_path] = [link for link in links if link.startswith("/letters/table")]
@@ -427,6 +427,10 @@ class Desk(CommandLine):
         self._send("/meeting/begin")
         self._open("/meeting/secret", name=meeting.name)
         self._send("/meeting/secret")
+
+    def move_meeting(self, meeting, starts):
+        self._open("/meeting/settings", name=meeting.name)
+        self._send("/meeting/settings", {"starts": starts})
 
     def check_in(self, meeting, people, *, present):
         self._open("/meeting/door", name=meeting.name)

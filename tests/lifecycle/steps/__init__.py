@@ -6,6 +6,7 @@ changes the model to match. It raises NothingToDoError before it does anything, 
 
 from lifecycle.steps import (
     absence,
+    changes,
     clocks,
     elections,
     mail,
@@ -53,6 +54,7 @@ SCRIPTED = (
     absence.call_for_proxies,
     absence.send_apologies,
     absence.follow_instructions,
+    changes.move_meeting,
     clocks.wrong_clock,
     sign_in.offer_sign_in,
     recovery.back_up_off_site,

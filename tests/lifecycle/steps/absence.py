@@ -8,9 +8,11 @@ from lifecycle.model import Meeting
 from lifecycle.officers.command_line import CommandLine
 from lifecycle.officers.desk import Desk
 from lifecycle.results import read_minutes
+from lifecycle.steps.changes import tell_of_changes
 from lifecycle.steps.elections import bring_to_result, draft
 from lifecycle.steps.mail import catch_up, invite
 from lifecycle.steps.sign_in import PORTAL, portal_of
+from quorate_office.letters.wording import Wording
 from quorate_office.meetings.proxy_requests import read_requests
 from support.pages.parsing import Reader
 
@@ -117,7 +119,12 @@ def follow_instructions(world, choose):
     first, amended, last = meeting.agenda
     uncorrected = first.id
     _reword(world, first, same_meaning=True)
+    lapsing = [member for member in meeting.proxies if last.name in meeting.instructions[member]]
     _reword(world, last, same_meaning=False)
+    texts = tell_of_changes(world, meeting, first.id, last.id)
+    for member in meeting.proxies:
+        request = Wording(member.language or "en").plain("lapsed.heading")
+        assert (request in texts[member]) == (member in lapsing), f"{member} reads {texts[member]}"
     _instruct_again(world, choose, last)
     installation.run("meeting", "begin", meeting.name)
     _arrive(

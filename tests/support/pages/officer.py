@@ -279,6 +279,25 @@ def _new_meeting(window: Window, title: str) -> Iterator[str]:
     window.press("#save")
 
 
+def _changed_meeting(window: Window, name: str) -> Iterator[str]:
+    """Invite by letter, and then change the place."""
+    page = window.page
+    window.open(f"/letters?election={name}&who=everybody")
+    page.evaluate(_OPEN_ALL)
+    page.fill("#organisation", "Sailing club")
+    page.fill("#entrances", "https://vote.example.org")
+    yield "meeting's letters"
+    window.press("form[action='/letters'] button[type=submit]")
+    window.open(page.get_attribute("a[href^='/letters/print']", "href") or "")
+    window.open(f"/meeting/settings?name={name}")
+    page.fill("#description", "In the boathouse")
+    window.press("#save")
+    page.evaluate(_HOLD_STILL)
+    yield "meeting, changed"
+    window.open(f"/mail?election={name}&kind=correction")
+    yield "meeting's mail about changes"
+
+
 def _meeting(window: Window, title: str, council: Council) -> Iterator[str]:
     page = window.page
     name = title.replace(" ", "-")
@@ -299,6 +318,8 @@ def _meeting(window: Window, title: str, council: Council) -> Iterator[str]:
     yield "meeting's vote"
     window.press("#save")
     yield "meeting, planned"
+    yield from _changed_meeting(window, name)
+    show("")
     window.press("form[action='/meeting/begin'] button")
     show("/proxies")
     page.fill("#member", member)

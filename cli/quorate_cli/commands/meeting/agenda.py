@@ -6,6 +6,7 @@ from typing import Annotated
 
 import typer
 
+from quorate_cli.commands.meeting.untold import warn_of_untold_changes
 from quorate_cli.options import prompts
 from quorate_cli.options.actions import action_id, interrupt_hint
 from quorate_cli.options.common import RequestIdOption, Settings, check_names, with_settings
@@ -145,6 +146,7 @@ def add(  # noqa: PLR0913 - a vote has that many properties
             )
         _report(settings, client, name, result, "added")
         _warn_of_new_numbers(client, meeting)
+        warn_of_untold_changes(client, codes, name)
         _warn_of_lost_proxies(client, codes, meeting, draft)
         _advise_on_weights(settings, meeting, draft, result, is_default=count_every_ballot is None)
 
@@ -220,6 +222,7 @@ def reword(  # noqa: PLR0913 - a vote has that many properties
         _report(settings, client, name, result, "changed")
         meaning.report()
         _warn_of_new_numbers(client, meeting)
+        warn_of_untold_changes(client, codes, name)
         _warn_of_lost_proxies(client, codes, meeting, draft)
         is_default = count_every_ballot is None and not had_choice
         _advise_on_weights(settings, meeting, draft, result, is_default=is_default)
@@ -254,6 +257,7 @@ def remove(settings: Settings, name: MeetingArgument, which: VoteArgument) -> No
         vote = find_item(meeting, vote_name(client, name, which))
         agenda.remove_vote(client, meeting, vote.name, Path())
         _warn_of_new_numbers(client, meeting)
+        warn_of_untold_changes(client, None, name)
     document = {"meeting": name, "vote": vote.name, "outcome": "DONE"}
     line = f"removed: {vote.name}, {vote.draft.title}"
     console.print_result(document, line, as_json=settings.json)

@@ -6,6 +6,7 @@ from typing import Annotated
 
 import typer
 
+from quorate_cli.commands.meeting.untold import warn_of_untold_cancellation, warn_of_untold_changes
 from quorate_cli.options.common import Settings, file_argument, with_settings
 from quorate_cli.options.meeting import (
     CodesOption,
@@ -71,6 +72,7 @@ def create(
         )
         meeting = client.get_meeting(written.name)
         print_vote_warnings(client, meeting, warnings, *(vote.name for vote in meeting.votes))
+        warn_of_untold_changes(client, codes, meeting.name)
     meaning.report()
     console.print_result(
         {
@@ -191,5 +193,6 @@ def delete(settings: Settings, name: MeetingArgument, *, yes: YesOption = False)
     confirm(f"Delete {name}, with its prepared votes, attendance and proxies?", yes=yes)
     with settings.client() as client:
         delete_meeting(client, Path(), name)
+        warn_of_untold_cancellation(client, name)
     document = {"meeting": name, "outcome": "DONE"}
     console.print_result(document, f"deleted: {name}", as_json=settings.json)

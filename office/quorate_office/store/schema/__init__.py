@@ -77,6 +77,6 @@ MIGRATIONS: tuple[Callable[[sqlite3.Connection, Path], None], ...] = (
     _add_missing_tables,  # members' languages
     _add_missing_tables,  # requests for proxies
     _add_missing_tables,  # unfinished imports
-    _add_missing_tables,  # former wordings, and mails to proxy holders
+    _add_missing_tables,  # former wordings, mails to proxy holders, and meetings' mailings
 )
 """The migration at index N leads from version N to N + 1. It gets the officer's folder."""

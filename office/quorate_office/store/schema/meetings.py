@@ -60,7 +60,7 @@ MAILINGS = Table(
     """,
     key=("meeting_id", "serial"),
 )
-"""See `meetings.mailings`. Its rows outlast the attendance, so they do not refer to `meetings`."""
+"""See `mail.mailings`. Its rows outlast the attendance, so they do not refer to `meetings`."""
 EDITIONS = Table(
     "meeting_editions",
     Holds.PERSONAL,  # an agenda may name people

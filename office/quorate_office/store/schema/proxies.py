@@ -27,7 +27,7 @@ FORMER_WORDINGS = Table(
     "former_wordings",
     Holds.PERSONAL,  # a motion may name somebody
     """
-    CREATE TABLE former_wordings (  -- see `meetings.former_wordings`
+    CREATE TABLE former_wordings (  -- see `instructions.former_wordings`
         meeting INTEGER NOT NULL REFERENCES meetings ON DELETE CASCADE, vote TEXT NOT NULL,
         digest TEXT NOT NULL, text TEXT NOT NULL, corrected_to TEXT NOT NULL,
         places TEXT NOT NULL,  -- JSON

@@ -6,8 +6,8 @@ import pytest
 
 from quorate_client import ActionOutcome, MeetingResult, MeetingState
 from quorate_counting import Question
+from quorate_office.instructions.former_wordings import read_former_wordings
 from quorate_office.meetings import absence, agenda, minutes_notes
-from quorate_office.meetings.former_wordings import read_former_wordings
 from quorate_office.meetings.proxy_requests import Request, change_requests, read_requests, settle
 from quorate_office.meetings.rewording import Rewording
 from quorate_office.meetings.votes import draft_of, motion

@@ -432,7 +432,8 @@ def _drop_reminder(topic: Topic, iso_time: str) -> None:
 async def dismiss(ctx: DeskContext) -> Response:
     """Forget the mail of a deleted meeting, whose members need not be told."""
     topic = await _read_topic(ctx)
-    if Kind.CANCELLATION in kinds_for(topic.election) and topic.election.meeting:
+    is_cancelled = topic.election.meeting and Kind.CANCELLATION in kinds_for(topic.election)
+    if is_cancelled and confirmed(ctx):
         await asyncio.to_thread(topic.mailer.forget, topic.election.name)
     return redirect("/meetings")
 

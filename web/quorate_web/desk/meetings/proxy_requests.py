@@ -8,11 +8,11 @@ from starlette.responses import Response
 from starlette.routing import Route
 
 from quorate_client import LocalError, Meeting
+from quorate_office.instructions.former_wordings import read_former_wordings
 from quorate_office.letters.mailing import Mailing, election_from_cluster
 from quorate_office.letters.render import blank_proxy_form
 from quorate_office.meetings import absence
 from quorate_office.meetings.codes import require_entry
-from quorate_office.meetings.former_wordings import read_former_wordings
 from quorate_office.meetings.members import MeetingMembers
 from quorate_office.meetings.proxy_requests import Request, settle
 from quorate_office.meetings.refusals import MeetingRefused

@@ -24,8 +24,8 @@ from quorate_client import (
 from quorate_common.logs import once_a_minute
 from quorate_counting.publishing.sentences import Translate
 from quorate_office.i18n import translations
+from quorate_office.instructions.former_wordings import FormerWordings, read_former_wordings
 from quorate_office.meetings import absence
-from quorate_office.meetings.former_wordings import FormerWordings, read_former_wordings
 from quorate_office.meetings.proxy_requests import (
     Request,
     keeps_instructions,

@@ -14,9 +14,9 @@ from typing import Any, NamedTuple
 from quorate_client import Meeting, MeetingVote
 from quorate_counting.publishing.sentences import Translate
 from quorate_office.agenda_numbers import vote_numbers
+from quorate_office.instructions.former_wordings import FormerWording, FormerWordings
 from quorate_office.letters.proxy_form import wording_digest
 from quorate_office.meetings.absence import MAX_TEXT_CHARS, describe, instruct, instructable
-from quorate_office.meetings.former_wordings import FormerWording, FormerWordings
 from quorate_office.meetings.proxy_requests import Instruction, Request
 from quorate_office.meetings.votes import is_unopened
 from quorate_web.desk.fields import FieldError, FormError

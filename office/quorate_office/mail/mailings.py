@@ -20,6 +20,7 @@ from quorate_client import Client, Meeting, MeetingState
 from quorate_office.letters.editions import Edition
 from quorate_office.letters.mailing import local_time
 from quorate_office.letters.recipients import printed_numbers
+from quorate_office.mail.deliveries import Kind
 from quorate_office.store.database import Store
 from quorate_office.store.locks import retrying
 from quorate_office.store.schema.mail import CATEGORY_OF
@@ -43,7 +44,6 @@ class Row(NamedTuple):
     """One round of mail, or one print of letters.
 
     Attributes:
-        kind: a `Kind` of mail.
         edition: the digest of what it said.
         batch: its batch in the mail queue, or 0 for letters.
         at: the Unix time, or 0 for letters that an earlier release has printed.
@@ -52,7 +52,7 @@ class Row(NamedTuple):
     """
 
     serial: int
-    kind: str
+    kind: Kind
     edition: str
     batch: int
     at: float
@@ -63,7 +63,7 @@ class Row(NamedTuple):
 class Summary(NamedTuple):
     """A mailing as the minutes state it. `at_us` is 0 if its time is not known."""
 
-    kind: str
+    kind: Kind
     at_us: int
     mails: int
     letters: int
@@ -90,7 +90,7 @@ class Mailings:
             if sent is None:  # rule 1
                 readers = self._handed_over(batch, readers)
             count = len(readers) if sent is None else sent
-            rows.append(Row(serial, kind, edition, batch, at, readers, count))
+            rows.append(Row(serial, Kind(kind), edition, batch, at, readers, count))
         return rows
 
     def known_editions(self, rows: Sequence[Row]) -> dict[int, str]:
@@ -120,7 +120,7 @@ class Mailings:
             row = (self._meeting_id, edition.digest, self._name, edition.written)
             database.execute("INSERT OR IGNORE INTO meeting_editions VALUES (?, ?, ?, ?)", row)
 
-    def begin_round(self, kind: str, edition: str, batch: int, numbers: Collection[int]) -> None:
+    def begin_round(self, kind: Kind, edition: str, batch: int, numbers: Collection[int]) -> None:
         """Record that these members are about to be mailed (rule 1)."""
         self._add(kind, edition, batch, time.time(), numbers, is_settled=False)
 
@@ -137,18 +137,18 @@ class Mailings:
                     (_as_text(readers), len(readers), self._meeting_id, serial),
                 )
 
-    def add_letters(self, kind: str, edition: str, numbers: Collection[int]) -> None:
+    def add_letters(self, kind: Kind, edition: str, numbers: Collection[int]) -> None:
         """Record printed letters. One that is printed again counts once."""
         with self._store.transaction():
             new_numbers = set(numbers) - self.printed(kind, edition)
             self._add(kind, edition, _LETTERS, time.time(), new_numbers, is_settled=True)
 
-    def printed(self, kind: str, edition: str = "") -> set[int]:
+    def printed(self, kind: Kind, edition: str = "") -> set[int]:
         """Return the numbers of those who have a letter with this edition, or with the latest."""
         rows = self.rows()
         if rows and not edition:
             edition = rows[-1].edition
-        since = time.time() - _REPRINT_S if kind == "reminder" else 0
+        since = time.time() - _REPRINT_S if kind == Kind.REMINDER else 0
         numbers = set[int]()
         for row in rows[count_earlier(rows, edition) :]:
             if row.kind == kind and row.batch == _LETTERS and row.at >= since:
@@ -183,14 +183,14 @@ class Mailings:
                     return
                 self.keep_edition(edition)
                 for batch, created, numbers in mailed:
-                    self._add("invitation", digest, batch, created, numbers, is_settled=True)
-                self._add("invitation", digest, _LETTERS, 0, printed, is_settled=True)
+                    self._add(Kind.INVITATION, digest, batch, created, numbers, is_settled=True)
+                self._add(Kind.INVITATION, digest, _LETTERS, 0, printed, is_settled=True)
 
         retrying(write)
 
     def _add(  # noqa: PLR0913 - the columns
         self,
-        kind: str,
+        kind: Kind,
         edition: str,
         batch: int,
         at: float,
@@ -256,11 +256,12 @@ def drop_editions(folder: Path, meeting: Meeting) -> None:
             retrying(partial(store.query, delete, values))
 
 
-def read_rows(folder: Path, meeting: Meeting) -> list[Row]:
+def read_rows(client: Client, folder: Path, meeting: Meeting) -> list[Row]:
     """Return a meeting's rows that have reached somebody. Raises LocalError."""
     with Store(folder, create=False) as store:
-        rows = Mailings(store, meeting.name, meeting.terms.meeting_id).rows()
-    return [row for row in rows if row.sent]
+        mailings = Mailings(store, meeting.name, meeting.terms.meeting_id)
+        mailings.take_up_invitation(client, meeting)
+        return [row for row in mailings.rows() if row.sent]
 
 
 def summarise(rows: Sequence[Row], zone: tzinfo | None) -> list[Summary]:
