@@ -48,12 +48,13 @@ class MeaningQuestion:
         if is_undecided and not prompts.in_terminal():
             warning += "; to keep them, restore the wording, and correct it with --same-meaning"
         self.warnings.append(warning)
+        self._notes.append(f"{name}: before the meeting, `quorate mail correction` asks them again")
         return False
 
     def report(self) -> None:
         """Print the effects, once the change is saved."""
-        console.print_note(*self._notes)
         console.warn(*self.warnings)
+        console.print_note(*self._notes)
 
 
 def _ask(rewording: Rewording) -> bool:
