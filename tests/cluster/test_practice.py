@@ -1,5 +1,6 @@
 """The practice election and a meeting's rehearsal on a real node, beside real members."""
 
+import re
 from dataclasses import replace
 
 import pytest
@@ -82,7 +83,7 @@ def test_early_beginning_asks_and_a_rehearsal_leaves_the_meeting_as_it_is(client
     settings = {"title": "AGM", "starts": "2099-03-14T19:00", "quorum": "20", "max_proxies": "2"}
     with officer_at_desk(tmp_path) as desk:
         desk.open("/meeting/settings")
-        desk.press("Create the meeting", settings)
+        desk.press("Create the meeting", settings | {"proxies": "yes"})
         for text in ("Paint the hall?", "Sell the barn?"):
             desk.follow("Add a motion")
             desk.press("Save", {"q0.text": text, "excluded": "Grace Hopper"})
@@ -112,4 +113,13 @@ def test_early_beginning_asks_and_a_rehearsal_leaves_the_meeting_as_it_is(client
         desk.open("/meeting?name=agm")
         desk.press("Begin the meeting")
         desk.press("Begin now anyway")
-    assert client.get_meeting("agm").state == MeetingState.OPEN
+        assert client.get_meeting("agm").state == MeetingState.OPEN
+
+        desk.follow("Add an amendment")
+        desk.press("Save", {"q0.text": "Paint it blue?"}, times=2)
+        minutes = desk.open("/meeting/minutes?name=agm")
+    assert re.findall(r"\d\w?\. [\w :]+\?", minutes) == [
+        "1a. Amendment to item 1: Paint it blue?",
+        "1. Paint the hall?",
+        "2. Sell the barn?",
+    ]

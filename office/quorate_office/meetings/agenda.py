@@ -3,10 +3,13 @@
 from pathlib import Path
 
 from quorate_client import ActionOutcome, Client, Meeting, MeetingVote, VoteResult
+from quorate_client.errors import local_error
+from quorate_office.agenda_numbers import amendment_name
 from quorate_office.meetings.minutes_notes import forget_note
 from quorate_office.meetings.proxy_requests import follow_meeting
 from quorate_office.meetings.refusals import MeetingRefused, require
 from quorate_office.meetings.rewording import plan_rewording, record_rewording, require_correction
+from quorate_office.meetings.votes import is_unopened
 from quorate_office.meetings.weighting import keep_rule
 from quorate_record.meetings import MAX_MEETING_VOTES, VoteDraft
 
@@ -27,6 +30,31 @@ def add_vote(  # noqa: PLR0913 - a vote and its place
     result = client.put_vote(meeting.name, draft, name=name, position=position, act_id=action_id)
     require(result)
     return result
+
+
+def amendable(meeting: Meeting) -> list[MeetingVote]:
+    """Return the motions that have not been put to the vote."""
+    return [
+        vote
+        for vote in meeting.votes
+        if is_unopened(vote) and vote.draft.questions[0].counting_method.is_motion
+    ]
+
+
+def add_amendment(
+    client: Client, meeting: Meeting, draft: VoteDraft, motion: str, action_id: bytes
+) -> VoteResult:
+    """Prepare a vote right before the motion that it amends. A repeat of `action_id` adds none.
+
+    Raises LocalError too.
+    """
+    amended = meeting.vote(motion)
+    if amended is None or amended not in amendable(meeting):
+        problem = "only a motion that has not been put to the vote can be amended"
+        raise local_error(problem, code="not-amendable")
+    name = amendment_name(meeting, action_id, motion)
+    position = meeting.agenda.index(amended) + 1
+    return add_vote(client, meeting, draft, name=name, position=position, action_id=action_id)
 
 
 def reword_vote(  # noqa: PLR0913 - a vote, its place, and what the officer saw

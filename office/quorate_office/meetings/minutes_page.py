@@ -17,7 +17,7 @@ from quorate_counting.publishing.rule_wording import describe_quorum
 from quorate_counting.publishing.sections import Section, sections
 from quorate_counting.publishing.sentences import Translate, format_weight
 from quorate_counting.result import Result
-from quorate_office.agenda_numbers import vote_numbers
+from quorate_office.agenda_numbers import amended_number, vote_numbers
 from quorate_office.i18n import SOURCE_LANGUAGE, format_time, translations
 from quorate_office.letters.mailing import LetterElection
 from quorate_office.letters.wording import Wording
@@ -89,6 +89,11 @@ class _Words:
         """Return each answer to a question of a roll call, with the names of those who gave it."""
         return roll_call_lines(record, index, self.gettext)
 
+    def amends(self, record: VoteRecord) -> str:
+        """Return the words that name the motion which a vote amends, or ""."""
+        number = amended_number(self._minutes.meeting, record.vote.name)
+        return self.gettext("Amendment to item {}").format(number) if number else ""
+
     def corrections(self, publication: Publication) -> Sequence[str]:
         """Return sentences on the corrections of one vote."""
         return describe_corrections(publication, self.gettext, self.moment)
@@ -150,6 +155,8 @@ def write_minutes(
     # The last vote's quorum was a share of these members.
     last_presence = meeting.current.presence if meeting.current else None
     members = (last_presence or meeting.presence).members
+    held = [vote for vote in meeting.votes if vote.presence and vote.opened_us]
+    first_vote = min(held, key=lambda vote: vote.opened_us, default=None)
     listed = [attendee for attendee in minutes.attendance if attendee.took_part]
     came = [attendee for attendee in listed if attendee.stays]
     has_weights = (
@@ -171,6 +178,7 @@ def write_minutes(
         counted_by={
             vote.name: describe_weighting(meeting, vote, gettext) for vote in meeting.votes
         },
+        first_presence=first_vote.presence if first_vote else None,
         fingerprint=LetterElection.of_meeting(meeting.name, terms).e,
         guests=[attendee for attendee in came if is_guest(attendee.member)],
         has_numbers=any(attendee.member.member_number for attendee in listed),

@@ -63,6 +63,8 @@ def _describe_ballots(
         sentence = gettext("Proxy ballots whose member had given an instruction: {}.")
         yield sentence.format(record.instructed)
         yield gettext("It is not recorded whether the holders followed the instructions.")
+    elif record.instructed == 0 and record.earlier:
+        yield gettext("Instructions that were given for an earlier wording did not apply.")
     paper = record.publication.paper if record.publication else None
     if paper and paper.marks:
         yield from describe_paper(paper, gettext)
@@ -85,7 +87,8 @@ def _describe_kind_and_time(
 
     opened = clock(vote.opened_us)
     if vote.closed_us and vote.state != VoteState.OPEN:
-        times = gettext("{} to {}").format(opened, clock(vote.closed_us))
+        closed = clock(vote.closed_us)
+        times = opened if closed == opened else gettext("{} to {}").format(opened, closed)
     else:
         times = gettext("from {}").format(opened)
 

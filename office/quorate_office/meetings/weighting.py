@@ -43,6 +43,11 @@ def secrecy_risk(warnings: Iterable[str]) -> str:
     return next((code for code in codes if code.startswith("secrecy-")), "")
 
 
+def is_about_quorum(risk: str) -> bool:
+    """Return whether a `secrecy_risk` comes from the quorum, so that a vote by heads is no cure."""
+    return risk.startswith("secrecy-quorum-")
+
+
 def totals_warning(directory: Directory, meeting: Meeting, *saved: str) -> Message | None:
     """Return a warning if the totals of a vote by weight would reveal how a rare weight voted.
 

@@ -2,6 +2,7 @@
 
 from dataclasses import replace
 from pathlib import Path
+from secrets import token_bytes
 from typing import Annotated
 
 import typer
@@ -9,7 +10,13 @@ import typer
 from quorate_cli.commands.meeting.untold import warn_of_untold_changes
 from quorate_cli.options import prompts
 from quorate_cli.options.actions import action_id, interrupt_hint
-from quorate_cli.options.common import RequestIdOption, Settings, check_names, with_settings
+from quorate_cli.options.common import (
+    RequestIdOption,
+    Settings,
+    check_names,
+    name_option,
+    with_settings,
+)
 from quorate_cli.options.count_rules import parse_share, usage_error
 from quorate_cli.options.meeting import (
     CodesOption,
@@ -35,6 +42,7 @@ from quorate_office.agenda_numbers import renumbering_warning, vote_numbers
 from quorate_office.meetings import agenda, exclusions, weighting
 from quorate_office.meetings.rewording import plan_rewording
 from quorate_office.meetings.votes import draft_of, find_item, find_vote, title_for
+from quorate_proto.signing.actions import ID_BYTES
 from quorate_record.meetings import VoteDraft
 
 _ROLL_CALL = "The minutes say how each member voted."
@@ -105,6 +113,10 @@ def add(  # noqa: PLR0913 - a vote has that many properties
     no_vote: Annotated[bool, typer.Option("--no-vote", help="An item without a vote.")] = False,
     exclude: ExcludeOption = None,
     position: PositionOption = None,
+    amends: Annotated[
+        str | None,
+        name_option("--amends", "VOTE", "Put it before this motion, as an amendment to it."),
+    ] = None,
     codes: CodesOption = None,
     request_id_hex: RequestIdOption = None,
 ) -> None:
@@ -121,6 +133,8 @@ def add(  # noqa: PLR0913 - a vote has that many properties
     has_weighting = weighted is not None or count_every_ballot is not None
     if no_vote and (has_rules or has_weighting):
         raise typer.BadParameter("--no-vote takes no rules for a vote; leave them out")
+    if amends and (position or no_vote):
+        raise typer.BadParameter("--amends takes neither --position nor --no-vote")
     fields: dict[str, object] = {"id": "q1", "method": "plurality" if candidates else "motion"}
     if casting_vote:
         fields["casting_vote"] = True
@@ -141,14 +155,26 @@ def add(  # noqa: PLR0913 - a vote has that many properties
             )
         draft = _with_rare_weights(meeting, draft, count_every_ballot=count_every_ballot)
         with interrupt_hint(["meeting", "show", name, *settings.flags()]):
-            result = agenda.add_vote(
-                client, meeting, draft, position=position or 0, action_id=action_id(request_id_hex)
-            )
+            result = _store(client, meeting, draft, position, amends, action_id(request_id_hex))
         _report(settings, client, name, result, "added")
         _warn_of_new_numbers(client, meeting)
         warn_of_untold_changes(client, codes, name)
         _warn_of_lost_proxies(client, codes, meeting, draft)
         _advise_on_weights(settings, meeting, draft, result, is_default=count_every_ballot is None)
+
+
+def _store(  # noqa: PLR0913, PLR0917 - a vote and its place
+    client: Client,
+    meeting: Meeting,
+    draft: VoteDraft,
+    position: int | None,
+    amends: str | None,
+    request_id: bytes | None,
+) -> VoteResult:
+    if not amends:
+        return agenda.add_vote(client, meeting, draft, position=position or 0, action_id=request_id)
+    motion = vote_name(client, meeting.name, amends)
+    return agenda.add_amendment(client, meeting, draft, motion, request_id or token_bytes(ID_BYTES))
 
 
 @with_settings
@@ -324,7 +350,10 @@ def _advise_on_weights(
 ) -> None:
     """Offer a vote by heads where weights would reveal votes, or else explain the default."""
     withholds = weighting.sorts_by_weight(meeting, draft) and not draft.count_every_ballot
-    if weighting.secrecy_risk(result.warnings):
+    risk = weighting.secrecy_risk(result.warnings)
+    if weighting.is_about_quorum(risk):  # the vote is by heads already
+        return
+    if risk:
         words = ["reword", meeting.name, result.name, "--one-vote-each", *settings.flags()]
         command = console.command_line("quorate", "meeting", *words)
         console.print_note(f"To vote by heads: {command}")

@@ -188,3 +188,10 @@ def test_beginning_is_early_more_than_three_hours_before_the_start(state, hours_
     now_us = BEGAN_US + HOUR_US
     dated = meeting(state=state, terms=replace(TERMS, starts_us=now_us + hours_ahead * HOUR_US))
     assert is_early(client_for(dated), dated) == expected
+
+
+@pytest.mark.parametrize("name", ["agm-1", "unknown"])
+def test_motion_that_was_put_to_the_vote_cannot_be_amended(name):
+    voting = meeting(vote(VoteState.OPEN))
+    with refused("not-amendable"):
+        agenda.add_amendment(client_for(voting), voting, OTHER_MOTION, name, bytes(16))

@@ -17,7 +17,7 @@ from quorate_client import (
     VoteResult,
 )
 from quorate_counting.definition import MAX_TITLE_BYTES
-from quorate_office.agenda_numbers import new_vote_name
+from quorate_office.agenda_numbers import new_vote_name, vote_numbers
 from quorate_office.meetings import agenda, weighting
 from quorate_office.meetings.members import MeetingMembers
 from quorate_office.meetings.refusals import MeetingRefused
@@ -69,7 +69,7 @@ from quorate_web.server.i18n.errors import error_text
 _CHANGED = lazy(
     "Somebody has changed this vote since you began. If you save again, yours takes its place."
 )
-_IN_FORM = {"weight-identifies", "secrecy-rare-weights"}
+_IN_FORM = {"weight-identifies", "secrecy-rare-weights", "secrecy-quorum-reveals"}
 """The nodes' warnings that the form gives while the officer can still choose."""
 _SECRET_ROLL_CALL = lazy("A vote cannot be both secret and a roll call. Untick one of them.")
 _NOT_OPEN = lazy("The vote is saved, but not open")
@@ -92,6 +92,8 @@ class VotePage(MeetingFormPage):
     rule: bool | None
     """Whether the meeting counts by weight; None if it has no rule."""
     totals_warning: Text | None
+    amendable: Sequence[tuple[str, str]]
+    """The name, and the number with the title, of each motion that a new one may amend."""
     instructions: int
     """How many absent members have an instruction for the wording that is edited."""
     min_ballots: int = MIN_BALLOTS
@@ -105,6 +107,8 @@ class VoteForm:
     """The name of the vote that is edited, or "" for a new one."""
     seen: str
     """The digest of the draft that the officer began with."""
+    amends: str
+    """The name of the motion that a new vote amends, or ""."""
     is_item: bool
     """Whether it is an item without a vote."""
     title: str
@@ -123,6 +127,7 @@ def parse_vote_form(form: DeskForm) -> VoteForm:
     return VoteForm(
         vote=form.value("vote"),
         seen=form.value("replaces"),
+        amends=form.value("amends"),
         is_item=form.value("kind") == "item",
         title=" ".join(form.value("title").split()),
         secret=form.is_set("secret"),
@@ -142,7 +147,10 @@ async def form(ctx: DeskContext) -> Response:
         return await _show(ctx, meeting, {"kind": ["item"]})
     if not ctx.query("vote"):
         is_election = ctx.query("kind") == "election"
-        return await _show(ctx, meeting, _new_fields(meeting, is_election=is_election))
+        filled = _new_fields(meeting, is_election=is_election)
+        # A motion that is made during a debate usually amends the motion on the screen.
+        debated = meeting.shown.name if meeting.shown else ""
+        return await _show(ctx, meeting, {**filled, "amends": [ctx.query("amends") or debated]})
     vote = find_item(meeting, ctx.query("vote"))
     if not is_unopened(vote):
         raise MeetingRefused(ActionOutcome.VOTE_OPENED)
@@ -220,9 +228,20 @@ async def _show(
         has_weights=weighting.has_weights(meeting),
         rule=weighting.rule_of(meeting),
         totals_warning=error_text(warning) if warning else None,
+        amendable=await _amendable(ctx, meeting),
         instructions=instructions,
     )
     return show_form(ctx, page)
+
+
+async def _amendable(ctx: DeskContext, meeting: Meeting) -> list[tuple[str, str]]:
+    if not await _is_agenda_known(ctx, meeting):  # until then, the motion itself is reworded
+        return []
+    numbers = vote_numbers(meeting)
+    return [
+        (vote.name, f"{numbers[vote.name]}. {vote.draft.title}")
+        for vote in agenda.amendable(meeting)
+    ]
 
 
 @meeting_action("/meeting")
@@ -298,11 +317,12 @@ async def _after_saving(
 ) -> Response:
     """Open the saved vote if asked to, unless the nodes warn about its secrecy."""
     risk = weighting.secrecy_risk(result.warnings)
-    is_accepted = opens and risk == "secrecy-rare-weights"  # "Count every ballot" has said so
+    is_accepted = opens and risk in _IN_FORM  # "Count every ballot" has said so
     if risk and not is_accepted:
         title = _NOT_OPEN if opens else lazy("Please check")
         texts = [title, *map(error_text, result.warnings), *effects]
-        return with_notice(ctx, "/meeting", Notice("warn", texts, by_heads=result.name))
+        by_heads = "" if weighting.is_about_quorum(risk) else result.name
+        return with_notice(ctx, "/meeting", Notice("warn", texts, by_heads=by_heads))
 
     def open_saved(client: Client) -> None:
         codes = readable_codes(ctx)
@@ -339,6 +359,9 @@ async def _store(
         )
         folder = ctx.desk.folder
         return await ctx.desk.run(lambda client: reword(client, folder, meeting, old, draft))
+    if submitted.amends:
+        amend = partial(agenda.add_amendment, motion=submitted.amends, action_id=ctx.action_id)
+        return await ctx.desk.run(lambda client: amend(client, meeting, draft))
     # Once members know the agenda, an inserted vote gets a letter, so no other number changes.
     keeps_numbers = await _is_agenda_known(ctx, meeting)
     name = new_vote_name(meeting, ctx.action_id, position if keeps_numbers else 0)
