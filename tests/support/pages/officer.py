@@ -280,7 +280,7 @@ def _new_meeting(window: Window, title: str) -> Iterator[str]:
 
 
 def _changed_meeting(window: Window, name: str) -> Iterator[str]:
-    """Invite by letter, and then change the place."""
+    """Invite by letter, and then change the place and the time."""
     page = window.page
     window.open(f"/letters?election={name}&who=everybody")
     page.evaluate(_OPEN_ALL)
@@ -291,6 +291,7 @@ def _changed_meeting(window: Window, name: str) -> Iterator[str]:
     window.open(page.get_attribute("a[href^='/letters/print']", "href") or "")
     window.open(f"/meeting/settings?name={name}")
     page.fill("#description", "In the boathouse")
+    page.fill("#starts", "2099-03-14T19:00")
     window.press("#save")
     page.evaluate(_HOLD_STILL)
     yield "meeting, changed"
@@ -320,6 +321,8 @@ def _meeting(window: Window, title: str, council: Council) -> Iterator[str]:
     yield "meeting, planned"
     yield from _changed_meeting(window, name)
     show("")
+    window.press("form[action='/meeting/begin'] button")
+    yield "meeting, begun early"
     window.press("form[action='/meeting/begin'] button")
     show("/proxies")
     page.fill("#member", member)

@@ -118,7 +118,8 @@ function show() {
     if (!given) continue;
     if (!fits) amended.push({ name, earlier: given.earlier });
     else if (form.dataset.instructed === "decide") warnings.push(`${name} – ${text}`);
-    const line = Object.assign(document.createElement("li"), { textContent: `${name}: ${given.text}`, dir: "auto" });
+    const textContent = `${name}${texts.colon} ${given.text}`;
+    const line = Object.assign(document.createElement("li"), { textContent, dir: "auto" });
     line.dataset.card = card;
     lines.push(line);
   }
