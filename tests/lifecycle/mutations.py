@@ -152,7 +152,7 @@ MUTATIONS = {
         _edit("quorate_office.meetings", 'request.login_key not in {b"", keys[number]}', "False")
     ],
     "instruction-outlives-wording": [
-        _edit("quorate_office.meetings", "self.wording == wording_digest(vote.draft)", "True")
+        _edit("quorate_office.instructions", "self.wording == wording_digest(vote.draft)", "True")
     ],
     "proxy-outlives-killed-removal": [
         _edit("quorate_office.meetings", "if has_removed_people and", "if False and")

@@ -162,7 +162,7 @@ FOUND = {
     "request-outlives-code": (APOLOGIES, "the proxies"),
     "instruction-outlives-wording": (
         [*APOLOGIES, Step("follow_instructions", seed=1, mishap="none")],
-        "0 instructions",
+        " reads ",
     ),
     "proxy-outlives-killed-removal": (
         [
