@@ -39,17 +39,19 @@ ss -Hltn | awk '{sub(/.*:/, "", $4); printf "%s ", $4}'; echo
 sed -n 's/^cluster_id *= *.\([0-9a-f]*\).*/\1/p' /var/lib/quorate/*/node.toml 2>/dev/null | xargs
 hostname -I
 """
-# Answers with the token $1 on the ports $2..., until its input ends.
+# Answers with the token $1 on the ports $2..., until its input ends. The listeners do not run
+# under `timeout`, because that of uutils would not pass the signal on to them.
 _ANSWER = r"""
 token=$1; shift
 trap '[ -z "$pids" ] || { kill $pids; wait; }' EXIT; trap exit HUP INT TERM
 for port in "$@"; do
-    timeout 120 systemd-socket-activate -l $port -a --inetd echo $token >/dev/null 2>&1 &
+    setpriv --pdeathsig TERM systemd-socket-activate -l $port -a --inetd echo $token \
+        >/dev/null 2>&1 &
     pids="$pids $!"
     for _ in $(seq 50); do ss -Hltn "sport = :$port" | grep -q . && break; sleep 0.1; done
 done
 echo listening
-cat >/dev/null
+timeout 120 cat >/dev/null
 """
 # Prints those of the ports $2... at the host $1 that accept no connection.
 _REACH = """
