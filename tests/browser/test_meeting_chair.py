@@ -87,6 +87,10 @@ class Chair(Window):
     def sees(self, outcome):
         expect(self.page.locator("#current .verdict")).to_contain_text(outcome, timeout=30_000)
 
+    def sees_votes(self, yes, no):
+        figures = self.page.locator("#current .sides .amount")
+        expect(figures).to_have_text([str(yes), str(no)], timeout=30_000)
+
 
 @pytest.fixture
 def server():
@@ -126,30 +130,30 @@ def test_paper_voter_costs_the_chair_four_clicks_from_the_second_vote_on_and_get
     page.fill("#teller2", "Tom")
     page.check("[name=sure]")
     chair.click("Confirm and finish")
-    chair.sees("10 yes, 2 no")
+    chair.sees_votes(yes=10, no=2)
 
     for _ in ("ordinary", "secret"):
         chair.open_vote()
         chair.click("Mark for paper: Ada", "Close the vote", "No", "Confirm and finish")
-        chair.sees("10 yes, 2 no")
+        chair.sees_votes(yes=10, no=2)
 
     chair.open_vote()  # her phone works again, and then she gets no paper
     cast({"Ada": 0})
     chair.click("Mark for paper: Ada")
     expect(page.locator("#answer")).to_contain_text("No paper: has voted online")
     chair.click("Back to the meeting", "Close the vote")
-    chair.sees("12 yes, 0 no")
+    chair.sees_votes(yes=12, no=0)
 
     meeting("proxy", "agm", "Ben", "--to", "Ada")
     chair.open_vote()
     chair.click("Mark for paper: Ada, Ben", "Close the vote", "Yes", "No", "Confirm and finish")
-    chair.sees("12 yes, 5 no")
+    chair.sees_votes(yes=12, no=5)
     chair.open_vote()
     chair.click("Mark for paper: Ada, Ben (proxy: Ada)")
     expect(page.locator("#notice")).to_contain_text("one paper for Ben (5)")
     expect(offers).to_have_count(0)
     chair.click("Close the vote", "No", "Yes", "Confirm and finish")
-    chair.sees("15 yes, 2 no")
+    chair.sees_votes(yes=15, no=2)
 
     chair.open_vote()
     meeting("check-out", "agm", "Ada")

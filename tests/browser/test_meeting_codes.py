@@ -116,7 +116,7 @@ def test_members_only_meeting_survives_mistakes_with_codes_and_stays_private(  #
     assert "cast no ballot" in desk.press("Note the dispute", {"disputant": "Cyd"})
     assert "dispute of Bob is noted" in desk.press("Note the dispute", {"disputant": "Bob"})
     club.close("Adopted: 6 yes, 4 no")
-    expect(ada.locator(".verdict")).to_contain_text("Adopted: 6 yes, 4 no")
+    expect(ada.locator(".outcome, .sides .amount")).to_have_text(["Adopted", "6", "4"])
     expect(ada.locator("#meeting")).to_contain_text("disputed")
     [plain] = club.site.office(lambda client: client.get_meeting("agm").votes)
 

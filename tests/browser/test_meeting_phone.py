@@ -179,7 +179,7 @@ def test_a_holder_casts_secret_ballots_only_under_the_links_fingerprint(
         lambda: site.office(lambda client: step(client, tmp_path, meeting.name, vote)).done,
         "the vote is opened",
     )
-    expect(page.locator(".verdict")).to_contain_text("Adopted: 3 yes")
+    expect(page.locator(".outcome, .sides li:first-child .amount")).to_have_text(["Adopted", "3"])
     expect(page.get_by_text("Your vote is in the count")).to_be_visible()
     expect(page.get_by_text("The 2 votes that you cast as a proxy are in")).to_be_visible()
     assert not window.complaints

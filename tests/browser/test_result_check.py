@@ -221,16 +221,26 @@ def test_a_flawed_record_is_an_alarm_through_the_invitation_too(voter):
     assert not barriers(window.page, "check/doubt", "phone")
 
 
-def test_a_result_that_the_checked_list_does_not_give_is_an_alarm(voter):
+@pytest.mark.parametrize(
+    "change", [("[0,1,0]", "[1,0,0]"), ('"no">0<', '"no">2<')], ids=["data", "picture"]
+)
+def test_a_result_that_the_checked_list_does_not_give_is_an_alarm(voter, change):
     def falsify(route):
         true = route.fetch()
-        route.fulfill(response=true, body=true.text().replace("[0,1,0]", "[1,0,0]"))
+        route.fulfill(response=true, body=true.text().replace(*change))
 
     window, link, _ = voter
     says(window.open(link), COUNTED)
+    verify = window.page.get_by_role("link", name="Verify this election")
+    expect(window.page.locator(".plot")).to_be_in_viewport(ratio=1)
+    expect(verify).to_be_hidden()
     window.page.route("**/result?*", falsify)
     window.page.reload()
     says(window.page, "not the one that the published ballots give", alarm=True)
+    expect(window.page.locator(".plot")).to_be_hidden()
+    expect(window.page.locator(".card")).to_have_css("text-decoration-line", "line-through")
+    expect(verify).to_be_visible()
+    assert not barriers(window.page, "check/false-result", "phone")
 
 
 def test_a_failed_download_is_no_alarm_and_no_success(voter):
@@ -300,7 +310,7 @@ def test_a_replaced_code_and_added_paper_raise_no_alarm(club):
     club.run("paper", "enter", "paper", "--total", "Yes=1", *tellers, "--yes")
     club.publish("paper")
     says(window.open(club.link(0)), COUNTED)
-    expect(window.page.locator(".outcome")).to_contain_text("1 yes, 1 no")
+    expect(window.page.locator(".sides .amount")).to_have_text(["1", "1"])
 
 
 @pytest.mark.extended

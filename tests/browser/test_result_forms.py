@@ -84,7 +84,8 @@ def figures(publication):
 
 
 def missing(publication, text):
-    return figures(publication) - Counter(re.findall(r"\d+(?:\.\d+)?", text))
+    ungrouped = re.sub(r"(?<=\d),(?=\d{3})", "", text)
+    return figures(publication) - Counter(re.findall(r"\d+(?:\.\d+)?", ungrouped))
 
 
 @pytest.fixture(params=["file", "page"])

@@ -100,6 +100,7 @@ def test_votes_of_every_kind_are_cast_in_browsers_and_each_open_page_finds_its_o
             reads(page, choice)
         page.page.get_by_role("link", name="See the result").click()
         expect(page.page.locator("[data-result]")).to_have_text("Your vote is in the count")
+        page.page.get_by_text("Download and check").click()
         page.page.get_by_role("link", name="Verify this election").click()
         page.sees("The result is verified")
         page.sees("Each of the 3 ballots is signed")

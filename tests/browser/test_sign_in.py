@@ -316,7 +316,7 @@ def test_a_member_signs_in_to_a_meeting_and_votes(campus, officer, phone):
     phone.locator(".ballot").get_by_role("button").click()
     expect(phone.locator(".cast.done")).to_be_visible()
     campus.run("meeting close assembly")
-    expect(phone.locator(".verdict")).to_contain_text("Adopted: 1 yes, 0 no")
+    expect(phone.locator(".outcome, .sides .amount")).to_have_text(["Adopted", "1", "0"])
 
 
 @pytest.mark.extended

@@ -112,11 +112,11 @@ def test_hands_replace_an_open_vote_only_after_every_check(owners):
     assert [(it.state, it.ballots) for it in owners.meeting.votes] == [(VoteState.OPEN, 1)]
 
     desk.press("Annul the ballots", times=2)
-    assert "300 no, 0 abstained" in owners.chair("Tied")
+    assert "No 300 50.0% Needed: 300.01 Abstain 0" in owners.chair("Tied")
     desk.press("Record the casting vote", {"answer": "yes"})
     assert "Show of hands" in owners.projector()
-    assert "These figures are shares" in owners.screen.text
-    assert "Adopted by the chair's casting vote" in owners.screen.text
+    assert "Votes by shares" in owners.screen.text
+    assert "Adopted The chair's casting vote decided." in owners.screen.text
     assert [it.state for it in owners.meeting.votes] == [VoteState.ANNULLED, VoteState.PUBLISHED]
 
 

@@ -199,7 +199,8 @@ def test_the_chair_needs_two_clicks_a_vote(desk, client, letters) -> None:
     hall.vote(YES, first=3)
     close(desk, "summer", "Tied: 2 yes, 2 no.")
     desk.press("Record the casting vote", {"answer": "yes"})
-    assert "Adopted by the chair's casting vote" in screen.open("/meeting/projector?name=summer")
+    projected = screen.open("/meeting/projector?name=summer")
+    assert "Adopted The chair's casting vote decided." in projected
 
     desk.press("Open the vote")
     hall.vote(0, 0, 0, 1, 1, 2)

@@ -1,5 +1,6 @@
 """A meeting's votes whose papers miss their deadline, and the wordings that its minutes keep."""
 
+import re
 import shutil
 from datetime import UTC
 from pathlib import Path
@@ -18,6 +19,10 @@ from support.processes.cli_user import Desk
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
 NO_DECISION = "No decision: uncounted paper ballots could change the outcome."
+ON_PAGES = re.compile(
+    r"No decision\b.*?[Uu]ncounted paper ballots could change the outcome", re.DOTALL
+)
+"""The same as a sentence, or as a headline with its note."""
 FILE = 'name = "agm"\ngroups = ["members"]\npaper = true\nweighted = true\nmax_proxies = 1\n'
 
 
@@ -62,7 +67,7 @@ def test_the_chair_is_told_the_deadline_and_missing_it_leaves_no_decision(cluste
         eventually(lambda: client.get_undecided("agm-1") or None, "the deadline")
         assert NO_DECISION in officer.type("meeting", "close", "agm")
         for page in ("", "/projector", "/minutes"):
-            assert NO_DECISION in her.open(f"/meeting{page}?name=agm")
+            assert ON_PAGES.search(her.open(f"/meeting{page}?name=agm"))
             assert "Adopted" not in her.text
 
 

@@ -21,6 +21,10 @@ from support.processes.cli_user import Desk
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
 NO_DECISION = "No decision: uncounted paper ballots could change the outcome."
+ON_PAGES = re.compile(
+    r"No decision\b.*?[Uu]ncounted paper ballots could change the outcome", re.DOTALL
+)
+"""The same as a sentence, or as a headline with its note."""
 WEIGHTED = f"{PLAIN}\nweighted = true"
 
 
@@ -60,7 +64,7 @@ def test_uncounted_papers_leave_no_decision_by_their_weight_also_after_deletion(
     with officer_at_desk(HERE.absolute()) as her:
         for page in ("result", "certificate", "result.csv", "election"):
             text = her.browser.get(f"/{page}?name=heavy").text
-            assert NO_DECISION in text, page
+            assert ON_PAGES.search(text), page
             assert "Adopted" not in text, page
         her.open("/election?name=heavy")
         her.follow("Repeat this vote")
@@ -89,7 +93,7 @@ def test_a_secret_ballot_and_its_audit_agree_on_uncounted_papers(client, officer
     assert client.give_casting_vote("secret", "roof", yes=True).outcome == ActionOutcome.NOT_TIED
     with officer_at_desk(HERE.absolute()) as her:
         page = her.open("/election?name=secret")
-    assert page.index(NO_DECISION) < page.index("Next step Tell the members")
+    assert ON_PAGES.search(page).end() < page.index("Next step Tell the members")
     fingerprint = client.get_sealed_election("secret").fingerprint
     officer.type("record", "fetch", "secret", "--output", "secret.qrecord")
     audited = officer.ask("audit", "secret.qrecord", "--fingerprint", fingerprint)

@@ -1,5 +1,6 @@
 """Votes that withheld ballots or a tie leave open, at the desk and on a real node."""
 
+import re
 from dataclasses import replace
 
 import pytest
@@ -22,6 +23,8 @@ pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
 WEIGHTS = {"ada": 1, "bob": 1, "cyd": 1, "dan": 1, "eve": 4, "flo": 4, "gil": 4}
 NO_DECISION = "No decision: withheld ballots could change the outcome."
+ON_PAGES = re.compile(r"(?s)No decision\b.*?[Ww]ithheld ballots could change the outcome")
+"""The same as a sentence, or as a headline with its note."""
 
 
 class Club:
@@ -71,7 +74,7 @@ def test_withheld_ballots_leave_no_decision_until_a_repeat_counts_them(club):
     pages = [f"/{page}?name={name}" for page in ("election", "result", "certificate", "result.csv")]
     for page in (*pages, "/meeting/projector?name=agm", "/meeting/minutes?name=agm"):
         text = desk.browser.get(page).text
-        assert NO_DECISION in text, page
+        assert ON_PAGES.search(text), page
         assert "Votes withheld: 4." in text, page
         assert "Adopted" not in text, page
         assert "4 void" not in text, page

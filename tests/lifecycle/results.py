@@ -16,9 +16,10 @@ from lifecycle.notation import as_weights
 from support.services.mail_server import text_of
 
 _OUTCOME = re.compile(
-    r"(Adopted|Rejected|No decision)\b|([A-Z]\w+|nobody) is elected|[Cc]hosen: ([A-Z]\w+)"
+    r"(Adopted|Rejected|No decision)\b|([A-Z]\w+|nobody) is elected"
+    r"|(?:[Cc]hosen:|Chosen|Elected) ([A-Z]\w+)"
 )
-"""A sentence that announces an outcome. Exactly one group matches."""
+"""A sentence or headline that announces an outcome. Exactly one group matches."""
 _REMARK = re.compile(r"\((?:[^()]|\([^()]*\))*\)")
 """A remark in parentheses, which may have another inside."""
 _PAPERS = re.compile(r"(\d+) ballots? (?:was|were) on paper|Papers entered: (\d+)")

@@ -4,6 +4,7 @@
 - `rule_wording.py` puts a question's rules into words before the vote, and `verdict.py` its
   outcome afterwards. Both build on `sentences.py`.
 - `corrections.py` describes what officers have changed.
+- `headline.py` has the outcome as pages show it, and `pictures.py` chooses the charts below it.
 - `sections.py` and `certificate.py` collect the words, charts and tables for the templates.
 - `export.py` writes JSON, CSV and HTML.
 

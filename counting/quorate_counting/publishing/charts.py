@@ -21,6 +21,8 @@ from quorate_counting.rules import MORE_THAN_HALF, Majority, Threshold
 
 _GRADE_FADE_PERCENT = 85
 """The bar of the best grade is opaque, and that of the worst is so much lighter."""
+_MAX_TRACK_TO_LEADER = 3
+"""If all votes are more than so many times the leader's, the leader's bar gets the whole width."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -44,6 +46,7 @@ class Row:
         note: further figures.
         segments: the parts of its bar, end to end.
         threshold: where the line for the votes needed is; "" for none.
+        choice: its number on the ballot; None for a row such as the exhausted votes.
     """
 
     name: str
@@ -54,16 +57,33 @@ class Row:
     is_winner: bool = False
     segments: Sequence[Segment] = ()
     threshold: str = ""
+    choice: int | None = None
 
 
 @dataclass(frozen=True, slots=True)
 class Chart:
-    """A chart. `threshold` says what its line marks, and `key` what its figures mean."""
+    """A chart.
+
+    Attributes:
+        threshold: what its line marks.
+        key: what its figures mean.
+        legend: a sample of each kind of segment, with its meaning.
+        source: which figures of the result it shows: "counts", "heads", "wins", "grades",
+            "transfers", or "round" and an index. A voter's browser checks the chart against them.
+        is_stacked: the segments of all rows share one bar.
+        has_track: the full width stands for something, such as all votes, and is drawn.
+        is_plain: the figures are votes, one for each voter, of the usual base. They need no title.
+    """
 
     title: str
     rows: Sequence[Row]
     threshold: str = ""
     key: str = ""
+    legend: Sequence[tuple[Segment, str]] = ()
+    source: str = "counts"
+    is_stacked: bool = False
+    has_track: bool = True
+    is_plain: bool = False
 
 
 def totals_chart(words: CountWording) -> Chart:
@@ -85,7 +105,7 @@ def totals_chart(words: CountWording) -> Chart:
             row = Row(words.names[choice])
         else:
             row = replace(chart.rows[choice], is_winner=_has_won(words, choice))
-        rows.append(replace(row, marks=marks(words, choice)))
+        rows.append(replace(row, marks=marks(words, choice), choice=choice))
     return replace(chart, rows=rows)
 
 
@@ -146,7 +166,7 @@ def round_charts(words: CountWording) -> list[Chart]:
     scales: dict[str, int] = {}  # the largest figure under each heading
     for count_round in result.rounds:
         heading = round_step(question, count_round).heading
-        largest = max(*count_round.votes, _votes_needed_in(words, count_round), count_round.lost)
+        largest = max(*count_round.votes, votes_needed_in(words, count_round), count_round.lost)
         scales[heading] = max(scales.get(heading, 1), largest)
 
     order = best_first(words)
@@ -156,8 +176,14 @@ def round_charts(words: CountWording) -> list[Chart]:
         # A round that moves no votes is compared with itself, so that it shows no changes.
         previous_round = result.rounds[index - 1] if step.moves_votes else count_round
         rows = _build_round_rows(words, order, count_round, previous_round, scales[step.heading])
-        threshold = _label_threshold(words, _votes_needed_in(words, count_round))
-        charts.append(Chart(words.round(index + 1, count_round), list(rows), threshold))
+        chart = Chart(
+            title=words.round(index + 1, count_round),
+            rows=list(rows),
+            threshold=_label_needed(words, votes_needed_in(words, count_round)),
+            source=f"round {index}",
+            has_track=False,
+        )
+        charts.append(chart)
 
     has_copies = question.counting_method.transfers_surplus and question.seats > 1
     if charts and question.none_of_the_above and has_copies:
@@ -173,20 +199,20 @@ def _has_won(words: CountWording, choice: int) -> bool:
     return choice in words.result.elected
 
 
-def _format_length(amount: int, scale: int) -> str:
+def format_length(amount: int, scale: int) -> str:
     """Return an amount as a percentage of the chart's width, which stands for `scale`."""
     hundredths = amount * 10_000 // max(scale, 1)
     return f"{hundredths // 100}.{hundredths % 100:02}%"
 
 
-def _build_segments(scale: int, *parts: tuple[str, int]) -> list[Segment]:
+def build_segments(scale: int, *parts: tuple[str, int]) -> list[Segment]:
     """Return the segments of a bar, end to end. Each part is a segment's kind and its amount."""
     segments = list[Segment]()
     start = 0
     for kind, amount in parts:
         if amount:
-            length = _format_length(amount, scale)
-            segments.append(Segment(kind, _format_length(start, scale), length))
+            length = format_length(amount, scale)
+            segments.append(Segment(kind, format_length(start, scale), length))
         start += amount
     return segments
 
@@ -207,8 +233,10 @@ def _build_counts_chart(words: CountWording) -> Chart:
     else:
         base = result.base if majority else result.valid
         full_bar = base
-    scale = max(*result.counts, result.needed, full_bar)
     needed, threshold_label = _find_first_threshold(words)
+    longest = max(*result.counts, result.needed)
+    has_track = is_motion or bool(needed) or full_bar <= longest * _MAX_TRACK_TO_LEADER
+    scale = max(longest, full_bar) if has_track else longest
 
     rows = list[Row]()
     for choice, votes in enumerate(result.counts):
@@ -223,8 +251,8 @@ def _build_counts_chart(words: CountWording) -> Chart:
                 name=words.names[choice],
                 figure=words.figure(votes),
                 aside=share,
-                segments=_build_segments(scale, ("votes" if can_win else "against", votes)),
-                threshold=_format_length(needed, scale * result.unit) if needed and can_win else "",
+                segments=build_segments(scale, ("votes" if can_win else "against", votes)),
+                threshold=format_length(needed, scale * result.unit) if needed and can_win else "",
             )
         )
 
@@ -234,7 +262,14 @@ def _build_counts_chart(words: CountWording) -> Chart:
             describe_with_base(question, base_name, gettext("Percentages"), gettext)
         )
         key = gettext("{} ({} in all)").format(percentages, words.figure(base))
-    return Chart(capitalized(counts_label(question, gettext)), rows, threshold_label, key)
+    return Chart(
+        title=capitalized(counts_label(question, gettext)),
+        rows=rows,
+        threshold=threshold_label,
+        key=key,
+        has_track=has_track,
+        is_plain=question.kind == "choosing" and base_name == "yes+no" and not words.weighted,
+    )
 
 
 def _list_deciding_thresholds(question: Question) -> list[Threshold]:
@@ -254,20 +289,25 @@ def _find_first_threshold(words: CountWording) -> tuple[int, str]:
     result = words.result
     if result.decision in {"no-quorum", "undecided"}:
         return 0, ""
-    needed = _votes_needed_in(words, result.rounds[0]) if result.rounds else result.needed
-    return needed, _label_threshold(words, needed)
+    needed = votes_needed_in(words, result.rounds[0]) if result.rounds else result.needed
+    return needed, _label_needed(words, needed)
 
 
-def _label_threshold(words: CountWording, needed: int) -> str:
+def label_threshold(words: CountWording, figure: str) -> str:
+    """Return the label of the line at the votes that win."""
+    is_quota = words.question.counting_method.transfers_surplus
+    label = words.gettext("Quota: {}") if is_quota else words.gettext("Needed: {}")
+    return label.format(figure)
+
+
+def _label_needed(words: CountWording, needed: int) -> str:
     """Return the label of the line at `needed` units; "" if that is 0."""
     if not needed:
         return ""
-    is_quota = words.question.counting_method.transfers_surplus
-    label = words.gettext("Quota: {}") if is_quota else words.gettext("Needed: {}")
     unit = words.result.unit
     if needed % unit == 0:  # whole votes need no decimals
-        return label.format(words.figure(needed // unit))
-    return label.format(words.figure(needed, unit))
+        return label_threshold(words, words.figure(needed // unit))
+    return label_threshold(words, words.figure(needed, unit))
 
 
 def _build_yes_votes_chart(words: CountWording) -> Chart:
@@ -295,8 +335,8 @@ def _build_yes_votes_chart(words: CountWording) -> Chart:
                     abstain=words.figure(abstain),
                     needed=words.figure(needed),
                 ),
-                segments=_build_segments(scale, ("votes", yes), ("against", no)),
-                threshold=_format_length(needed, scale),
+                segments=build_segments(scale, ("votes", yes), ("no", no)),
+                threshold=format_length(needed, scale),
             )
         )
     return Chart(
@@ -304,6 +344,10 @@ def _build_yes_votes_chart(words: CountWording) -> Chart:
         rows=rows,
         threshold=gettext("Yes votes needed"),
         key=describe_with_base(question, majority.of, gettext("Percentages"), gettext),
+        legend=[
+            (Segment("votes", "0", "100%"), gettext("Yes")),
+            (Segment("no", "0", "100%"), gettext("No")),
+        ],
     )
 
 
@@ -324,9 +368,11 @@ def _build_head_to_head_chart(words: CountWording) -> Chart:
             rival for rival in range(len(pairs)) if pairs[choice][rival] > pairs[rival][choice]
         ]
         figure = gettext("{} of {}").format(len(beaten), rival_count)
-        segments = _build_segments(rival_count, ("votes" if place else "against", len(beaten)))
+        # A block for each win, so that the bar does not look like a number of votes.
+        block = ("votes" if place else "against", 1)
+        segments = build_segments(rival_count, *[block] * len(beaten))
         rows.append(Row(words.names[choice], figure, place, segments=segments))
-    return Chart(gettext("Head-to-head wins"), rows)
+    return Chart(gettext("Head-to-head wins"), rows, source="wins")
 
 
 def _build_grades_chart(words: CountWording) -> Chart:
@@ -339,7 +385,15 @@ def _build_grades_chart(words: CountWording) -> Chart:
         grade = words.grades[result.middle_grade(choice)]
         rows.append(Row(words.names[choice], grade, place, segments=segments, threshold="50%"))
     key = gettext("Each bar runs from the best grade to the worst")
-    return Chart(gettext("Middle grades"), rows, gettext("Half of the votes"), key)
+    samples = _build_grade_segments([1] * len(words.grades), len(words.grades))
+    return Chart(
+        title=gettext("Middle grades"),
+        rows=rows,
+        threshold=gettext("Half of the votes"),
+        key=key,
+        legend=list(zip(samples, reversed(words.grades), strict=True)),
+        source="grades",
+    )
 
 
 def _build_grade_segments(votes_by_grade: Sequence[int], valid: int) -> list[Segment]:
@@ -352,8 +406,8 @@ def _build_grade_segments(votes_by_grade: Sequence[int], valid: int) -> list[Seg
             segments.append(
                 Segment(
                     kind="votes grade",
-                    start=_format_length(start, valid),
-                    length=_format_length(votes, valid),
+                    start=format_length(start, valid),
+                    length=format_length(votes, valid),
                     opacity=f"{opacity}%",
                 )
             )
@@ -361,7 +415,7 @@ def _build_grade_segments(votes_by_grade: Sequence[int], valid: int) -> list[Seg
     return segments
 
 
-def _votes_needed_in(words: CountWording, count_round: Round) -> int:
+def votes_needed_in(words: CountWording, count_round: Round) -> int:
     """Return the votes that win in a round; 0 if no number does."""
     if words.question.counting_method.transfers_surplus:
         return count_round.quota or words.result.quota
@@ -376,7 +430,7 @@ def _build_round_rows(
     """Yield a row for each choice that is still in a round, then the exhausted and cut votes."""
     gettext = words.gettext
     unit = words.result.unit
-    needed = _votes_needed_in(words, count_round)
+    needed = votes_needed_in(words, count_round)
 
     def build_row(name: str, votes: int, previous_votes: int, kind: str) -> Row:
         change = votes - previous_votes
@@ -386,7 +440,7 @@ def _build_round_rows(
             name=name,
             figure=words.figure(votes, unit),
             aside=words.figure(change, unit, sign="+") if change else "",
-            segments=_build_segments(scale, unchanged_part, changed_part),
+            segments=build_segments(scale, unchanged_part, changed_part),
         )
 
     for choice in order:
@@ -401,7 +455,8 @@ def _build_round_rows(
             marks=[mark] if mark else [],
             note=gettext("Keep factor {}").format(words.factor(keep)) if 0 < keep < unit else "",
             is_winner=choice in count_round.elected,
-            threshold=_format_length(needed, scale) if needed else "",
+            threshold=format_length(needed, scale) if needed else "",
+            choice=choice,
         )
 
     if count_round.lost:

@@ -5,15 +5,21 @@ The voting site, the desk, the exported page and the certificate all draw these 
 """
 
 from collections import Counter
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from dataclasses import dataclass, replace
 from typing import NamedTuple
 
 from quorate_counting.answer_words import misplaced
 from quorate_counting.display import isolated
 from quorate_counting.publishing.charts import Chart, round_charts, totals_chart
-from quorate_counting.publishing.corrections import describe_corrections, describe_dispute
+from quorate_counting.publishing.corrections import (
+    describe_corrections,
+    describe_dispute,
+    swayed_by_disputes,
+)
 from quorate_counting.publishing.figures import describe_figures
+from quorate_counting.publishing.headline import Headline, headline
+from quorate_counting.publishing.pictures import pictures
 from quorate_counting.publishing.publication import Publication
 from quorate_counting.publishing.rule_wording import describe_rules
 from quorate_counting.publishing.sentences import (
@@ -26,7 +32,7 @@ from quorate_counting.publishing.sentences import (
 )
 from quorate_counting.publishing.tables import Table, build_wide_tables
 from quorate_counting.publishing.turnout import describe_turnout
-from quorate_counting.publishing.verdict import Verdict, caveats, quorum_reasons, verdict
+from quorate_counting.publishing.verdict import Verdict, caveats, quorum_reasons, verdict, warnings
 from quorate_counting.questions import Question
 from quorate_counting.result import Result, Tie
 
@@ -59,6 +65,10 @@ class Section:
         details: the other paragraphs on its verdict and its ties.
         common: the caveats and details that every question has, if there are several questions.
             The page shows them only once.
+        headline: the outcome in large type.
+        warnings: the caveats that stand between the outcome and its pictures.
+        pictures: the charts that show why the outcome is what it is.
+        has_grave_corrections: a restore or a dispute is among the corrections.
     """
 
     text: str
@@ -84,11 +94,16 @@ class Section:
     caveats: Sequence[str] = ()
     details: Sequence[str] = ()
     common: Sequence[str] = ()
+    headline: Headline | None = None
+    warnings: Sequence[str] = ()
+    pictures: Sequence[Chart] = ()
+    has_grave_corrections: bool = False
 
 
 class _Paragraphs(NamedTuple):
-    """The values of `Section.caveats` and `Section.details`."""
+    """The values of `Section.warnings`, `Section.caveats` and `Section.details`."""
 
+    warnings: list[str]
     caveats: list[str]
     details: list[str]
 
@@ -97,10 +112,11 @@ def sections(
     publication: Publication, gettext: Translate = untranslated, name: Translate = isolated
 ) -> list[Section]:
     """Return a section for each question. `name` formats a choice for use in a sentence."""
-    all_sections = [
-        _build_section(publication, question, result, gettext, name)
-        for question, result in publication.counted
-    ]
+    swayed = swayed_by_disputes(publication)
+    all_sections = list[Section]()
+    for question, result in publication.counted:
+        words = wording(publication, question, result, gettext, name)
+        all_sections.append(_build_section(publication, words, name, is_swayed=question in swayed))
     # Find the paragraphs that all sections share, such as that on a quorum of the whole election.
     paragraph_counts = Counter[str]()
     for section in all_sections:
@@ -137,14 +153,16 @@ def wording(  # noqa: PLR0913 - the last three are optional
 
 
 def _build_section(
-    publication: Publication,
-    question: Question,
-    result: Result,
-    gettext: Translate,
-    name: Translate,
+    publication: Publication, words: CountWording, name: Translate, *, is_swayed: bool
 ) -> Section:
-    """Return one question's section. `sections` fills in `common`."""
-    words = wording(publication, question, result, gettext, name)
+    """Return one question's section. `sections` fills in `common`.
+
+    `is_swayed` says that disputed ballots may have changed its outcome.
+    """
+    question = words.question
+    result = words.result
+    gettext = words.gettext
+    corrections = publication.corrections
     section_verdict = verdict(words)
     final_ties = [tie for tie in result.ties if _is_final(tie)]
     dispute = describe_dispute(publication, question, result, gettext)
@@ -152,6 +170,8 @@ def _build_section(
     paragraphs = _arrange_paragraphs(words, section_verdict, is_only_question=is_only_question)
     if dispute:
         paragraphs.caveats.append(dispute)
+    if is_swayed:
+        paragraphs.warnings.append(dispute)
 
     method_title = capitalized(method(question, gettext))
     if not (question.counting_method.is_motion or question.default_option):
@@ -170,12 +190,16 @@ def _build_section(
         text=question.text,
         description=question.description,
         verdict=section_verdict,
+        headline=headline(words),
+        warnings=paragraphs.warnings,
+        pictures=pictures(words),
+        has_grave_corrections=bool(corrections.restored_to_us or corrections.disputed.voters),
         caveats=paragraphs.caveats,
         details=paragraphs.details,
         dispute=dispute,
         corrections=describe_corrections(publication, gettext, name=name),
         tone=_choose_tone(question, result),
-        turnout=describe_turnout(publication, gettext, with_missing=not result.papers),
+        turnout=_describe_turnout(publication, words),
         method=method_title,
         ballots=ballots,
         chart=chart,
@@ -200,10 +224,18 @@ def _build_section(
             "count": gettext("The votes in detail"),
             "gained": gettext("Votes gained"),
             "lost": gettext("Votes passed on"),
+            "others": gettext("The other choices"),
             "rounds": gettext("How the count went"),
             "rules": gettext("The rules of this question"),
         },
     )
+
+
+def _describe_turnout(publication: Publication, words: CountWording) -> list[str]:
+    """Return the turnout. It mentions paper only if somebody was marked for it."""
+    if publication.paper and not publication.paper.marks:
+        publication = replace(publication, paper=None)
+    return describe_turnout(publication, words.gettext, with_missing=not words.result.papers)
 
 
 def _is_final(tie: Tie) -> bool:
@@ -214,32 +246,31 @@ def _is_final(tie: Tie) -> bool:
 def _arrange_paragraphs(
     words: CountWording, section_verdict: Verdict, *, is_only_question: bool
 ) -> _Paragraphs:
-    """Sort the sentences of a verdict and its ties into those beside the outcome, and the rest."""
+    """Sort the sentences of a verdict and its ties by how near to the outcome they belong."""
     final_ties = [tie for tie in words.result.ties if _is_final(tie)]
+    standing_ties = [words.tie(tie) for tie in final_ties if not tie.chosen]
     sentences = [*section_verdict.explanation, *section_verdict.reasons]
     sentences += [words.tie(tie) for tie in final_ties if not words.is_in_outcome(tie)]
 
-    if is_only_question:
-        caveat_topics = [sentences]
-    else:
-        standing_ties = [words.tie(tie) for tie in final_ties if not tie.chosen]
-        caveat_topics = [standing_ties, *caveats(words)]
+    def take(topic: Collection[str]) -> list[str]:
+        """Remove the sentences on a topic, and return them as one paragraph, or none."""
+        taken = [sentence for sentence in sentences if sentence in topic]
+        sentences[:] = [sentence for sentence in sentences if sentence not in topic]
+        return [" ".join(taken)] if taken else []
 
     # The quorum has a paragraph of its own, which all questions may have in common.
-    quorum_sentences = list(quorum_reasons(words))
-    about_quorum = list[str]()
-    about_others = list[str]()
-    for sentence in sentences:
-        if any(sentence in topic for topic in caveat_topics):
-            continue
-        if sentence in quorum_sentences:
-            about_quorum.append(sentence)
-        else:
-            about_others.append(sentence)
-    return _Paragraphs(
-        caveats=[" ".join(topic) for topic in caveat_topics if topic],
-        details=[" ".join(topic) for topic in (about_others, about_quorum) if topic],
-    )
+    about_quorum = take(list(quorum_reasons(words)))
+    urgent = take([*warnings(words), *standing_ties])
+    if words.result.decision == "no-quorum":
+        urgent = about_quorum + urgent
+        about_quorum = []
+
+    if is_only_question:
+        return _Paragraphs(urgent, [*urgent, *take(sentences), *about_quorum], [])
+    notable = list[str]()
+    for topic in caveats(words):
+        notable += take(topic)
+    return _Paragraphs(urgent, [*urgent, *notable], [*take(sentences), *about_quorum])
 
 
 def _choose_tone(question: Question, result: Result) -> str:

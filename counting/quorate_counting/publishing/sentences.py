@@ -46,6 +46,8 @@ _MAX_TIED_IN_HEADLINE = 3
 """An outcome names the choices in a tie only up to this number."""
 _REMARK = re.compile(r"[,(:]| [-\u2013] ")
 """The start of a remark after a name, as in "Ann Lee (treasurer)"."""
+_CLAUSE_START = re.compile(r"^\s*;\s*")
+"""The semicolon that joins a clause to an outcome. French has a space before it."""
 _ASKS_WHO = Words(r"(?:^|[.:?] )¿?<questions.who>\b")
 """A sentence that begins with a word such as "Who", from `questions.who` in `vocabulary/`."""
 _BUILT_IN_NAMES = (_("Yes"), _("No"), _("Abstain"), _("None of the above"))
@@ -236,6 +238,18 @@ class CountWording:
         sentence += self._describe_open_seats()
         return sentence + self._describe_last_tie_break()
 
+    def remarks(self) -> list[str]:
+        """Return the outcome's clauses on open seats and broken ties, each as a sentence."""
+        sentences = list[str]()
+        for clause in (self._describe_open_seats(), self._describe_last_tie_break()):
+            if clause:
+                sentences.append(capitalized(_CLAUSE_START.sub("", clause)) + ".")
+        return sentences
+
+    def no_winner(self) -> str:
+        """Return the words for a count that nobody has won."""
+        return self.gettext("no winner") if self._says_chosen else self.gettext("nobody is elected")
+
     def _describe_measures(self) -> str:
         """Return the clause that follows a motion's figures and names their measure, or "".
 
@@ -325,8 +339,7 @@ class CountWording:
         elected = self.result.elected
         gettext = self.gettext
         if not elected:
-            template = gettext("no winner") if self._says_chosen else gettext("nobody is elected")
-            return template, ()
+            return self.no_winner(), ()
         if self.question.counting_method.lists:
             seats = [
                 f"{self.names[choice]} {elected.count(choice)}" for choice in dict.fromkeys(elected)
@@ -425,6 +438,10 @@ class CountWording:
     def winners_mark(self) -> str:
         """Return the word that marks a winner."""
         return self.gettext("chosen") if self._says_chosen else self.gettext("elected")
+
+    def winners_heading(self) -> str:
+        """Return the word above the names of any number of winners."""
+        return self.gettext("Chosen") if self._says_chosen else self.gettext("Elected")
 
     def ballots(self) -> str:
         """Return how many answers there were, and the quota."""

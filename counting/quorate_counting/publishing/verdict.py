@@ -133,6 +133,22 @@ def caveats(words: CountWording) -> list[list[str]]:
     return [[sentence for sentence in topic if sentence in reasons] for topic in topics]
 
 
+def warnings(words: CountWording) -> list[str]:
+    """Return the reasons without which the outcome and its picture would be misread.
+
+    A missed quorum is such a reason too; see `quorum_reasons`.
+    """
+    result = words.result
+    sentences = [*_describe_misplaced_answers(words), *_describe_missed_majorities(words)]
+    if result.decision == "tied":
+        sentences += _describe_motion_tie(words)
+    papers_may_matter = result.papers and result.papers.could_change is not False
+    if result.decision == "undecided" or papers_may_matter:
+        sentences += _describe_doubts(words)
+    reasons = verdict(words).reasons
+    return [sentence for sentence in sentences if sentence in reasons]
+
+
 def outcome_json(
     question: Question, result: Result, words: CountWording | None = None
 ) -> dict[str, object]:

@@ -80,7 +80,8 @@ def text_of(page):
 def test_the_verdict_is_the_same_in_every_form(example):
     publication, said = published(EXAMPLES[example]), verdict(wording(example))
     assert str(said) == VERDICTS[example]
-    assert str(said) in text_of(write_page(publication))
+    page = text_of(write_page(publication))
+    assert all(sentence in page for sentence in (said.headline, *said.explanation, *said.reasons))
     assert str(said) in text_of(write_certificate(publication))
     rows = csv.DictReader(io.StringIO(write_csv(publication).decode("utf-8-sig")))
     assert f"outcome: {said}" in [row["what"] for row in rows]
@@ -110,9 +111,9 @@ def test_a_missed_majority_is_shown_beside_its_outcome():
         assert re.search("needed|was missed|were missed", str(caveats(each)))
 
 
-def test_a_quorum_that_all_questions_miss_is_shown_once_after_their_outcomes():
+def test_a_quorum_that_all_questions_miss_is_shown_once_after_the_first_outcome():
     text = text_of(write_page(published(*[EXAMPLES["no quorum"]] * 2)))
-    assert text.count("The quorum was") == text.count("nothing is decided. The quorum was") == 1
+    assert text.count("The quorum was") == text.count("Nothing is decided. The quorum was") == 1
 
 
 def test_a_casting_vote_is_in_the_outcome_and_not_in_the_committed_result():

@@ -49,7 +49,8 @@ export function resultChecks(member, ballotsOf) {
       withStorage((storage) => storage.setItem(passName(e), hasPassed ? result : ""));
       update();
     };
-    checkResult(box, result, () => ballotsOf(e), { schedule: schedule(JSON.parse(result).voted), isVoteHidden, onShown });
+    const findDrawing = () => box.closest("#meeting"); // an earlier vote has only a line on the agenda
+    checkResult(box, result, () => ballotsOf(e), { findDrawing, schedule: schedule(JSON.parse(result).voted), isVoteHidden, onShown });
     return box;
   }
 

@@ -54,7 +54,7 @@ async function start() {
     box.after(whose);
     return [ballot];
   };
-  await checkResult(box, result, findBallots, { elsewhere: [isLinked && signIn, otherAddresses()] });
+  await checkResult(box, result, findBallots, { findDrawing: () => document, elsewhere: [isLinked && signIn, otherAddresses()] });
 }
 
 for (const each of document.querySelectorAll("a")) if (each.hreflang) each.hash = location.hash;

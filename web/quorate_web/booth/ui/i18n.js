@@ -45,7 +45,7 @@ export function setLanguage(wanted) {
 
 export const currentLanguage = () => language;
 
-const decimalMark = () => new Intl.NumberFormat(language).format(0.5).charAt(1);
+export const decimalMark = () => new Intl.NumberFormat(language).format(0.5).charAt(1);
 
 /**
  * Return a text. `count` among the values chooses between `KEY` and `KEY.one`.

@@ -3,7 +3,8 @@
  * Checking this browser's ballots beside a result: on its page, and on a phone in a meeting.
  *
  * Rule 1. A vote is "in the count" only if it is in the published list, and that list gives the
- * result that the page shows.
+ * result that the page shows: its data, and the outcomes and charts that were drawn from it. If the
+ * page or the list is false, `result.css` strikes the result out.
  * Rule 2. A record that can't be had, or that has no result yet, is no alarm and no success.
  * Rule 3. Neither the vote nor its tracker is put on the page.
  */
@@ -15,6 +16,7 @@ import { toBase64 } from "../formats/bytes.js";
 import { button, hint, paragraph } from "../ui/components.js";
 import { make } from "../ui/dom.js";
 import { keyFor, localized } from "../ui/i18n.js";
+import { showsResults } from "./picture_check.js";
 import { ALARM, isInCount, offerRecord, renderVerdict, summaryOf } from "./verdict.js";
 
 /** @typedef {import("../voter/ballot_file.js").Ballot} Ballot */
@@ -28,12 +30,13 @@ import { ALARM, isInCount, offerRecord, renderVerdict, summaryOf } from "./verdi
  * @param {string} shown the JSON from which the page's result is rendered
  * @param {() => Promise<Ballot[]>} findBallots
  * @param {object} options
+ * @param {() => ParentNode | null} options.findDrawing the element around the result, if the page still has it
  * @param {Schedule} [options.schedule]
  * @param {Child[]} [options.elsewhere] more advice for a browser that has no ballot
  * @param {boolean} [options.isVoteHidden] others use this browser, so offer no evidence that shows the vote
  * @param {(hasPassed: boolean) => void} [options.onShown] called after each try
  */
-export function checkResult(box, shown, findBallots, { schedule = (task) => task(), elsewhere = [], isVoteHidden = false, onShown }) {
+export function checkResult(box, shown, findBallots, { findDrawing, schedule = (task) => task(), elsewhere = [], isVoteHidden = false, onShown }) {
   const show = (/** @type {Child[]} */ content) => box.replaceChildren(make("div", {}, content));
   let mayBeLarge = false;
 
@@ -59,7 +62,7 @@ export function checkResult(box, shown, findBallots, { schedule = (task) => task
     if (size) return [hint("check.large", { size }), button("check.go", run, "plain")];
     const record = await download("/sealed/record", { e }, undefined, signal);
     try {
-      return await report(record, ballots, shown, isVoteHidden);
+      return await report(record, ballots, shown, { findDrawing, isVoteHidden });
     } catch (error) {
       if (!(error instanceof CodedError && error.code === "record-other")) throw error;
       const texts = [paragraph("error.record-other"), paragraph(keyFor(definition, "wrong.do"))];
@@ -70,20 +73,31 @@ export function checkResult(box, shown, findBallots, { schedule = (task) => task
   return run(false);
 }
 
-/** @param {Uint8Array} record @param {Ballot[]} ballots @param {string} shown @param {boolean} isVoteHidden @returns {Promise<Child[]>} */
-async function report(record, ballots, shown, isVoteHidden) {
+/**
+ * @param {Uint8Array} record
+ * @param {Ballot[]} ballots
+ * @param {string} shown
+ * @param {{findDrawing: () => ParentNode | null, isVoteHidden: boolean}} options
+ * @returns {Promise<Child[]>}
+ */
+async function report(record, ballots, shown, { findDrawing, isVoteHidden }) {
   /** @type {Child[]} */
   const others = [];
   const counted = { own: 0, proxies: 0 };
   for (const ballot of ballots) {
     const { definition, number } = ballot;
     const verdict = await checkInWorker(record, { ballot, number, shown });
+    const drawing = findDrawing();
+    if (drawing && !verdict.findings.length && !showsResults(drawing, definition, JSON.parse(shown).questions)) {
+      verdict.findings.push({ code: "result-other", who: [], details: {} });
+    }
     const summary = summaryOf(verdict);
     const isProxy = Boolean(definition.meeting?.entitled.proxies.some(([, , card]) => card === number));
     const whose = isProxy && hint("check.proxy");
     const rendered = renderVerdict({ ballot, definition, number, isVoteHidden }, { ...verdict, vote: null }, record);
     if (summary === "found.doubt" || summary === "found.missing") {
       for (const passed of rendered.querySelectorAll(".looks > :not(.flaw)")) passed.remove();
+      rendered.classList.toggle("disproved", verdict.findings.length > 0);
       if (summary === "found.doubt") return [rendered]; // it holds for every ballot
       others.push(whose, rendered);
     } else if (isInCount(verdict)) counted[isProxy ? "proxies" : "own"]++;

@@ -1,0 +1,118 @@
+"""The browser believes the outcomes and charts that the server draws, and no changed ones."""
+
+import json
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+
+from quorate_counting import Headcount
+from quorate_counting.publishing.export import page_environment
+from quorate_counting.publishing.sections import sections
+from quorate_office.i18n import LANGUAGES, translations
+from support.browsers.booth import serving
+from support.samples.double_majority import ABSTAIN, NO, YES, count_both, motion
+from support.samples.results import EXAMPLES, HALF, counted, published
+
+pytestmark = pytest.mark.long
+
+BOOTH = Path(__file__).parents[2] / "web/quorate_web/booth"
+RESULT = page_environment().from_string(
+    '{% import "result_macros.html" as parts %}{{ parts.result(questions, folded=true) }}'
+)
+SHOWS_RESULTS = """async ({ html, language, definition, results }) => {
+  const { loadCatalogues, setLanguage } = await import("/ui/i18n.js");
+  const { showsResults } = await import("/views/picture_check.js");
+  setLanguage(language);
+  await loadCatalogues();
+  return showsResults(new DOMParser().parseFromString(html, "text/html"), definition, results);
+}"""
+
+
+def in_shares(example, unit):
+    publication = published(example)
+    definition = replace(publication.definition, weighted=True, weight_unit=unit)
+    return replace(publication, definition=definition)
+
+
+def both_majorities(unit):
+    question = motion(majority=HALF | {"by": "both"})
+    ballots = [(YES, 1_241_250), (NO, 100_000), (NO, 12_550), (ABSTAIN, 5)]
+    return in_shares((question, count_both(question, ballots, Headcount(6, 2_000_000))), unit)
+
+
+ODD_NAMES = ["A\u202eB", "<b>1\n2", "\\u0041  é"]
+PUBLICATIONS = {name: published(example) for name, example in EXAMPLES.items()} | {
+    "all at once": published(*EXAMPLES.values()),
+    "casting vote": published(EXAMPLES["tied"], casting_votes={"q0": True}),
+    "undecided": published(EXAMPLES["irv"]).withholding(Headcount(90, 90)),
+    "no abstention": published(counted("motion", {"0": 2, "1": 1}, choices=["Aye", "Nay"])),
+    "odd names": published(counted("plurality", {"0": 2, "1": 1}, choices=ODD_NAMES)),
+    "decimal shares": both_majorities("0.01"),
+    "fractions": both_majorities("1/10000"),
+    "transferred shares": in_shares(EXAMPLES["meek"], "0.1"),
+}
+
+
+@pytest.fixture(scope="module")
+def page(chromium):
+    with serving(BOOTH) as address, chromium.new_page(bypass_csp=True) as page:
+        page.goto(f"{address}/blank")
+        yield page
+
+
+def draw(publication, language="en"):
+    return RESULT.render(questions=sections(publication, translations(language).gettext))
+
+
+def is_believed(page, html, publication, language="en"):
+    definition = publication.definition
+    given = {
+        "html": html,
+        "language": language,
+        "definition": {
+            "questions": [question.as_json() for question in definition.questions],
+            "classes": [{"weight": 2 if definition.weighted else 1}],
+            "weight_unit": definition.weight_unit,
+        },
+        "results": json.loads(publication.content)["questions"],
+    }
+    return page.evaluate(SHOWS_RESULTS, given)
+
+
+@pytest.mark.parametrize(
+    "language",
+    [pytest.param(tag, marks=() if tag == "de" else pytest.mark.extended) for tag in LANGUAGES],
+)
+def test_every_true_picture_is_believed(page, language):
+    doubted = [
+        name
+        for name, publication in PUBLICATIONS.items()
+        if not is_believed(page, draw(publication, language), publication, language)
+    ]
+    assert doubted == []
+
+
+@pytest.mark.parametrize(
+    ("name", "true", "false"),
+    [
+        ("rejected", ">Rejected<", ">Adopted<"),
+        ("rejected", "headline cross", "headline check"),
+        ("adopted", ">30<", ">31<"),
+        ("adopted", 'width="66.66%"', 'width="76.66%"'),
+        ("rejected", 'needed" x1="66.66%"', 'needed" x1="40.00%"'),
+        ("adopted", ">Yes<", ">No<"),
+        ("quorum", "data-question", "data-nothing"),
+        ("decimal shares", ">2<", ">1<"),
+        ("quorum", ">Ann<", ">Ben<"),
+        ("quorum", '<li data-choice="1">', '<li class="winner" data-choice="1">'),
+        ("quorum", '<li data-choice="1">', "<li>"),
+        ("irv", ">34<", ">24<"),
+        ("schulze", "3 of 3", "2 of 3"),
+        ("grades", ">good<", ">best<"),
+    ],
+)
+def test_a_changed_picture_is_not_believed(page, name, true, false):
+    html = draw(PUBLICATIONS[name])
+    assert true in html
+    assert not is_believed(page, html.replace(true, false, 1), PUBLICATIONS[name])
