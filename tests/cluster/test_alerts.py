@@ -19,6 +19,7 @@ from quorate_client import Client, LocalError, Profile
 from quorate_client.pool import POOL
 from quorate_node.cluster import peers
 from quorate_office import sharing
+from quorate_office.checks.cluster_header import CLUSTER_HEADER
 from quorate_office.checks.continuous import heartbeat, troubles
 from quorate_office.checks.continuous.debounce import ROUNDS
 from quorate_office.checks.continuous.settings import alerts_change
@@ -41,6 +42,7 @@ pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
 SENDER, HERE = "vote@example.org", "http://127.0.0.1"
 STOPPED, WORKS = "Club: Voting has stopped", "Club: Voting works again"
+WAS_CUT_OFF = "Club: The desk was cut off for a while"
 
 
 @pytest.fixture(scope="module")
@@ -142,6 +144,54 @@ def test_a_dead_node_is_mailed_once_across_restarts(cluster, server, outage, bea
     assert (subjects(server), len(beats)) == ([STOPPED, WORKS], 3)
 
 
+@pytest.fixture
+def cut_off(monkeypatch):
+    """Return a context in which the desks reach no node, while the node works."""
+
+    @contextmanager
+    def without_nodes():
+        with monkeypatch.context() as patch:
+            patch.setattr(continuous_checks.Monitor, "_ask_nodes", lambda _: None)
+            yield
+
+    return without_nodes
+
+
+def test_a_desk_that_was_cut_off_says_so_on_its_return(cluster, cut_off, tmp_path):
+    port = free_ports(1)
+    desk = desk_at(set_up(tmp_path, f"smtp://127.0.0.1:{port}"), cluster)
+    with cut_off():
+        watch(desk)
+    with MailServer(port) as server:
+        with cut_off():  # the mail server is back before the nodes
+            watch(desk, looks=2)
+        watch(desk)
+    [mail] = server.to(SENDER)
+    assert mail["subject"].startswith(WAS_CUT_OFF)
+    assert "Voting did not stop." in text_of(mail)
+    assert "Voting has stopped" not in text_of(mail)
+
+
+def test_a_cut_off_desk_that_has_mailed_a_stop_corrects_it(cluster, server, cut_off, tmp_path):
+    desk = desk_at(set_up(tmp_path, server.url), cluster)
+    with cut_off():
+        watch(desk)
+    watch(desk)
+    assert subjects(server) == [STOPPED, WAS_CUT_OFF]
+
+
+def test_a_cut_off_desk_believes_its_voting_site(cluster, server, cut_off, tmp_path):
+    folder = set_up(tmp_path, server.url)
+    port = free_ports(1)
+    replace(Organisation.load(folder), site=f"{HERE}:{port}").save(folder)
+    desk = desk_at(folder, cluster)
+    with site_that_answers(200, port, Profile.load(cluster.folder).cluster_id):
+        with cut_off():
+            watch(desk)
+        watch(desk)
+    assert subjects(server) == ["Club: This desk is cut off from the servers", WAS_CUT_OFF]
+
+
 def test_a_dead_site_is_shown_and_mailed_and_stops_the_heartbeat(cluster, server, beats, tmp_path):
     folder, port = set_up(tmp_path, server.url), free_ports(1)
     replace(Organisation.load(folder), site=f"{HERE}:{port}").save(folder)
@@ -165,10 +215,11 @@ def nodes_of(cluster: LocalCluster):
 
 
 @contextmanager
-def site_that_answers(status: int, port: int):
+def site_that_answers(status: int, port: int, cluster_id: str = ""):
     class Handler(BaseHTTPRequestHandler):
         def do_GET(self) -> None:
             self.send_response_only(status)
+            self.send_header(CLUSTER_HEADER, cluster_id)
             self.end_headers()
 
     with HTTPServer(("127.0.0.1", port), Handler) as site:

@@ -24,6 +24,7 @@ from quorate_replication.cluster_config import ClusterConfig, ClusterMember
 
 STUCK_S = 1.0  # a lagging node that applies nothing for this long is not ready
 CONNECT_S = 10.0  # a node that has found no leader by then is no longer just starting
+SHORT_BREAK_S = 15.0  # `ready_for` goes on across a break like this, such as a change of leader
 
 # Why a member without a vote is not ready, by `EngineStatus.standing`. The default is `_NEW_DISK`.
 _NEW_DISK = "its disk is new: it is catching up before it votes"
@@ -56,7 +57,8 @@ class StatusReporter:
         self._last_applied_index = 0
         self._progressed_at = 0.0
         self._started_at = monotonic()
-        self._has_been_ready = False
+        self._ready_since = 0.0
+        self._last_ready_at: float | None = None
         self.stopping = False
         """Set when the node begins to shut down."""
 
@@ -132,12 +134,19 @@ class StatusReporter:
             return "it has not compared its clock with the log yet"
         if is_clock_off:
             return f"its clock is {self._peers.offset_us / 1e6:+.1f} s off the members' median"
-        self._has_been_ready = True
+        self._note_ready()
         return ""
+
+    def _note_ready(self) -> None:
+        """Note that the node is ready now. The process asks often, so a gap is a break."""
+        now = monotonic()
+        if self._last_ready_at is None or now - self._last_ready_at > SHORT_BREAK_S:
+            self._ready_since = now
+        self._last_ready_at = now
 
     def _is_starting(self) -> bool:
         """Return whether the node has never been ready, and only needs time to be."""
-        if self._has_been_ready or self.stopping or self.certificate_problem():
+        if self._last_ready_at is not None or self.stopping or self.certificate_problem():
             return False
         status = self.replica.status
         is_catching_up = bool(status.leader) and not status.caught_up
@@ -196,6 +205,7 @@ class StatusReporter:
             applied_index=applied_index,
             ready=not reason,
             not_ready_reason=reason,
+            ready_for=None if reason else self._ready_for(),
             starting=self._is_starting(),
             clock=clock,
             clock_offset=offset,
@@ -216,6 +226,11 @@ class StatusReporter:
             clock_wait=self._clock_wait(),
             cluster_clock_ahead=self._cluster_clock_ahead(),
         )
+
+    def _ready_for(self) -> Duration:
+        ready_for = Duration()
+        ready_for.FromMilliseconds(int((monotonic() - self._ready_since) * 1000))
+        return ready_for
 
     def _clock_wait(self) -> pb.ClockWait | None:
         wait = self._clock.wait

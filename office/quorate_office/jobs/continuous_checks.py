@@ -11,27 +11,33 @@ Rule 3. A mail that fails is tried again. A trouble that has ended by then is re
 Rule 4. The heartbeat is called only while voting and its site work, and every trouble was mailed.
 Rule 5. A restored office that is not in service sends nothing. It may be a trial.
 Rule 6. A trouble that lasts is mailed again after REPEAT, together with all others that are seen.
+Rule 7. A desk that was cut off may get its mail server back a little before the nodes. So it mails
+        that voting has stopped only some rounds after it has reached the mail server.
 """
 
 import socket
 import time
-from collections.abc import Callable, Generator, Sequence
+from collections.abc import Callable, Collection, Generator, Mapping, Sequence
 from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from threading import Lock
+from urllib.parse import urlsplit
 
 from quorate_client import LocalError, Profile, QuorateError
 from quorate_client.pool import POOL
 from quorate_common.messages import Message, message_of
 from quorate_office import sharing
-from quorate_office.checks import certificates, voting_site
+from quorate_office.accounts.store import AccountStore
+from quorate_office.checks import certificates, dns_records, voting_site
 from quorate_office.checks.certificates import Validity
+from quorate_office.checks.connections import is_exempt
 from quorate_office.checks.continuous import heartbeat
 from quorate_office.checks.continuous.commands import Commands
 from quorate_office.checks.continuous.debounce import ROUND_S, Sightings
-from quorate_office.checks.continuous.history import History, Stage
+from quorate_office.checks.continuous.history import Entry, History, Stage
+from quorate_office.checks.continuous.planned import planned_node
 from quorate_office.checks.continuous.settings import AlertSettings, alerts_change, load_alerts
 from quorate_office.checks.continuous.troubles import (
     Facts,
@@ -39,14 +45,18 @@ from quorate_office.checks.continuous.troubles import (
     Kind,
     Trouble,
     find_troubles,
+    is_disproved,
     is_visible,
 )
 from quorate_office.checks.continuous.wording import compose_alert, compose_test
 from quorate_office.checks.disk_space import space_of
+from quorate_office.checks.dns_records import Record
 from quorate_office.jobs.runner import Runner
+from quorate_office.letters.mailing import with_servers
 from quorate_office.mail import Mail, Mailer, describe_reason
 from quorate_office.mail.health import MailHealth
 from quorate_office.mail.replies import Outcome
+from quorate_office.organisation.settings import Organisation
 from quorate_proto.v1.cluster_pb2 import NodeStatus
 
 LEASE = "alerts"
@@ -58,8 +68,10 @@ PROBE_S = 300.0
 """The time between two test logins at the mail server, and two reads of the site's certificate."""
 RETRY_S = 25.0
 """The pause after a failed mail. A refused login or address waits PROBE_S, to avoid a lockout."""
+_ROUNDS_TO_RECONNECT = 3
 _MAIL = Key(Kind.MAIL)
-_STOP_VOTING = {Key(Kind.NO_VOTING), Key(Kind.SITE_DOWN)}
+_NO_VOTING = Key(Kind.NO_VOTING)
+_STOP_VOTING = {_NO_VOTING, Key(Kind.SITE_DOWN)}
 _ACCEPTED = {Outcome.SENT, Outcome.UNKNOWN}
 
 
@@ -112,6 +124,11 @@ class Monitor:
         self._site_validity: Validity | None = None
         self._site_problem = ""
         self._has_site_failed = False
+        self._site_takes_ballots = False
+        self._dead_records: Mapping[str, Sequence[Record]] = {}
+        self._facts = Facts(now=datetime.now(UTC))  # of the last round
+        self._round = 0
+        self._reached_mail_in: int | None = None  # a round in which voting seemed stopped (rule 7)
         self._probed_at = time.monotonic()
         self._last_sent_at = 0.0
         self.refusal = ""
@@ -130,13 +147,17 @@ class Monitor:
     def check(self) -> None:
         """Run one round: ask the voting site and the nodes, and note the troubles."""
         self._ask_site()
-        facts = self._gather_facts(self._ask_nodes())
+        nodes = self._ask_nodes()
+        self._look_closer(nodes)
+        facts = self._gather_facts(nodes)
         begun = self._history.ongoing
         troubles = find_troubles(facts, {*self._sightings.seen, *begun})
         with self._sightings_lock:
             self._sightings = self._sightings.after(
                 facts.now, troubles, begun, lambda key: is_visible(key, facts)
             )
+            self._facts = facts
+            self._round += 1
 
     def alert(self) -> None:
         """Mail the troubles that have begun or ended. Raises LocalError for unreadable settings."""
@@ -147,6 +168,7 @@ class Monitor:
             return
         try:
             self._fetch_history()
+            self._reach_mail_server(mailer)
             if self._has_news():
                 with self._take_turn() as is_our_turn:
                     if is_our_turn:
@@ -219,6 +241,29 @@ class Monitor:
         except QuorateError:
             return None
 
+    def _look_closer(self, nodes: Sequence[NodeStatus] | None) -> None:
+        """If nodes are missing, find out whether the site misses them too, and where DNS leads."""
+        has_majority = Facts(now=datetime.now(UTC), nodes=nodes).has_majority
+        takes_ballots = False
+        dead_records: dict[str, Sequence[Record]] = {}
+        with suppress(LocalError):  # `alert` reports damaged settings
+            site = self._installation.mailer().organisation.site
+            if not has_majority:
+                takes_ballots = _takes_ballots(site, Profile.load(self._installation.cluster))
+            for node in nodes or ():
+                # A desk without a majority may be cut off, and would name working servers' records.
+                if has_majority and not node.reachable:
+                    accounts = AccountStore(self._folder).current()
+                    dead_records[node.name] = dns_records.records_to_delete(
+                        node.name,
+                        node.client_endpoint,
+                        site,
+                        accounts.public_url,
+                        accounts.portal_url,
+                    )
+        self._site_takes_ballots = takes_ballots
+        self._dead_records = dead_records
+
     def _gather_facts(self, nodes: Sequence[NodeStatus] | None) -> Facts:
         failure = self._mail_health.failure
         facts = Facts(
@@ -230,6 +275,9 @@ class Monitor:
             site=self._site_validity,
             site_problem=self._site_problem,
             mail_problem=describe_reason(failure.reason) if failure else "",
+            site_takes_ballots=self._site_takes_ballots,
+            planned_node=planned_node(),
+            dead_records=self._dead_records,
         )
         try:
             profile = Profile.load(self._installation.cluster)
@@ -255,12 +303,20 @@ class Monitor:
         """The troubles that have begun, but about which no mail has left yet."""
         return [key for key, entry in self._history.ongoing.items() if entry.stage == Stage.BEGUN]
 
+    @property
+    def _disproved(self) -> list[Key]:
+        """The ongoing troubles that a desk has seen only because it was cut off."""
+        ongoing = self._history.ongoing
+        return [key for key in ongoing if is_disproved(key, ongoing[key].since, self._facts)]
+
     def _has_news(self) -> bool:
         """Return whether there is something to note in the history, or to mail."""
         new, ended = self._sightings.changes(self._history.ongoing)
         if new:  # noted even while no mail may be sent (rule 3)
             return True
-        is_mail_due = bool(ended or self._unmailed or self._to_repeat(self._sightings))
+        is_mail_due = bool(
+            ended or self._unmailed or self._disproved or self._to_repeat(self._sightings)
+        )
         return is_mail_due and self._may_send
 
     def _to_repeat(self, sightings: Sightings) -> list[Key]:
@@ -284,9 +340,24 @@ class Monitor:
         failure = self._mail_health.failure
         if failure is None:
             return not self.refusal or now >= self._last_sent_at + PROBE_S
-        is_login_refused = getattr(failure.reason, "code", "") == "mail-login-refused"
-        pause_s = PROBE_S if is_login_refused else RETRY_S
+        pause_s = PROBE_S if _is_login_refused(failure.reason) else RETRY_S
         return now >= failure.at + pause_s
+
+    def _reach_mail_server(self, mailer: Mailer) -> None:
+        """While voting seems stopped, try the mail server until it answers (rule 7)."""
+        if _NO_VOTING not in self._sightings.seen:
+            self._reached_mail_in = None
+        elif self._reached_mail_in is None and self._may_send:
+            problem = _login_problem(mailer)
+            self._mail_health.note_probe(problem)
+            if not problem or _is_login_refused(problem):
+                self._reached_mail_in = self._round
+
+    @property
+    def _may_be_reconnecting(self) -> bool:
+        """Whether the desk may have had no network in the last few rounds (rule 7)."""
+        reached_in = self._reached_mail_in
+        return reached_in is None or self._round < reached_in + _ROUNDS_TO_RECONNECT
 
     def _probe(self, mailer: Mailer, *, can_send: bool) -> None:
         """Test the site's certificate and the mail login, which nothing else may use for weeks."""
@@ -357,21 +428,28 @@ class Monitor:
         unmailed = self._unmailed
         if _MAIL in unmailed:  # if this mail leaves, that trouble has ended
             ended.append(_MAIL)
+        disproved = self._disproved
+        ended += disproved
         begun = [key for key in unmailed if key in sightings.seen and key not in ended]
         begun += self._to_repeat(sightings)
         if not (begun or ended) or not self._may_send:
             return
+        if _NO_VOTING in begun and self._may_be_reconnecting:
+            return
         mail = compose_alert(
             mailer.organisation,
             begun=[sightings.seen[key].trouble for key in begun],
-            ended={key: ongoing[key] for key in ended},
+            ended=_as_it_was({key: ongoing[key] for key in ended}, disproved),
             others=[key for key in ongoing if key not in begun and key not in ended],
             commands=self._installation.commands(),
+            lacking_records=_lacking_records(mailer.organisation, ended),
         )
         is_accepted, _ = self._send(mailer, mail)
         if is_accepted:
             self._history.note_mail(begun, ended, datetime.now(UTC))
             self._forget(ended)
+        else:
+            self._reached_mail_in = None
 
     def _send(self, mailer: Mailer, mail: Mail) -> tuple[bool, str]:
         """Return whether the mail was accepted for anybody, and the first failure's reason."""
@@ -393,6 +471,38 @@ class Monitor:
             except LocalError as error:
                 self.heartbeat_problem = message_of(error)
                 raise
+
+
+def _as_it_was(ended: Mapping[Key, Entry], disproved: Collection[Key]) -> dict[Key, Entry]:
+    """Return the troubles that are over, with CUT_OFF in place of the disproved ones."""
+    troubles = {key: entry for key, entry in ended.items() if key not in disproved}
+    if disproved:
+        entries = [ended[key] for key in disproved]
+        troubles[Key(Kind.CUT_OFF)] = min(entries, key=lambda entry: entry.since)
+    return troubles
+
+
+def _lacking_records(organisation: Organisation, ended: Collection[Key]) -> list[Record]:
+    """Return the DNS records to put back for the servers that answer again."""
+    nodes = {key.subject for key in ended if key.kind is Kind.NODE_DOWN}
+    records: list[Record] = []
+    with suppress(LocalError):  # the site has no address
+        servers = with_servers(organisation.mailing(None)).servers
+        for node in nodes:
+            records += dns_records.records_to_add(node, organisation.site, servers)
+    return sorted(records)
+
+
+def _takes_ballots(site: str, profile: Profile) -> bool:
+    """Return whether the voting site says that it reaches a majority of the profile's cluster."""
+    if not site or is_exempt(urlsplit(site).hostname or ""):
+        return False
+    cluster_id = bytes.fromhex(profile.cluster_id)
+    return not voting_site.identity_problem(site.rstrip("/"), lambda: cluster_id, STATUS_TIMEOUT_S)
+
+
+def _is_login_refused(problem: str) -> bool:
+    return getattr(problem, "code", "") == "mail-login-refused"
 
 
 def _can_send(mailer: Mailer) -> bool:

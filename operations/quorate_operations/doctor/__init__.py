@@ -64,6 +64,7 @@ _PRIORITY = (
     # The overall effect comes first, then root causes that explain many other findings.
     "no-answer",
     "no-majority",
+    "dns-dead-server",
     "disk-slow",
     "certificate-revoked",
     "certificate-expired",
@@ -133,6 +134,7 @@ def check_server() -> DoctorReport:
     checks = dict(CHECKS)
     checks["pages"] = server_checks.check_sites
     checks["certificates"] = server_checks.check_all_certificates
+    checks["dns"] = server_checks.check_dns
     checks["updates"] = server_checks.check_updates
     del checks["settings"]  # it compares several nodes' folders
     report = _run(server_checks.load_server(), checks, deadline)

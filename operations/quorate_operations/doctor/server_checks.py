@@ -8,6 +8,7 @@ from dataclasses import replace
 
 from quorate_client import LocalError, Profile
 from quorate_client.files.io import read_file
+from quorate_office.checks.dns_records import Record, records_to_add, records_to_delete
 from quorate_office.checks.voting_site import outage_problem
 from quorate_operations import packaged
 from quorate_operations.cluster_folder import RECOVERY_FILE, SETTINGS, read_web_settings
@@ -18,6 +19,9 @@ from quorate_operations.doctor.model import (
     Level,
     Target,
     load_target,
+    not_applicable,
+    note,
+    problem,
     skipped,
     warning,
 )
@@ -83,6 +87,43 @@ def check_sites(_: Target) -> Iterator[Finding]:
         reason = outage_problem(url) if url else ""
         if reason:
             yield warning("pages-down", url, reason, _CONFIGURE)
+
+
+def check_dns(target: Target) -> Iterator[Finding]:
+    """Check that the names which several servers share lead to those that work, and no other."""
+    if not target.distributed:
+        yield not_applicable("dns", "there is one server")
+        return
+    try:
+        settings = read_web_settings(packaged.path(packaged.WEB))
+    except LocalError as error:
+        yield skipped("dns", str(error))
+        return
+    site, *own_urls = settings.get("site_urls") or [""]
+    other_urls = (settings.get("desk_url", ""), settings.get("portal_url", ""))
+
+    here = {node.name for node in target.here}  # behind NAT, it may not reach its own address
+    dead: dict[str, list[Record]] = {}
+    for node in target.profile.nodes:
+        if node.name not in here:
+            to_delete = records_to_delete(node.name, node.client, site, *other_urls)
+            if to_delete:
+                dead[node.name] = to_delete
+                continue
+        to_add = records_to_add(node.name, site, own_urls)
+        if to_add:
+            what = "it works, but the voting site's name does not lead to it"
+            todo = f"add this DNS record: {', '.join(map(str, to_add))}"
+            yield note("dns-lacks-server", node.name, what, todo)
+
+    if 2 * len(dead) >= len(target.profile.nodes):
+        yield skipped("dns", "most servers do not answer, so this one may be cut off")
+        return
+    for name, records in dead.items():
+        what = "DNS still leads to this dead server, and browsers may wait for it for minutes"
+        listed = ", ".join(map(str, records))
+        todo = f"delete this DNS record now, and put it back when {name} works again: {listed}"
+        yield problem("dns-dead-server", name, what, todo)
 
 
 def check_updates(target: Target) -> Iterator[Finding]:

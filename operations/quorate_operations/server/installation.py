@@ -22,6 +22,7 @@ from typing import Any
 from quorate_client import Client, LocalError, NotDone, Profile
 from quorate_client.files.io import read_file, write_file
 from quorate_common.address import parse_address
+from quorate_office.checks.continuous import planned
 from quorate_operations import packaged
 from quorate_operations.backups.keys import ensure_backup_key
 from quorate_operations.cluster_folder import BACKUP_KEY, RECOVERY_FILE
@@ -433,8 +434,15 @@ class Installation(ExitStack):
         return self.hosts[node].server.run(role_script("services"), action, node)
 
     def restart(self, node: str) -> None:
-        """Restart a node, and wait until it is ready."""
-        self.hosts[node].server.run(_RESTART, node)
+        """Restart a node, and wait until it is ready. The desks send no alert for that."""
+        desks = [self.hosts[name].server for name in self.desks if name in self.hosts]
+        try:
+            for desk in desks:
+                desk.run('umask 022; echo "$1" >"$2"', node, str(planned.FILE))
+            self.hosts[node].server.run(_RESTART, node)
+        finally:
+            for desk in desks:
+                desk.run('rm -f "$1"', str(planned.FILE))
 
     def back_up(self, node: str) -> None:
         """Have a node's server make a backup now."""

@@ -1,6 +1,7 @@
 """The rule that finds troubles, their timing, their settings and the probes."""
 
 import json
+import os
 import ssl
 from collections.abc import Generator
 from contextlib import contextmanager, suppress
@@ -16,7 +17,7 @@ from quorate_cli.main import main
 from quorate_client import LocalError
 from quorate_client.survey import merge_views
 from quorate_office.checks.certificates import Validity, site_validity
-from quorate_office.checks.continuous import heartbeat
+from quorate_office.checks.continuous import heartbeat, planned
 from quorate_office.checks.continuous.commands import commands_for
 from quorate_office.checks.continuous.debounce import ROUNDS, Sightings
 from quorate_office.checks.continuous.history import OWN_FILE, Entry, History
@@ -29,10 +30,12 @@ from quorate_office.checks.continuous.troubles import (
     Kind,
     Trouble,
     find_troubles,
+    is_disproved,
     is_visible,
 )
 from quorate_office.checks.continuous.wording import compose_alert, notices
 from quorate_office.checks.disk_space import LOW_DISK_BYTES
+from quorate_office.checks.dns_records import Record
 from quorate_office.organisation.mail_account import MailAccount, SettingError
 from quorate_office.organisation.settings import FILE_NAME, Organisation
 from quorate_proto.v1.cluster_pb2 import DiskSpace, LastBackup, NodeStatus
@@ -72,6 +75,7 @@ CASES = [
         Facts(now=NOW, nodes=[node("n1", ready=False), NodeStatus(name="n2")]),
         [Kind.NO_VOTING, Kind.NODE_DOWN],
     ),
+    (Facts(now=NOW, nodes=[NodeStatus(name="n2")], site_takes_ballots=True), [Kind.CUT_OFF]),
     (three(node("n3", disk=disk(0.9 * GB))), [Kind.NODE_DISK]),
     (three(NodeStatus(name="n3", disk=disk(0))), [Kind.NODE_DISK, Kind.NODE_DOWN]),
     (replace(WELL, site_problem="refused"), [Kind.SITE_DOWN]),
@@ -120,7 +124,7 @@ def test_every_kind_of_trouble_has_a_notice_that_keeps_names_as_text():
     assert all(each.title and each.meaning and each.cure for each in notices(troubles, "en", UTC))
     ended = {each.key: Entry(1, NOW) for each in troubles}
     mail = compose_alert(Organisation("Club", site="https://vote.example.org"), troubles, ended, [])
-    assert mail.subject.startswith("Club: Voting has stopped; A disk")
+    assert mail.subject.startswith("Club: Voting has stopped; This desk is cut off")
     assert "https://vote.example.org" in mail.text
     assert ("<n1>" in mail.text, "<n1>" in mail.html) == (True, False)
 
@@ -147,6 +151,52 @@ def test_a_rolling_restart_sends_nothing():
         each for name in ("n1", "n2", "n3") for each in [Facts(now=NOW), *[without(name)] * 5]
     ]
     assert mails(*(restart + [WELL] * ROUNDS) * 3) == []
+
+
+JOINING = Facts(now=NOW, nodes=[node("n1"), NodeStatus(name="n3", learner=True)])
+UPGRADING = replace(DEAD, planned_node="n3")
+
+
+@pytest.mark.parametrize("work", [JOINING, UPGRADING], ids=["add", "upgrade"])
+def test_planned_work_on_a_server_is_mailed_only_if_it_gets_stuck(work):
+    assert mails(*[work] * 20 * ROUNDS, *[WELL] * ROUNDS) == []
+    assert mails(*[work] * 31 * ROUNDS) == [({DOWN}, set())]
+
+
+def test_a_failure_during_an_upgrade_is_mailed():
+    second_failure = replace(UPGRADING, nodes=[node("n1"), NodeStatus(name="n2"), DEAD.nodes[2]])
+    [(begun, _)] = mails(*[UPGRADING] * ROUNDS, *[second_failure] * (ROUNDS + 2))
+    assert begun == {Key(Kind.NO_VOTING), Key(Kind.NODE_DOWN, "n2")}
+    assert mails(*[UPGRADING] * ROUNDS, *[DEAD] * ROUNDS) == [({DOWN}, set())]
+
+
+def test_the_file_of_an_interrupted_upgrade_expires(tmp_path, monkeypatch):
+    monkeypatch.setattr(planned, "FILE", tmp_path / "planned")
+    assert planned.planned_node() == ""
+    planned.FILE.write_text("n3\n")
+    assert planned.planned_node() == "n3"
+    os.utime(planned.FILE, (0, 0))
+    assert planned.planned_node() == ""
+
+
+def test_only_nodes_that_were_ready_all_the_time_disprove_a_trouble():
+    steady = [node(name, ready_for=DAY) for name in ("n1", "n2")]
+    facts = Facts(now=NOW, nodes=[*steady, node("n3", ready_for=timedelta(minutes=1))])
+    assert is_disproved(Key(Kind.NO_VOTING), NOW - HOUR, facts)
+    assert is_disproved(Key(Kind.NODE_DOWN, "n2"), NOW - HOUR, facts)
+    assert not is_disproved(DOWN, NOW - HOUR, facts)
+    assert not is_disproved(Key(Kind.NO_VOTING), NOW - 2 * DAY, facts)
+    assert not is_disproved(Key(Kind.NO_VOTING), NOW - HOUR, WELL), "older nodes do not say"
+
+
+def test_alerts_name_the_dns_record_first_and_again_at_the_end():
+    record = Record("vote.example.org", "192.0.2.3")
+    troubles = find_troubles(replace(DEAD, dead_records={"n3": [record]}))
+    text = compose_alert(Organisation(), troubles, {}, [], commands_for("server")).text
+    assert text.index("works again: vote.example.org A 192.0.2.3\n") < text.index("Find the cause")
+    ended = {DOWN: Entry(2, NOW)}
+    text = compose_alert(Organisation(), [], ended, [], lacking_records=[record]).text
+    assert "Put this DNS record back now: vote.example.org A 192.0.2.3\n" in text
 
 
 def test_a_node_that_keeps_crashing_begins_and_ends_once():

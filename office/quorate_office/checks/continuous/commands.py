@@ -25,7 +25,7 @@ _RESTART = _("Stop Quorate with Ctrl-C, and run:")
 _LOST = _("If that server is lost for good:")
 
 # The kinds of trouble that share commands.
-_NODES = (Kind.NO_VOTING, Kind.NODE_DOWN, Kind.NODE_NOT_READY)
+_NODES = (Kind.NO_VOTING, Kind.CUT_OFF, Kind.NODE_DOWN, Kind.NODE_NOT_READY)
 _CLOCKS = (Kind.CLOCK_LEAP, Kind.CLOCK_AHEAD)
 _BACKUPS = (Kind.BACKUPS, Kind.NO_BACKUP)
 _SITE = (Kind.SITE_DOWN, Kind.SITE_CERTIFICATE)

@@ -5,6 +5,8 @@ Rule 1. A trouble begins once it was seen for a while, and ends once it was gone
 Rule 2. Time is counted in rounds. So none passes while a laptop sleeps, or when a clock is set.
 Rule 3. A change that is due takes along those that are a third of the way there, and waits a
         little for younger ones. So one cause makes one mail.
+Rule 4. A round counts for little while a trouble is planned. So adding or upgrading a server sends
+        no mail, unless that gets stuck.
 """
 
 from collections.abc import Callable, Collection, Mapping, Sequence
@@ -24,6 +26,7 @@ _ROUNDS_TO_BEGIN = {
     Kind.NO_BACKUP: 91,  # an operator may still be setting them up
 }
 """The kinds that must last longer than ROUNDS."""
+_PLANNED_ROUND = 1 / 30
 
 # Rule 3, in terms of a change's progress: the share of its rounds that have passed.
 _TAKEN_ALONG = 1 / 3
@@ -36,7 +39,7 @@ class Sighting(NamedTuple):
 
     trouble: Trouble
     since: datetime
-    rounds: int
+    rounds: float
 
     @property
     def progress(self) -> float:
@@ -75,7 +78,8 @@ class Sightings:
         seen = dict(self.seen)
         for trouble in troubles:
             earlier = seen.get(trouble.key, Sighting(trouble, now, 0))
-            seen[trouble.key] = Sighting(trouble, earlier.since, earlier.rounds + 1)
+            weight = _PLANNED_ROUND if trouble.is_planned else 1
+            seen[trouble.key] = Sighting(trouble, earlier.since, earlier.rounds + weight)
 
         present = {trouble.key for trouble in troubles}
         gone: dict[Key, int] = {}

@@ -5,10 +5,12 @@ A trouble is one thing that is wrong with the installation. This module is pure.
 Rule 1. The thresholds are those of `quorate doctor` and deploy/prometheus.
 Rule 2. A trouble that cannot be seen has not ended: a dead node's disk may still be full.
 Rule 3. A disk must get well above its threshold before its trouble ends.
+Rule 4. A desk that is cut off sees what it would see if the other nodes were dead. The voting site
+        may tell the two apart at once, and the nodes do once they answer again.
 """
 
-from collections.abc import Collection, Iterator, Sequence
-from dataclasses import dataclass
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
 from datetime import UTC, datetime, timedelta
 from enum import StrEnum, auto
 from typing import NamedTuple
@@ -17,6 +19,7 @@ from quorate_office.checks.backup_status import BackupStatus
 from quorate_office.checks.certificates import Validity
 from quorate_office.checks.clocks import ClockAhead, clock_waits
 from quorate_office.checks.disk_space import is_full, is_low
+from quorate_office.checks.dns_records import Record
 from quorate_proto.v1.cluster_pb2 import DiskSpace, NodeStatus
 
 CERTIFICATE_WARNING = timedelta(days=30)
@@ -32,6 +35,7 @@ class Kind(StrEnum):
     """The kinds of trouble, the most urgent first. The values are stored."""
 
     NO_VOTING = auto()
+    CUT_OFF = auto()
     DESK_DISK = auto()
     NODE_DISK = auto()
     CLOCK_LEAP = auto()
@@ -50,7 +54,9 @@ class Kind(StrEnum):
     SITE_CERTIFICATE = auto()
 
 
-OF_ONE_DESK = frozenset({Kind.DESK_DISK, Kind.DESK_CERTIFICATE, Kind.MAIL, Kind.SITE_DOWN})
+OF_ONE_DESK = frozenset(
+    {Kind.CUT_OFF, Kind.DESK_DISK, Kind.DESK_CERTIFICATE, Kind.MAIL, Kind.SITE_DOWN}
+)
 """The kinds that depend on a desk's own machine or network. Other desks may not see them."""
 _OF_ONE_NODE = frozenset({Kind.NODE_DISK, Kind.NODE_NOT_READY, Kind.NODE_CERTIFICATE})
 _OF_BACKUPS = frozenset({Kind.BACKUP_DISK, Kind.BACKUPS, Kind.NO_BACKUP, Kind.OFF_SITE})
@@ -78,6 +84,8 @@ class Trouble:
         free_bytes: the space that is left on a disk.
         reason: another program's explanation, without secrets.
         has_full_disk: a node that is down had a full disk when it last answered.
+        is_planned: the node is being added, restarted or upgraded.
+        dead_records: the DNS records that lead browsers to a dead server.
     """
 
     key: Key
@@ -86,6 +94,8 @@ class Trouble:
     free_bytes: int = 0
     reason: str = ""
     has_full_disk: bool = False
+    is_planned: bool = False
+    dead_records: Sequence[Record] = ()
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -103,6 +113,9 @@ class Facts:
         site: the voting site's HTTPS certificate.
         site_problem: why the voting site does not answer.
         mail_problem: why the last attempt to send mail has failed.
+        site_takes_ballots: the voting site says so, although the desk sees no majority (rule 4).
+        planned_node: the node that an operator's command has stopped on purpose.
+        dead_records: for each node that is down, the DNS records that still lead to its server.
     """
 
     now: datetime
@@ -115,6 +128,11 @@ class Facts:
     site: Validity | None = None
     site_problem: str = ""
     mail_problem: str = ""
+    site_takes_ballots: bool = False
+    planned_node: str = ""
+    dead_records: Mapping[str, Sequence[Record]] = field(
+        default_factory=dict[str, Sequence[Record]]
+    )
 
     @property
     def has_majority(self) -> bool:
@@ -147,10 +165,25 @@ def is_visible(key: Key, facts: Facts) -> bool:
         return facts.site is not None
     if key.kind in {*_OF_BACKUPS, Kind.SITE_DOWN, Kind.CLOCK_AHEAD}:
         return facts.has_majority
+    if key.kind is Kind.NODE_DOWN and facts.site_takes_ballots:
+        return facts.has_majority
     if key.kind in _OF_ONE_NODE and facts.nodes is not None:
         return all(node.reachable for node in facts.nodes if node.name == key.subject)
     needs_no_node = key.kind in {*OF_ONE_DESK, Kind.CA_CERTIFICATE}
     return needs_no_node or facts.nodes is not None
+
+
+def is_disproved(key: Key, since: datetime, facts: Facts) -> bool:
+    """Return whether the nodes have worked all the time that a desk missed them (rule 4)."""
+    voting = [node for node in facts.nodes or () if not node.learner]
+    steady = [
+        node.name
+        for node in voting
+        if node.HasField("ready_for") and facts.now - node.ready_for.ToTimedelta() < since
+    ]
+    if key.kind is Kind.NO_VOTING:
+        return 2 * len(steady) > len(voting)
+    return key.kind is Kind.NODE_DOWN and key.subject in steady
 
 
 def _node_troubles(facts: Facts) -> Iterator[Trouble]:
@@ -158,16 +191,26 @@ def _node_troubles(facts: Facts) -> Iterator[Trouble]:
     has_expired = facts.desk_end is not None and facts.desk_end <= facts.now
     is_locked_out = has_expired and facts.nodes is None
     if not facts.has_majority and not is_locked_out:
+        if facts.site_takes_ballots:
+            yield Trouble(Key(Kind.CUT_OFF))
+            return  # this desk cannot tell which nodes are down
         yield Trouble(Key(Kind.NO_VOTING))
     for node in facts.nodes or ():
+        # A learner has no vote, so nothing depends on it while its server is being set up.
+        is_planned = node.learner or node.name == facts.planned_node
         if not node.reachable:
-            # `is_low` is false for a node that has never reported its disk.
-            has_full_disk = is_full(node.disk) and is_low(node.disk)
-            key = Key(Kind.NODE_DOWN, node.name)
-            yield Trouble(key, is_urgent=not facts.has_majority, has_full_disk=has_full_disk)
+            dead_records = () if is_planned else facts.dead_records.get(node.name, ())
+            yield Trouble(
+                Key(Kind.NODE_DOWN, node.name),
+                is_urgent=not facts.has_majority or bool(dead_records),
+                # `is_low` is false for a node that has never reported its disk.
+                has_full_disk=is_full(node.disk) and is_low(node.disk),
+                is_planned=is_planned,
+                dead_records=dead_records,
+            )
         elif facts.has_majority and not node.ready and not node.learner:
             key = Key(Kind.NODE_NOT_READY, node.name)
-            yield Trouble(key, is_urgent=False, reason=node.not_ready_reason)
+            yield Trouble(key, is_urgent=False, reason=node.not_ready_reason, is_planned=is_planned)
 
 
 def _clock_troubles(facts: Facts) -> Iterator[Trouble]:

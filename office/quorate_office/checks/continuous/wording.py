@@ -14,6 +14,7 @@ from babel.numbers import format_decimal
 from quorate_office.checks.continuous.commands import NODE, Commands
 from quorate_office.checks.continuous.history import Entry, Stage
 from quorate_office.checks.continuous.troubles import Key, Kind, Trouble
+from quorate_office.checks.dns_records import Record
 from quorate_office.i18n import format_time, translations
 from quorate_office.mail.message import Mail, one_line
 from quorate_office.organisation.settings import Organisation
@@ -42,6 +43,12 @@ _NO_VOTING = _Words(
         "Too few of the servers answer this desk. Unless only this desk is cut off, nobody can "
         "vote. Ballots that were accepted are safe."
     ),
+    _TELL,
+)
+_CUT_OFF = _Words(
+    _("This desk is cut off from the servers"),
+    _("The desk was cut off for a while"),
+    _("The voting site still takes ballots. Officers cannot work at this desk."),
     _TELL,
 )
 _CLOCK_LEAP = _Words(
@@ -140,8 +147,16 @@ _SITE_CERTIFICATE = _Words(
 )
 _LAST_BACKUP = _("The last backup is from %(when)s.")
 _FULL_DISK = _("Server %(name)s does not answer. Its disk was full when it last did.")
+_PLANNED = _("Server %(name)s does not answer. It is being set up or restarted.")
+_DELETE_RECORD = _(
+    "Browsers may wait for that server for minutes. Delete this DNS record now, and put it back "
+    "when the server works again:"
+)
+_ADD_RECORD = _("Put this DNS record back now:")
+_ONLY_CUT_OFF = _("The desk could not reach the servers, but they worked. Voting did not stop.")
 _KINDS: Mapping[Kind, tuple[_Words, str]] = {
     Kind.NO_VOTING: (_NO_VOTING, ""),
+    Kind.CUT_OFF: (_CUT_OFF, ""),
     Kind.DESK_DISK: (_DISK, _("The desk's computer, %(name)s, has %(free)s MB free.")),
     Kind.NODE_DISK: (_DISK, _("Server %(name)s has %(free)s MB free.")),
     Kind.CLOCK_LEAP: (_CLOCK_LEAP, ""),
@@ -206,6 +221,8 @@ def _notice(
     reasons = [trouble.reason for trouble in related if trouble.reason]
     advice: list[tuple[str, str]] = []
     for trouble in related:
+        advice += [(gettext(_DELETE_RECORD), str(record)) for record in trouble.dead_records]
+    for trouble in related:
         for purpose, command in commands.get(trouble.key.kind, ()):
             advice.append((gettext(purpose), command.replace(NODE, trouble.key.subject)))
     return Notice(
@@ -220,20 +237,25 @@ def _notice(
     )
 
 
-def compose_alert(
+def compose_alert(  # noqa: PLR0913 - all that an alert is made of
     organisation: Organisation,
     begun: Sequence[Trouble],
     ended: Mapping[Key, Entry],
     others: Sequence[Key],
     commands: Commands | None = None,
+    *,
+    lacking_records: Sequence[Record] = (),
 ) -> Mail:
-    """Return the mail about troubles that are new, repeated or over. `others` are unsolved."""
+    """Return the mail about troubles that are new, repeated or over.
+
+    `others` are unsolved. `lacking_records` are the DNS records of servers that are back.
+    """
     organisation = organisation.for_officers
     gettext = translations(organisation.language).gettext
     # A section is a list of lines, of which the first is its title.
     begun_notices = notices(begun, organisation.language, organisation.zone, commands)
     sections = [_notice_section(organisation, notice) for notice in begun_notices]
-    sections += _ending_sections(organisation, ended)
+    sections += _ending_sections(organisation, ended, lacking_records)
 
     subject = "; ".join(lines[0] for lines in sections)
     paragraphs = ["\n".join(map(one_line, lines)) for lines in sections]
@@ -261,7 +283,9 @@ def _notice_section(organisation: Organisation, notice: Notice) -> list[str]:
     return [notice.title, *notice.facts, *reasons, notice.meaning, notice.cure, *commands]
 
 
-def _ending_sections(organisation: Organisation, ended: Mapping[Key, Entry]) -> Iterator[list[str]]:
+def _ending_sections(
+    organisation: Organisation, ended: Mapping[Key, Entry], lacking_records: Sequence[Record]
+) -> Iterator[list[str]]:
     """Yield a section for each group of related troubles that are over."""
     gettext = translations(organisation.language).gettext
     for words, related in groupby(sorted(ended, key=Key.rank), _words_for):
@@ -273,7 +297,11 @@ def _ending_sections(organisation: Organisation, ended: Mapping[Key, Entry]) -> 
         names = dict.fromkeys(key.subject for key in keys if key.kind in _NAMED)
         if names:
             lines.append(gettext(_("It concerned: %(names)s")) % {"names": ", ".join(names)})
-        if any(entry.stage == Stage.BEGUN for entry in entries):
+        if words is _NODE:
+            lines += [f"{gettext(_ADD_RECORD)} {record}" for record in lacking_records]
+        if words is _CUT_OFF:
+            lines.append(gettext(_ONLY_CUT_OFF))
+        elif any(entry.stage == Stage.BEGUN for entry in entries):
             missed = _("No e-mail could be sent to tell you at the time: “%(title)s”.")
             lines.append(gettext(missed) % {"title": gettext(words.title)})
             unmailed_reasons = [entry.reason for entry in entries if not entry.mailed]
@@ -301,6 +329,8 @@ def _describe(trouble: Trouble, language: str, zone: tzinfo | None) -> str:
     _words, text = _KINDS[trouble.key.kind]
     if trouble.has_full_disk:
         text = _FULL_DISK
+    elif trouble.is_planned and trouble.key.kind is Kind.NODE_DOWN:
+        text = _PLANNED
     if not text or (trouble.time is None and "%(when)s" in text):
         return ""
     return translations(language).gettext(text) % {

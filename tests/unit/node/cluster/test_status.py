@@ -94,6 +94,25 @@ async def test_a_node_that_finds_no_leader_is_not_starting_for_ever(
     assert (await own_of(QuietReplica(EngineStatus(leader="n2"))).report()).starting
 
 
+async def test_time_of_readiness_begins_again_only_after_a_long_break(
+    own_of: MakeOwn, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    replica = QuietReplica(SERVING)
+    own = own_of(replica)
+
+    async def ready_for(at_s: float, status: EngineStatus) -> int | None:
+        monkeypatch.setattr("quorate_node.cluster.status.monotonic", lambda: at_s)
+        replica.status = status
+        report = await own.report()
+        return report.ready_for.seconds if report.HasField("ready_for") else None
+
+    assert await ready_for(100, SERVING) == 0
+    assert await ready_for(101, EngineStatus()) is None
+    assert await ready_for(103, SERVING) == 3
+    assert await ready_for(104, EngineStatus()) is None
+    assert await ready_for(160, SERVING) == 0
+
+
 async def test_a_node_that_leads_and_votes_is_ready(own_of: MakeOwn) -> None:
     assert own_of(QuietReplica(SERVING)).not_ready_reason() == ""
 

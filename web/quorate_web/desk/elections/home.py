@@ -42,8 +42,9 @@ MAX_DETAILED = 12
 """Elections that are shown with their next step. Each costs a few calls; the rest are listed."""
 SECOND_CHANCE_S = 2.0
 """How long to wait for the elections when no majority seems to be there."""
-_MAJORITY_TROUBLES = {Kind.NO_VOTING, Kind.NODE_DOWN}
-_DISABLING = {Kind.NO_VOTING, Kind.DESK_DISK, Kind.DESK_CERTIFICATE, Kind.CA_CERTIFICATE}
+_NO_MAJORITY = {Kind.NO_VOTING, Kind.CUT_OFF}
+_MAJORITY_TROUBLES = {*_NO_MAJORITY, Kind.NODE_DOWN}
+_DISABLING = {*_NO_MAJORITY, Kind.DESK_DISK, Kind.DESK_CERTIFICATE, Kind.CA_CERTIFICATE}
 """The troubles that explain why the elections cannot be shown."""
 _RUNNING = {ElectionState.OPEN, ElectionState.ANNOUNCED}
 
@@ -92,7 +93,7 @@ class TroublesPage(Page):
 async def home(ctx: DeskContext) -> Response:
     """Show troubles, drafts and elections. If the cluster fails, show the troubles alone."""
     troubles = await current_troubles(ctx)
-    seems_stopped = any(trouble.key.kind is Kind.NO_VOTING for trouble in troubles)
+    seems_stopped = any(trouble.key.kind in _NO_MAJORITY for trouble in troubles)
     if not ctx.is_unreachable:
         try:
             async with asyncio.timeout(SECOND_CHANCE_S if seems_stopped else None):
