@@ -1,15 +1,17 @@
 """How long a voter waits after the machine that served their page has begun to drop all packets.
 
-    sudo PYTHONPATH=tests .venv/bin/python -P benchmarks/dead_machine.py [--rounds 3]
+    sudo PYTHONPATH=tests .venv/bin/python -P benchmarks/dead_machine.py [--rounds 3] [CASE...]
 
 The playbook installs one server on a machine made of namespaces. A secret ballot is announced, and
 the server grows to three. A DNS server gives all three addresses for the shared name, always with
-the dying machine's first. Each trial has a new Chromium or Firefox, which is connected to it.
+the dying machine's first. Each trial has a new Chromium or Firefox, which gets its page from
+that machine. The member reads the page for some seconds before the machine dies.
 """
 
 import argparse
 import json
 import secrets
+import shlex
 import shutil
 import subprocess
 import sys
@@ -17,7 +19,6 @@ import tempfile
 import time
 from collections.abc import Generator
 from contextlib import contextmanager, suppress
-from functools import partial
 from pathlib import Path
 from urllib.parse import urlencode
 
@@ -31,16 +32,31 @@ from quorate_record.formats.definition import format_fingerprint
 from quorate_record.meetings import MeetingTerms, VoteDraft
 from support.browsers import firefox
 from support.hosts import machines
-from support.hosts.servers import SITE, Servers, why_not
+from support.hosts.servers import DESK, SITE, Servers, why_not
 from support.nodes.cluster import eventually
 from support.pages.meeting import ROOF
 from support.sealed.on_nodes import enroll, hold
 from support.services import public_ca
 
 BROWSERS = ("chromium", "firefox-esr")
-VOTERS, LIMIT_S, DAY_S = 40, 60, 86400
-EARLY = "Secret ballot, announced on one server"
-LOADS = ("Reload", "First load", "First load at another server's own name")
+VOTERS = 60
+LIMIT_S = 60
+DAY_S = 86400
+READING_S = 8
+"""Within about 5 seconds, Firefox would still remember its first connection."""
+CASES = {
+    "ordinary": "Ordinary ballot",
+    "secret": "Secret ballot",
+    "early": "Secret ballot, announced on one server",
+    "meeting": "Meeting, ordinary vote",
+    "meeting-secret": "Meeting, secret vote",
+    "meeting-reload": "Meeting, reload and vote",
+    "reload": "Reload",
+    "portal": "The portal's form",
+    "first": "First load",
+    "own-name": "First load at another server's own name",
+}
+FIRST_LOADS = ("first", "own-name")
 STATE = Path("dead-machine.json")
 _INSTALL = "ansible-playbook -i hosts.json deploy/ansible/install.yml"
 _STAGE = "PYTHONPATH=tests python -P benchmarks/dead_machine.py --stage"
@@ -57,18 +73,31 @@ _VOTE = """async () => {
   next?.click();
   return false;
 }"""
+_SEND_FORM = """async () => {
+  document.querySelector("#email").value = "ada@example.org";
+  setTimeout(() => document.querySelector("form button").click());
+  window.isSent = true;
+  return true;
+}"""
+# Without a mail account, the portal answers with its form and the reason.
+_IS_ANSWERED = """async () => !window.isSent
+  && (location.pathname === "/portal/sent" || !!document.querySelector("#email"))
+"""
 
 
 def main() -> None:
     """Print a table in Markdown."""
     parser = argparse.ArgumentParser(description="How long a voter waits for a dead machine.")
-    parser.add_argument("--rounds", type=int, default=3, choices=range(1, VOTERS // 2))
+    parser.add_argument("--rounds", type=int, default=3, choices=range(1, 11))
+    parser.add_argument("cases", nargs="*", metavar="CASE", help=f"some of: {', '.join(CASES)}")
     parser.add_argument("--stage", help=argparse.SUPPRESS)  # runs inside the machines' network
     args = parser.parse_args()
+    if unknown := set(args.cases) - set(CASES):
+        parser.error(f"unknown case: {min(unknown)}")
     if args.stage == "announce":
         announce_early()
     elif args.stage == "measure":
-        measure(args.rounds)
+        measure(args.cases or list(CASES), args.rounds)
     elif reason := why_not(*BROWSERS, "certutil"):
         sys.exit(reason)
     else:
@@ -77,7 +106,7 @@ def main() -> None:
             install(servers)
             grow(servers)
             start_dns(servers)
-            print(servers.type(f"{_STAGE} measure --rounds {args.rounds}"))
+            print(servers.type(f"{_STAGE} measure --rounds {args.rounds} {shlex.join(args.cases)}"))
 
 
 def install(servers: Servers) -> None:
@@ -106,6 +135,8 @@ def list_hosts(servers: Servers, *nodes: str) -> None:
     settings = {
         "ansible_user": "root",
         "quorate_domain": SITE,
+        "quorate_desk_domain": DESK,
+        "quorate_desk_nodes": nodes[:2],
         "quorate_server_names": len(nodes) > 1,
         "quorate_acme_directory": public_ca.DIRECTORY,
         "quorate_acme_root": public_ca.ROOTS,
@@ -182,25 +213,30 @@ def announce_early() -> None:
         STATE.write_text(json.dumps([letters, secret_ballot(client)]))
 
 
-def measure(rounds: int) -> None:
-    """Print the seconds of every trial. Loads are tried once."""
+def measure(cases: list[str], rounds: int) -> None:
+    """Print the seconds of every trial."""
     letters, early = json.loads(STATE.read_text())
     with Client(Path("cluster")) as client:
         links = {
-            "Ordinary ballot": ordinary_ballot(client),
-            "Secret ballot": secret_ballot(client),
-            EARLY: early,
-            "Meeting, ordinary vote": meeting_vote(client, is_secret=False),
-            "Meeting, secret vote": meeting_vote(client, is_secret=True),
-        } | dict.fromkeys(LOADS, "/about#")
+            "ordinary": ordinary_ballot(client),
+            "secret": secret_ballot(client),
+            "early": early,
+            "meeting": meeting_vote(client, is_secret=False),
+            "meeting-secret": meeting_vote(client, is_secret=True),
+            "meeting-reload": meeting_vote(client, is_secret=False),
+            "portal": "/portal/#",
+        }
     for number in (1, 2, 3):
         point(f"n{number}.{SITE}", number)
     print("| |", *(f"{run(each, '--version').strip()} |" for each in BROWSERS), "\n|---|---|---|")
-    for case, link in links.items():
-        urls = (f"https://{SITE}{link}{letter}" for letter in letters)
-        times = range(1 if case in LOADS else rounds)
-        cells = [", ".join(trial(each, case, next(urls)) for _ in times) for each in BROWSERS]
-        print(f"| {case} | {' | '.join(cells)} |", flush=True)
+    for case in cases:
+        link = links.get(case, "/about#")
+        urls = {number: f"https://{SITE}{link}{letter}" for number, letter in enumerate(letters, 1)}
+        cells = []
+        for browser in BROWSERS:
+            seconds = [trial(browser, case, urls) for _ in range(rounds)]
+            cells.append(", ".join(seconds))
+        print(f"| {CASES[case]} | {' | '.join(cells)} |", flush=True)
 
 
 @contextmanager
@@ -245,35 +281,67 @@ def leader() -> int:
     return leaders[0] if leaders and all(each.get("ready") for each in nodes) else 0
 
 
-def trial(browser: str, case: str, url: str) -> str:
+def trial(browser: str, case: str, urls: dict[int, str]) -> str:
     """Return the seconds from the death to the receipt or the page.
 
-    The leader's machine dies, unless the ballot needs its signature.
+    The leader's machine dies, unless the ballot needs its signature. The trial takes its member out
+    of `urls`, which has their links by number.
     """
-    dying = max(eventually(leader, "all nodes are ready", 120), 2 if case == EARLY else 1)
+    dying = max(eventually(leader, "all nodes are ready", 120), 2 if case == "early" else 1)
     living = sorted({1, 2, 3} - {dying})
     point(SITE, dying, *living)
+    # This member's meeting page moves to the dying machine's own name.
+    url = urls.pop(next(number for number in urls if number % 3 == dying - 1))
+    if case == "own-name":
+        url = url.replace(SITE, f"n{living[0]}.{SITE}")
     with new_tab(browser) as tab:
-        if case not in LOADS[1:]:
-            tab.goto(url)
-            if case not in LOADS:
-                repeat(tab, _IS_OPEN)
-            peers = run("ss", "-Htn", "state", "established", "dport", "=", ":443")
-            if f"10.0.0.{dying}:443" not in peers:
-                sys.exit(f"the browser is not connected to n{dying}:\n{peers}")
-        own = url.replace(SITE, f"n{living[0]}.{SITE}")
-        loads = (tab.reload, partial(tab.goto, url), partial(tab.goto, own))
-        act = loads[LOADS.index(case)] if case in LOADS else partial(repeat, tab, _VOTE)
+        if case not in FIRST_LOADS:
+            read_page(tab, case, url, dying)
         run("ip", "link", "set", f"port{dying}", "nomaster")
         began = time.monotonic()
         try:
-            act()
+            get_on(tab, case, url)
             return f"{time.monotonic() - began:.1f}"
         except (AssertionError, Error, TimeoutError) as error:
             print(f"{case}, {browser}: {error!r}", file=sys.stderr)
             return f"nothing after {time.monotonic() - began:.0f}"
         finally:
             run("ip", "link", "set", f"port{dying}", "master", "bridge")
+
+
+def read_page(tab: Page | firefox.Firefox, case: str, url: str, dying: int) -> None:
+    """Load a page from the machine that will die, and wait while the member reads."""
+    tab.goto(url)
+    require_connection(dying)
+    if case not in {"reload", "portal"}:
+        repeat(tab, _IS_OPEN)
+    time.sleep(READING_S)
+    if case.startswith("meeting"):
+        require_connection(dying)
+
+
+def require_connection(machine: int) -> None:
+    """Exit unless the browser is connected to a machine."""
+    peers = run("ss", "-Htn", "state", "established", "dport", "=", ":443")
+    if f"10.0.0.{machine}:443" not in peers:
+        sys.exit(f"the browser is not connected to n{machine}:\n{peers}")
+
+
+def get_on(tab: Page | firefox.Firefox, case: str, url: str) -> None:
+    """Do what the member does after the death, until they have the page or the receipt."""
+    if case in FIRST_LOADS:
+        tab.goto(url)
+    elif case == "reload":
+        tab.reload()
+    elif case == "portal":
+        tab.evaluate(_SEND_FORM, None)
+        repeat(tab, _IS_ANSWERED)
+    elif case == "meeting-reload":
+        tab.reload()
+        repeat(tab, _IS_OPEN)
+        repeat(tab, _VOTE)
+    else:
+        repeat(tab, _VOTE)
 
 
 if __name__ == "__main__":

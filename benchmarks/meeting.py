@@ -40,9 +40,10 @@ from quorate_office.meetings import votes
 from quorate_operations.cluster_folder import DESK_LINK
 from quorate_operations.demo.checker import NodeAnswer, VoterOutcomes
 from quorate_operations.demo.common import Demo, Ledger, find_leader, free_ports
-from quorate_operations.demo.hall import MEETING, Certificate, Hall, open_hall
+from quorate_operations.demo.hall import ARRIVALS_AT_ONCE, MEETING, Certificate, Hall, open_hall
 from quorate_operations.demo.http_client import Server
 from quorate_operations.demo.meeting import meeting_problems
+from quorate_operations.demo.phone import Phone
 from quorate_operations.processes.process_table import Desk, running_nodes
 from quorate_operations.processes.spawn import ChildProcess, start_process
 from quorate_operations.processes.tasks import running
@@ -118,6 +119,23 @@ async def log_in_chair(cluster: Path) -> Chair:
     return chair
 
 
+async def move_to_own_names(hall: Hall) -> None:
+    """Move each phone to its connection without credentials, as the meeting's page does."""
+    slots = asyncio.Semaphore(ARRIVALS_AT_ONCE)
+
+    async def move(phone: Phone) -> None:
+        async with slots:
+            await phone.anonymous[0].request("/ready")
+            shared_name = phone.servers[0]
+            phone.servers = [phone.anonymous[0]]
+            phone.anonymous[0].opened += shared_name.opened
+            moved_at = time.monotonic()
+            shared_name.close()
+            await phone.until(lambda view: view.since > moved_at)
+
+    await asyncio.gather(*map(move, hall.phones))
+
+
 class Benchmark(Demo):
     """One meeting with so many `phones`, which reach it in one of the WAYS."""
 
@@ -143,6 +161,8 @@ class Benchmark(Demo):
             self.figures["nodes_idle_cpu_without_phones"] = await self._idle_cpu()
             before, began = self._counters(hall), time.monotonic()
             await hall.let_in(self._options.connections, within_s=CHECK_IN_TIMEOUT_S)
+            if self._options.short_idle:
+                await move_to_own_names(hall)
             self.figures["check_in_s"] = time.monotonic() - began
             self.figures["check_in"] = self._since(hall, before)
             self._display.show(f"checked in after {self.figures['check_in_s']:.1f} s")
@@ -166,7 +186,7 @@ class Benchmark(Demo):
         url, tls = f"https://localhost:{port}", http2_context(files.certificate)
         await hall.start_web_servers(proxy=url)
         upstreams = [urlsplit(each).port for each in hall.web_servers]
-        command = caddy_command(self._folder, port, upstreams)
+        command = caddy_command(self._folder, port, upstreams, short_idle=self._options.short_idle)
         self._caddy = await start_process(command, self._folder / LOGS / "caddy.log")
         stack.push_async_callback(self._caddy.stop, grace_s=0)
         await hall.use_site(lambda: [Http2Server(url, tls)])
@@ -192,7 +212,8 @@ class Benchmark(Demo):
     def _counters(self, hall: Hall) -> tuple[dict[int, float], int, Counter[str]]:
         """Return each process's CPU time, and the phones' connections and failed requests."""
         used_s = {pid: cpu_s(pid) for pids in self._pids(hall).values() for pid in pids}
-        opened = sum(s.opened for phone in hall.phones for s in (*phone.servers, *phone.anonymous))
+        servers = {server for phone in hall.phones for server in (*phone.servers, *phone.anonymous)}
+        opened = sum(server.opened for server in servers)
         failures = Counter[str]()
         for phone in hall.phones:
             failures.update(phone.failures)
@@ -299,6 +320,7 @@ def parse_options() -> argparse.Namespace:
     add("--large", type=int, default=0, metavar="PHONES", help="compare with a larger meeting")
     add("--overload", action="store_true", help="offer the largest meeting 4 times its peak rate")
     add("--quick", action="store_true", help=f"no idle CPU, and the defaults {QUICK}")
+    add("--short-idle", action="store_true", help="with --over caddy: as on several servers")
     add("--json", action="store_true")
     if parser.parse_args().quick:
         parser.set_defaults(**QUICK)

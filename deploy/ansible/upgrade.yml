@@ -66,6 +66,8 @@
   become: true
   gather_facts: false
   any_errors_fatal: true
+  vars:
+    running_desks: "{{ machines | selectattr('desk') | map(attribute='node') | list }}"
   tasks:
     - name: Check whether the node runs with its current files
       ansible.builtin.script:
@@ -85,6 +87,11 @@
           ansible.builtin.command:
             argv: ["{{ quorate_command }}", deploy, wait, "{{ cluster }}", "--to-stop={{ inventory_hostname }}", "--timeout={{ quorate_wait_seconds }}"]
           changed_when: false
+
+        - name: Tell the desks that this is planned, so that they send no alert
+          delegate_to: "{{ item }}"
+          ansible.builtin.shell: umask 022; echo {{ inventory_hostname | quote }} >/run/quorate-planned
+          loop: "{{ running_desks }}"
 
         - name: Stop the services
           ansible.builtin.script:
@@ -108,6 +115,11 @@
           when: not machine.desk
       rescue:
         - ansible.builtin.import_role: {name: quorate, tasks_from: roll-back}
+      always:
+        - name: Let the desks watch this node again
+          delegate_to: "{{ item }}"
+          ansible.builtin.file: {path: /run/quorate-planned, state: absent}
+          loop: "{{ running_desks }}"
 
 # An old desk refuses a store that a new one has opened. So none starts until every old one has stopped.
 - name: Start the desks
@@ -130,6 +142,10 @@
   become: true
   gather_facts: false
   any_errors_fatal: true
+  vars:
+    adds_desk: >-
+      {{ quorate_desk_domain != ''
+         and machines | selectattr('node', 'in', quorate_desk_nodes) | rejectattr('desk') | list != [] }}
   tasks:
     - name: Delete the former programs
       ansible.builtin.file: {path: /var/cache/quorate-former.deb, state: absent}
@@ -140,11 +156,25 @@
         not ansible_check_mode and quorate_certificate_days | int == 0 and (cluster ~ '/ca.key') is exists
         and machines | selectattr('by_hand') | list + machines | selectattr('own_web_settings') | list == []
 
-    - name: End here if it asks for none
-      ansible.builtin.meta: end_play
+    # A new desk must run before Caddy learns of it, so `configure` does this then.
+    - name: Give Caddy this version's settings
       when: >-
-        ansible_check_mode or not quorate_desk_domain
-        or machines | selectattr('node', 'in', quorate_desk_nodes) | rejectattr('desk') | list == []
+        not (ansible_check_mode or adds_desk or machine.own_caddyfile)
+        and '/etc/caddy/quorate-sites.caddy' in machine.checksums
+      block:
+        - ansible.builtin.import_role: {name: quorate, tasks_from: caddy}
+        - ansible.builtin.import_role: {name: quorate, tasks_from: caddy-sites}
+        - name: Reload Caddy
+          throttle: 1
+          ansible.builtin.script:
+            cmd: roles/quorate/files/services.sh publish 0
+            executable: /bin/sh
+          register: reloaded
+          changed_when: reloaded.stdout != ""
+
+    - name: End here if it asks for no new desk
+      ansible.builtin.meta: end_play
+      when: ansible_check_mode or not adds_desk
 
     - ansible.builtin.import_role: {name: quorate, tasks_from: check}
     - ansible.builtin.import_role: {name: quorate, tasks_from: configure}

@@ -85,10 +85,10 @@ def test_a_login_moves_only_from_our_pages_and_not_after_a_log_out(
     assert resume(site.site_urls[0]) == 204
 
 
-def assert_same_bytes_reached_the_living(site: Council, window: Window) -> None:
+def assert_same_bytes_reached_the_living(site: Council, window: Window, dead: str) -> None:
     [(url, body)] = window.page.evaluate("unanswered")
     [sent] = (each for each in window.sent if "/cast" in each.url and each.method == "POST")
-    assert (sent.url, sent.post_data) == (url.replace(*site.site_urls[::2]), body)
+    assert (sent.url, sent.post_data) == (url.replace(dead, site.site_urls[2]), body)
     assert "cookie" not in sent.all_headers()
     assert window.page.url.startswith(site.site_urls[0])
 
@@ -102,7 +102,17 @@ def test_a_secret_ballot_stays_on_its_origin(site: Council, window: Window) -> N
     page.click("text=Check my ballot")
     page.click("button:has-text('Cast my ballot')")
     page.wait_for_selector("text=Your ballot is cast")
-    assert_same_bytes_reached_the_living(site, window)
+    assert_same_bytes_reached_the_living(site, window, site.site_urls[0])
+
+
+def open_meeting(site: Council, window: Window, name: str, code: str) -> None:
+    """Open a meeting's page, and wait until its stream has moved to n1, which is about to die."""
+    stream = f"{site.site_urls[1]}/meeting/events"
+    window.page.route(f"{site.site_urls[2]}/ready", lambda route: route.abort())
+    with window.page.expect_response(lambda response: response.url.startswith(stream)):
+        window.open(f"/?link=1&meeting={name}#code={code}")
+    window.page.unroute(f"{site.site_urls[2]}/ready")
+    window.page.wait_for_selector("#meeting[data-state]")
 
 
 @pytest.mark.parametrize("is_secret", [False, True])
@@ -117,10 +127,10 @@ def test_a_meetings_ballot_passes_over_the_dead_machines_own_name(
         site.office(lambda client: secret.open_secret_vote(client, tmp_path, meeting.name, vote))
     else:
         meeting.open()
-    page = window.open(f"/?link=1&meeting={meeting.name}#code={member.code}")
-    page.wait_for_selector("#meeting[data-state]")
+    open_meeting(site, window, meeting.name, member.code)
+    page = window.page
     page.get_by_label("Yes").check()
     page.evaluate(SILENCE, site.site_urls[:2])
     page.click("text=Cast my ballot")
     page.wait_for_selector("[data-outcome=COUNTED]")
-    assert_same_bytes_reached_the_living(site, window)
+    assert_same_bytes_reached_the_living(site, window, site.site_urls[1])

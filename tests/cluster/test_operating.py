@@ -202,9 +202,14 @@ def test_an_upgrade_restarts_one_server_at_a_time(servers: Servers, voters: Vote
     version, before = servers.raise_version(), servers.processes()
     build, upgrade = commands("Upgrade the servers").splitlines()
     assert build == "make deb"
+    servers["n3"].run(
+        "sed -i /quorate_short_idle/d /etc/caddy/Caddyfile"
+    )  # as earlier versions had it
     with voters.undisturbed():
         output = servers.type(upgrade)
+    servers["n3"].run("grep quorate_short_idle /etc/caddy/Caddyfile")
     for node in servers.hosts:
+        servers[node].run("test ! -e /run/quorate-planned")
         assert servers[node].output("dpkg-query -W -f '${Version}' quorate") == version
     after = servers.processes()
     assert {unit for node, unit in before if before[node, unit] == after[node, unit]} == {"caddy"}

@@ -1,5 +1,6 @@
 """The role's settings for Caddy and the web server, as this machine's Caddy reads them."""
 
+import json
 import re
 import shutil
 import subprocess
@@ -36,4 +37,9 @@ def test_a_server_queues_ballots_and_serves_no_other_servers_name(nodes, has_nam
         adapted = subprocess.check_output(["caddy", "adapt"], cwd=tmp_path / name, text=True)
         assert set(re.findall(r"\w\d\.vote\.test", adapted)) == set(own[at : at + 1])
         assert '"max_conns_per_host":128' in adapted
-        assert '"max_header_bytes":32768' in adapted
+        listeners = json.loads(adapted)["apps"]["http"]["servers"].values()
+        for listener in listeners:
+            is_shared = len(names) > 1 and listener["listen"] == [":443"]
+            assert listener.get("idle_timeout") == (2_000_000_000 if is_shared else None)
+            assert listener["max_header_bytes"] == 32768
+            assert listener["read_header_timeout"] == 10_000_000_000

@@ -25,7 +25,7 @@ class Firefox:
 
     def __init__(self, line: ClientConnection) -> None:
         self._line = line
-        self._ask("session.new", capabilities={})
+        self._ask("session.new", capabilities={"alwaysMatch": {"acceptInsecureCerts": True}})
         self._tab: str = self._ask("browsingContext.create", type="tab")["context"]
 
     def goto(self, address: str) -> None:

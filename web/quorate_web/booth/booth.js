@@ -8,6 +8,7 @@
  */
 
 import { siteWithTexts } from "./head_start.js"; // must be the first
+import { holdConnection } from "./api/hold.js";
 import { addServers, getSite, hasAnyFailed, watchFailures } from "./api/http.js";
 import { checkBrowser } from "./crypto/onion.js";
 import { errorBox, paragraph, title } from "./ui/components.js";
@@ -30,6 +31,7 @@ const site = await siteWithTexts;
 setLanguage(site.language);
 await loadCatalogues(currentLanguage(), site.texts);
 addServers(site.entrances);
+holdConnection();
 setHelp(site);
 watchFailures(() => document.getElementById("servers")?.removeAttribute("hidden"));
 if (/^#[0-9a-f]{6}$/i.test(site.colour))

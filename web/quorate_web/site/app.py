@@ -30,6 +30,7 @@ from quorate_web.site.views import (
     attachments,
     ballot,
     elections,
+    hold,
     login,
     meeting,
     portal,
@@ -75,6 +76,7 @@ _ROUTES = [  # tried in this order
     Route("/small-print", small_print_page),
     Route("/alive", site.alive),
     Route("/ready", site.ready),
+    Route(hold.PATH, hold.hold),
     Route("/looks/colours.css", site.colours),
     Route("/looks/logo", site.logo),
     Mount("/looks", StaticFilesApp()),
@@ -83,7 +85,7 @@ _ROUTES = [  # tried in this order
 ]
 _BALLOTS = frozenset({"/cast", "/meeting/cast", "/meeting/cast-all", "/sealed/cast"})
 """The paths that a busy server serves first."""
-_NEVER_QUEUED = ("/alive", "/ready", "/looks/", "/booth/", portal.PREFIX)
+_NEVER_QUEUED = ("/alive", "/ready", hold.PATH, "/looks/", "/booth/", portal.PREFIX)
 """They cost little, and a busy server must not look dead. The portal has slots of its own."""
 
 
@@ -119,6 +121,7 @@ def make_app(
     app.state.site = Site(settings, client, Renderer(settings))
     app.state.queue = queue
     app.state.portal_slots = asyncio.Semaphore(portal.SLOTS)
+    app.state.holds = hold.Holds()
     app.state.records = RecordCache(client)
     app.state.readiness = Readiness(client)
     return app

@@ -8,8 +8,9 @@ const ASLEEP_MS = 4000;
 /**
  * Follow a stream for as long as the page is open.
  *
- * `request()` returns the address and the options of the next try. `on` has a function for each
- * event's data, and `lost(status)`, with the HTTP status or 0.
+ * `request()` returns the address and the options of the next try. If that address changes, the
+ * stream moves there after its next event. `on` has a function for each event's data, and
+ * `lost(status)`, with the HTTP status or 0.
  */
 export async function follow(request, on) {
   let [controller, heardAt, failures] = [null, 0, 0];
@@ -21,6 +22,7 @@ export async function follow(request, on) {
   for (;;) {
     [controller, heardAt] = [new AbortController(), Date.now()];
     let status = 0;
+    let hasMoved = false;
     try {
       const [address, options] = request();
       const answer = await fetch(address, { ...options, signal: controller.signal });
@@ -31,12 +33,15 @@ export async function follow(request, on) {
           heardAt = Date.now();
           if (name === "beat") failures = 0;
           await on[name]?.(data);
+          hasMoved = request()[0] !== address;
+          if (hasMoved) break;
         }
       }
     } catch {
       // The server is dead, or the network has changed.
     }
     controller.abort();
+    if (hasMoved) continue;
     await on.lost(status);
     await backOff(failures++);
   }

@@ -8,10 +8,11 @@ import { recallLetter } from "/booth/voter/remembered_code.js";
 import { answersOf, awaitsInstructions, followInstructions, keepInstructions, mayCast } from "/looks/meeting-instructions.js";
 import { followOwnInstructions } from "/looks/meeting-own-instructions.js";
 import { follow } from "/looks/meeting-stream.js";
-import { canFetch, hasChangedHands, request, servers, Tries } from "/looks/servers.js";
+import { canFetch, findOwnName, hasChangedHands, ownNames, request, servers, Tries } from "/looks/servers.js";
 
 const GRACE_MS = 1500; // a failover that is quicker goes unnoticed
 const RECONNECT_MS = 1000;
+const MOVE_GAP_MS = 20_000; // servers that are full would otherwise pass a page back and forth
 const AT_ONCE = 4; // browsers open six connections to a server, and the stream has one
 const root = document.getElementById("meeting");
 const offline = document.getElementById("offline");
@@ -24,6 +25,7 @@ const member = { session: "", name: "", number: 0, code: "", readToken: "" };
 const fingerprint = keptFingerprint();
 let [server, shownStep, offlineTimer, secrets, imports] = [location.origin, null, 0, null, 0];
 let nextStream = rotation();
+let movedAt = 0;
 let greet;
 const greeted = new Promise((resolve) => (greet = resolve));
 
@@ -71,12 +73,26 @@ function rotation() {
   };
 }
 
+/**
+ * Leave the name that the servers share. The stream would keep the browser's connection to it open,
+ * and a reload would wait on that for minutes if its machine died.
+ */
+async function moveToOwnName() {
+  if (server !== location.origin || Date.now() - movedAt < MOVE_GAP_MS) return;
+  movedAt = Date.now();
+  const found = await findOwnName(member.number);
+  if (found && server === location.origin) server = found;
+}
+
+/** Return the server for the next page. A shared name has the login, and leads to one that lives. */
+const pageServer = () => (ownNames.length ? location.origin : server);
+
 /** Empty the page, and ask for a login. */
 function leave() {
   keepInstructions({});
   document.body.textContent = document.title = "";
   const page = new URLSearchParams({ meeting: texts.name });
-  location.replace(`${server}/?${page}${fingerprint && `#${new URLSearchParams({ m: fingerprint })}`}`);
+  location.replace(`${pageServer()}/?${page}${fingerprint && `#${new URLSearchParams({ m: fingerprint })}`}`);
 }
 
 // ------------------------------------------------------------------ events
@@ -85,8 +101,9 @@ async function hello({ session, voter, number, read_token = "", storage_key }) {
   Object.assign(member, { session, name: voter, number, readToken: read_token });
   const letter = await recallLetter(storage_key, voter, texts.name, true).catch(() => ({ code: "" }));
   member.code ||= letter.code;
-  member.fingerprint = letter.e; // of a sign-in
+  member.fingerprint ||= letter.e; // of a sign-in
   greet();
+  moveToOwnName();
 }
 
 function beat() {
@@ -95,7 +112,7 @@ function beat() {
 
 async function lost(httpStatus) {
   if (hasChangedHands() || [403, 409].includes(httpStatus)) return leave();
-  if (httpStatus === 404) return location.assign(`${server}/meeting?${query}`);
+  if (httpStatus === 404) return location.assign(`${pageServer()}/meeting?${query}`);
   offlineTimer ||= setTimeout(showOffline, GRACE_MS);
   server = await nextStream(server);
 }

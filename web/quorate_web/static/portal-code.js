@@ -1,5 +1,7 @@
-// A personal link has the code behind the #. It moves into the form, which only shows the member's page.
+// The one script of the portal's pages.
+import { holdConnection } from "/booth/api/hold.js";
 
+/** A personal link has the code behind the #. It moves into the form, which only shows the member's page. */
 function enter() {
   const [code, field] = [new URLSearchParams(location.hash.slice(1)).get("code"), document.getElementById("code")];
   if (!code || !(field instanceof HTMLInputElement)) return;
@@ -9,5 +11,6 @@ function enter() {
   field.value = "";
 }
 
+holdConnection();
 enter();
 addEventListener("hashchange", enter);

@@ -11,6 +11,9 @@ onEachPage(() => Object.assign(site, document.body.dataset)); // a receipt keeps
 /** All web servers, this one first. */
 export const servers = [...new Set([location.origin, ...site.entrances.split(" ").filter(Boolean)])];
 
+/** The servers' own names, if this page has the name that they share. */
+export const ownNames = servers.filter((server) => new URL(server).hostname.endsWith(`.${location.hostname}`));
+
 /** Whether this browser can make requests from scripts. If not, it uses the plain forms. */
 export const canFetch = typeof fetch === "function" && typeof AbortController === "function";
 
@@ -66,6 +69,22 @@ export async function findServer() {
     if (answer && !alive) alive = { server, isReady: false };
   }
   return alive;
+}
+
+/**
+ * Return one of `ownNames` that is ready, or null. A member's number spreads a hall over them.
+ *
+ * @param {number} memberNumber
+ */
+export async function findOwnName(memberNumber) {
+  const first = memberNumber % ownNames.length;
+  for (const server of [...ownNames.slice(first), ...ownNames.slice(0, first)]) {
+    const controller = new AbortController();
+    setTimeout(() => controller.abort(), SHORT_MS);
+    const answer = await fetch(`${server}/ready`, { cache: "no-store", signal: controller.signal }).catch(() => null);
+    if (answer?.ok) return server;
+  }
+  return null;
 }
 
 /** Prepare to go on at a server. If it has its own login, logging out there cannot end this one. */

@@ -23,6 +23,7 @@ from quorate_common.logs import once_a_minute
 from quorate_office.accounts.address import PORTAL_PATH
 from quorate_web.server.i18n import lazy
 from quorate_web.server.request import RequestContext
+from quorate_web.site.views import hold
 
 PREFIX = f"{PORTAL_PATH}/"
 SLOTS = 32
@@ -142,9 +143,11 @@ def _policy(request: Request) -> str:
     # A proxy may send another Host header than the browser's, so the site's addresses count too.
     hosts = (request.url.netloc, *request.app.state.site.settings.urls)
     scripts = " ".join(f"{host}{_SCRIPT}" for host in hosts)
+    holds = " ".join(f"{host}{hold.PATH}" for host in hosts)
     directives = (
         "default-src 'none'",
         f"script-src {scripts}",
+        f"connect-src {holds}",
         "style-src 'unsafe-inline'",
         "img-src 'self'",
         "form-action 'self'",

@@ -56,20 +56,7 @@
     validate: quorate-web --config %s --check
   when: lookup('template', 'web.toml.j2') | hash('sha1') not in machine.checksums
 
-- name: Copy Caddy's snippets
-  ansible.builtin.copy:
-    src: "{{ checkout }}/deploy/caddy/snippets"
-    dest: /etc/caddy/quorate-snippets
-    mode: "0644"
-  when: lookup('file', checkout ~ '/deploy/caddy/snippets', rstrip=false) | hash('sha1') not in machine.checksums
-
-- name: Configure Caddy to pass on challenges and requests
-  ansible.builtin.template:
-    src: Caddyfile.j2
-    dest: /etc/caddy/Caddyfile
-    mode: "0644"
-  when: lookup('template', 'Caddyfile.j2') | hash('sha1') not in machine.checksums
-
+- ansible.builtin.import_tasks: caddy.yml
 - ansible.builtin.import_tasks: start.yml
 - ansible.builtin.import_tasks: desk-files.yml
 
@@ -97,12 +84,7 @@
 - ansible.builtin.import_tasks: start-office.yml
 
 # Only now can every machine pass on a challenge. A CA allows few failed ones.
-- name: Configure Caddy's sites
-  ansible.builtin.template:
-    src: sites.caddy.j2
-    dest: /etc/caddy/quorate-sites.caddy
-    mode: "0644"
-  when: lookup('template', 'sites.caddy.j2') | hash('sha1') not in machine.checksums
+- ansible.builtin.import_tasks: caddy-sites.yml
 
 - name: Get the certificates and wait for HTTPS
   ansible.builtin.script:
