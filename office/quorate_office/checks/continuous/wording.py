@@ -221,8 +221,8 @@ def _notice(
     reasons = [trouble.reason for trouble in related if trouble.reason]
     advice: list[tuple[str, str]] = []
     for trouble in related:
-        advice += [(gettext(_DELETE_RECORD), str(record)) for record in trouble.dead_records]
-    for trouble in related:
+        if trouble.dead_records:
+            advice.append((gettext(_DELETE_RECORD), ", ".join(map(str, trouble.dead_records))))
         for purpose, command in commands.get(trouble.key.kind, ()):
             advice.append((gettext(purpose), command.replace(NODE, trouble.key.subject)))
     return Notice(
