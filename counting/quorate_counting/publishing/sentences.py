@@ -479,7 +479,8 @@ class CountWording:
 
     def round(self, number: int, each: Round, name: str = "") -> str:
         """Return a round's name and step. `name` overrides the name of the choice in it."""
-        return f"{self.round_name(number)}: {self.describe_step(each, name)}"
+        colon = self.gettext(":")
+        return f"{self.round_name(number)}{colon} {self.describe_step(each, name)}"
 
     def round_name(self, number: int) -> str:
         """Return "Round 2", or "Stage 2" where the rules call it that."""
