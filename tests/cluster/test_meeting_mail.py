@@ -21,8 +21,10 @@ from quorate_office.mail.queue import MailQueue, State
 from quorate_office.meetings.proxy_requests import Instruction, change_requests
 from quorate_office.roll.credentials import open_codes
 from quorate_office.roll.directory import Directory
+from quorate_office.roll.electorates.announced import Electorate
 from quorate_office.store.database import Store
 from support.nodes.cluster import LocalCluster
+from support.pages.scriptless_officer import officer_at_desk
 from support.services.mail_server import MailServer, text_of
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
@@ -224,7 +226,9 @@ def test_results_list_every_item_and_the_minutes_outlast_the_mail_records(manage
 def test_deleted_meeting_is_called_off(manager):
     manager.invite()
     assert "not a deleted meeting" in manager.run(f"mail cancellation {manager.name} --yes", 6)
+    manager.run(f"mail schedule {manager.name} --at 2040-03-13T00:00Z")
     manager.run(f"meeting delete {manager.name} --yes")
+    assert not Mailer(Path()).reminders(manager.name)
     assert "run quorate mail cancellation" in manager.warnings
     [untold] = find_untold_cancellations(manager.directory)
     assert (untold.by_mail, untold.by_letter) == (3, 1)
@@ -334,3 +338,49 @@ def test_scheduled_reminder_goes_out_only_before_the_meeting(manager):
     mailer.set_reminders(name, [datetime.now(UTC)])
     assert not mailer.due_reminders(manager.client)
     assert not mailer.reminders(name)
+
+
+@pytest.mark.extended
+def test_results_have_the_outcome_of_a_secret_vote(manager):
+    name = manager.name
+    manager.plan(motions=())
+    for line in (
+        f"key {name}",
+        f"add {name} 'Dismiss the manager?' --secret --one-vote-each",
+        f"begin {name}",
+        f"check-in {name} Ann Ben Cyn",
+        f"open {name}",
+    ):
+        manager.run(f"meeting {line}")
+    vote = manager.client.get_meeting(name).current.name
+    fingerprint = manager.client.get_sealed_election(vote).fingerprint
+    choices = {"Ann": "Yes", "Ben": "No", "Cyn": "No"}
+    electorate = Electorate.of(manager.client, open_codes(Path("letters.csv")), name)
+    for letter in electorate.letters(choices):
+        Path("code").write_text(letter.code)
+        options = f"--code-from code --fingerprint {fingerprint} --ballot {letter.name}.ballot"
+        manager.run(f"vote {vote} {choices[letter.name]} {options} --yes")
+    manager.run(f"meeting close {name} --yes")
+    manager.run(f"meeting end {name} --yes")
+    assert "Rejected: 1 yes, 2 no.\nSecret vote.\n" in manager.mail("results")["ann"]
+
+
+@pytest.mark.extended
+def test_desk_offers_letters_to_owners_who_were_invited_by_letter(manager):
+    manager.plan()
+    manager.letters("invitation", options="")
+    manager.plan(day=21)
+    with officer_at_desk(Path.cwd()) as desk:
+        page = f"/meeting?name={manager.name}"
+        assert "4 invited members have not been told" in desk.open(page)
+        desk.follow("Print 4 letters")
+        assert "4 letters are ready" in desk.press("Prepare the letters", {"organisation": "Elm"})
+        assert "Now: Wednesday, 21 March" in desk.follow("Open the letters")
+        assert "not been told" not in desk.open(page)
+
+        manager.run(f"meeting delete {manager.name} --yes")
+        assert "4 invited members have not been told" in desk.open("/meetings")
+        assert "is cancelled" in desk.follow("Tell the members by e-mail")
+        desk.open("/meetings")
+        assert "not been told" in desk.press("Do not tell them")
+        assert "not been told" not in desk.press("Do not tell them", {"sure": "yes"})

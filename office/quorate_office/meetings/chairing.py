@@ -5,6 +5,7 @@ from typing import NamedTuple
 
 from quorate_client import ActionOutcome, Client, LocalError, MeetingState, NotFound
 from quorate_office.mail import mailings
+from quorate_office.mail.queue import MailQueue
 from quorate_office.meetings import guards, participants, secret
 from quorate_office.meetings.codes import follow_members
 from quorate_office.meetings.door import end_stale_proxies
@@ -90,3 +91,6 @@ def delete_meeting(client: Client, folder: Path, name: str) -> None:
     if terms.has_electorate:
         delete_secrets(codes_in(folder), [terms.meeting_id])
     participants.forget_deleted(client, folder)
+    with MailQueue.open(folder, create=False) as queue:  # the next meeting may get this name
+        if any(scheduled == name for scheduled, _ in queue.reminders()):
+            queue.set_reminders(name, [])
