@@ -229,7 +229,7 @@ def _usable_addresses(name: str) -> list[str]:
 
 
 def _is_behind_nat(host: Host) -> bool:
-    """Return whether a server has an IPv4 address that is yet unknown here."""
+    """Return whether a server has no public IPv4 address that is known here."""
     return not host.outside_address and not host.machine.public_addresses(4)
 
 

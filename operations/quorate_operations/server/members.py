@@ -65,6 +65,8 @@ def add(servers: Installation, logins: Sequence[Login]) -> list[str]:
         raise UsageError(
             f"that would make {len(servers.hosts)} servers; this command makes {_SERVERS}"
         )
+    for name in new:  # behind NAT, the table of records has no address that tells them apart
+        servers.report(f"{servers.logins[name].host} becomes {name}")
     servers.learn_addresses(working=old)
     servers.wait_for_dns(servers.own_records())
     servers.wait_for_own_names(servers.hosts)
