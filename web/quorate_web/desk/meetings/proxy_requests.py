@@ -3,6 +3,7 @@
 import asyncio
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
+from zoneinfo import ZoneInfo
 
 from starlette.responses import Response
 from starlette.routing import Route
@@ -143,7 +144,8 @@ async def blank_form(ctx: DeskContext) -> Response:
     about, _ = await ctx.desk.run(lambda client: election_from_cluster(client, meeting_name(ctx)))
     sender = ctx.desk.organisation
     portal = await asyncio.to_thread(portal_for, ctx.desk)
-    mailing = Mailing(sender.name, sender.contact, (), ballot=about, portal=portal)
+    zone = ZoneInfo(ctx.zone)
+    mailing = Mailing(sender.name, sender.contact, (), zone, ballot=about, portal=portal)
     return document_response(blank_proxy_form(mailing, sender.language).encode())
 
 
