@@ -3,6 +3,7 @@
 The real meeting is only read. Sample members get no real mail; see `elections.practice`.
 """
 
+import re
 from dataclasses import replace
 from hashlib import sha256
 from pathlib import Path
@@ -19,6 +20,8 @@ from quorate_office.meetings.changes import change_meeting, create_meeting
 from quorate_office.meetings.weighting import can_store_rule
 from quorate_office.roll.credentials import CODES_FILE, codes_in, open_codes
 from quorate_record.meetings import ID_BYTES, MeetingTerms, VoteDraft
+
+_REHEARSAL_NAME = re.compile(r"rehearsal-[0-9a-f]{6}")
 
 
 def rehearse(
@@ -77,11 +80,14 @@ def _within_reach(quorum: Quorum | None) -> Quorum | None:
 
 
 def end_practice(client: Client, folder: Path) -> None:
-    """End every rehearsal, and then the practice. Raises LocalError and MeetingRefused."""
+    """End every rehearsal, and then the practice. Raises LocalError and MeetingRefused.
+
+    A meeting that an officer has made for the sample members stays, since its agenda may be real.
+    """
     for summary in client.list_meetings():
         if is_practice(summary.groups):
             Mailer(folder).forget(summary.name)
-            if summary.state != MeetingState.ENDED:
+            if _REHEARSAL_NAME.fullmatch(summary.name) and summary.state != MeetingState.ENDED:
                 _break_off(client, folder, client.get_meeting(summary.name))
     practice.end(client, folder)
 
