@@ -272,7 +272,8 @@ def describe_sealed(election: SealedElection, language: str = SOURCE_LANGUAGE) -
     final.
     """
     definition = election.definition
-    translate = translations(language).gettext
+    # The English sentences are also in the JSON and CSV exports, whose numbers programs read.
+    translate = untranslated if language == SOURCE_LANGUAGE else translations(language).gettext
     yield translate("Secret ballot {}").format(election.fingerprint)
     if definition.key_holder:
         yield translate("An election officer held the key to the ballots.")
@@ -316,9 +317,8 @@ def describe_irregularities(
     if outcome.withheld:
         definition = election.definition
         unit = definition.weight_unit if needs_weights(definition.questions) else ""
-        separator = "; " if unit else ", "
-        weights = separator.join(
-            format_weight(weight, unit, translate) for weight in outcome.withheld
-        )
+        weights = [format_weight(weight, unit, translate) for weight in outcome.withheld]
+        has_commas = any("," in weight for weight in weights)
+        separator = "; " if unit or has_commas else ", "
         few = translate("So few ballots had weight {} that they stay unopened, and don't count.")
-        yield few.format(weights)
+        yield few.format(separator.join(weights))
