@@ -123,6 +123,8 @@ def new_vote_name(meeting: Meeting, action_id: bytes, position: int) -> str:
 
 def amendment_name(meeting: Meeting, action_id: bytes, motion: str) -> str:
     """Return the name for an amendment to a motion. One `action_id` always gets the same name."""
+    if _is_follow_up(meeting, motion):  # a repeat has no whole number of its own
+        motion = _original_name(motion)
     stem = f"{motion}-{action_id.hex()[:6]}-amendment-"
     numbers = vote_numbers(meeting)
     existing = [other for other in numbers if other.startswith(stem)]

@@ -4,7 +4,12 @@ from dataclasses import replace
 from itertools import count
 
 from quorate_client import Meeting, MeetingState, MeetingVote, VoteState
-from quorate_office.agenda_numbers import amended_number, amendment_name, new_vote_name, vote_numbers
+from quorate_office.agenda_numbers import (
+    amended_number,
+    amendment_name,
+    new_vote_name,
+    vote_numbers,
+)
 
 _clock = count(1)
 
@@ -58,3 +63,9 @@ def test_amendment_has_the_number_of_its_motion_and_stands_before_it():
     assert in_order(meeting) == "1 2c 2a 2b 2 3"
     amended = [amended_number(meeting, vote.name) for vote in meeting.votes]
     assert amended == ["", "2a", "2", "2", "", ""]
+
+
+def test_amendment_to_a_repeat_changes_no_other_number():
+    meeting = held(invited("agm-1", "agm-2"), "agm-1-repeat", 2)
+    meeting = held(meeting, amendment_name(meeting, b"one", "agm-1-repeat"), 2)
+    assert in_order(meeting) == "1 1b 1a 2"
