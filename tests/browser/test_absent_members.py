@@ -169,6 +169,7 @@ def test_absent_owners_are_represented_as_they_instructed(chromium, house, pictu
     expect(ada.locator(".all-ballots")).to_be_hidden()
     ada.evaluate("release()")
     sees(ada, "Ida: No", "holder")
+    expect(ada.get_by_text("the result can reveal how you voted")).to_have_count(1)  # rare weights
     ada.locator(".all-ballots").get_by_label("Yes").check()
     ada.get_by_role("button", name="Cast for all").click()  # her own and Lea's
     sees(ada, "Ballots cast: 2 of 4. Still to cast: Hal, Ida")
