@@ -1,5 +1,5 @@
 # Prometheus settings for a cluster on one machine, as `quorate init` creates it. For several machines,
-# the targets are the `metrics` addresses in each node.toml. See docs/operations/monitoring.md.
+# the targets are the `metrics` addresses in each node.toml. See docs/operations/experts/metrics.md.
 global:
   scrape_interval: 15s
   evaluation_interval: 15s

@@ -18,7 +18,7 @@ from quorate_operations.provision import plan_cluster, provision
 from support.services.monitoring import DEPLOY, NEEDED, PROGRAMS, dashboard_expressions
 
 RULES = DEPLOY / "prometheus/quorate.rules.yml"
-GUIDE = Path(__file__).parents[2] / "docs/operations/monitoring.md"
+GUIDE = Path(__file__).parents[2] / "docs/operations/experts/metrics.md"
 ALERTS = Path(__file__).parents[2] / "docs/reference/monitoring.md"
 
 
