@@ -4,6 +4,7 @@ import re
 from dataclasses import replace
 from datetime import UTC, datetime
 from itertools import count
+from pathlib import Path
 
 import pytest
 
@@ -164,3 +165,19 @@ def test_french_has_a_no_break_space_before_high_punctuation():
         forms = message.string if message.pluralizable else [message.string]
         if message.id:
             assert not [form for form in forms if without_space.search(form)]
+
+
+@pytest.mark.parametrize(
+    "pattern",
+    [
+        "office/quorate_office/**/*.html",
+        "web/quorate_web/site/templates/*.html",
+        "web/quorate_web/desk/portal/templates/*.html",
+        "web/quorate_web/desk/meetings/templates/projector.html",
+    ],
+)
+def test_members_templates_translate_the_colon_after_a_label(pattern):
+    bare_colon = re.compile(r"[}%]\}(?:</\w+>)*:[\s<{]")
+    templates = list(Path(__file__).parents[3].glob(pattern))
+    assert templates
+    assert not [file.name for file in templates if bare_colon.search(file.read_text("utf-8"))]
