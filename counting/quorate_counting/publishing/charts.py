@@ -47,6 +47,7 @@ class Row:
         segments: the parts of its bar, end to end.
         threshold: where the line for the votes needed is; "" for none.
         choice: its number on the ballot; None for a row such as the exhausted votes.
+        round_index: the round from which its figure is, if any.
     """
 
     name: str
@@ -58,6 +59,7 @@ class Row:
     segments: Sequence[Segment] = ()
     threshold: str = ""
     choice: int | None = None
+    round_index: int | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -69,7 +71,7 @@ class Chart:
         key: what its figures mean.
         legend: a sample of each kind of segment, with its meaning.
         source: which figures of the result it shows: "counts", "heads", "wins", "grades",
-            "transfers", or "round" and an index. A voter's browser checks the chart against them.
+            "transfers" or "round". A voter's browser checks the chart against them.
         is_stacked: the segments of all rows share one bar.
         has_track: the full width stands for something, such as all votes, and is drawn.
         is_plain: the figures are votes, one for each voter, of the usual base. They need no title.
@@ -178,9 +180,9 @@ def round_charts(words: CountWording) -> list[Chart]:
         rows = _build_round_rows(words, order, count_round, previous_round, scales[step.heading])
         chart = Chart(
             title=words.round(index + 1, count_round),
-            rows=list(rows),
+            rows=[replace(row, round_index=index) for row in rows],
             threshold=_label_needed(words, votes_needed_in(words, count_round)),
-            source=f"round {index}",
+            source="round",
             has_track=False,
         )
         charts.append(chart)

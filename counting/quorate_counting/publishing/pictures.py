@@ -38,6 +38,8 @@ def pictures(words: CountWording) -> list[Chart]:
         return [_draw_transfers(words)]
 
     totals = totals_chart(words)
+    # A winner by lot has no more votes than the loser, and still belongs above them.
+    totals = replace(totals, rows=sorted(totals.rows, key=lambda row: not row.is_winner))
     if not result.pairs:  # head-to-head wins are not votes, so they have no measure
         totals = replace(totals, title=words.measured(totals.title))
     ends_with_runoff = bool(result.rounds) and result.rounds[-1].step == "runoff"
@@ -110,6 +112,7 @@ def _draw_transfers(words: CountWording) -> Chart:
                 row,
                 figure=_format_briefly(words, totals[choice]),
                 aside=words.round_name(last_rounds[choice] + 1),
+                round_index=last_rounds[choice],
                 is_winner=choice in result.elected,
                 segments=_pile_up(history[: last_rounds[choice] + 1], scale),
                 threshold=format_length(needed[choice], scale) if has_line else "",

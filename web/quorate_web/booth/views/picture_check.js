@@ -8,7 +8,7 @@
 
 import { winnersOf } from "../counting/margins.js";
 import { choiceName, gradeName } from "../form/rules.js";
-import { isMotion, transfersSurplus } from "../formats/questions.js";
+import { isMotion } from "../formats/questions.js";
 import { _, decimalMark } from "../ui/i18n.js";
 
 /** @typedef {import("../formats/questions.js").Question} Question */
@@ -61,7 +61,7 @@ function isTrueChart(chart, question, result, weightsPerShare) {
   const rows = [...chart.querySelectorAll("[data-choice]")];
   const choices = rows.map((row) => Number(row.getAttribute("data-choice")));
   // Only a round leaves out choices: those that are out of the count.
-  if (!source.startsWith("round") && new Set(choices).size !== question.choices.length) return false;
+  if (source !== "round" && new Set(choices).size !== question.choices.length) return false;
 
   /** @type {Bar[]} */
   const bars = [];
@@ -69,14 +69,16 @@ function isTrueChart(chart, question, result, weightsPerShare) {
     const choice = choices[place];
     const figure = row.querySelector(".amount");
     if (!figure || !isNamed(row, choiceName(question, choice))) return false;
-    if (row.matches(".winner") && !mayWin(source, question, result, choice)) return false;
+    const round = result.rounds?.[row.getAttribute("data-round") ?? ""];
+    const winners = source === "round" ? round?.elected : winnersOf(question, result); // a round may elect "None of the above"
+    if (row.matches(".winner") && !winners?.includes(choice)) return false;
     if (result.withdrawn?.includes(choice) && !figure.textContent) continue;
 
     if (source === "grades") {
       if (!showsGrades(row, figure, question, result.grades[choice].map(Number))) return false;
       continue;
     }
-    const amount = amountOf(source, question, result, choice);
+    const amount = round ? Number(round.votes[choice]) : totalOf(source, question, result, choice);
     const shown = numberIn(figure) * (["heads", "wins"].includes(source) ? 1 : weightsPerShare);
     if (!(Math.abs(shown - amount) <= FIGURE_TOLERANCE + amount * Number.EPSILON * 8)) return false;
 
@@ -92,40 +94,20 @@ function isTrueChart(chart, question, result, weightsPerShare) {
   return areToScale(bars);
 }
 
-/** A round may also elect "None of the above". @param {string} source @param {Question} question @param {Result} result @param {number} choice */
-function mayWin(source, question, result, choice) {
-  const winners = source.startsWith("round") ? roundOf(source, result)?.elected : winnersOf(question, result);
-  return Boolean(winners?.includes(choice));
-}
-
-/** @param {string} source such as "round 0" @param {Result} result */
-const roundOf = (source, result) => result.rounds?.[Number(source.split(" ")[1])];
-
 /**
- * Return the amount that a chart must show for a choice. See `Chart.source` in `charts.py`.
+ * Return a choice's total of some kind, or NaN if the result has none. See `Chart.source` in `charts.py`.
  *
  * @param {string} source
  * @param {Question} question
  * @param {Result} result
  * @param {number} choice
  */
-function amountOf(source, question, result, choice) {
+function totalOf(source, question, result, choice) {
   if (source === "counts") return Number(result.counts?.[choice] ?? 0);
   if (source === "heads") return Number(result.heads?.counts[choice]);
-  if (source === "transfers") return Number(decidingRound(question, result, choice)?.votes[choice]);
-  if (source !== "wins") return Number(roundOf(source, result)?.votes[choice]);
+  if (source !== "wins") return NaN;
   const beats = (/** @type {number} */ rival) => Number(result.pairs?.[choice][rival]) > Number(result.pairs?.[rival][choice]);
   return [...question.choices.keys()].filter(beats).length;
-}
-
-/** As `_find_deciding_round` in `pictures.py`. @param {Question} question @param {Result} result @param {number} choice */
-function decidingRound(question, { rounds = [] }, choice) {
-  for (const [index, round] of rounds.entries()) {
-    if (round.elected?.includes(choice)) return round;
-    if (round.of === choice) return rounds[index - 1];
-    if (round.elected && !transfersSurplus(question)) return round;
-  }
-  return rounds[rounds.length - 1];
 }
 
 /** @param {Element} row @param {Element} figure @param {Question} question @param {number[]} votes for each grade, from the worst */

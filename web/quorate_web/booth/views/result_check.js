@@ -41,7 +41,7 @@ export function checkResult(box, shown, findBallots, { findDrawing, schedule = (
   let mayBeLarge = false;
 
   async function run(isAsked = true) {
-    show([hint("check.busy")]);
+    show([make("p", { class: "hint checking" }, localized("check.busy"))]);
     let hasPassed = false;
     try {
       const ballots = await findBallots();
