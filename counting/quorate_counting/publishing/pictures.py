@@ -29,7 +29,7 @@ _HUNDREDTHS = 100
 
 
 def pictures(words: CountWording) -> list[Chart]:
-    """Return the pictures of a count: usually one, and two for two majorities or STAR voting."""
+    """Return the pictures of a count: usually one, and more for two majorities or STAR voting."""
     question = words.question
     result = words.result
     if question.counting_method.is_motion:
@@ -46,7 +46,24 @@ def pictures(words: CountWording) -> list[Chart]:
     if ends_with_runoff and question.seats == 1:
         title = words.measured(capitalized(words.describe_step(result.rounds[-1])))
         return [replace(round_charts(words)[-1], title=title), totals]
-    return [totals]
+    return [totals, *_draw_upsets(words)]
+
+
+def _draw_upsets(words: CountWording) -> list[Chart]:
+    """Return the runoffs of STAR voting whose winner has fewer points than somebody not elected."""
+    result = words.result
+    steps = [count_round.step for count_round in result.rounds]
+    runoffs = [index for index, step in enumerate(steps) if step == "runoff"]
+    if not runoffs:
+        return []
+    losers = [choice for choice in best_first(words) if choice not in result.elected]
+    most_points = max((result.counts[loser] for loser in losers), default=0)
+    charts = round_charts(words)
+    upsets = list[Chart]()
+    for index in runoffs:
+        if any(result.counts[winner] < most_points for winner in result.rounds[index].elected):
+            upsets.append(replace(charts[index], title=words.measured(charts[index].title)))
+    return upsets
 
 
 def _draw_majorities(words: CountWording) -> list[Chart]:

@@ -119,6 +119,13 @@ def test_star_voting_shows_its_runoff_before_the_points():
     assert [(row.name, row.figure) for row in points.rows[:2]] == [("Ann", "15"), ("Ben", "22")]
 
 
+def test_star_voting_for_several_seats_shows_the_runoff_that_beat_the_points():
+    section = section_of(published(counted("star/2", {"1150": 3, "0304": 2}, seats=3)))
+    points, runoff = section.pictures
+    assert [(row.name, row.figure) for row in points.rows[2:]] == [("Ann", "3"), ("Dan", "8")]
+    assert [(row.name, row.figure) for row in runoff.rows] == [("Ann", "3"), ("Dan", "2")]
+
+
 def test_a_dispute_stands_before_the_picture_only_if_it_could_change_the_outcome():
     corrections = Corrections(disputed=Headcount(2, 2), closed_early=True)
     landmarks = "Adopted</strong>|Disputed ballots|<figure|were needed|ended the voting"
