@@ -220,6 +220,7 @@ def _build_section(
         ),
         labels={
             "choice": gettext("Choice"),
+            "colon": gettext(":"),
             "corrections": gettext("Changes after the announcement"),
             "count": gettext("The votes in detail"),
             "gained": gettext("Votes gained"),

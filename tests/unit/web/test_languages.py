@@ -170,6 +170,7 @@ def test_french_has_a_no_break_space_before_high_punctuation():
 @pytest.mark.parametrize(
     "pattern",
     [
+        "counting/quorate_counting/**/*.html",
         "office/quorate_office/**/*.html",
         "web/quorate_web/site/templates/*.html",
         "web/quorate_web/desk/portal/templates/*.html",
