@@ -22,10 +22,11 @@ clear_scratch() {
 
 # The services go on writing. A log's torn end is as after a crash, but a compaction needs a new copy.
 copy() {
+    source=$(realpath "/var/lib/$1")  # it may be a link, and the cp of uutils fails on FOLDER/.
     for _ in 1 2 3 4 5; do
         rm -rf "${scratch:?}/$1"
         before=$(ls -Ri "/var/lib/$1")
-        if cp -a "/var/lib/$1/." "$scratch/$1" && [ "$before" = "$(ls -Ri "/var/lib/$1")" ]; then return; fi
+        if cp -a "$source" "$scratch/$1" && [ "$before" = "$(ls -Ri "/var/lib/$1")" ]; then return; fi
     done
     fail "/var/lib/$1 cannot be copied; try again when fewer people vote"
 }
