@@ -246,7 +246,7 @@ def test_a_move_needs_a_bare_server_or_its_own(tmp_path, machine, moved_to, mess
 
 def test_a_folder_does_not_move_during_a_meeting(template, monkeypatch):
     client_class = MagicMock()
-    meeting = SimpleNamespace(name="AGM", state=MeetingState.OPEN)
+    meeting = SimpleNamespace(name="AGM", state=MeetingState.OPEN, groups=())
     client_class().__enter__().list_meetings.return_value = [meeting]
     monkeypatch.setattr(old_folder, "Client", client_class)
     monkeypatch.setattr(old_folder, "running_nodes", lambda _: NODES)
