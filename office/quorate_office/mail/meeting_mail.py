@@ -106,7 +106,7 @@ def find_meeting_mail(directory: Directory, name: str, kind: Kind) -> MeetingMai
         return _cancellation(directory, name)
     if kind not in _KINDS:
         problem = f"{name} is a meeting, which has no such mail; see `quorate mail correction`"
-        raise local_error(problem, code="mail-not-for-meetings", name=name)
+        raise local_error(problem, code="mail-not-for-meetings")
     meeting = directory.client.get_meeting(name)
     if kind == Kind.RESULTS:
         return _results(directory.client, meeting)
