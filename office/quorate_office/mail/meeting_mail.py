@@ -126,14 +126,14 @@ def find_meeting_mail(directory: Directory, name: str, kind: Kind) -> MeetingMai
         return mail
     if not outdated:
         problem = f"nothing about {name} has changed since its members were last told"
-        raise local_error(problem, code="mail-not-changed", name=name)
+        raise local_error(problem, code="mail-not-changed")
     return mail._replace(occasion=f"{edition.digest}-{earlier}", readers=frozenset(outdated))
 
 
 def _results(client: Client, meeting: Meeting) -> MeetingMail:
     if meeting.state != MeetingState.ENDED:
         problem = f"{meeting.name} has not ended, so its results cannot be sent yet"
-        raise local_error(problem, code="mail-meeting-not-ended", name=meeting.name)
+        raise local_error(problem, code="mail-meeting-not-ended")
     election = LetterElection.of_meeting(meeting.name, meeting.terms).with_read_token(client)
     results = read_results(client, meeting)
     # After the end, a vote can still be counted, annulled or decided by the casting vote.
@@ -152,7 +152,7 @@ def _cancellation(directory: Directory, name: str) -> MeetingMail:
             f"{name} is not a deleted meeting to which members were invited; to call a meeting "
             "off, first see `quorate meeting delete`"
         )
-        raise local_error(problem, code="mail-not-cancelled", name=name)
+        raise local_error(problem, code="mail-not-cancelled")
     mailings = Mailings(directory.store, name, edition.terms.meeting_id)
     known = mailings.known_editions([row for row in mailings.rows() if row.edition != CANCELLED])
     logins = frozenset(reader.login for reader in _readers(directory, edition, known))
