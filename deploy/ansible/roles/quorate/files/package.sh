@@ -21,12 +21,14 @@ clear_scratch() {
 }
 
 # The services go on writing. A log's torn end is as after a crash, but a compaction needs a new copy.
+# It uses tar, because with the `cp -a` of uutils the services cannot use their copy.
 copy() {
-    source=$(realpath "/var/lib/$1")  # it may be a link, and the cp of uutils fails on FOLDER/.
     for _ in 1 2 3 4 5; do
         rm -rf "${scratch:?}/$1"
+        mkdir "$scratch/$1"
         before=$(ls -Ri "/var/lib/$1")
-        if cp -a "$source" "$scratch/$1" && [ "$before" = "$(ls -Ri "/var/lib/$1")" ]; then return; fi
+        tar -c --warning=no-file-changed -C "/var/lib/$1" . | tar -x -C "$scratch/$1" || continue
+        if [ "$before" = "$(ls -Ri "/var/lib/$1")" ]; then return; fi
     done
     fail "/var/lib/$1 cannot be copied; try again when fewer people vote"
 }
