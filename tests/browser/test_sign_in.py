@@ -195,6 +195,7 @@ def test_a_secret_ballot_by_sign_in_mail_and_paper_to_its_count(campus, officer,
     campus.run("paper mark chair Dan Eve Fay")
     assert campus.sign_in("dan", "chair") == "on-paper"
 
+    officer.page.goto("about:blank")  # the page would reload itself during the next test
     campus.run("election close chair --yes")
     totals = "--total Ann=1@1 --total Ben=1@1 --total Ben=1@2"
     campus.run(f"paper enter chair {totals} --teller Olga --teller Piet --yes")
