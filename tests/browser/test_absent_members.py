@@ -237,5 +237,5 @@ def test_absent_owners_are_represented_as_they_instructed(chromium, house, pictu
     house.run("meeting close agm --yes")
     house.run("meeting end agm --yes")
     minutes = officer.open("/meeting/minutes?name=agm").inner_text("body")
-    assert re.findall(r"had given an instruction: (\d+)", minutes) == ["4", "3", "1"]
+    assert re.findall(r"came with instructions: (\d+)", minutes) == ["4", "3", "1"]
     assert minutes.count("It is not recorded whether the holders followed") == 3

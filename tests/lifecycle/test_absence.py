@@ -242,8 +242,8 @@ def test_instructions_go_with_the_proxy_and_end_with_their_vote(planned):
     planned.run("open")
     planned.installation.client.close_election(meeting.agenda[1].name)
     wait_until(lambda: not planned.stored[0].instructions, "the desk deletes them")
-    counts = re.findall(r"(\w+ \w+) had given an instruction: (\d)", planned.run("minutes"))
-    assert counts == [("members who", "1")]
+    counts = re.findall(r"([Pp]roxies) that came with instructions: (\d)", planned.run("minutes"))
+    assert counts == [("Proxies", "1")]
     planned.run("end", "--yes")
     assert not planned.stored
 

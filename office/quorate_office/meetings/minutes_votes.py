@@ -43,7 +43,7 @@ def _describe_hands(
     vote = record.vote
     yield gettext("Show of hands at {}.").format(clock(vote.opened_us))
     if record.instructed:
-        sentence = gettext("Represented members who had given an instruction: {}.")
+        sentence = gettext("Proxies that came with instructions: {}.")
         yield sentence.format(record.instructed)
         yield gettext("It is not recorded whether the holders followed the instructions.")
     if vote.hands_us - vote.opened_us >= _AFTERWARDS_US:
@@ -60,7 +60,7 @@ def _describe_ballots(
     vote = record.vote
     yield _describe_kind_and_time(vote, clock, gettext)
     if record.instructed:
-        sentence = gettext("Proxy ballots whose member had given an instruction: {}.")
+        sentence = gettext("Ballots cast by proxies that came with instructions: {}.")
         yield sentence.format(record.instructed)
         yield gettext("It is not recorded whether the holders followed the instructions.")
     elif record.instructed == 0 and record.earlier:

@@ -142,7 +142,7 @@ def follow_instructions(world, choose):
     for minutes in read_minutes(world, meeting).values():
         corrected = re.findall(r"without a change of meaning\. It read ?: (\w+)", minutes)
         assert corrected == [uncorrected], f"the minutes note corrections of {corrected}"
-        stated = re.findall(r"had given an instruction: (\d+)", minutes)
+        stated = re.findall(r"came with instructions: (\d+)", minutes)
         assert stated == [str(count) for count in counts if count], f"the minutes count {stated}"
     requests = read_requests(
         installation.folder, installation.client.get_meeting(meeting.name)
