@@ -39,7 +39,9 @@ def pictures(words: CountWording) -> list[Chart]:
 
     totals = totals_chart(words)
     # A winner by lot has no more votes than the loser, and still belongs above them.
-    totals = replace(totals, rows=sorted(totals.rows, key=lambda row: not row.is_winner))
+    winners = [row for row in totals.rows if row.is_winner]
+    others = [row for row in totals.rows if not row.is_winner]
+    totals = replace(totals, rows=winners + others)
     if not result.pairs:  # head-to-head wins are not votes, so they have no measure
         totals = replace(totals, title=words.measured(totals.title))
     ends_with_runoff = bool(result.rounds) and result.rounds[-1].step == "runoff"
