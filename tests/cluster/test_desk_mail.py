@@ -93,7 +93,7 @@ def test_meeting_invitation_is_sent_from_the_desk(folder, client, server):
     with browser_at_desk(folder) as desk:
         page = desk.get("/mail", params=about).text
         assert "Back to the meeting" in page
-        assert "kind=reminder" not in page
+        assert "kind=reminder" in page
         desk.post("/mail/write", data=about | {"do": "send", "sure": "yes"})
         await_page(desk, about, "The invitations are sent")
         assert f"{SITE}/?link=1&meeting=agm#" in text_of(server.to(ADA)[0])
