@@ -1,7 +1,6 @@
 """Where the Debian package's services keep their files. Only root can read all of them."""
 
 import os
-import re
 from pathlib import Path
 
 from quorate_operations.cluster_folder import PROFILE
@@ -9,7 +8,6 @@ from quorate_operations.cluster_folder import PROFILE
 ROOT = Path("/var/lib")
 REBOOT_FLAG = Path("/run/reboot-required")
 """Debian's and Ubuntu's updates make this file, if they take effect only after a reboot."""
-_REPLACED_LIBRARY = re.compile(rb" /usr/(?:lib|bin)/.* \(deleted\)$", re.MULTILINE)
 
 # Folders under ROOT, for `path`.
 SERVER = "quorate-server"
@@ -51,4 +49,10 @@ def awaits_reboot(pid: int | None) -> bool:
         mapped_files = Path(f"/proc/{pid}/maps").read_bytes() if pid else b""
     except OSError:  # it has just stopped
         return False
-    return _REPLACED_LIBRARY.search(mapped_files) is not None
+    return any(_is_replaced_library(line) for line in mapped_files.splitlines())
+
+
+def _is_replaced_library(line: bytes) -> bool:
+    """Return whether a line of /proc/PID/maps names a system file that has since been replaced."""
+    is_system_file = b" /usr/lib/" in line or b" /usr/bin/" in line
+    return is_system_file and line.endswith(b" (deleted)")
