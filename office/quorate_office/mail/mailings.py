@@ -46,7 +46,7 @@ class Row(NamedTuple):
     Attributes:
         edition: the digest of what it said.
         batch: its batch in the mail queue, or 0 for letters.
-        at: the Unix time, or 0 for letters that an earlier release has printed.
+        sent_at: the Unix time, or 0 for letters that an earlier release has printed.
         readers: their roll numbers. `Mailer.forget` erases them.
         sent: how many mails or letters went out.
     """
@@ -55,7 +55,7 @@ class Row(NamedTuple):
     kind: Kind
     edition: str
     batch: int
-    at: float
+    sent_at: float
     readers: frozenset[int]
     sent: int
 
@@ -85,12 +85,12 @@ class Mailings:
             (self._meeting_id,),
         )
         rows: list[Row] = []
-        for serial, kind, edition, batch, at, numbers, sent in stored:
+        for serial, kind, edition, batch, sent_at, numbers, sent in stored:
             readers = frozenset(map(int, numbers.split()))
             if sent is None:  # rule 1
                 readers = self._handed_over(batch, readers)
             count = len(readers) if sent is None else sent
-            rows.append(Row(serial, Kind(kind), edition, batch, at, readers, count))
+            rows.append(Row(serial, Kind(kind), edition, batch, sent_at, readers, count))
         return rows
 
     def known_editions(self, rows: Sequence[Row]) -> dict[int, str]:
@@ -151,7 +151,7 @@ class Mailings:
         since = time.time() - _REPRINT_S if kind == Kind.REMINDER else 0
         numbers = set[int]()
         for row in rows[count_earlier(rows, edition) :]:
-            if row.kind == kind and row.batch == _LETTERS and row.at >= since:
+            if row.kind == kind and row.batch == _LETTERS and row.sent_at >= since:
                 numbers |= row.readers
         return numbers
 
@@ -193,7 +193,7 @@ class Mailings:
         kind: Kind,
         edition: str,
         batch: int,
-        at: float,
+        sent_at: float,
         numbers: Collection[int],
         *,
         is_settled: bool,
@@ -207,7 +207,7 @@ class Mailings:
                 serial += 1
                 sent = len(readers) if is_settled else None
                 key = (self._meeting_id, serial, self._name)
-                row = (*key, kind, edition, batch, at, _as_text(readers), sent)
+                row = (*key, kind, edition, batch, sent_at, _as_text(readers), sent)
                 database.execute("INSERT INTO meeting_mailings VALUES (?,?,?,?,?,?,?,?,?)", row)
 
     def _handed_over(self, batch: int, numbers: Collection[int]) -> frozenset[int]:
@@ -268,7 +268,7 @@ def summarise(rows: Sequence[Row], zone: tzinfo | None) -> list[Summary]:
     """Add up the mails and letters that said the same on one day, in the order of sending."""
     summaries: dict[tuple[object, ...], Summary] = {}
     for row in rows:
-        at_us = int(row.at * 1e6)
+        at_us = int(row.sent_at * 1e6)
         key = (row.kind, row.edition, local_time(at_us, zone).date())
         summary = summaries.get(key, Summary(row.kind, at_us, mails=0, letters=0))
         if row.batch == _LETTERS:

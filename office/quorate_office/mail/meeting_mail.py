@@ -1,7 +1,7 @@
 """Finds what each kind of mailing says about a meeting, and who has not been told of its changes.
 
-Rule 1. Every mailing with a link begins with the changes that are new to its reader. So whoever has
-        had any of them knows the edition of that time.
+Rule 1. Every mailing with a link begins with the changes that are new to its reader. So a member
+        who has had any of them knows the edition of that time.
 Rule 2. A mailing compares with what members knew before it began. So it says the same if it is sent
         or printed again.
 Rule 3. A correction is only for members who know an outdated edition, and a cancellation for all
