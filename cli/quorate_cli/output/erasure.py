@@ -20,7 +20,7 @@ _REMAINS = {
     Kind.NODE: "the disk of {where}, which is down or still at work; it cleans itself when it runs",
     Kind.FILE: "{where} has the name or the e-mail address; check it, and edit or delete it",
     Kind.STORED: "{where}, which is kept in that folder's office.sqlite, has the name or the "
-    "e-mail address; change it at the desk",
+    "e-mail address; change it at the desk. A meeting's earlier agendas go when it ends",
     Kind.UNSEARCHED: "{where} was not searched; check it yourself",
     Kind.BACKUP_FILE: "{where} is a backup from before; make a new one, and delete this one",
     Kind.CODE_LIST: "the codes file, which was not found; repeat this with --codes FILE.csv",
