@@ -31,10 +31,13 @@ def why_not(commit: str = BEFORE_ROSTERS) -> str:
 
 
 class FormerProgram:
-    """An earlier version, unpacked into `folder`. Check `why_not` first."""
+    """An earlier version, unpacked into `folder`. Check `why_not` first.
 
-    def __init__(self, folder: Path, commit: str = BEFORE_ROSTERS) -> None:
-        archive = [*_GIT, "archive", commit, "--", *_NOT_PROGRAM]
+    With `whole`, the folder also has that version's tests, manual and benchmarks.
+    """
+
+    def __init__(self, folder: Path, commit: str = BEFORE_ROSTERS, *, whole: bool = False) -> None:
+        archive = [*_GIT, "archive", commit, "--", *(() if whole else _NOT_PROGRAM)]
         packed = subprocess.run(archive, capture_output=True, check=True)
         folder.mkdir()
         subprocess.run(["tar", "x", "-C", str(folder)], input=packed.stdout, check=True)
