@@ -6,7 +6,8 @@ of tuples or lists:
 - blank: `()`;
 - choosing: the chosen choices, ascending, `(0, 3)`;
 - ranking: the ranks, best first, each ascending, `((2,), (0, 1))`;
-- scoring: an integer for every choice, -1 for none, `(5, -1, 0)`.
+- scoring: an integer for every choice, -1 for none, `(5, -1, 0)`. Cumulative votes have the same
+  form, but with 0 for none, `(2, 0, 1)`.
 
 Equal answers pack to equal bytes, and a blank packs to none. Choosing and ranking take one byte for
 each choice, in order, with 255 between two of equal rank (two bytes and 65535 if there are more
@@ -17,7 +18,7 @@ each choice: the score + 1.
 from collections.abc import Mapping, Sequence
 from typing import Final, cast
 
-from quorate_counting.questions import Question
+from quorate_counting.questions import YES_GRADE, Question
 
 Answer = tuple[int, ...] | tuple[tuple[int, ...], ...]
 
@@ -41,6 +42,8 @@ def check(question: Question, answer: object) -> str:
     entries = cast("Sequence[object]", answer)
     if not entries:
         return "" if question.blank else "this question can't be left blank"
+    if question.counting_method.cumulative:
+        return _check_spread_votes(question, entries)
     if question.kind == "scoring":
         return _check_scores(question, entries)
     if question.kind == "choosing":
@@ -156,4 +159,23 @@ def _check_scores(question: Question, scores: Sequence[object]) -> str:
             return f"a score is a whole number from 0 to {question.best}, or -1 for none"
         if score >= 0:
             scored_count += 1
+    if question.max_yes and scores.count(YES_GRADE) > question.max_yes:
+        return f"say yes to at most {question.max_yes}, not {scores.count(YES_GRADE)}"
     return _check_count(question, scored_count, "score")
+
+
+def _check_spread_votes(question: Question, votes_by_choice: Sequence[object]) -> str:
+    """Return why cumulative votes are invalid, or "" if they are valid."""
+    if len(votes_by_choice) != len(question.choices):
+        return f"there must be {len(question.choices)} numbers of votes, one for each choice"
+    used_votes = 0
+    named_count = 0
+    for votes in votes_by_choice:
+        if type(votes) is not int or not 0 <= votes <= question.best:
+            return f"the votes for a choice are a whole number from 0 to {question.best}"
+        used_votes += votes
+        if votes:
+            named_count += 1
+    if used_votes > question.votes_to_spread:
+        return f"give at most {question.votes_to_spread} votes in all, not {used_votes}"
+    return _check_count(question, named_count, "give votes to")

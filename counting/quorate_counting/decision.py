@@ -194,7 +194,7 @@ def runoff_question(question: Question, result: Result) -> Question:
     """Return the run-off for the open seats. Raises ValueError if there is none.
 
     The run-off is by plurality. It keeps the question's method only if a tie stopped the count
-    before its end, or if there is a default option.
+    before its end, if there is a default option, or if the votes are cumulative.
     """
     candidates = runoff_candidates(question, result)
     tie = _find_standing_tie(result)
@@ -205,6 +205,10 @@ def runoff_question(question: Question, result: Result) -> Question:
     was_stopped_by_tie = tie is not None and tie.step != "elect"
     if question.default_option or was_stopped_by_tie:
         return narrowed
+    if question.counting_method.cumulative:
+        # Bylaws prescribe cumulative votes to protect a minority, which plurality would not.
+        limit = question.max_per_candidate if question.max_per_candidate < seats else 0
+        return replace(narrowed, votes=0, max_per_candidate=limit)
     # The options that only other methods have go back to their defaults.
     return replace(
         narrowed,
@@ -217,6 +221,7 @@ def runoff_question(question: Question, result: Result) -> Question:
         no_opinion=False,
         threshold=None,
         list_sizes=(),
+        max_yes=0,
     )
 
 
@@ -323,7 +328,7 @@ def _decide_seats(question: Question, result: Result, lot: Lot, context: Context
     """Return an election's result with the winners that meet the rules, and its decision."""
     if question.counting_method.yes_or_no:
         result = _elect_by_yes_votes(question, result, lot, context)
-    elif question.counting_method.counter == "plurality":  # approval and score voting too
+    elif question.counting_method.counter == "plurality":  # approval, score and cumulative too
         result = _elect_by_totals(question, result, lot, context)
     elif question.none_of_the_above:
         result = _elect_ahead_of_none(question, result, lot)

@@ -9,6 +9,7 @@ from dataclasses import dataclass
 from typing import cast
 
 from quorate_counting.questions import (
+    BYLAWS_VERSION,
     MAX_NAME_BYTES,
     MAX_TEXT_BYTES,
     Question,
@@ -22,8 +23,9 @@ from quorate_counting.shares import WeightUnit
 VERSION = 1
 RULES_VERSION = 2
 """Adds descriptions, decision rules such as quorums and majorities, and further methods."""
-LATEST_VERSION = 3
+ELECTORATES_VERSION = 3
 """Adds electorates, weight units, votes in meetings and double majorities. Needs data format 6."""
+LATEST_VERSION = BYLAWS_VERSION
 # The values of `Definition.codes`.
 ELECTION_CODES = "election"
 LASTING_CODES = "lasting"
@@ -145,9 +147,9 @@ class Definition:
     @property
     def version(self) -> int:
         """The oldest version that can express this definition."""
-        if self.has_electorate(sealed=True) or self.weight_unit or self.roll_call or self.by_hands:
-            return LATEST_VERSION
         oldest = RULES_VERSION if self.description else VERSION
+        if self.has_electorate(sealed=True) or self.weight_unit or self.roll_call or self.by_hands:
+            oldest = ELECTORATES_VERSION
         return max([oldest, *(question.version for question in self.questions)])
 
     def has_electorate(self, *, sealed: bool) -> bool:
@@ -234,8 +236,8 @@ class Definition:
         unknown_names = sorted(str(name) for name in fields if name not in _FIELD_NAMES)
         if unknown_names:
             raise DefinitionError(unknown_names[0], f"is none of {', '.join(sorted(_FIELD_NAMES))}")
-        if fields.get("version", VERSION) not in (VERSION, RULES_VERSION, LATEST_VERSION):
-            raise DefinitionError("version", "must be 1, 2 or 3: this program knows no other")
+        if fields.get("version", VERSION) not in range(VERSION, LATEST_VERSION + 1):
+            raise DefinitionError("version", "must be 1, 2, 3 or 4: this program knows no other")
 
         ends_us = _read_time(fields, "ends", least=1)
         opens_us = _read_time(fields, "opens", least=0) if "opens" in fields else 0

@@ -4,7 +4,8 @@
 - choosing: "Ann", or ["Ann", "Ben"];
 - ranking: ["roof", ["garden", "bell"]], the best first, equal ones together;
 - scoring: {"Ann": 5, "Ben": 0}, or {"Ann": "good"} with named grades. An omitted choice has no
-  score.
+  score;
+- cumulative votes: {"Ann": 2, "Ben": 1}. An omitted choice gets none.
 
 Names are compared after Unicode normalization. Errors reveal no choice.
 """
@@ -162,7 +163,8 @@ def _read_scores(question: Question, value: object) -> Answer:
     scores_by_name = cast("Mapping[str, object]", value)
     if not scores_by_name:
         return ()
-    scores = [-1] * len(question.choices)
+    is_cumulative = question.counting_method.cumulative
+    scores = [0 if is_cumulative else -1] * len(question.choices)
     for name, written_score in scores_by_name.items():
         [choice] = _find_choices(question, [name])
         is_grade_name = isinstance(written_score, str) or contains_digits(question.grades)
@@ -170,6 +172,8 @@ def _read_scores(question: Question, value: object) -> Answer:
         if type(score) is not int:
             raise ValueError(f"{question.id}: a score is {_describe_scale(question)}")
         scores[choice] = score
+    if is_cumulative and not any(scores):
+        return ()
     return tuple(scores)
 
 

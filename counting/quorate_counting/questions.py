@@ -31,7 +31,10 @@ MAX_TEXT_BYTES = 4000
 MAX_SCORE = 100
 MAX_GRADES = 10
 MAX_SEATS = 200
+"""Also the most cumulative votes of a voter, since they default to one for each seat."""
 MAX_LIST_SEATS = 1000
+BYLAWS_VERSION = 4
+"""The version with cumulative votes and a limit on yes votes. It needs data format 8."""
 DEFAULT_TOP = 5
 """The highest score, unless a question sets `top`."""
 DEFAULT_RUNOFF = 2
@@ -46,6 +49,7 @@ YES, NO, ABSTAIN = range(3)
 MOTION_CHOICES = ("Yes", "No", "Abstain")
 YES_NO_GRADES = ("No", "Abstain", "Yes")
 """The grades of `yes-no-abstain/1`. Like all grades, they begin with the worst."""
+YES_GRADE = YES_NO_GRADES.index("Yes")
 NONE_OF_THE_ABOVE = "None of the above"
 # The fields that release 0.2 can read.
 _VERSION_1_FIELDS = frozenset(
@@ -93,6 +97,9 @@ class Question:
         shuffle: each voter sees the choices in another order.
         heads_majority: for a weighted motion, a second majority that it needs, with one vote for
             each voter.
+        votes: for `cumulative/1`, the votes that a voter spreads. 0 means one for each seat.
+        max_per_candidate: the most of those votes that one choice may get. 0 means all of them.
+        max_yes: for `yes-no-abstain/1`, the most yes votes in one answer. 0 means no limit.
     """
 
     id: str
@@ -122,6 +129,9 @@ class Question:
     details: tuple[ChoiceDetails, ...] = ()
     shuffle: bool = False
     heads_majority: Majority | None = None
+    votes: int = 0
+    max_per_candidate: int = 0
+    max_yes: int = 0
 
     @property
     def rule(self) -> str:
@@ -141,9 +151,16 @@ class Question:
         return self.counting_method.kind
 
     @property
+    def votes_to_spread(self) -> int:
+        """The votes that each voter has, if the question is cumulative."""
+        return self.votes or self.seats
+
+    @property
     def best(self) -> int:
-        """The highest score that an answer may give, if it gives scores."""
+        """The highest score that an answer may give a choice, or the most cumulative votes."""
         method = METHODS.get(self.rule)
+        if method and method.cumulative:
+            return self.max_per_candidate or self.votes_to_spread
         scale = method.scale if method else None
         if scale == "grades":
             return len(self.grades) - 1
@@ -153,8 +170,11 @@ class Question:
     def version(self) -> int:
         """The oldest version of definitions that can express this question.
 
-        Version 1 has what release 0.2 has, version 2 what release 0.3 has, and version 3 the rest.
+        Version 1 has what release 0.2 has, version 2 what 0.3 has, version 3 what 0.5 has, and
+        version 4 the rest.
         """
+        if self.counting_method.since_version == BYLAWS_VERSION or self.max_yes:
+            return BYLAWS_VERSION
         if self.heads_majority:
             return 3
         fits_version_1 = (
@@ -234,6 +254,12 @@ class Question:
             "details": (details_by_name, {}),
             "shuffle": (self.shuffle, False),
             "heads_majority": (_rule_as_json(self.heads_majority), None),
+            "votes": (self.votes_to_spread, self.seats),
+            "max_per_candidate": (
+                self.max_per_candidate or self.votes_to_spread,
+                self.votes_to_spread,
+            ),
+            "max_yes": (self.max_yes, 0),
         }
         changed = {name: value for name, (value, default) in optional.items() if value != default}
         return fields | changed
@@ -271,6 +297,9 @@ class Question:
         most_seats = MAX_LIST_SEATS if method.lists else MAX_SEATS
         seats = read_int(fields, "seats", default=1, least=1, most=most_seats)
 
+        votes = read_int(fields, "votes", default=seats, least=1, most=most_seats)
+        per_candidate = read_int(fields, "max_per_candidate", default=votes, least=1, most=votes)
+
         highest_max = 1 if method.one_choice else choice_count
         default_max = min(seats, highest_max) if method.max_is_seats else highest_max
         # Of the two methods with yes and no votes, only `yes-no-abstain` has a scale.
@@ -303,11 +332,20 @@ class Question:
             details=_read_details(fields, choices),
             shuffle=read_flag(fields, "shuffle"),
             heads_majority=_read_heads_majority(fields),
+            # A default is held as 0, so that equal questions compare as equal.
+            votes=0 if votes == seats else votes,
+            max_per_candidate=0 if per_candidate == votes else per_candidate,
+            max_yes=_read_max_yes(fields),
         )
         _check_consistent(question)
         _check_yes_or_no(question)
         _check_rules(question)
         return question
+
+
+def needs_format_8(questions: Iterable[Question]) -> bool:
+    """Return whether a node before data format 8 would call one of the questions invalid."""
+    return any(question.version >= BYLAWS_VERSION for question in questions)
 
 
 def attachments_of(questions: Iterable[Question]) -> tuple[str, ...]:
@@ -358,6 +396,12 @@ def _read_runoff(fields: Fields) -> int:
     if fields.get("runoff") is False:
         return 0
     return read_int(fields, "runoff", default=DEFAULT_RUNOFF, least=0, most=_MAX_RUNOFF)
+
+
+def _read_max_yes(fields: Fields) -> int:
+    if "max_yes" not in fields:
+        return 0
+    return read_int(fields, "max_yes", default=1, least=1, most=MAX_SEATS)
 
 
 def _read_quorum(fields: Fields) -> Quorum | None:
@@ -446,12 +490,9 @@ def _check_consistent(question: Question) -> None:
             code="too-many-choices",
             most=most,
         )
-    if question.min > question.max:
-        raise QuestionError(
-            f"min: must not be more than max ({question.max})",
-            code="min-above-max",
-            most=question.max,
-        )
+    _check_min(question, "max", question.max)
+    if method.cumulative:
+        _check_min(question, "votes", question.votes_to_spread)
 
     if method.is_motion and question.seats > 1:
         raise QuestionError("seats: a motion has none", code="motion-seats")
@@ -473,6 +514,14 @@ def _check_consistent(question: Question) -> None:
             )
     elif question.grades:
         raise QuestionError(f"grades: only {method_names(scale='grades')} has them")
+
+
+def _check_min(question: Question, field: str, most: int) -> None:
+    """Raise QuestionError if `min` is above the value of another field."""
+    if question.min > most:
+        raise QuestionError(
+            f"min: must not be more than {field} ({most})", code="min-above-max", most=most
+        )
 
 
 def meaning_of(name: str) -> str:

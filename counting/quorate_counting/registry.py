@@ -55,7 +55,7 @@ class CountingMethod:
     counter: str
     """The module in `methods/` whose function `count` applies the rule."""
     since_version: int = 1
-    """The first `Definition.version` that has the method."""
+    """The first `Question.version` that has the method."""
 
     options: frozenset[str] = _FOR_PEOPLE
     """The fields of a question that this method has and some others lack."""
@@ -71,6 +71,8 @@ class CountingMethod:
     """A voter may give several choices the same rank."""
     scale: int | Literal["top", "grades"] | None = None
     """For scoring: the highest score, or the option of the question that sets it."""
+    cumulative: bool = False
+    """For scoring: the scores are votes, of which a voter has a limited number to spread."""
     unit: int = 1
     """The amount that stands for one vote, in rounds and in the quota. A power of ten."""
     most_votes_win: bool = False
@@ -179,7 +181,7 @@ _ALL = (
         kind="scoring",
         counter="yes_or_no",
         since_version=2,
-        options=frozenset({"majority", "shuffle"}),
+        options=frozenset({"majority", "max_yes", "shuffle"}),
         yes_or_no=True,
         scale="grades",
         title=_("yes, no or abstain for each candidate"),
@@ -197,6 +199,16 @@ _ALL = (
         summary=_("Approval: name all that you find good"),
         counts_label=_("approvals"),
         tie_steps=_RUNOFF_TIE,
+    ),
+    CountingMethod(
+        name="cumulative",
+        kind="scoring",
+        counter="plurality",
+        since_version=4,
+        options=_FOR_PEOPLE | {"max_per_candidate", "votes"},
+        cumulative=True,
+        title=_("cumulative voting"),
+        summary=_("Several votes to spread (cumulative)"),
     ),
     CountingMethod(
         name="irv",

@@ -122,7 +122,8 @@ class Slate:
             return pack(self.question, chosen)
 
         scores = self._select_for_slate(entries)
-        if all(score < 0 for score in scores):
+        no_score = 0 if self.question.counting_method.cumulative else -1
+        if all(score <= no_score for score in scores):
             return b""
         return pack(self.question, scores)
 

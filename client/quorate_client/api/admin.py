@@ -40,6 +40,7 @@ from quorate_client.validation import MAX_PAGE_SIZE
 from quorate_common.data_format import DataFormat, upgrade_advice
 from quorate_common.messages import Message
 from quorate_counting.definition import Definition, DefinitionError
+from quorate_counting.questions import needs_format_8
 from quorate_proto.clock_advice import CLUSTER_CLOCK_AHEAD
 from quorate_proto.signing.actions import ID_BYTES, action_message, row_signer
 from quorate_proto.signing.confusables import spellings
@@ -211,6 +212,8 @@ class AdminApi(StatusApi):
             "name": validation.text(name, "name"),
             "replaces": to_base64(replaces),
         }
+        if needs_format_8(definition.questions):
+            await self._check_format(DataFormat.V8)
         if definition.has_electorate(sealed=True):  # a node before format 6 would call it invalid
             await self._check_format(DataFormat.V6)
         async with self._needing_format_5(needs=definition.version > 1):

@@ -46,6 +46,7 @@ from quorate_client.validation import MAX_PAGE_SIZE, new_request_id
 from quorate_common.data_format import DataFormat
 from quorate_counting.definition import MEMBERS
 from quorate_counting.definition import Definition as PlainDefinition
+from quorate_counting.questions import needs_format_8
 from quorate_proto.signing.actions import ID_BYTES
 from quorate_proto.signing.electorate import hash_read_token
 from quorate_proto.signing.encoding import FieldReader, from_json, to_base64, to_json
@@ -126,7 +127,10 @@ class SealedAdminApi(AuditLogApi, RollApi, AdminApi):
         )
 
         definition = build_definition(written, election_id, trustees, facts)
-        if definition.by_heads or has_electorate:  # fail now, before the trustees sign it
+        # Fail now, before the trustees sign it.
+        if needs_format_8(definition.questions):
+            await self._check_format(DataFormat.V8)
+        if definition.by_heads or has_electorate:
             await self._check_format(DataFormat.V6)
         return definition
 

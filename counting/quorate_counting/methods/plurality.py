@@ -1,7 +1,7 @@
-"""`plurality/1`, `approval/1` and `score/1`: the highest totals are elected.
+"""`plurality/1`, `approval/1`, `score/1` and `cumulative/1`: the highest totals are elected.
 
 1. A chosen choice gets the ballot's whole weight. A scored choice gets its score times the weight,
-   and nothing if it has no score.
+   and nothing if it has no score. Cumulative votes count like a score.
 2. The `seats` choices with the highest totals are elected. The lot decides only a tie for the last
    seats.
 3. A choice with a total of 0 is not elected, even if a seat stays empty.

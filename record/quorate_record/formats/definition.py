@@ -27,7 +27,7 @@ from quorate_counting import Question, QuestionError
 from quorate_counting.decision import needs_meeting
 from quorate_counting.definition import ELECTION_CODES, LASTING_CODES, MAX_LATECOMERS, MAX_PAPER_S
 from quorate_counting.definition import Definition as PlainDefinition
-from quorate_counting.questions import MAX_TEXT_BYTES
+from quorate_counting.questions import MAX_TEXT_BYTES, needs_format_8
 from quorate_counting.shares import WeightUnit
 from quorate_proto.signing.ed25519 import is_of_small_order
 from quorate_proto.signing.electorate import MEMBER, OWN_KEYS
@@ -62,6 +62,8 @@ def _longest_answer(question: Question) -> object:
         return list(last_choices)
     if question.kind == "ranking":
         return [[choice] for choice in last_choices]
+    if question.counting_method.cumulative:
+        return [question.best] * count  # more votes than a voter has, but simple to specify
     # Scoring. A choice without a score is written as -1, which is longer than a score of one digit.
     is_unscored_longer = len(str(question.best)) < len("-1")
     scored = question.min if is_unscored_longer else question.max
@@ -86,6 +88,8 @@ Its outcome states the electorate.
 """
 WEIGHTS_VERSION = 4
 """The version with electorates, paper, shares, `by_heads`, and meetings that count every ballot."""
+BYLAWS_VERSION = 5
+"""The version with cumulative votes and a limit on yes votes."""
 OFFICER = "officer"
 """The only value of `key_holder`."""
 MAX_TITLE_BYTES = 1000
@@ -121,7 +125,11 @@ class WeightClass:
 
 def data_format_of(version: int) -> DataFormat:
     """Return the data format that a cluster needs for a definition of this version."""
-    newer = {RULES_VERSION: DataFormat.V5, WEIGHTS_VERSION: DataFormat.V6}
+    newer = {
+        RULES_VERSION: DataFormat.V5,
+        WEIGHTS_VERSION: DataFormat.V6,
+        BYLAWS_VERSION: DataFormat.V8,
+    }
     return newer.get(version, DataFormat.V4)
 
 
@@ -246,6 +254,8 @@ class Definition:
         object.__setattr__(self, "e", election_hash(self.written))
 
     def _find_oldest_version(self) -> int:
+        if needs_format_8(self.questions):
+            return BYLAWS_VERSION
         has_double_majority = any(question.heads_majority for question in self.questions)
         has_weight_rules = self.by_heads or self.weight_unit or has_double_majority
         meeting_counts_every_ballot = self.meeting and self.small == "accept"
@@ -442,7 +452,7 @@ def trustee_json(trustee: Trustee) -> dict[str, str]:
 
 def _read_definition(fields: FieldReader) -> Definition:
     """Parse a definition's fields, and refuse fields that contradict each other."""
-    version = fields.integer("version", 1, WEIGHTS_VERSION)
+    version = fields.integer("version", 1, BYLAWS_VERSION)
     other_cas = fields.array("other_cas", 1, MAX_OTHER_CAS) if fields.has("other_cas") else []
     has_description = fields.has("description")
     if fields.array("suite") != SUITE:

@@ -54,7 +54,7 @@ def test_a_question_reads_back_what_it_writes_and_leaves_defaults_out() -> None:
         ({"choices": ["A", "A"]}, "choices: an entry appears twice"),
         ({"choices": ["A", ""]}, "choices[1]: must be a text"),
         ({"choices": "AB"}, "choices: must be a list"),
-        ({"method": "rng"}, "method: must be one of approval, dhondt"),
+        ({"method": "rng"}, "method: must be one of approval, cumulative, dhondt"),
         ({"method": "irv/2"}, "method: "),
         ({"min": True}, "min: must be a whole number from 1 to 2"),
         ({"min": 2}, "min: must not be more than max"),
