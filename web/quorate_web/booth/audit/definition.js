@@ -6,7 +6,7 @@
 
 import { isAscending, utf8 } from "../formats/bytes.js";
 import { toJson } from "../formats/canonical_json.js";
-import { candidatesOf, hasLists, isMotion, isYesOrNo, kindOf, maxScoreOf } from "../formats/questions.js";
+import { candidatesOf, hasLists, isCumulative, isMotion, isYesOrNo, kindOf, maxScoreOf, votesToSpread } from "../formats/questions.js";
 
 /** @typedef {import("../formats/questions.js").Question} Question */
 
@@ -41,6 +41,8 @@ const OPTIONS = {
     const { majority } = question;
     return isReachable(majority) && (isYesOrNo(question) ? majority.of || majority.more_than !== "1/2" : addsUpVotes(question));
   },
+  max_per_candidate: (question) => isCumulative(question) && question.max_per_candidate < votesToSpread(question),
+  max_yes: ({ method }) => method === "yes-no-abstain",
   no_opinion: ({ method }) => method === "schulze",
   none_of_the_above: (question) => !isYesOrNo(question) && !hasLists(question),
   option_quorum: ({ default_option }) => default_option,
@@ -53,6 +55,7 @@ const OPTIONS = {
   threshold: (question) => hasLists(question) && isReachable(question.threshold),
   ties: (question) => !isMotion(question),
   top: ({ method }) => method === "score",
+  votes: (question) => isCumulative(question) && question.votes !== (question.seats ?? 1),
 };
 
 /** Return whether a definition's fields agree with each other. @param {import("../formats/definition.js").Definition} definition */
@@ -75,6 +78,7 @@ function isCanonical(question) {
     (kindOf(question) === "choosing" || choices.length <= 40) &&
     (isMotion(question) ? [2, 3].includes(choices.length) && areInOrder(choices, [YES, NO, ABSTAIN]) : candidatesOf(question).length) &&
     (max === 1 || !(isMotion(question) || hasLists(question))) &&
+    (!isCumulative(question) || question.min <= votesToSpread(question)) &&
     (grades || method !== "majority-judgment") &&
     Object.entries(question).every(([field, value]) => value !== DEFAULTS[field] && (!OPTIONS[field] || OPTIONS[field](question)))
   );
@@ -95,5 +99,6 @@ function longestAnswer(question) {
   const last = [...choices.keys()].slice(-max);
   if (kindOf(question) !== "scoring") return kindOf(question) === "ranking" ? last.map((choice) => [choice]) : last;
   const best = maxScoreOf(question);
+  if (isCumulative(question)) return choices.map(() => best);
   return choices.map((_, at) => (at < (best < 10 ? min : max) ? best : -1));
 }

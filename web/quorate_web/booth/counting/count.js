@@ -42,6 +42,7 @@ import { STV_UNIT, countInstantRunoff, countScottishStv } from "./transfers.js";
 /** @type {Map<string, Counter>} */
 const COUNTERS = new Map([
   ["approval", countTotals],
+  ["cumulative", countTotals],
   ["dhondt", countHighestAverages],
   ["irv", countInstantRunoff],
   ["majority-judgment", countMajorityJudgment],

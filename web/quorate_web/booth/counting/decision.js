@@ -131,7 +131,7 @@ function countHeads(question, result, context) {
 /** @type {Rule} */
 function elect(question, result, lot, context) {
   if (isYesOrNo(question)) return electByYesVotes(question, result, lot, context);
-  if (["plurality", "approval", "score"].includes(question.method)) return electByTotals(question, result, lot, context);
+  if (["plurality", "approval", "score", "cumulative"].includes(question.method)) return electByTotals(question, result, lot, context);
   return question.none_of_the_above ? electAheadOfNone(question, result, lot, context) : {};
 }
 

@@ -1,7 +1,7 @@
 // @ts-check
 /** How far a result is from another outcome, as in `quorate_counting.margins`. A test compares the two. */
 
-import { candidatesOf, hasLists, isMotion, maxScoreOf } from "../formats/questions.js";
+import { candidatesOf, hasLists, isCumulative, isMotion, maxScoreOf } from "../formats/questions.js";
 import { count } from "./count.js";
 import { neededFor } from "./decision.js";
 import { orderByGrades } from "./majority_judgment.js";
@@ -91,7 +91,7 @@ function recount(question, result, choice, votes, byHeads) {
       .filter(({ weight }) => weight);
   const majority = question.majority ?? (isMotion(question) ? HALF : undefined);
   const base = baseWith(majority, amount(result.base), votes);
-  const isScore = question.method === "score";
+  const isScore = question.method === "score" || isCumulative(question);
   const method = isScore ? "approval" : question.method;
   /** @type {Question} */
   const rules = { ...question, method, quorum: undefined, majority: majority && { ...majority, of: "entitled" }, ties: question.ties ?? "none" };

@@ -5,7 +5,7 @@
  * each seat.
  */
 
-import { candidatesOf, kindOf, transfersSurplus } from "../formats/questions.js";
+import { candidatesOf, kindOf, lowestNamingScore, transfersSurplus } from "../formats/questions.js";
 import { sum } from "./seats.js";
 
 export class Slate {
@@ -32,7 +32,7 @@ export class Slate {
     if (kind === "choosing") return answer.flatMap((choice) => this.#indexes[choice]);
     if (kind === "scoring") {
       const scores = this.originals.map((choice) => answer[choice]);
-      return scores.some((score) => score >= 0) ? scores : [];
+      return scores.some((score) => score >= lowestNamingScore(this.question)) ? scores : [];
     }
     return answer.flatMap((/** @type {number[]} */ rank) => {
       const standing = rank.map((choice) => this.#indexes[choice]).filter((indexes) => indexes.length);

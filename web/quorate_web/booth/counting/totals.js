@@ -1,5 +1,5 @@
 // @ts-check
-/** The methods that add up votes: plurality, approval, score, motions and yes-no-abstain. */
+/** The methods that add up votes: plurality, approval, score, cumulative votes, motions and yes-no-abstain. */
 
 import { kindOf, maxScoreOf } from "../formats/questions.js";
 import { fillSeats, groupByAmount } from "./seats.js";

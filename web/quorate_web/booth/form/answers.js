@@ -1,7 +1,7 @@
 // @ts-check
 /** Reading and validating the ballot form. A sealed ballot cannot be corrected later. */
 
-import { isAnswer, kindOf, maxScoreOf, sharesRanks } from "../formats/questions.js";
+import { areScores, isAnswer, isCumulative, kindOf, maxScoreOf, sharesRanks, votesToSpread, votesUsed, yesVotes } from "../formats/questions.js";
 import { complete, namedChoices, offered } from "./offer.js";
 
 /** @typedef {import("../formats/questions.js").Question} Question */
@@ -48,7 +48,12 @@ const READERS = {
   },
 
   /** @param {Question} question @param {string} field @param {FormData} filled */
-  scoring({ choices }, field, filled) {
+  scoring(question, field, filled) {
+    const { choices } = question;
+    if (isCumulative(question)) {
+      const votes = choices.map((_, choice) => Number(filled.get(`${field}.${choice}`)));
+      return votes.every((given) => given === 0) ? [] : votes;
+    }
     const scores = choices.map((_, choice) => {
       const score = filled.get(`${field}.${choice}`);
       return score === null || score === "" ? -1 : Number(score);
@@ -66,11 +71,14 @@ function errorOf(question, answer) {
   if (isAnswer(question, answer)) return null;
   const kind = kindOf(question);
   if (!answer.length) return { code: "answer-missing", details: {} };
-  if (
-    kind === "scoring" &&
-    answer.some((score) => !(Number.isInteger(score) && score >= -1 && score <= maxScoreOf(question)))
-  ) {
+  if (kind === "scoring" && !areScores(question, answer)) {
     return { code: "answer-score", details: { most: maxScoreOf(question) } };
+  }
+  if (isCumulative(question) && votesUsed(answer) > votesToSpread(question)) {
+    return { code: "answer-votes", details: { used: votesUsed(answer), votes: votesToSpread(question) } };
+  }
+  if (question.max_yes && yesVotes(answer) > question.max_yes) {
+    return { code: "answer-yes", details: { used: yesVotes(answer), max: question.max_yes } };
   }
   const shared =
     kind === "ranking" && !sharesRanks(question) && answer.find((rank) => rank.length > 1);

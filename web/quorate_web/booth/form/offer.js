@@ -6,7 +6,7 @@
 
 import { digest } from "../crypto/encoding.js";
 import { toHex, utf8 } from "../formats/bytes.js";
-import { candidatesOf, kindOf } from "../formats/questions.js";
+import { candidatesOf, kindOf, lowestNamingScore } from "../formats/questions.js";
 
 /** @typedef {import("../formats/questions.js").Question} Question */
 
@@ -67,7 +67,7 @@ export function offered(question, withdrawn) {
  * @returns {number[]}
  */
 export const namedChoices = (question, answer) =>
-  kindOf(question) === "scoring" ? [...answer.keys()].filter((at) => answer[at] >= 0) : answer.flat();
+  kindOf(question) === "scoring" ? [...answer.keys()].filter((at) => answer[at] >= lowestNamingScore(question)) : answer.flat();
 
 /**
  * Return an answer to the `offered` question as one that the definition accepts: filled up with
@@ -84,5 +84,6 @@ export function complete(question, answer, withdrawn) {
   if (!added.length || (!answer.length && question.blank !== false)) return answer;
   if (kindOf(question) === "ranking") return [...answer, ...added.map((choice) => [choice])];
   if (kindOf(question) === "choosing") return [...named, ...added].sort((a, b) => a - b);
-  return question.choices.map((_, at) => (added.includes(at) ? 0 : (answer[at] ?? -1)));
+  const lowest = lowestNamingScore(question);
+  return question.choices.map((_, at) => (added.includes(at) ? lowest : (answer[at] ?? lowest - 1)));
 }

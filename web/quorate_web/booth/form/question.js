@@ -1,11 +1,12 @@
 // @ts-check
 /** Questions as parts of a form; `answers.js` reads them. */
 
-import { candidatesOf, hasLists, isMotion, isYesOrNo, kindOf, maxScoreOf, sharesRanks, transfersSurplus } from "../formats/questions.js";
+import { candidatesOf, hasLists, isCumulative, isMotion, isYesOrNo, kindOf, maxScoreOf, sharesRanks, transfersSurplus } from "../formats/questions.js";
 import { rankByButtons } from "../ranking.js";
 import { make, verbatim } from "../ui/dom.js";
 import { _, live, localized, onLanguageChange, translate, withName } from "../ui/i18n.js";
 import { prose } from "../ui/markdown.js";
+import { cumulativeFields, cumulativeInstructions, limitsYes, withYesLimit } from "./budget.js";
 import { candidate } from "./candidate.js";
 import { offered } from "./offer.js";
 import { describeRules, gradeName } from "./rules.js";
@@ -40,7 +41,7 @@ export function questionFieldset(defined, number, count, { order, withdrawn, fil
     question.description && prose(question.description),
     make("p", { class: "hint", id: `how-${number}` }, how),
     withdrawn.length > 0 && withdrawals(question, withdrawn, restore),
-    CONTROLS[kindOf(question)](question, `q${number}`, rows),
+    controls(question, `q${number}`, rows),
     rules(question, weightUnit),
   );
 }
@@ -91,7 +92,8 @@ function* instructions(question, withdrawn) {
       yield _("There are fewer candidates, so not every seat will be filled.");
     }
   }
-  yield* INSTRUCTIONS[kindOf(question)](question, question.choices.length - withdrawn);
+  const howToAnswer = isCumulative(question) ? cumulativeInstructions : INSTRUCTIONS[kindOf(question)];
+  yield* howToAnswer(question, question.choices.length - withdrawn);
   if (offersBlank(question) && !isUpTo) yield translate("how.blank");
 }
 
@@ -123,6 +125,7 @@ const INSTRUCTIONS = {
     const { min, max } = question;
     if (isYesOrNo(question)) yield _("Vote on each candidate. Skipping one counts as an abstention.");
     else yield question.grades ? translate("how.grade") : translate("how.score", { best: maxScoreOf(question) });
+    if (limitsYes(question, choices)) yield _("Vote yes for at most %(max)s of them.", { max: Number(question.max_yes) });
     if (min === max && max < choices) yield _("Answer for exactly %(max)s of them.", { max });
     else if (min < max && (min > 1 || max < choices)) {
       yield _("Answer for %(min)s to %(max)s of them.", { min, max });
@@ -132,6 +135,13 @@ const INSTRUCTIONS = {
     }
   },
 };
+
+/** @param {Question} question @param {string} field @param {Row[]} rows */
+function controls(question, field, rows) {
+  if (isCumulative(question)) return cumulativeFields(question, field, rows);
+  const fields = CONTROLS[kindOf(question)](question, field, rows);
+  return limitsYes(question, rows.length) ? withYesLimit(question, fields) : fields;
+}
 
 const YES_NO_ABSTAIN = [2, 0, 1];
 

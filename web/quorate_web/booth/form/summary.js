@@ -1,7 +1,7 @@
 // @ts-check
 /** A vote in words, in the voter's order. */
 
-import { isYesOrNo, kindOf } from "../formats/questions.js";
+import { isCumulative, isYesOrNo, kindOf, lowestNamingScore, votesToSpread, votesUsed } from "../formats/questions.js";
 import { make, verbatim } from "../ui/dom.js";
 import { _, live, localized, withName } from "../ui/i18n.js";
 import { namedChoices, withdrawnFrom } from "./offer.js";
@@ -47,7 +47,7 @@ function answerSummary(question, answer, number, count, withdrawn) {
   const lines = answer.length
     ? SHOWN[kindOf(question)](question, shown)
     : make("p", { class: "blank" }, localized("review.blank"));
-  const left = answer.length && kindOf(question) !== "choosing" && !abstains ? skipped.length : 0;
+  const left = answer.length && kindOf(question) !== "choosing" && !abstains && !isCumulative(question) ? skipped.length : 0;
   const warning = (/** @type {{name: string}} */ values) =>
     _("%(name)s has withdrawn. Your ballot is counted without them.", values);
   const news = (/** @type {{name: string}} */ values) => _("%(name)s has withdrawn and cannot be chosen.", values);
@@ -60,7 +60,15 @@ function answerSummary(question, answer, number, count, withdrawn) {
       make("p", { class: named.includes(at) ? "flaw" : "withdrawn" }, withName(named.includes(at) ? warning : news, () => question.choices[at])),
     ),
     left > 0 && make("p", { class: "hint" }, localized("review.left", { count: left })),
+    isCumulative(question) && answer.length > 0 && unusedVotes(question, answer),
   );
+}
+
+/** @param {Question} question @param {number[]} answer */
+function unusedVotes(question, answer) {
+  const votes = votesToSpread(question);
+  const left = votes - votesUsed(answer);
+  return left > 0 && make("p", { class: "hint" }, live(() => _("Unused votes: %(left)s of %(votes)s", { left, votes })));
 }
 
 const ABSTAIN = 1; // the middle one of the grades No, Abstain and Yes
@@ -94,7 +102,7 @@ const SHOWN = {
   scoring: (question, answer) => {
     const scored = answer
       .map((score, choice) => ({ choice, score }))
-      .filter(({ score }) => score >= 0);
+      .filter(({ score }) => score >= lowestNamingScore(question));
     scored.sort((left, right) => right.score - left.score);
     return make(
       "ul",

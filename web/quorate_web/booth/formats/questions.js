@@ -15,6 +15,7 @@ import { fieldError, flag, integer, list, matching, object, oneOf, table, text }
 /** @type {Record<string, "choosing" | "ranking" | "scoring">} */
 const KINDS = {
   "approval/1": "choosing",
+  "cumulative/1": "scoring",
   "irv/1": "ranking",
   "majority-judgment/1": "scoring",
   "motion/1": "choosing",
@@ -29,6 +30,8 @@ const KINDS = {
   "scottish-stv/1": "ranking",
   "star/1": "scoring",
 };
+
+const YES = 2; // the last of the grades No, Abstain and Yes
 
 const name = text(256, 1);
 const hash = matching(/^[0-9a-f]{64}$/, 64);
@@ -65,7 +68,13 @@ const NEWER = {
   threshold: object({}, share),
   weighted: flag,
 };
-const NEWER_METHODS = ["dhondt", "meek", "motion", "sainte-lague", "star/2", "yes-no-abstain"];
+/** Those that version 4 adds. */
+const VERSION_4 = {
+  max_per_candidate: integer(1, 200),
+  max_yes: integer(1, 200),
+  votes: integer(1, 200),
+};
+const NEWER_METHODS = ["cumulative", "dhondt", "meek", "motion", "sainte-lague", "star/2", "yes-no-abstain"];
 
 const fields = object(
   {
@@ -76,7 +85,7 @@ const fields = object(
     min: integer(1, 200),
     text: text(4000, 1),
   },
-  { ...OLDER, ...NEWER, heads_majority: majority },
+  { ...OLDER, ...NEWER, heads_majority: majority, ...VERSION_4 },
 );
 
 /**
@@ -117,6 +126,24 @@ export const needsVersion3 = (question) =>
   question.ties === "reverse-ballot-order" ||
   Object.keys(NEWER).some((field) => field in question);
 
+/** Return whether a question needs version 5 of the definition. @param {Question} question */
+export const needsVersion5 = (question) => isCumulative(question) || Object.keys(VERSION_4).some((field) => field in question);
+
+/** Return whether voters spread a number of votes over the choices. @param {Question} question */
+export const isCumulative = ({ method }) => method === "cumulative";
+
+/** Return how many votes each voter has in a cumulative vote. @param {Question} question */
+export const votesToSpread = ({ seats, votes }) => votes ?? seats ?? 1;
+
+/** Return the sum of a cumulative answer. @param {number[]} answer */
+export const votesUsed = (answer) => answer.reduce((total, votes) => total + votes, 0);
+
+/** Return how many candidates an answer says yes to. @param {number[]} answer */
+export const yesVotes = (answer) => answer.filter((grade) => grade === YES).length;
+
+/** Return the lowest score that names a choice: cumulative votes name nobody with 0. @param {Question} question */
+export const lowestNamingScore = (question) => (isCumulative(question) ? 1 : 0);
+
 /** @param {Question} question */
 export const isMotion = ({ method }) => method === "motion";
 
@@ -151,7 +178,9 @@ export const kindOf = ({ method }) => KINDS[method.includes("/") ? method : `${m
  *
  * @param {Question} question
  */
-export function maxScoreOf({ method, grades, top }) {
+export function maxScoreOf(question) {
+  const { method, grades, top } = question;
+  if (isCumulative(question)) return question.max_per_candidate ?? votesToSpread(question);
   if (grades) return grades.length - 1;
   return method.startsWith("star") ? 5 : (top ?? 5);
 }
@@ -161,7 +190,7 @@ export const sharesRanks = ({ method }) => method.startsWith("schulze");
 
 /**
  * Return whether an answer may be given: [] is a blank, choosing [0, 3], ranking [[2], [0, 1]] with
- * the best first, scoring [5, -1, 0] with -1 for none.
+ * the best first, scoring [5, -1, 0] with -1 for none, cumulative votes [2, 0, 1].
  *
  * @param {Question} question
  * @param {unknown} answer
@@ -171,10 +200,10 @@ export function isAnswer(question, answer) {
   if (!answer.length) return question.blank !== false;
   const kind = kindOf(question);
   if (kind === "scoring") {
-    const best = maxScoreOf(question);
-    const areScores = answer.every((each) => Number.isInteger(each) && each >= -1 && each <= best);
-    const given = answer.filter((score) => score >= 0).length;
-    return areScores && answer.length === question.choices.length && fits(question, given);
+    if (!areScores(question, answer) || answer.length !== question.choices.length) return false;
+    if (isCumulative(question) && votesUsed(answer) > votesToSpread(question)) return false;
+    if (question.max_yes && yesVotes(answer) > question.max_yes) return false;
+    return fits(question, answer.filter((score) => score >= lowestNamingScore(question)).length);
   }
   if (kind === "choosing") return isRank(question, answer) && fits(question, answer.length);
   const mayShare = sharesRanks(question);
@@ -186,6 +215,12 @@ export function isAnswer(question, answer) {
     new Set(ranked).size === ranked.length &&
     fits(question, ranked.length)
   );
+}
+
+/** Return whether each entry is on the question's scale, or says "none". @param {Question} question @param {any[]} answer */
+export function areScores(question, answer) {
+  const none = lowestNamingScore(question) - 1;
+  return answer.every((score) => Number.isInteger(score) && score >= none && score <= maxScoreOf(question));
 }
 
 /**

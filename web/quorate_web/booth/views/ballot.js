@@ -86,7 +86,7 @@ function refill(fieldset, filled) {
   const ranked = [...fieldset.querySelectorAll("select")].filter(({ name }) => filled.get(name));
   const ranks = ranked.map(({ name }) => Number(filled.get(name)));
   ranked.forEach((select, at) => (select.value = String(new Set(ranks.filter((rank) => rank <= ranks[at])).size)));
-  fieldset.querySelector(".ranks")?.dispatchEvent(new Event("change"));
+  fieldset.querySelector(".ranks, .budget")?.dispatchEvent(new Event("change"));
   return fieldset;
 }
 
