@@ -58,6 +58,8 @@ def as_answer(asked: Question, numbers: list[int]) -> Answer:
     """Make an answer of a number for each choice: a score, a rank, or whether it is chosen."""
     if max(numbers) < 0:
         return ()
+    if asked.counting_method.cumulative:
+        return tuple(max(0, number) for number in numbers) if max(numbers) else ()
     if asked.kind == "scoring":
         return tuple(numbers)
     if asked.kind == "choosing":

@@ -28,6 +28,9 @@ def random_question(rng):
         "threshold": {"at_least": "1/5"},
         "ties": rng.choice(["none", "ballot-order"]),
         "runoff": 0,
+        "votes": 3,
+        "max_per_candidate": 2,
+        "max_yes": 1,
     }
     rare = {
         "none_of_the_above": choices[-1],
@@ -49,9 +52,18 @@ def random_answer(rng, question):
         return rng.choice([b"", SPOILT_PACKED])
     choices = range(len(question.choices))
     named = rng.sample(choices, rng.choice([1, question.max, rng.randint(1, question.max)]))
-    if question.kind == "scoring":
+    if question.counting_method.cumulative:
+        answer = [0] * len(choices)
+        for choice in named:
+            most = min(question.best, question.votes_to_spread - sum(answer))
+            answer[choice] = rng.choice([most, min(most, 1)])
+    elif question.kind == "scoring":
         scores = [0, question.best, rng.randint(0, question.best)]
         answer = [rng.choice(scores) if choice in named else -1 for choice in choices]
+        if question.max_yes:
+            with_yes = [choice for choice in named if answer[choice] == question.best]
+            for choice in with_yes[question.max_yes :]:
+                answer[choice] = 0
     elif question.kind == "ranking":
         answer = [[choice] for choice in named]
     else:

@@ -36,6 +36,7 @@ motion/1 9b3ba41c7ce8327b
 sainte-lague/1 134b7247eaed6904
 star/2 203bcba3de9d6257
 yes-no-abstain/1 1ed9262dcd315e3e
+cumulative/1 80863775ed68f4d3
 """
 
 

@@ -81,6 +81,8 @@ def test_a_landslide_survives_one_uncounted_paper_under_every_method(method, sea
         "scoring": [question.best * (each < question.seats) for each in range(3)],
         "choosing": [*range(1 if method.lists else question.seats)],
     }[question.kind]
+    if method.cumulative:
+        answer = [int(choice < seats) for choice in range(3)]
     result = count(question, {pack(question, answer): 20}, b"")
     few, many = (Doubts(papers=Headcount(marks, marks)) for marks in (1, 50))
     shown = assess(question, result, few, weighted=False).result

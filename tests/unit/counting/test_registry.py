@@ -22,7 +22,9 @@ def test_a_name_without_a_version_means_version_1():
 @pytest.mark.parametrize("method", METHODS.values(), ids=METHODS)
 def test_an_entry_describes_every_round_and_tie_of_its_counter(method):
     grades = ("bad", "fair", "good") if method.scale == "grades" else ()
-    question = Question("q", "?", ("a", "b", "c"), method.short_name, max=3, grades=grades)
+    votes = 3 if method.cumulative else 0
+    names = ("a", "b", "c")
+    question = Question("q", "?", names, method.short_name, max=3, grades=grades, votes=votes)
     answers = {
         "choosing": [(choice,) for choice in range(3)],
         "ranking": [[(choice,) for choice in order] for order in permutations(range(3))],
@@ -36,7 +38,7 @@ def test_an_entry_describes_every_round_and_tie_of_its_counter(method):
     assert {each.step for each in result.rounds} <= method.round_steps.keys()
     assert {tie.by for tie in result.ties} <= {"lot", *method.tie_breaks}
     assert all(tie_subject(question, tie) != tie.step for tie in result.ties)
-    assert (method.scale is not None) == (method.kind == "scoring")
+    assert (method.scale is not None) == (method.kind == "scoring" and not method.cumulative)
 
 
 def test_the_booth_knows_every_method_and_its_kind_of_ballot():

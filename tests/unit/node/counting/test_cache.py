@@ -102,6 +102,8 @@ def ask(method, choices=3, **more):
     names = tuple(f"c{each}" for each in range(choices))
     if traits.scale == "grades":
         more["grades"] = ("No", "Abstain", "Yes")
+    if traits.cumulative:
+        more["votes"] = 3
     most = 1 if traits.one_choice else choices
     return Question(**{"id": "q", "text": "Who?", "max": most} | more, choices=names, method=method)
 
