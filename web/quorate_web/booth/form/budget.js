@@ -8,19 +8,22 @@ import { trackVotes } from "../vote_budget.js";
 
 /** @typedef {import("../formats/questions.js").Question} Question */
 
-/** Yield the sentences that explain cumulative votes. @param {Question} question @param {number} choices on offer */
-export function* cumulativeInstructions(question, choices) {
+/** Return the sentences that explain cumulative votes. @param {Question} question @param {number} choices on offer */
+export function cumulativeInstructions(question, choices) {
   const { min, max } = question;
   const votes = votesToSpread(question);
   const best = maxScoreOf(question);
+  const sentences = [];
   if (votes === 1) {
-    yield _("You have one vote.");
+    sentences.push(_("You have one vote."));
   } else {
-    yield _("You have %(votes)s votes, and need not use them all.", { votes });
-    yield best === votes ? _("You may give several to one candidate.") : _("Give each candidate at most %(best)s.", { best });
+    sentences.push(_("You have %(votes)s votes, and need not use them all.", { votes }));
+    sentences.push(best === votes ? _("You may give several to one candidate.") : _("Give each candidate at most %(best)s.", { best }));
   }
-  if (min === 1 && max >= Math.min(choices, votes)) return;
-  yield min === max ? _("Vote for exactly %(max)s of them.", { max }) : _("Vote for %(min)s to %(max)s of them.", { min, max });
+  if (min > 1 || max < Math.min(choices, votes)) {
+    sentences.push(min === max ? _("Vote for exactly %(max)s of them.", { max }) : _("Vote for %(min)s to %(max)s of them.", { min, max }));
+  }
+  return sentences;
 }
 
 /**
