@@ -7,7 +7,7 @@ choices in `display_order`, checks the voter's answer against the `offered` ques
 1. The order is only for display. An answer always uses the definition's numbers.
 2. Withdrawals never make a question unanswerable. The definition cannot change, so nodes still
    demand its `min`. The voter's minimum drops, and `complete` fills the answer up with withdrawn
-   candidates, whom the count strikes out.
+   candidates, whom the count strikes out. Each of them costs a cumulative vote.
 
 The booth has the same rules in `booth/form/offer.js`.
 """
@@ -45,9 +45,13 @@ def offered(question: Question, withdrawn: Collection[int]) -> Question:
     # The minimum drops by the candidates that a voter would have to name and no longer can.
     required_candidates = min(question.min, candidate_count)
     shortfall = max(0, required_candidates - remaining_candidates)
+    lowered_min = max(1, question.min - shortfall)
+    if question.counting_method.cumulative and lowered_min < question.min:
+        votes = question.votes_to_spread - (question.min - lowered_min)  # the rest is for fillers
+        question = replace(question, votes=votes, max_per_candidate=min(question.best, votes))
     return replace(
         question,
-        min=max(1, question.min - shortfall),
+        min=lowered_min,
         max=max(1, min(question.max, remaining_choices)),
         blank=question.blank or remaining_choices == 0,
     )
@@ -61,7 +65,13 @@ def named_choices(question: Question, answer: Answer) -> set[int]:
     numbers = cast("tuple[int, ...]", answer)
     if question.kind == "choosing":
         return set(numbers)
-    return {choice for choice, score in enumerate(numbers) if score >= 0}
+    lowest = _lowest_naming_score(question)
+    return {choice for choice, score in enumerate(numbers) if score >= lowest}
+
+
+def _lowest_naming_score(question: Question) -> int:
+    """Return the lowest score that names a choice. One less stands for none."""
+    return 1 if question.counting_method.cumulative else 0
 
 
 def complete(question: Question, answer: Answer, withdrawn: Collection[int]) -> Answer:
@@ -80,5 +90,6 @@ def complete(question: Question, answer: Answer, withdrawn: Collection[int]) -> 
         return (*ranks, *last_ranks)
     if question.kind == "choosing":
         return tuple(sorted([*named, *fillers]))
-    scores = cast("tuple[int, ...]", answer) or (-1,) * len(question.choices)
-    return tuple(0 if choice in fillers else score for choice, score in enumerate(scores))
+    lowest = _lowest_naming_score(question)
+    scores = cast("tuple[int, ...]", answer) or (lowest - 1,) * len(question.choices)
+    return tuple(lowest if choice in fillers else score for choice, score in enumerate(scores))

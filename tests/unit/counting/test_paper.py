@@ -50,3 +50,13 @@ def test_a_questions_minimum_stays_attainable_after_withdrawals(method: str) -> 
 
 def test_a_blank_answer_stays_blank() -> None:
     assert complete(question("irv", min=3), (), [0]) == ()
+
+
+def test_a_withdrawn_filler_costs_a_cumulative_vote() -> None:
+    fields = {"id": "q", "text": "?", "choices": ["A", "B", "C"], "method": "cumulative"}
+    asked = Question.from_json(fields | {"votes": 5, "min": 3})
+    shown = offered(asked, [2])
+    assert (shown.min, shown.votes_to_spread, shown.best) == (2, 4, 4)
+    assert named_choices(shown, (3, 1, 0)) == {0, 1}
+    assert complete(asked, (3, 1, 0), [2]) == (3, 1, 1)
+    assert offered(Question.from_json(fields | {"votes": 5}), [2]).votes_to_spread == 5

@@ -6,7 +6,7 @@
 
 import { digest } from "../crypto/encoding.js";
 import { toHex, utf8 } from "../formats/bytes.js";
-import { candidatesOf, kindOf, lowestNamingScore } from "../formats/questions.js";
+import { candidatesOf, isCumulative, kindOf, lowestNamingScore, maxScoreOf, votesToSpread } from "../formats/questions.js";
 
 /** @typedef {import("../formats/questions.js").Question} Question */
 
@@ -51,9 +51,12 @@ export function offered(question, withdrawn) {
   const candidates = candidatesOf(question).length;
   const remaining = question.choices.length - withdrawn.length;
   const shortfall = Math.max(0, Math.min(question.min, candidates) - (candidates - withdrawn.length));
+  const min = Math.max(1, question.min - shortfall);
+  const votes = votesToSpread(question) - (question.min - min); // `complete` needs the rest
   return {
     ...question,
-    min: Math.max(1, question.min - shortfall),
+    ...(isCumulative(question) && { votes, max_per_candidate: Math.min(maxScoreOf(question), votes) }),
+    min,
     max: Math.max(1, Math.min(question.max, remaining)),
     blank: question.blank !== false || !remaining,
   };

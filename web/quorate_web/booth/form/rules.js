@@ -5,7 +5,7 @@
  */
 
 import { formatWeight } from "../formats/definition.js";
-import { isMotion, isYesOrNo, transfersSurplus } from "../formats/questions.js";
+import { isCumulative, isMotion, isYesOrNo, transfersSurplus } from "../formats/questions.js";
 import { _, currentLanguage } from "../ui/i18n.js";
 
 /** @typedef {import("../formats/questions.js").Question} Question */
@@ -45,10 +45,11 @@ export const describeRules = (question, unit = "") => [
 ];
 
 /** @param {Question} question @param {string} unit */
-function* weightRules({ heads_majority, weighted }, unit) {
+function* weightRules(question, unit) {
+  const { heads_majority, weighted } = question;
   if (heads_majority) return;
   if (weighted) yield unit ? _("Each ballot counts with its voter's share.") : _("Each ballot counts with its voter's weight.");
-  if (weighted === false) yield _("Each voter has one vote.");
+  if (weighted === false) yield isCumulative(question) ? _("All ballots count equally.") : _("Each voter has one vote.");
 }
 
 /** @param {number} weight @param {string} unit */
