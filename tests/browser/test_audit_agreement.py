@@ -66,6 +66,8 @@ FIELDS = {
     "list_sizes": [[1], [1, 2, 3]],
     "majority": [HALF, HALF | {"of": "ballots"}, {"more_than": "1/1"}, {"at_least": "2/3"}],
     "max": [2],
+    "max_per_candidate": [0, 1, 2, 3, 4],
+    "max_yes": [0, 1, 200, 201],
     "method": ["irv/1", "majority-judgment"],
     "no_opinion": [True, False],
     "none_of_the_above": ["A"],
@@ -78,6 +80,7 @@ FIELDS = {
     "threshold": [HALF, {"at_least": "3/2"}],
     "ties": ["lot", "none"],
     "top": [5, 10],
+    "votes": [0, 1, 2, 200, 201],
 }
 
 
@@ -165,6 +168,12 @@ def is_valid(definition: str) -> bool:
         return False
 
 
+def may_need_version_5(change: dict) -> bool:
+    [question] = change["questions"]
+    has_new_field = {"max_per_candidate", "max_yes", "votes"} & set(question)
+    return bool(has_new_field) or question["method"] in ("cumulative", "yes-no-abstain")
+
+
 def test_both_accept_the_same_definitions(booth: Booth) -> None:
     usual = json.loads(Insiders(description="Version 3", trustees=1).definition.written)
     variants = [{"method": each.short_name} for each in METHODS.values() if each.scale != "grades"]
@@ -174,6 +183,7 @@ def test_both_accept_the_same_definitions(booth: Booth) -> None:
         {"method": "motion", "casting_vote": True},
         {"method": "plurality", "majority": HALF},
         {"method": "schulze", "default_option": "B"},
+        {"method": "cumulative", "seats": 2, "votes": 3},
     ]
     asked = {"id": "q", "text": "?", "choices": ["A", "B", "C"], "max": 1}
     questions = [Question.from_json(asked | each).as_json() for each in variants]
@@ -183,6 +193,12 @@ def test_both_accept_the_same_definitions(booth: Booth) -> None:
         for value in FIELDS[field]
     ]
     changes += [{"questions": [each], "padded": 64} for each in questions]
+    changes += [change | {"version": 5} for change in changes if may_need_version_5(change)]
+    many = {"choices": list("ABCDEFGHIJKLMNOPQRSTUVWXY"), "method": "cumulative", "min": 2}
+    changes += [
+        {"questions": [asked | many | {"max": 2} | votes], "padded": 128, "version": 5}
+        for votes in ({}, {"votes": 9}, {"votes": 10}, {"votes": 10, "max_per_candidate": 9})
+    ]
     changes += [{"padded": 64}, {"padded": 130}, {"groups": ["b", "a"]}, {"opens": usual["ends"]}]
     changes += [{"questions": questions[:2]}, {"classes": usual["classes"][::-1]}]
     units = ["0.001", "0.5", "0.0000000001", "1/1", "1/1000", "1/1000000000", "1/3\n", "", 1]

@@ -12,6 +12,7 @@ from quorate_counting.paper import complete, display_order, offered
 from quorate_counting.publishing.markdown import to_html
 from quorate_counting.publishing.rule_wording import describe_rules
 from quorate_counting.publishing.sentences import display_names
+from quorate_counting.questions import BYLAWS_VERSION
 from quorate_counting.registry import METHODS
 from quorate_office.i18n import LANGUAGES, translations
 from support.browsers.booth import Booth, BoothError
@@ -44,6 +45,8 @@ VARIANTS = [
     BASE | {"method": "schulze", "default_option": "No", "option_quorum": 5, "weighted": True},
     BASE | {"method": "sainte-lague", "seats": 1000, "list_sizes": [1, 2, 3]},
     BASE | {"method": "plurality", "seats": 4},
+    BASE | {"method": "yes-no-abstain", "max_yes": 2},
+    *(BASE | {"method": "cumulative", "votes": 3, "weighted": on} for on in (True, False)),
     BASE | {"method": "plurality", "ties": "reverse-ballot-order"},
     BASE | {"method": "schulze", "default_option": "No", "ratios": {"__proto__": "2:1"}},
     *(
@@ -71,18 +74,20 @@ def test_rules_and_versions_agree(booth: Booth, language: str, unit: str) -> Non
         setLanguage(given.language);
         await loadCatalogues();
         const { unit } = given;
-        return questions.map((each) => [describeRules(each, unit), t.needsVersion3(each)]);""",
+        const versions = (each) => [t.needsVersion3(each), t.needsVersion5(each)];
+        return questions.map((each) => [describeRules(each, unit), ...versions(each)]);""",
         questions=written(*ALL),
         language=language,
         unit=unit,
     )
     gettext = translations(language).gettext
-    for question, (rules, is_newer) in zip(ALL, worded, strict=True):
+    for question, (rules, is_newer, needs_version_5) in zip(ALL, worded, strict=True):
         names, weighted = display_names(question, gettext), bool(question.weighted)
         assert rules == describe_rules(
             question, weighted=weighted, gettext=gettext, names=names, weight_unit=unit
         )
         assert is_newer == (question.version > 1)
+        assert needs_version_5 == (question.version == BYLAWS_VERSION)
 
 
 @pytest.mark.parametrize(

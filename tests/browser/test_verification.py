@@ -11,6 +11,7 @@ from pathlib import Path
 import pytest
 
 from quorate_counting import Context, Headcount, Question, count, pack
+from quorate_counting.answers import check
 from quorate_counting.decision import needs_meeting
 from quorate_counting.doubts import assess
 from quorate_counting.registry import METHODS, find_method
@@ -51,6 +52,9 @@ VARIANTS = [
     *({"method": each, **rule} for each in ("plurality", "yes-no-abstain") for rule in MAJORITIES),
     *({"method": "motion", **rule} for rule in ({}, {"casting_vote": True}, *MAJORITIES)),
     {"method": "approval", "none_of_the_above": True, "runoff": 3, **MAJORITIES[0]},
+    {"method": "cumulative", "votes": 5, "max_per_candidate": 2},
+    {"method": "cumulative", "votes": 200, "none_of_the_above": True},
+    {"method": "yes-no-abstain", "max_yes": 1},
     {"method": "schulze", "no_opinion": True},
     {"method": "schulze", "default_option": "No", "ratios": {"A": "2:1"}, "option_quorum": 2},
 ]
@@ -95,15 +99,25 @@ def random_question(rng, variant):
 
 
 def random_answer(rng, question):
+    if question.counting_method.cumulative:
+        return random_spread(rng, question)
     named = rng.sample(range(len(question.choices)), rng.randint(0, question.max))
     if question.kind == "choosing" or not named:
         return tuple(sorted(named))
     if question.kind == "scoring":
         choices = range(len(question.choices))
-        return tuple(rng.randint(0, question.best) if at in named else -1 for at in choices)
+        scores = tuple(rng.randint(0, question.best) if at in named else -1 for at in choices)
+        return random_answer(rng, question) if check(question, scores) else scores
     if question.counting_method.equal_ranks and rng.random() < 0.5:
         return (tuple(sorted(named[:2])), *((each,) for each in named[2:]))
     return tuple((each,) for each in named)
+
+
+def random_spread(rng, question):
+    votes = [0] * len(question.choices)
+    for choice in rng.sample(range(len(votes)), len(votes)):
+        votes[choice] = rng.randint(0, min(question.best, question.votes_to_spread - sum(votes)))
+    return tuple(votes) if any(votes) else ()
 
 
 def random_case(rng, variant):
