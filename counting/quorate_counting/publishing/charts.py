@@ -229,7 +229,10 @@ def _build_counts_chart(words: CountWording) -> Chart:
     base_name = (majority or Majority()).of
 
     # `base` is what the percentages are of. It is 0 for points, which get no percentages.
-    if question.kind == "scoring":
+    if question.counting_method.cumulative:
+        base = sum(result.counts)
+        full_bar = base
+    elif question.kind == "scoring":
         base = 0
         full_bar = result.valid * question.best
     else:
@@ -260,10 +263,10 @@ def _build_counts_chart(words: CountWording) -> Chart:
 
     key = ""
     if base:
-        percentages = words.measured(
-            describe_with_base(question, base_name, gettext("Percentages"), gettext)
-        )
-        key = gettext("{} ({} in all)").format(percentages, words.figure(base))
+        percentages = describe_with_base(question, base_name, gettext("Percentages"), gettext)
+        if question.counting_method.cumulative:
+            percentages = gettext("Percentages of the votes given")
+        key = gettext("{} ({} in all)").format(words.measured(percentages), words.figure(base))
     return Chart(
         title=capitalized(counts_label(question, gettext)),
         rows=rows,

@@ -229,12 +229,22 @@ def _question_rows(
     yield _CsvRow(f"method: {question.method}")
     if not question.counting_method.is_motion:
         yield _CsvRow("seats", amount=str(question.seats))
+    yield from _limit_rows(question)
     if result.quota:
         yield _CsvRow("quota", amount=words.figure(result.quota // result.unit))
     for tie in result.ties:
         yield _CsvRow(f"tie: {words.tie(tie)}", round=str(tie.round) if tie.round else "")
     if dispute := describe_dispute(publication, question, result):
         yield _CsvRow(f"note: {dispute}")
+
+
+def _limit_rows(question: Question) -> Iterator[_CsvRow]:
+    """Yield the cumulative votes or the yes votes that one ballot may have."""
+    if question.counting_method.cumulative:
+        yield _CsvRow("votes on each ballot", amount=str(question.votes_to_spread))
+        yield _CsvRow("most votes for one candidate", amount=str(question.best))
+    if question.max_yes:
+        yield _CsvRow("most yes votes on each ballot", amount=str(question.max_yes))
 
 
 def _total_rows(words: CountWording) -> Iterator[_CsvRow]:

@@ -130,9 +130,26 @@ def describe_rules(  # noqa: PLR0913 - all but the question are optional
         sentences.append(gettext("Each ballot counts with its voter's share."))
     elif weighted:
         sentences.append(gettext("Each ballot counts with its voter's weight."))
+    elif question.weighted is False and question.counting_method.cumulative:
+        sentences.append(gettext("All ballots count equally."))
     elif question.weighted is False:
         sentences.append(gettext("Each voter has one vote."))
     return sentences
+
+
+def describe_vote_limits(question: Question, gettext: Translate = untranslated) -> list[str]:
+    """Return the sentence on cumulative votes or a limit on yes votes, if the question has either.
+
+    It is not among `describe_rules`, because a ballot has it in its instructions.
+    """
+    if question.max_yes:
+        return [gettext("Yes votes on each ballot: at most {}.").format(question.max_yes)]
+    if not question.counting_method.cumulative:
+        return []
+    sentence = gettext("Votes on each ballot: {votes}.")
+    if question.best < question.votes_to_spread:
+        sentence = gettext("Votes on each ballot: {votes}, and at most {best} for one candidate.")
+    return [sentence.format(votes=question.votes_to_spread, best=question.best)]
 
 
 def describe_reading(

@@ -21,7 +21,7 @@ from quorate_counting.publishing.figures import describe_figures
 from quorate_counting.publishing.headline import Headline, headline
 from quorate_counting.publishing.pictures import pictures
 from quorate_counting.publishing.publication import Publication
-from quorate_counting.publishing.rule_wording import describe_rules
+from quorate_counting.publishing.rule_wording import describe_rules, describe_vote_limits
 from quorate_counting.publishing.sentences import (
     CountWording,
     Translate,
@@ -211,13 +211,7 @@ def _build_section(
         tables=build_wide_tables(words),
         final_ties=[words.tie(tie) for tie in final_ties],
         other_ties=[words.tie(tie) for tie in result.ties if tie not in final_ties],
-        rules=describe_rules(
-            question,
-            weighted=words.weighted,
-            gettext=gettext,
-            names=words.names,
-            weight_unit=words.weight_unit,
-        ),
+        rules=_list_rules(words),
         labels={
             "choice": gettext("Choice"),
             "colon": gettext(":"),
@@ -230,6 +224,17 @@ def _build_section(
             "rules": gettext("The rules of this question"),
         },
     )
+
+
+def _list_rules(words: CountWording) -> list[str]:
+    rules = describe_rules(
+        words.question,
+        weighted=words.weighted,
+        gettext=words.gettext,
+        names=words.names,
+        weight_unit=words.weight_unit,
+    )
+    return describe_vote_limits(words.question, words.gettext) + rules
 
 
 def _describe_turnout(publication: Publication, words: CountWording) -> list[str]:

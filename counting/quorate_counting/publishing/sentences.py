@@ -450,6 +450,9 @@ class CountWording:
         valid = self.figure(result.valid)
         singular = gettext("{} valid vote")
         plural = gettext("{} valid votes")
+        if self.question.counting_method.cumulative:  # each of these has several votes
+            singular = gettext("{} valid ballot")
+            plural = gettext("{} valid ballots")
         parts = [(singular if valid == "1" else plural).format(valid)]
         parts.append(gettext("{} blank").format(self.figure(result.blank)))
         parts += self._describe_uncounted()

@@ -13,6 +13,7 @@ from quorate_counting.publishing.rule_wording import (
     describe_quorum,
     describe_rules,
     describe_tie_rule,
+    describe_vote_limits,
 )
 from quorate_counting.publishing.sentences import capitalized, display_names, method
 from quorate_counting.questions import Question
@@ -203,6 +204,7 @@ class _Describer:
             if not question.counting_method.is_motion:
                 yield self._text("change.seats", seats=str(question.seats))
                 yield self._text("change.marks", least=str(question.min), most=str(question.max))
+            yield from describe_vote_limits(question, gettext)
             yield from map(one_line, question.grades)
             names = display_names(question, gettext)
             rules = describe_rules(question, weighted=is_weighted, gettext=gettext, names=names)

@@ -9,6 +9,7 @@ from functools import lru_cache, partial
 from hashlib import sha256
 
 from quorate_counting.publishing.sentences import display_names
+from quorate_counting.questions import Question
 from quorate_office.i18n import format_time, translations
 from quorate_office.letters.mailing import Mailing
 from quorate_office.print_templates import grade_names, print_template
@@ -24,8 +25,20 @@ def wording_digest(draft: VoteDraft) -> str:
         texts += [question.text, question.description]
         limits = (question.seats, question.min, question.max)
         options.append((question.choices, question.kind, *limits, question.grades, question.top))
+        # Only a question that has them adds to the digest, so that stored instructions still fit.
+        if added_rules := newer_ballot_rules(question):
+            options.append(added_rules)
     words = [text.split() for text in texts]  # so that spaces and line breaks do not matter
     return sha256(json.dumps([words, options]).encode()).hexdigest()[:32]
+
+
+def newer_ballot_rules(question: Question) -> tuple[object, ...]:
+    """Return the rules for an answer that questions before version 4 lack; none for those."""
+    if question.counting_method.cumulative:
+        return "votes", question.votes_to_spread, question.best
+    if question.max_yes:
+        return "max_yes", question.max_yes
+    return ()
 
 
 def proxy_form(mailing: Mailing, language: str, name: str = "") -> str:

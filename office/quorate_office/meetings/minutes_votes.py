@@ -170,8 +170,9 @@ def describe_answer(
     numbers = cast("Sequence[int]", answer)
     if question.kind == "choosing":
         return join_names([names[choice] for choice in numbers], gettext)
+    lowest_score = 1 if question.counting_method.cumulative else 0  # no votes is no mention
     translate = gettext if question.grades == YES_NO_GRADES else quote
     # Without named grades, a score stands for itself.
     grades = [translate(grade) for grade in question.grades] or range(question.best + 1)
     scored = zip(names, numbers, strict=True)
-    return ", ".join(f"{name} ({grades[score]})" for name, score in scored if score >= 0)
+    return ", ".join(f"{name} ({grades[score]})" for name, score in scored if score >= lowest_score)

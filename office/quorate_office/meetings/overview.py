@@ -11,6 +11,7 @@ from quorate_counting.publishing.rule_wording import (
     describe_reading,
     describe_rules,
     describe_tie_rule,
+    describe_vote_limits,
 )
 from quorate_counting.publishing.sections import Section, sections
 from quorate_counting.publishing.sentences import Translate, display_names
@@ -112,6 +113,7 @@ def _label(vote: MeetingVote) -> str:
 def _describe_all_rules(meeting: Meeting, vote: MeetingVote, gettext: Translate) -> list[str]:
     sentences = list[str]()
     for question in vote.draft.questions:
+        sentences += describe_vote_limits(question, gettext)
         sentences += describe_rules(
             question,
             weighted=vote.draft.weighted if question.weighted is None else question.weighted,

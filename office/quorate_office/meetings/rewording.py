@@ -14,7 +14,7 @@ from quorate_client import Client, LocalError, Meeting, MeetingVote, VoteDraft
 from quorate_client.errors import local_error
 from quorate_counting.questions import Question
 from quorate_office.instructions.former_wordings import FormerWording, Places, save_former_wording
-from quorate_office.letters.proxy_form import wording_digest
+from quorate_office.letters.proxy_form import newer_ballot_rules, wording_digest
 from quorate_office.meetings.minutes_notes import (
     has_store,
     keep_corrected,
@@ -142,7 +142,7 @@ def record_rewording(
 
 def _ballot_rules(question: Question) -> tuple[object, ...]:
     limits = (question.seats, question.min, question.max, question.top)
-    return question.kind, question.grades, limits
+    return question.kind, question.grades, limits, newer_ballot_rules(question)
 
 
 def _have_moved(old: Sequence[Question], new: Sequence[Question]) -> bool:

@@ -1,7 +1,7 @@
 """The ballot as an HTML form: instructions, parsing, and the summary for review.
 
 The fields of question N (from 0) begin with `qN`: `q0` has the numbers of the chosen choices, and
-`q0.3` the rank or score of choice 3. So a ballot travels from page to page as it was filled in.
+`q0.3` the rank, score or votes of choice 3. So a ballot travels from page to page as it was typed.
 """
 
 import re
@@ -14,7 +14,7 @@ from quorate_counting import Question
 from quorate_counting.answers import Answer, check
 from quorate_counting.definition import Definition
 from quorate_counting.paper import display_order, named_choices, offered
-from quorate_counting.questions import ABSTAIN, YES_NO_GRADES
+from quorate_counting.questions import ABSTAIN, YES_GRADE, YES_NO_GRADES
 from quorate_web.server.form import Form, FormFields
 from quorate_web.server.i18n import Text, lazy
 
@@ -46,6 +46,11 @@ class BallotQuestion(NamedTuple):
     def offers_blank(self) -> bool:
         """Whether a single choice has an option for no answer."""
         return _offers_blank(self.question)
+
+    @property
+    def limits_yes_votes(self) -> bool:
+        """Whether a voter may not say yes to every choice that is offered."""
+        return _limits_yes_votes(self.question, len(self.order))
 
 
 def lay_out(
@@ -79,6 +84,8 @@ def instructions(question: Question, withdrawn: Collection[int] = ()) -> Iterato
         yield from _choosing_instructions(question)
     elif question.kind == "ranking":
         yield from _ranking_instructions(question, len(question.choices) - len(withdrawn))
+    elif question.counting_method.cumulative:
+        yield from _cumulative_instructions(question, len(question.choices) - len(withdrawn))
     else:
         yield from _scoring_instructions(question, len(question.choices) - len(withdrawn))
     if _offers_blank(question) and not _is_up_to(question):
@@ -94,6 +101,10 @@ def _offers_blank(question: Question) -> bool:
     """Return whether to point out a blank answer. Beside a motion's Abstain it adds nothing."""
     has_abstain = question.counting_method.is_motion and len(question.choices) > ABSTAIN
     return question.blank and not has_abstain
+
+
+def _limits_yes_votes(question: Question, choices: int) -> bool:
+    return 0 < question.max_yes < choices
 
 
 def _seat_instructions(question: Question, candidates: int) -> Iterator[Text]:
@@ -140,11 +151,32 @@ def _ranking_instructions(question: Question, choices: int) -> Iterator[Text]:
         yield lazy("A later choice counts only once your earlier ones are elected or excluded.")
 
 
+def _cumulative_instructions(question: Question, choices: int) -> Iterator[Text]:
+    votes = question.votes_to_spread
+    if votes == 1:
+        yield lazy("You have one vote.")
+        return
+    yield lazy("You have %(votes)s votes, and need not use them all.", votes=votes)
+    if question.best == votes:
+        yield lazy("You may give several to one candidate.")
+    else:
+        yield lazy("Give each candidate at most %(best)s.", best=question.best)
+    if question.min == 1 and question.max >= min(choices, votes):
+        return
+    bounds = {"min": question.min, "max": question.max}
+    if question.min == question.max:
+        yield lazy("Vote for exactly %(max)s of them.", **bounds)
+    else:
+        yield lazy("Vote for %(min)s to %(max)s of them.", **bounds)
+
+
 def _scoring_instructions(question: Question, choices: int) -> Iterator[Text]:
     method = question.counting_method
     bounds = {"min": question.min, "max": question.max}
     if method.yes_or_no:
         yield lazy("Vote on each candidate. Skipping one counts as an abstention.")
+        if _limits_yes_votes(question, choices):
+            yield lazy("Vote yes for at most %(max)s of them.", max=question.max_yes)
     elif question.grades:
         yield lazy("Give each choice a grade.")
     else:
@@ -184,7 +216,8 @@ def read_ballot(
     for number, question in enumerate(questions):
         answer: Answer = ()
         try:
-            answer = _READERS[question.kind](question, f"q{number}", form)
+            read = _read_votes if question.counting_method.cumulative else _READERS[question.kind]
+            answer = read(question, f"q{number}", form)
             # An answer that misses the announced bounds may fit those that withdrawals leave.
             if check(question, answer):
                 _check_count(offered(question, _withdrawn_from(question, withdrawn)), answer)
@@ -277,6 +310,15 @@ def _read_scores(question: Question, field: str, form: Form) -> Answer:
     return () if max(scores) == _NO_SCORE else tuple(scores)
 
 
+def _read_votes(question: Question, field: str, form: Form) -> Answer:
+    """Return the cumulative votes for each choice, or a blank answer if none has any."""
+    votes_by_choice = [
+        _parse_int(form.text(f"{field}.{choice}") or "0", question.best)
+        for choice in range(len(question.choices))
+    ]
+    return tuple(votes_by_choice) if any(votes_by_choice) else ()
+
+
 def _parse_int(value: str, most: int) -> int:
     """Read a number from 0 to `most`."""
     if not _NUMBER.fullmatch(value.strip()) or int(value) > most:
@@ -285,11 +327,13 @@ def _parse_int(value: str, most: int) -> int:
 
 
 def _check_count(question: Question, answer: Answer) -> None:
-    """Raise an error if the number of choices is wrong. The cluster validates the ballot again."""
+    """Raise an error for a wrong number of choices or votes. The cluster validates them again."""
     if not check(question, answer):
         return
     if not answer:
         raise _InvalidAnswerError(lazy("Please answer this question; it can't be left blank."))
+    if question.kind == "scoring":
+        _check_vote_limits(question, cast("tuple[int, ...]", answer))
     named = len(named_choices(question, answer))
     if question.min == question.max:
         exactly = lazy(
@@ -298,6 +342,24 @@ def _check_count(question: Question, answer: Answer) -> None:
         raise _InvalidAnswerError(exactly)
     values = {"min": question.min, "max": question.max, "named": named}
     raise _InvalidAnswerError(lazy("You chose %(named)s. Choose %(min)s to %(max)s.", **values))
+
+
+def _check_vote_limits(question: Question, scores: tuple[int, ...]) -> None:
+    """Raise an error for too many cumulative votes, or too many yes votes."""
+    votes = question.votes_to_spread
+    if question.counting_method.cumulative and sum(scores) > votes:
+        raise _InvalidAnswerError(
+            lazy("You gave %(used)s votes. Give at most %(votes)s.", used=sum(scores), votes=votes)
+        )
+    yes_votes = scores.count(YES_GRADE)
+    if question.max_yes and yes_votes > question.max_yes:
+        raise _InvalidAnswerError(
+            lazy(
+                "You voted yes %(used)s times. Vote yes for at most %(max)s of them.",
+                used=yes_votes,
+                max=question.max_yes,
+            )
+        )
 
 
 _READERS: Mapping[str, Callable[[Question, str, Form], Answer]] = {
@@ -322,6 +384,8 @@ class AnswerSummary(NamedTuple):
     left: int
     withdrawn: Collection[str] = ()
     """The withdrawn candidates that the answer names."""
+    unused_votes: int = 0
+    """The cumulative votes that an answer other than a blank one leaves unused."""
 
 
 def summarize_answer(
@@ -331,7 +395,7 @@ def summarize_answer(
     named = named_choices(question, answer)
     if answer and question.kind == "scoring" and question.counting_method.yes_or_no:
         answer = _with_abstentions(cast("tuple[int, ...]", answer), {*named, *withdrawn})
-    summary = _summarize(question, answer)
+    summary = _summarize(offered(question, withdrawn), answer)
     # A withdrawn candidate was not on offer, so the voter has not left them out.
     unnamed_withdrawn = set(withdrawn) - named
     return summary._replace(
@@ -355,6 +419,8 @@ def _summarize(question: Question, answer: Answer) -> AnswerSummary:
     if question.kind == "choosing":
         lines = [SummaryLine((question.choices[choice],)) for choice in numbers]
         return AnswerSummary(question, lines, 0)
+    if question.counting_method.cumulative:
+        return _summarize_votes(question, numbers)
     return _summarize_scores(question, numbers)
 
 
@@ -365,6 +431,13 @@ def _summarize_ranking(question: Question, ranking: tuple[tuple[int, ...], ...])
         lines.append(SummaryLine(names, str(rank)))
     ranked_count = sum(len(tied) for tied in ranking)
     return AnswerSummary(question, lines, len(question.choices) - ranked_count)
+
+
+def _summarize_votes(question: Question, votes_by_choice: tuple[int, ...]) -> AnswerSummary:
+    scores = tuple(votes or _NO_SCORE for votes in votes_by_choice)
+    lines = _summarize_scores(question, scores).lines
+    unused_votes = max(0, question.votes_to_spread - sum(votes_by_choice))
+    return AnswerSummary(question, lines, 0, unused_votes=unused_votes)
 
 
 def _summarize_scores(question: Question, scores: tuple[int, ...]) -> AnswerSummary:

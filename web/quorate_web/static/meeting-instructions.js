@@ -221,7 +221,7 @@ function isFollowed(form, given) {
     for (const value of values) if (value) wanted.add(`${field}=${value}`);
   }
   const chosen = [];
-  for (const [field, value] of new FormData(form)) {
+  for (const [field, value] of answerFields(form)) {
     if (value && instructed.has(questionOf(field))) chosen.push(`${field}=${value}`);
   }
   return chosen.length === wanted.size && chosen.every((mark) => wanted.has(mark));
@@ -238,10 +238,23 @@ function fill(form, fields) {
     if (["radio", "checkbox"].includes(each.type)) each.checked = fields[each.name]?.includes(each.value) ?? false;
     else each.value = fields[each.name]?.[0] ?? "";
   }
-  for (const list of form.querySelectorAll("[data-ranking]")) list.dispatchEvent(new Event("filled"));
+  for (const list of form.querySelectorAll("[data-ranking], [data-budget]")) list.dispatchEvent(new Event("filled"));
   const filled = new FormData(form);
   return Object.entries(fields).every(([name, values]) => values.every((value) => filled.getAll(name).includes(value)));
 }
 
+/**
+ * Return the names and values of a form's answers. Of cumulative votes, 0 is the same as none.
+ *
+ * @param {HTMLFormElement} form
+ */
+function answerFields(form) {
+  const fields = new FormData(form);
+  for (const input of /** @type {NodeListOf<HTMLInputElement>} */ (form.querySelectorAll("[data-budget] [type=number]"))) {
+    if (Number(input.value) === 0) fields.delete(input.name);
+  }
+  return [...fields].filter(([name]) => /^q\d/.test(name));
+}
+
 /** @param {HTMLFormElement} form */
-export const answersOf = (form) => JSON.stringify([...new FormData(form)].filter(([name]) => /^q\d/.test(name)));
+export const answersOf = (form) => JSON.stringify(answerFields(form));

@@ -4,6 +4,7 @@ import { backOff, HALL_MS, pause, SLOW_MS } from "/booth/api/back_off.js";
 import { quickest } from "/booth/api/server_order.js";
 import { toHex } from "/booth/formats/bytes.js";
 import { rankByButtons } from "/booth/ranking.js";
+import { trackVotes } from "/booth/vote_budget.js";
 import { recallLetter } from "/booth/voter/remembered_code.js";
 import { answersOf, awaitsInstructions, followInstructions, keepInstructions, mayCast } from "/looks/meeting-instructions.js";
 import { followOwnInstructions } from "/looks/meeting-own-instructions.js";
@@ -200,6 +201,7 @@ function standsFor(old, made) {
 function prepare(element) {
   sources.set(element, element.outerHTML);
   for (const list of element.querySelectorAll("[data-ranking]")) list.addEventListener("filled", rankByButtons(list));
+  for (const box of element.querySelectorAll("[data-budget]")) trackVotes(box);
   for (const form of element.querySelectorAll("form[data-e]")) showSecret(form);
 }
 

@@ -1,5 +1,6 @@
 // The one script of the portal's pages.
 import { holdConnection } from "/booth/api/hold.js";
+import { trackVotes } from "/booth/vote_budget.js";
 
 /** A personal link has the code behind the #. It moves into the form, which only shows the member's page. */
 function enter() {
@@ -14,3 +15,6 @@ function enter() {
 holdConnection();
 enter();
 addEventListener("hashchange", enter);
+for (const box of /** @type {NodeListOf<HTMLElement>} */ (document.querySelectorAll("[data-budget]"))) {
+  addEventListener("pageshow", trackVotes(box));
+}

@@ -135,3 +135,15 @@ def test_changed_wording_stays_text_in_every_language(language):
     assert "<i>{text}</i>" in mail.text
     assert "<i>" not in mail.html + letter
     assert ("No longer on the agenda" in mail.text) == (language == "en")
+
+
+def test_members_are_told_of_another_number_of_cumulative_votes():
+    before = Question("q", "Who?", ("Ed", "Fay"), "cumulative", max=2, seats=2)
+    after = replace(before, votes=4, max_per_candidate=3)
+    editions = [edition(VoteDraft("Who?", (question,))) for question in (before, after)]
+    assert [change.text for change in describe_changes(*editions, "en", UTC)] == [
+        (
+            "Item 1: rules of the vote\nBefore: Votes on each ballot: 2.\n"
+            "Now: Votes on each ballot: 4, and at most 3 for one candidate."
+        )
+    ]

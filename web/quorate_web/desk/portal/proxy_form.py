@@ -12,6 +12,8 @@ from types import MappingProxyType
 from typing import Any, NamedTuple
 
 from quorate_client import Meeting, MeetingVote
+from quorate_counting import Question
+from quorate_counting.paper import named_choices
 from quorate_counting.publishing.sentences import Translate
 from quorate_office.agenda_numbers import vote_numbers
 from quorate_office.instructions.former_wordings import FormerWording, FormerWordings
@@ -108,24 +110,23 @@ def ballot_fields(instruction: Instruction, vote: MeetingVote) -> dict[str, list
     fields = dict[str, list[str]]()
     for index, answer in enumerate(instruction.answers):
         if answer is not None:
-            fields |= _answer_fields(f"q{index}", vote.draft.questions[index].kind, answer)
+            fields |= _answer_fields(f"q{index}", vote.draft.questions[index], answer)
     return fields
 
 
-def _answer_fields(name: str, kind: str, answer: Sequence[Any]) -> dict[str, list[str]]:
+def _answer_fields(name: str, question: Question, answer: Sequence[Any]) -> dict[str, list[str]]:
     if not answer:
         return {name: [""]}  # a blank vote
-    if kind == "choosing":
+    if question.kind == "choosing":
         return {name: [str(choice) for choice in answer]}
     fields = dict[str, list[str]]()
-    if kind == "ranking":
+    if question.kind == "ranking":
         for rank, choices in enumerate(answer, 1):
             for choice in choices:
                 fields[f"{name}.{choice}"] = [str(rank)]
     else:
-        for choice, score in enumerate(answer):
-            if score >= 0:  # a negative one means that the choice has no score
-                fields[f"{name}.{choice}"] = [str(score)]
+        for choice in sorted(named_choices(question, tuple(answer))):
+            fields[f"{name}.{choice}"] = [str(answer[choice])]
     return fields
 
 
