@@ -11,7 +11,7 @@ from cryptography.hazmat.primitives.asymmetric.ec import ECDSA
 from cryptography.hazmat.primitives.hashes import SHA256
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
 
-from support.second_reader import electorate, meeting
+from support.second_reader import answers, electorate, meeting
 from support.second_reader.basis import (
     SMALL_ED,
     SMALL_X,
@@ -30,7 +30,7 @@ from support.second_reader.basis import (
     tag,
     u,
 )
-from support.second_reader.rules import is_about_presence, is_new
+from support.second_reader.rules import is_about_presence, is_new, needs_version_5
 from support.second_reader.shapes import DEFINITION, WITH_ELECTORATE
 
 
@@ -104,7 +104,12 @@ class Beginning:
         unit = d.get("weight_unit", "0.1")
         must(re.fullmatch(r"0\.0{0,8}1|1/[1-9][0-9]{0,8}", unit) and unit != "1/1", "weight_unit")
         version = 4 if newest else 3 if new else 1 + ("other_cas" in d)
+        if any(map(needs_version_5, d["questions"])):
+            version = 5
         must(d["version"] == version, "another version")
+        for question in d["questions"]:
+            answers.check_limits(question)
+        must(answers.longest_ballot(d["questions"]) <= d["padded"], "the longest ballot")
         if "by_heads" in d:
             must(d["by_heads"] and "meeting" not in d and not meeting.uses_weights(d), "by_heads")
         if "codes" in d:

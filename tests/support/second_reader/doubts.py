@@ -4,6 +4,7 @@ from collections.abc import Callable
 from fractions import Fraction
 from typing import Any
 
+from support.second_reader.answers import highest
 from support.second_reader.rules import People, candidates, motion, needed, seated
 
 HALF = {"more_than": "1/2"}
@@ -49,7 +50,7 @@ class Doubt:
         tests = {
             "motion": self.motion_holds,
             "yes-no-abstain": self.yes_votes_hold,
-            **dict.fromkeys(("plurality", "approval", "score"), self.totals_hold),
+            **dict.fromkeys(("plurality", "approval", "score", "cumulative"), self.totals_hold),
             **dict.fromkeys(("dhondt", "sainte-lague"), self.lists_hold),
         }
         leads = {"majority-judgment": self.grades, "schulze": self.pairs, "star": self.runoffs}
@@ -89,7 +90,7 @@ class Doubt:
             against = self.counts[self.names.index(none)] if none else 0
             if len(self.standing) - bool(none) > self.seats and against < least:
                 return False
-        more = self.v * (self.q.get("top", 5) if self.method == "score" else 1)
+        more = self.v * (highest(self.q) if self.method in ("score", "cumulative") else 1)
         blank = [-1] if majority and majority.get("of") in WITH_VOID else []
         for choice in self.standing + blank:
             counts = self.trial(choice, more)

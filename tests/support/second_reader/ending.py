@@ -6,7 +6,8 @@ from collections import Counter
 from itertools import combinations
 from typing import Any
 
-from support.second_reader import meeting
+from support.second_reader import meeting, seats
+from support.second_reader.answers import check_answer
 from support.second_reader.basis import (
     WrongError,
     all_signed,
@@ -217,6 +218,7 @@ class Record(Deeds):
             answers = [(vote["vote"][place], weight) for vote, weight in votes]
             gone = self.withdrawn[question["id"]]
             mine = result_of(question, answers, gone, *self.turnout(), **self.presence())
+            mine |= seats.winners(question, mine, seats.tickets(question, answers, self.e))
             for name, value in mine.items():
                 must(jcs(said["questions"][place].get(name)) == jcs(value), f"the count: {name}")
 
@@ -229,11 +231,7 @@ class Record(Deeds):
             for question, answer in zip(self.d["questions"], said["vote"], strict=True):
                 if "paper" in self.d and jcs(answer) == b"0":
                     continue
-                fits(answer, ["n"])
-                must(answer == sorted(set(answer)), "ascending")
-                must(all(choice < len(question["choices"]) for choice in answer), "a choice")
-                blank = not answer and question.get("blank", True)
-                must(blank or question["min"] <= len(answer) <= question["max"], "how many")
+                check_answer(question, answer)
         except (WrongError, ValueError, TypeError):
             return None
         return said

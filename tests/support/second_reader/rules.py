@@ -5,13 +5,16 @@ from fractions import Fraction
 from math import ceil, floor
 from typing import Any, NamedTuple
 
+from support.second_reader.answers import ABSTAIN, NO, YES, named_by
+from support.second_reader.seats import fill
+
 OLD_METHODS = {
     "plurality", "approval", "irv", "scottish-stv", "schulze", "score", "star", "majority-judgment",
 }  # fmt: skip
 OLD_FIELDS = {
     "blank", "choices", "grades", "id", "max", "method", "min", "seats", "text", "ties", "top",
 }  # fmt: skip
-COUNTED_HERE = ("plurality", "approval", "motion")
+COUNTED_HERE = ("plurality", "approval", "motion", "cumulative", "yes-no-abstain")
 
 
 class People(NamedTuple):
@@ -29,6 +32,10 @@ def is_new(question: Any) -> bool:
         or question.get("seats", 1) > len(question["choices"])
         or question.get("ties") == "reverse-ballot-order"
     )
+
+
+def needs_version_5(question: Any) -> bool:
+    return question["method"] == "cumulative" or "max_yes" in question
 
 
 def is_about_presence(question: Any) -> bool:
@@ -77,55 +84,88 @@ def result_of(
     entitled: People,
     **presence: People,
 ) -> dict[str, Any]:
-    """Return fields of the result of a question where voters choose; None where one is absent.
+    """Return fields of the result under one of `COUNTED_HERE`; None where one is absent.
 
     `answers` are the valid ballots' answers with their weights; 0 is a spoilt one. Fields that a
     lot may decide are not returned. `presence` has the totals of a meeting's vote.
     """
     weighted = question.get("weighted", True)
-    counts = [0] * len(question["choices"])
-    blank = 0
-    valid = 0
-    void = 0
-    for answer, weight in answers:
-        votes = weight if weighted else 1
-        standing = set(answer or ()) - set(withdrawn)
-        blank += votes if answer == [] else 0
-        void += votes if answer != [] and not standing else 0
-        valid += votes if standing else 0
-        for choice in standing:
-            counts[choice] += votes
-    fields: dict[str, Any] = {"id": question["id"], "blank": blank, "counts": counts}
+    fields = totals_of(question, answers, withdrawn)
+    counts = fields["counts"]
+    valid = fields["valid"]
     fields["valid"] = None if valid == sum(counts) else valid
     is_motion = question["method"] == "motion"
+    is_yes_or_no = is_motion or "grades" in fields
     seats = question.get("seats", 1)
     ruled = {"quorum", "majority", "none_of_the_above"} & set(question)
-    if not (ruled or is_motion or seats > len(counts)):
-        return fields | {"void": void or None, "decision": None}
+    if not (ruled or is_yes_or_no or seats > len(counts)):
+        return fields | {"decision": None}
     ballots = voted.weight if weighted else voted.voters
-    void = ballots - valid - blank
-    majority = question.get("majority", {"more_than": "1/2"} if is_motion else None)
+    void = ballots - valid - fields["blank"]
+    majority = question.get("majority", {"more_than": "1/2"} if is_yes_or_no else {})
+    of = majority.get("of", "yes+no")
+    everybody = entitled[weighted]
+    if presence:
+        everybody = presence["members"][weighted] - presence["excluded"][weighted]
+    fixed_bases = {"ballots": ballots, "present": entitled[weighted], "entitled": everybody}
+
+    def base_of(decided: int) -> int:
+        return ({"yes+no": decided, "yes+no+invalid": decided + void} | fixed_bases)[of]
+
     base = least = 0
-    if majority:
-        decided = counts[0] + counts[1] if is_motion else valid
-        everybody = present = entitled[weighted]
-        if presence:
-            everybody = presence["members"][weighted] - presence["excluded"][weighted]
-        base = {
-            "yes+no": decided,
-            "yes+no+invalid": decided + void,
-            "ballots": ballots,
-            "present": present,
-            "entitled": everybody,
-        }[majority.get("of", "yes+no")]
+    if majority and ("grades" not in fields or of in fixed_bases):
+        base = base_of(counts[0] + counts[1] if is_motion else valid)
         least = needed(majority, base)
+    if "grades" in fields:
+        bases = [base_of(grades[YES] + grades[NO]) for grades in fields["grades"]]
+        fields["needed_by_choice"] = [needed(majority, own_base) for own_base in bases]
     fields |= {"void": void or None, "base": base or None, "needed": least or None}
     fields["heads"] = heads = heads_of(question, answers, voted, entitled, **presence)
     quorum = quorum_of(question, voted, entitled, **presence)
     if quorum and not quorum["met"]:
         return fields | {"decision": "no-quorum", "elected": [], "runoff": None}
+    if "grades" in fields:
+        return fields | {"decision": decision_on_each(question, fields), "runoff": None}
     tests = [(counts, least), *([(heads["counts"], heads["needed"])] if heads else [])]
     return fields | (motion(question, tests) if is_motion else seated(question, counts, least))
+
+
+def totals_of(question: Any, answers: Any, withdrawn: Collection[int]) -> dict[str, Any]:
+    """Add up the answers, without the candidates who have withdrawn."""
+    choices = range(len(question["choices"]))
+    standing = [choice for choice in choices if choice not in withdrawn]
+    is_graded = question["method"] == "yes-no-abstain"
+    counts = [0 for _ in choices]
+    grades = [[0, 0, 0] for _ in choices]
+    blank = 0
+    valid = 0
+    void = 0
+    for answer, weight in answers:
+        votes = weight if question.get("weighted", True) else 1
+        named = named_by(question, answer)
+        if answer == []:
+            blank += votes
+        elif named.keys().isdisjoint(standing):
+            void += votes
+        else:
+            valid += votes
+            for choice in standing:
+                if is_graded:
+                    grades[choice][named.get(choice, ABSTAIN)] += votes
+                else:
+                    counts[choice] += named.get(choice, 0) * votes
+    fields = {"id": question["id"], "blank": blank, "valid": valid, "void": void or None}
+    if is_graded:
+        return fields | {"counts": [given[YES] for given in grades], "grades": grades}
+    return fields | {"counts": counts}
+
+
+def decision_on_each(question: Any, fields: Any) -> str:
+    """Return the decision of `yes-no-abstain`, which no lot changes."""
+    elected, ties = fill(question, fields, [b""] * len(question["choices"]))
+    if len(elected) == question.get("seats", 1):
+        return "elected"
+    return "tied" if ties else "vacant"
 
 
 def heads_of(question: Any, answers: Any, *turnout: People, **presence: People) -> Any:

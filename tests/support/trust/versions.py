@@ -24,10 +24,13 @@ from quorate_record.formats.charter import Charter
 from quorate_record.formats.definition import PADDED_STEP, WeightClass, max_ballot_bytes
 from support import trust
 from support.forgery.forging import record
-from support.sealed import SealedElection, electorates, paper
+from support.sealed import SealedElection, bylaws, electorates, paper
 from support.sealed.insiders import forge, signs
 from support.sealed.memory_cluster import VOTERS
 from support.sealed.secret_vote import honest_record
+from support.second_reader import answers
+from support.second_reader.basis import WrongError
+from support.second_reader.rules import needs_version_5
 
 FOLDER = Path(__file__).parent / "records"
 TWO_THIRDS = {"at_least": "2/3"}
@@ -47,14 +50,46 @@ def questions(corner: str, fields: dict[str, Any]) -> list[Question]:
     asked = []
     for method in METHODS.values():
         name = method.short_name
+        if name == "cumulative":  # it needs version 5
+            continue
         choices = list("ABC" if method.is_motion else "ABCD")
         taken = {"id": f"{name}:{corner}", "text": "?", "choices": choices, "method": name}
         taken |= {"grades": ["bad", "fair", "good"]} if method.scale == "grades" else {}
-        for field, value in ({"seats": 2} | fields).items():
-            with suppress(QuestionError):
-                taken = Question.from_json(taken | {field: value}).as_json()
-        asked.append(Question.from_json(taken))
+        asked.append(with_fields(taken, fields))
     return asked
+
+
+def limited_questions() -> list[Question]:
+    """Return the questions of version 5 in each corner, with each of their limits."""
+    kinds: dict[str, tuple[str, dict[str, Any]]] = {
+        "cumulative": ("cumulative", {}),
+        "capped": ("cumulative", {"votes": 12, "max_per_candidate": 10}),
+        "max-yes": ("yes-no-abstain", {"max_yes": 2}),
+    }
+    asked = []
+    for corner, fields in (CORNERS | {"lot": {"seats": 3, "weighted": False}}).items():
+        for name, (method, limits) in kinds.items():
+            taken = bylaws.ask(f"{name}:{corner}", method, choices=list("ABCD"), **limits).as_json()
+            asked.append(with_fields(taken, fields))
+    return asked
+
+
+def with_fields(taken: dict[str, Any], fields: dict[str, Any]) -> Question:
+    """Return a question with two seats, and with those of the fields that its method takes."""
+    for field, value in ({"seats": 2} | fields).items():
+        with suppress(QuestionError):
+            taken = Question.from_json(taken | {field: value}).as_json()
+    return Question.from_json(taken)
+
+
+def limited_answer(rng: random.Random, question: Question) -> list[object]:
+    """Draw answers until one keeps the question's limits."""
+    written = question.as_json()
+    while True:
+        numbers = rng.choices(range(answers.highest(written) + 1), k=len(question.choices))
+        with suppress(WrongError):
+            answers.check_answer(written, numbers)
+            return list(numbers)
 
 
 def answer(rng: random.Random, question: Question) -> list[object]:
@@ -62,6 +97,8 @@ def answer(rng: random.Random, question: Question) -> list[object]:
     named = rng.sample(choices, rng.randint(1, question.max))
     if question.id.endswith(":blank"):
         return []
+    if needs_version_5(question.as_json()):
+        return limited_answer(rng, question)
     if question.kind == "scoring":
         return [rng.randint(0, question.best) if each in named else -1 for each in choices]
     return [[each] for each in named] if question.kind == "ranking" else sorted(named)
@@ -113,6 +150,10 @@ MAKERS = {
     "version-4-paper-casting-vote": lambda: paper.honest_record(
         "a casting vote beside an uncounted paper"
     ),
+    "version-5": lambda: hold(limited_questions()),
+    "version-5-paper": lambda: bylaws.honest_record("owners vote by post"),
+    "version-5-paper-uncounted": lambda: bylaws.honest_record("an owner's paper is not counted"),
+    "version-5-paper-meeting": lambda: bylaws.honest_record("owners vote in the hall"),
 }
 INVALID = {
     "invalid-row-signed": lambda: forge(
