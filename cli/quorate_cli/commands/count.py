@@ -49,7 +49,7 @@ from quorate_counting.formats import (
 from quorate_counting.formats.rule_options import CountRules
 from quorate_counting.publishing.sentences import CountWording, tie_subject
 from quorate_counting.publishing.verdict import brief_verdict
-from quorate_counting.questions import MAX_LIST_SEATS
+from quorate_counting.questions import MAX_LIST_SEATS, MAX_SEATS
 from quorate_counting.registry import method_names
 
 _ARBITRARY_TIE_BREAKS = {
@@ -101,6 +101,36 @@ LotOption = Annotated[
 TopOption = Annotated[
     int, typer.Option("--top", metavar="N", help="Highest score allowed by the score method.")
 ]
+VotesOption = Annotated[
+    int | None,
+    typer.Option(
+        "--votes",
+        metavar="N",
+        min=1,
+        max=MAX_SEATS,
+        help="For cumulative: each voter's votes. Default: as in the file, or else one a seat.",
+    ),
+]
+MaxPerCandidateOption = Annotated[
+    int | None,
+    typer.Option(
+        "--max-per-candidate",
+        metavar="N",
+        min=1,
+        max=MAX_SEATS,
+        help="For cumulative: the most votes that a voter may give one candidate.",
+    ),
+]
+MaxYesOption = Annotated[
+    int | None,
+    typer.Option(
+        "--max-yes",
+        metavar="N",
+        min=1,
+        max=MAX_SEATS,
+        help="For yes-no-abstain: the most yes votes on one ballot. Default: no limit.",
+    ),
+]
 GradesOption = Annotated[
     str,
     typer.Option(
@@ -132,6 +162,9 @@ def count(  # noqa: PLR0913 - one argument per option
     lot: LotOption = "",
     top: TopOption = 5,
     grades: GradesOption = "",
+    votes: VotesOption = None,
+    max_per_candidate: MaxPerCandidateOption = None,
+    max_yes: MaxYesOption = None,
     encoding: EncodingOption = None,
     sheet: SheetOption = "",
     question: QuestionOption = "",
@@ -168,6 +201,7 @@ def count(  # noqa: PLR0913 - one argument per option
         count_options = CountOptions(method, seats, top, grade_names, ties)
     except QuestionError as error:
         raise typer.BadParameter(str(error)) from error
+    count_options = _with_vote_limits(count_options, votes, max_per_candidate, max_yes)
     _check_rules(rules, count_options)
     if blt is not None and len(files) > 1:
         raise typer.BadParameter("works with one ballot file only", param_hint="--write-blt")
@@ -215,6 +249,21 @@ def count(  # noqa: PLR0913 - one argument per option
         console.print_error(f"error: {refused} of {refused + counted} files were not counted")
     if refused:
         raise typer.Exit(LocalError.exit_code)
+
+
+def _with_vote_limits(
+    options: CountOptions, votes: int | None, max_per_candidate: int | None, max_yes: int | None
+) -> CountOptions:
+    """Return the options with these limits. Raises a usage error if they do not fit the method."""
+    try:
+        return replace(
+            options,
+            votes=votes or 0,
+            max_per_candidate=max_per_candidate or 0,
+            max_yes=max_yes or 0,
+        )
+    except QuestionError as error:
+        raise usage_error(error) from error
 
 
 def _check_rules(rules: CountRules, options: CountOptions) -> None:

@@ -90,7 +90,8 @@ OvervoteOption = Annotated[
         "--overvote",
         metavar="RULE",
         help="If several candidates have one rank: skip the rank, stop before it, or void the "
-        "ballot. Default: as the method treats equal ranks.",
+        "ballot. Default: as the method treats equal ranks. With void, a file is counted even if "
+        "most ballots have too many votes.",
     ),
 ]
 RepeatedRankOption = Annotated[

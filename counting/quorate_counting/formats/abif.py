@@ -5,6 +5,7 @@
     12:c2>c1=c3           12 ballots rank c2 first, and then c1 and c3 equally
     12:c2/5>c1/0          the same with scores, which ABIF calls "ratings"
     12:c1/1=c2/1          approvals
+    12:c2/2>c1/1          cumulative votes
 
 The writer gives each distinct ballot one line, sorted by its packed bytes, and replaces reserved
 characters in names. The reader also takes names in place of tokens, and commas between scores. See
@@ -40,8 +41,9 @@ from quorate_counting.formats.model import (
     sample_question,
 )
 from quorate_counting.formats.rank_rules import Rank, RankRules, ranks_by_number
+from quorate_counting.formats.vote_limits import has_vote_limits, pack_votes
 from quorate_counting.methods.common import group_by_value
-from quorate_counting.questions import MAX_SCORE, Question
+from quorate_counting.questions import MAX_SCORE, MAX_SEATS, Question
 from quorate_counting.registry import Kind
 
 _NAME_REPLACEMENTS = str.maketrans({"[": "(", "]": ")", "#": "no. ", '"': "'"})
@@ -58,6 +60,7 @@ _SAMPLE_BYTES = 1 << 16
 _SAMPLE_LINES = 20
 _READING_NOTES = {
     "choosing": "1 chooses a candidate",
+    "cumulative": "a candidate's rating is their number of votes",
     "ranking": "the first rank is the best",
     "scoring": "the highest score is the best",
 }
@@ -137,10 +140,8 @@ class _Reader:
         # JSON can spell a lone surrogate, which could not be written out again.
         content.title = self._metadata.get("title", "").encode(errors="replace").decode()
         content.no_opinion = self._metadata.get("unranked") == "no opinion"
-        max_rating = self._metadata.get("max_rating", "")
-        if question.counting_method.scale == "top" and re.fullmatch("[1-9][0-9]{0,2}", max_rating):
-            content.top = max(question.top, min(int(max_rating), MAX_SCORE))
-            question = replace(question, top=content.top)
+        self._read_scale(question, content)
+        question = replace(question, top=content.top or question.top)
 
         if kind == "scoring":  # scores are checked against the question's own scale
             packing = replace(question, choices=("",) * len(self._names))
@@ -155,11 +156,14 @@ class _Reader:
                 self.problems.append(LineError(ballot.line, str(error)))
             else:
                 content.weighted.add(packed, ballot.weight.digits, ballot.weight.decimals)
+                if has_vote_limits(question):
+                    content.lines_by_answer.setdefault(packed, []).append(ballot.line)
         if self.problems:
             raise BallotFileError(*self.problems[:MAX_ERRORS])
 
         self._check_ballot_count(content)
-        content.notes.append(f"read as ABIF; {_READING_NOTES[kind]}")
+        reading = "cumulative" if question.counting_method.cumulative else kind
+        content.notes.append(f"read as ABIF; {_READING_NOTES[reading]}")
         undeclared_names = self._names[self._declared_count :]
         if self._declared_count and undeclared_names:
             content.warnings.append(
@@ -168,6 +172,25 @@ class _Reader:
             )
         rules.report_to(content)
         return content
+
+    def _stated_number(self, name: str) -> int:
+        """Return the number from 1 to 999 that the metadata has under a name, or else 0."""
+        value = self._metadata.get(name, "")
+        return int(value) if re.fullmatch("[1-9][0-9]{0,2}", value) else 0
+
+    def _read_scale(self, question: Question, content: FileContent) -> None:
+        """Take the top score or the limits on votes from the metadata. Raises BallotFileError."""
+        max_rating = self._stated_number("max_rating")
+        if question.counting_method.scale == "top" and max_rating:
+            content.top = max(question.top, min(max_rating, MAX_SCORE))
+        if not question.counting_method.cumulative:
+            return
+        for name in ("seats", "votes_per_voter"):
+            if name in self._metadata and not 1 <= self._stated_number(name) <= MAX_SEATS:
+                raise refusal(WHOLE_FILE, f"its {name} must be a number from 1 to {MAX_SEATS}")
+        content.seats = self._stated_number("seats") or 1
+        content.votes = self._stated_number("votes_per_voter")
+        content.max_per_candidate = max_rating
 
     def _add_votes(self, line_number: int, voters: str, preferences: str) -> None:
         """Add a line such as `12:a>b`. With 0 voters it only names candidates."""
@@ -292,6 +315,8 @@ def _pack_ballot(
         return b""  # blank
     if packing.kind == "choosing":
         return pack(packing, sorted(choice for choice, score in ratings.items() if score))
+    if packing.counting_method.cumulative:
+        return pack_votes(packing, [ratings.get(choice, 0) for choice in range(len(names))])
     highest_score = max(ratings.values())
     if highest_score > packing.best:
         raise ValueError(f"the score {highest_score} is above {packing.best}; see --top")
@@ -317,6 +342,9 @@ def _format_lines(ballot_set: BallotSet) -> Iterator[str]:
     if question.kind == "scoring":
         yield '{"min_rating": 0}'
         yield f'{{"max_rating": {question.best}}}'
+    if question.counting_method.cumulative:
+        yield f'{{"seats": {question.seats}}}'
+        yield f'{{"votes_per_voter": {question.votes_to_spread}}}'
     if question.no_opinion:
         yield '{"unranked": "no opinion"}'
     for number, name in enumerate(question.choices, 1):

@@ -29,6 +29,7 @@ from quorate_counting.formats.sheet import read_sheets
 from quorate_counting.formats.sheet_lists import is_one_column
 from quorate_counting.formats.table import Table, read_tables
 from quorate_counting.formats.text import InputError, as_utf8
+from quorate_counting.formats.vote_limits import apply_vote_limits, has_vote_limits
 from quorate_counting.formats.workbook import is_workbook
 from quorate_counting.questions import MOTION_CHOICES, Question
 
@@ -135,13 +136,16 @@ def _fit_to_method(
     profile: Profile = valid_answers
 
     if question.kind == "scoring" and content.kind != "scoring":
-        raise refusal(WHOLE_FILE, f"the file has rankings, but {options.method} needs scores")
+        needed = "numbers of votes" if question.counting_method.cumulative else "scores"
+        raise refusal(WHOLE_FILE, f"the file has rankings, but {options.method} needs {needed}")
     if question.kind == "choosing" and content.kind == "ranking":
         profile = _rankings_to_choices(question, profile)
         _check_not_all_approved(question, profile)
     elif question.kind == "choosing":
         void += _remove_overvotes(question, valid_answers, read_options, content)
         profile = valid_answers
+    elif has_vote_limits(question):
+        void += apply_vote_limits(question, valid_answers, read_options, content)
 
     if question.counting_method.is_motion:
         profile = _renumber_for_motion(question, profile)
@@ -176,11 +180,29 @@ def _build_question(content: FileContent, options: CountOptions) -> Question:
     if method.single_seat and seats > 1:
         reason = f"it is for {seats} seats, and {method.short_name} elects one"
         raise refusal(WHOLE_FILE, f"{reason}; use --seats 1, or another --method")
+    if method.cumulative:
+        return _with_votes_to_spread(question, content)
     if method.one_choice:
         return replace(question, max=1)
     if method.max_is_seats:
         return replace(question, max=min(seats, question.max))
     return question
+
+
+def _with_votes_to_spread(question: Question, content: FileContent) -> Question:
+    """Return a cumulative question with the file's limits, where the options state none."""
+    votes = question.votes or content.votes or question.seats
+    if question.max_per_candidate > votes:
+        raise refusal(
+            WHOLE_FILE,
+            f"--max-per-candidate is more than a voter's votes ({votes}); add --seats or --votes",
+        )
+    per_candidate = question.max_per_candidate or content.max_per_candidate
+    return replace(
+        question,
+        votes=0 if votes == question.seats else votes,
+        max_per_candidate=per_candidate if per_candidate < votes else 0,
+    )
 
 
 def _apply_no_opinion(

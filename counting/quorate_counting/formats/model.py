@@ -19,7 +19,7 @@ from quorate_counting.answer_words import check_answer_order
 from quorate_counting.answers import Profile
 from quorate_counting.counter import count
 from quorate_counting.decision import Context, has_rules
-from quorate_counting.questions import DEFAULT_TOP, YES_NO_GRADES, Question
+from quorate_counting.questions import DEFAULT_TOP, MAX_SEATS, YES_NO_GRADES, Question
 from quorate_counting.registry import Kind, find_method
 from quorate_counting.result import Result
 
@@ -44,7 +44,8 @@ _WEIGHT = re.compile(rf"([0-9]{{1,{MAX_DIGITS}}})(?:\.([0-9]{{1,6}}))?")
 class CountOptions:
     """The counting options that a ballot file does not state. The fields are a question's.
 
-    With `seats` None, the file decides. Raises QuestionError for invalid options.
+    With `seats` None, the file decides. So it does for `votes` and `max_per_candidate` with 0.
+    Raises QuestionError for invalid options.
     """
 
     method: str
@@ -52,6 +53,9 @@ class CountOptions:
     top: int = DEFAULT_TOP
     grades: tuple[str, ...] = ()
     ties: str = "lot"
+    votes: int = 0
+    max_per_candidate: int = 0
+    max_yes: int = 0
 
     def __post_init__(self) -> None:
         """Validate the options on a sample question."""
@@ -65,9 +69,22 @@ class CountOptions:
         }
         if self.grades:
             fields["grades"] = self.grades
-        sample = Question.from_json(fields)
+        sample = Question.from_json(fields | self._vote_limit_fields())
         if self.grades:
             check_answer_order(sample)
+
+    def _vote_limit_fields(self) -> dict[str, object]:
+        """Return the limits on votes that are set, as fields of the sample question."""
+        limits = {
+            "votes": self.votes,
+            "max_per_candidate": self.max_per_candidate,
+            "max_yes": self.max_yes,
+        }
+        method = find_method(self.method)
+        if method and method.cumulative:
+            # If the file is to decide, it may have as many seats as any.
+            limits["seats"] = self.seats or MAX_SEATS
+        return {name: limit for name, limit in limits.items() if limit}
 
     def question(self, choices: tuple[str, ...] = ()) -> Question:
         """Return a question with these options.
@@ -86,6 +103,9 @@ class CountOptions:
             top=self.top,
             grades=self.grades or default_grades,
             ties=self.ties,
+            votes=self.votes,
+            max_per_candidate=self.max_per_candidate,
+            max_yes=self.max_yes,
         )
 
 
@@ -269,6 +289,10 @@ class FileContent:
         kind: how the answers in `weighted` are packed.
         weighted: the answers. They are about the candidates who did not withdraw.
         top: the highest score, or 0 if the file does not state it.
+        votes: the cumulative votes of each voter, or 0 likewise.
+        max_per_candidate: the most of them for one candidate, or 0 likewise.
+        lines_by_answer: the numbers of the lines that have each packed answer. Readers fill it only
+            if `vote_limits` will name lines.
         no_opinion: the file says that unranked candidates take no part in comparisons.
         ambiguous_weight: a weight whose decimal point could also mark thousands, or "".
     """
@@ -279,6 +303,9 @@ class FileContent:
     title: str = ""
     seats: int = 1
     top: int = 0
+    votes: int = 0
+    max_per_candidate: int = 0
+    lines_by_answer: dict[bytes, list[int]] = field(default_factory=dict[bytes, list[int]])
     no_opinion: bool = False
     notes: list[str] = field(default_factory=list[str])
     warnings: list[str] = field(default_factory=list[str])

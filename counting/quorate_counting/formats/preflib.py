@@ -211,6 +211,8 @@ def _convert_categories(
 
     The lines were read as rankings before, so their numbers are known to be valid.
     """
+    if question.counting_method.cumulative:
+        raise refusal(WHOLE_FILE, "the file has categories, but cumulative needs numbers of votes")
     ballots = [_split_categories(line) for line in lines if line.text]
     names = [name.text.decode() for name in _list_numbered(header, b"CATEGORY NAME")]
     if not names:

@@ -88,6 +88,7 @@ from quorate_counting.formats.table import (
     plain_digits,
     stated_count,
 )
+from quorate_counting.formats.vote_limits import has_vote_limits
 from quorate_counting.vocabulary import Headings, Words
 
 _MAX_COLUMNS = 2 * MAX_CANDIDATES
@@ -513,6 +514,8 @@ class _SheetReader:
             raise refusal(
                 WHOLE_FILE, "--best is for ranks that are numbers in a column for each candidate"
             )
+        if layout.shape == "list" and self._cell_reader.question.counting_method.cumulative:
+            self._check_one_row_each(layout)
         if layout.shape != "candidates":
             kept_names = (*read_options.keep, *find_ranked_namesakes(layout, ballots))
             read_options = replace(read_options, keep=kept_names)
@@ -526,12 +529,23 @@ class _SheetReader:
         answers.check_sample(sample, labels, line)
         return answers
 
+    def _check_one_row_each(self, layout: Layout) -> None:
+        """Raise BallotFileError if a voter's votes may be spread over rows, beyond any limit."""
+        for column in layout.identifiers:
+            if len(column.cells) < column.cells.total():
+                raise refusal(
+                    self._header.line,
+                    f"the same {excerpt(column.title)} is in several rows, so their votes cannot "
+                    "be checked; write each ballot in one row, with a column for each candidate",
+                )
+
     def _add_ballots(
         self, layout: Layout, answers: Answers, ballots: Sequence[list[str]], width: int
     ) -> None:
         """Parse each different ballot once. Raises BallotFileError."""
         problems = self._check_widths(layout, width, answers.report)
         unreadable = dict[str, list[int]]()  # the lines for each reason
+        keeps_lines = has_vote_limits(self._cell_reader.question)
         for texts, lines in self._group_equal_ballots(layout, ballots).items():
             vote_cells = texts[:-1]
             weight_cell = texts[-1]
@@ -548,6 +562,8 @@ class _SheetReader:
                 problems.append(LineError(lines[0], str(error)))
             else:
                 answers.content.weighted.add(packed, weight.digits * len(lines), weight.decimals)
+                if keeps_lines:
+                    answers.content.lines_by_answer.setdefault(packed, []).extend(lines)
 
         problems += self._judge_unreadable(unreadable, layout, ballots, answers.report)
         if problems:

@@ -51,13 +51,16 @@ from quorate_counting.formats.sheet_cells import (
     is_placeholder,
     is_rank,
     is_regular,
+    parse_votes,
     plain_number,
     stated_best,
 )
 from quorate_counting.formats.sheet_layout import Layout
 from quorate_counting.formats.sheet_lists import COMMA, Entries, split_cells
 from quorate_counting.formats.table import SPREADSHEET_ERROR, fold
+from quorate_counting.formats.vote_limits import pack_votes
 from quorate_counting.questions import Question
+from quorate_counting.registry import Kind
 from quorate_counting.vocabulary import Words
 
 _MAX_COMPARED_NAMES = 100
@@ -101,6 +104,7 @@ class Answers:
         self._kept_names = set(map(fold, options.keep))
         self._packing = sample_question(content.kind, len(content.candidates))
         method = cell_reader.question.counting_method
+        self._is_cumulative = method.cumulative
         self._rules = RankRules(options, equal_ranks=method.equal_ranks)
 
     def parse(self, cells: Sequence[str], lines: Sequence[int]) -> bytes:
@@ -220,6 +224,8 @@ class MarkedAnswers(Answers):
         """Return the answer in the cells of equal ballots, or VOID. Raises ValueError."""
         candidate_cells = cells[: self._candidate_count]
         readings = list(map(self._cell_reader.__getitem__, candidate_cells))
+        if self._is_cumulative:
+            readings = list(map(self._read_votes, candidate_cells))
         if None in readings:
             return self._handle_unreadable(candidate_cells, readings.index(None), lines)
         marks_by_choice = cast("list[Marks]", readings)
@@ -230,10 +236,20 @@ class MarkedAnswers(Answers):
         if self.content.kind == "choosing":
             chosen = [choice for choice, marks in enumerate(marks_by_choice) if marks]
             return pack(self._packing, chosen)
+        if self._is_cumulative:
+            return pack_votes(self._packing, [sum(marks) for marks in marks_by_choice])
         if not any(marks_by_choice):
             return b""  # blank
         scores = [marks[0] if marks else -1 for marks in marks_by_choice]  # -1 is no score
         return pack(self._packing, scores)
+
+    def _read_votes(self, cell: str) -> Marks | None:
+        """Return a cell's marks, also if it has more votes than allowed: `load` judges those."""
+        marks = self._cell_reader[cell]
+        if marks is not None:
+            return marks
+        votes = parse_votes(cell)
+        return None if votes is None else (votes,)
 
     def _parse_ranking(
         self, cells: Sequence[str], marks_by_choice: Sequence[Marks], lines: Sequence[int]
@@ -391,6 +407,8 @@ class MarkedAnswers(Answers):
         question = self._cell_reader.question
         if question.kind == "choosing":
             return "a mark such as 1, x or yes chooses the candidate"
+        if self._is_cumulative:
+            return "the cells are numbers of votes, and each x is one vote"
         if question.kind == "scoring" and question.grades:
             return f"the cells are grades; {excerpt(question.grades[-1])} is the best"
         if question.kind == "scoring":
@@ -474,7 +492,8 @@ class NamedAnswers(Answers):
     ) -> None:
         question = cell_reader.question
         titles = listing(column.title for column in layout.columns)
-        if question.kind == "scoring":
+        is_cumulative = question.counting_method.cumulative
+        if question.kind == "scoring" and not is_cumulative:
             reason = f"the cells under {titles} name candidates, but {question.method} needs scores"
             raise refusal(line, f"{reason} in a column for each; choose another --method")
 
@@ -499,14 +518,18 @@ class NamedAnswers(Answers):
         self._choices_by_key = {_name_key(name): choice for choice, name in enumerate(names)}
         self._check_is_heading(layout.columns[0].heading, line)
 
-        is_ordered = not self._is_list or question.kind == "ranking" or self._are_rankings()
-        content = FileContent(tuple(map(Candidate, names)), "ranking" if is_ordered else "choosing")
+        if is_cumulative and self._is_list:
+            self._check_no_numbers(names, line)
+
+        content = FileContent(tuple(map(Candidate, names)), self._choose_kind(question))
         super().__init__(content, cell_reader, options)
 
-        if not self._is_list:
+        if is_cumulative:
+            content.notes.append(f"a candidate gets one vote each time they are named in {titles}")
+        elif not self._is_list:
             content.notes.append(f"each column is a rank, the best first: {titles}")
         else:
-            order = "from the best down" if is_ordered else "whom the voter chose"
+            order = "from the best down" if content.kind == "ranking" else "whom the voter chose"
             content.notes.append(f"the column {titles} lists the candidates {order}")
         content.notes.append(f"the cells name the candidates {listing(names)}")
         unmarked = sorted(text for text in texts if self._is_empty(text) and text not in spellings)
@@ -540,7 +563,28 @@ class NamedAnswers(Answers):
         if OVERVOTE in ranks:
             self.report.add("too many candidates are chosen; the ballot is void", lines)
             return VOID
+        if self._is_cumulative:
+            mentions = Counter(chain.from_iterable(ranks))
+            choices = range(len(self.content.candidates))
+            return pack_votes(self._packing, [mentions[choice] for choice in choices])
         return pack(self._packing, sorted(set(chain.from_iterable(ranks))))
+
+    def _choose_kind(self, question: Question) -> Kind:
+        """Return whether the names are read as a ranking, as chosen, or as a vote each."""
+        if question.counting_method.cumulative:
+            return "ranking" if ">" in self._separators else "scoring"
+        is_ordered = not self._is_list or question.kind == "ranking" or self._are_rankings()
+        return "ranking" if is_ordered else "choosing"
+
+    def _check_no_numbers(self, names: Sequence[str], line: int) -> None:
+        """Raise BallotFileError for an entry such as `Alder: 2`, which would count as a name."""
+        for name in names:
+            if any(map(str.isdigit, name)) and fold(name) not in self._kept_names:
+                raise refusal(
+                    line,
+                    f"{excerpt(name)} may hold a number of votes; give each candidate a column, or "
+                    f"name them once for each vote; if it is a name, add --keep {quote(name)}",
+                )
 
     def _count_spellings(self, texts: Counter[str]) -> Counter[str]:
         """Return how often the cells have each name, as it is spelt."""
@@ -614,7 +658,7 @@ class NamedAnswers(Answers):
 def _allows_several_names(question: Question) -> bool:
     """Return whether a ballot for this question can name more than one candidate."""
     has_several_seats = question.seats > 1 and not question.counting_method.one_choice
-    return question.kind == "ranking" or has_several_seats or is_approval(question)
+    return question.kind != "choosing" or has_several_seats or is_approval(question)
 
 
 def find_ranked_namesakes(layout: Layout, ballots: Sequence[list[str]]) -> list[str]:

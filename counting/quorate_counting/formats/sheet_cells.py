@@ -7,6 +7,7 @@ how a cell is read:
     ranking           2nd choice      (2,)
     ranking           1;3             (1, 3)     one candidate at two ranks
     scoring           4 stars         (4,)       a grade gives its position, the worst 0
+    cumulative        2 votes, or xx  (2,)
     choosing          x               (1,)
     any               empty, or -     ()         no mark
     any               banana          None       unreadable
@@ -56,6 +57,13 @@ _LABEL = r"(?: ?\(.*\)| ?[-=:\u2013] ?[^\W\d].*)?"  # as in "1 (best)" and "5 - 
 _POINTS = "(?:<ranks.points>|[\u2605\u2b50])"
 _NUMBER = Words(rf"([0-9]{{1,4}})( ?{_POINTS})?{_LABEL}")
 """A number such as `3 points (best)`. The groups are the digits, and any word for points."""
+_VOTES = Words("([0-9]{1,9}) ?(?:x|\u00d7|<marks.votes>)?")
+"""A number of cumulative votes, such as `2`, `2x` or `2 votes`."""
+_CROSSES = frozenset("x\u00d7\u2713\u2714\u2717")
+_VOTE_HEADING = Words(
+    rf"(?<![^\W_])(?:({_ORDINAL})[ _-]?<marks.votes>|<marks.votes>[ _#-]*([0-9]{{1,4}}))(?![^\W_])"
+)
+"""One of a voter's cumulative votes. The groups match as in `2nd vote` and `Vote 2`."""
 _RANK_CELL = Words(rf"(?:{_NAMED_RANK}|({_ORDINAL})|#([0-9]{{1,4}})){_LABEL}")
 """A rank such as `2nd choice`, `Rank 2`, `2nd` or `#2`."""
 _SCALE_END = Words(
@@ -143,6 +151,8 @@ class CellReader(dict[str, Marks | None]):
             return "a rank, 1 for the first, or nothing"
         if question.grades:
             return f"one of {', '.join(question.grades)}, or nothing"
+        if question.counting_method.cumulative:
+            return "a number of votes, an x for each vote, or nothing"
         hint = " (see --top)" if question.counting_method.scale == "top" else ""
         return f"0 to {question.best}{hint}, or nothing"
 
@@ -160,6 +170,9 @@ class CellReader(dict[str, Marks | None]):
 
         if question.kind == "choosing":
             return _parse_tick(text)
+        if question.counting_method.cumulative:
+            votes = parse_votes(text)
+            return None if votes is None or votes > question.best else (votes,)
         if question.kind == "scoring":
             return self._parse_score(text)
         return self._parse_ranks(text)
@@ -211,6 +224,15 @@ def _parse_tick(text: str) -> Marks | None:
     if is_chosen is None:
         return None
     return (1,) if is_chosen else ()
+
+
+def parse_votes(text: str) -> int | None:
+    """Return the cumulative votes in a text such as `2`, `2 votes` or `xx`, however many."""
+    crosses = fold(text).replace(" ", "")
+    if crosses and _CROSSES.issuperset(crosses):
+        return len(crosses)
+    match = _VOTES.fullmatch(plain_digits(text))
+    return int(match[1]) if match else plain_number(text)
 
 
 def has_points(text: str) -> bool:
@@ -273,6 +295,16 @@ def rank_in_heading(title: str) -> RankHeading | None:
     is_sure = _SURE_RANK.match(match[0]) is not None
     is_weak = not is_sure and _OPTION.match(match[0]) is not None
     return RankHeading(_parse_ordinal(match[1] or match[2]), rest, is_sure, is_weak)
+
+
+def vote_in_heading(title: str) -> RankHeading | None:
+    """Return which of a voter's cumulative votes a heading such as `Vote 2` names, if any."""
+    text = _VOTE_HEADING.comparable(title)
+    match = _VOTE_HEADING.search(text)
+    if match is None:
+        return None
+    rest = f"{text[: match.start()]} {text[match.end() :]}".strip(" :-_")
+    return RankHeading(_parse_ordinal(match[1] or match[2]), rest)
 
 
 def _parse_named_ranks(text: str) -> list[int]:

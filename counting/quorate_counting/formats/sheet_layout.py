@@ -51,6 +51,7 @@ from quorate_counting.formats.sheet_cells import (
     is_ticked,
     plain_number,
     rank_in_heading,
+    vote_in_heading,
 )
 from quorate_counting.formats.table import (
     MAX_HEADER_ROW,
@@ -80,6 +81,8 @@ _UNLIKELY_NAME = Headings("<ballot_headings.unlikely_name>")
 """Headings that are doubted only where they would be counted as a candidate."""
 _ALSO_A_NAME = Headings("<ballot_headings.also_a_name>")
 """Headings of bookkeeping that people and options are also called, such as Ward and Booth."""
+_SUM_OF_VOTES = Headings("<ballot_headings.sum_of_votes>|<rows.total>")
+"""Headings of a column in which tellers check how many cumulative votes a ballot uses."""
 _VALID = Headings("<ballot_headings.valid>")
 _INVALID = Headings("<ballot_headings.invalid>")
 _STATUS = Headings("<ballot_headings.status>")
@@ -509,6 +512,8 @@ class LayoutFinder:
             return not self._has_repeated_marks(column)
         if column in self._time_columns or key in _BOOKKEEPING or key in _VALID or key in _INVALID:
             return True
+        if self._cell_reader.question.counting_method.cumulative and key in _SUM_OF_VOTES:
+            return True
 
         # Other headings, such as Name or Ward, settle nothing without the cells.
         if key in _PERSON and key in _MAYBE_WEIGHT and all(map(_NUMERIC.fullmatch, column.cells)):
@@ -772,6 +777,12 @@ class LayoutFinder:
                 "candidates; if they are the ranks, the best first, add --columns ranks"
             )
 
+        if sharing and self._cell_reader.question.counting_method.cumulative:
+            raise self._error(
+                f"the columns {listing(column.title for column in sharing)} name the same "
+                "candidates; if each is one vote, add --columns ranks"
+            )
+
         with_answers = [question for question in lists if _has_answers(question.columns[0])]
         if self.is_form and (len(lists) == 1 or len(with_answers) == 1):
             chosen = with_answers[0] if with_answers else lists[0]
@@ -874,6 +885,9 @@ class LayoutFinder:
         or if the user has given --columns.
         """
         rank = rank_in_heading(column.name)
+        if rank is None and self._cell_reader.question.counting_method.cumulative:
+            # A column for each vote has the shape of a column for each rank.
+            return vote_in_heading(column.name)
         if rank is None or not rank.is_weak or self._options.columns:
             return rank
         mark_count = sum(times for cell, times in column.cells.items() if self._cell_reader[cell])

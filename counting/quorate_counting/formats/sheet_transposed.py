@@ -12,7 +12,12 @@ is a ballot. A row's "label" is the cell that names it, such as `Alder`.
 from collections.abc import Collection, Sequence
 
 from quorate_counting.formats.model import MAX_CANDIDATES, excerpt, is_approval, refusal
-from quorate_counting.formats.sheet_cells import CellReader, is_regular, rank_in_heading
+from quorate_counting.formats.sheet_cells import (
+    CellReader,
+    is_regular,
+    rank_in_heading,
+    vote_in_heading,
+)
 from quorate_counting.formats.table import Row, Table, fold, is_total
 from quorate_counting.formats.workbook import LIMITS
 from quorate_counting.vocabulary import Headings
@@ -22,6 +27,7 @@ _RANK = Headings("<ranks.rank>|<ranks.choice>|<ranks.option>")
 _NUMBERED_BALLOT = Headings("<ballot_headings.ballot>[0-9]+")
 _VOTER_COLUMN = Headings("<ballot_headings.identifier>|<ballot_headings.address>")
 _PERSON = Headings("<ballot_headings.person>")
+_WEIGHT_OR_SUM = Headings("<ballot_headings.weight>|<ballot_headings.sum_of_votes>|<rows.total>")
 _MIN_TELLING_CELLS = 6
 """In a smaller table that is upright, the columns often look like ballots by chance."""
 _NAME_COLUMN = 1
@@ -51,11 +57,11 @@ def check_upright(
     # may still get a warning, because the word could also describe the headings to its right.
     names_voters = corner in _VOTER_COLUMN
     headings = [header.cells[index] for index in other_indexes]
-    are_numbered = all(heading in _NUMBERED_BALLOT for heading in headings)
+    rows = [[ballot[index] for index in other_indexes] for ballot in ballots]
+    are_numbered = _are_numbered_ballots(headings, rows, cell_reader)
     if not names_voters and (are_numbered or _has_ranks_in_rows(header, ballots, cell_reader)):
         raise refusal(header.line, f"each column seems to be a ballot; {_ADVICE}")
 
-    rows = [[ballot[index] for index in other_indexes] for ballot in ballots]
     # A transposed table has a different name in each row's label, and marks beside it.
     are_distinct = len(set(labels)) == len(labels)
     are_names = are_distinct and all(cell_reader[label] is None for label in labels)
@@ -63,7 +69,7 @@ def check_upright(
         return []
 
     # Read the marks both ways, and see which way they obey the method's rules.
-    by_row = [list(map(cell_reader.first_mark, row)) for row in rows]
+    by_row = _read_marks(headings, rows, cell_reader)
     by_column = list(zip(*by_row, strict=True))
     are_rows_ballots = _are_ballots(by_row, cell_reader)
     are_columns_ballots = _are_ballots(by_column, cell_reader)
@@ -95,6 +101,26 @@ def check_upright(
         )
         return [warning]
     return []
+
+
+def _read_marks(
+    headings: Sequence[str], rows: Sequence[Sequence[str]], cell_reader: CellReader
+) -> Grid:
+    """Return the rows' marks. Weights and sums would make cumulative votes look overspent."""
+    indexes = list(range(len(headings)))
+    if cell_reader.question.counting_method.cumulative:
+        indexes = [index for index in indexes if headings[index] not in _WEIGHT_OR_SUM]
+    return [[cell_reader.first_mark(row[index]) for index in indexes] for row in rows]
+
+
+def _are_numbered_ballots(
+    headings: Sequence[str], rows: Sequence[Sequence[str]], cell_reader: CellReader
+) -> bool:
+    """Return whether the columns are headed like ballots: `Voter 1`, `Voter 2`."""
+    is_cumulative = cell_reader.question.counting_method.cumulative
+    if is_cumulative and all(map(vote_in_heading, headings)):
+        return _are_mostly_marks(rows, cell_reader)  # above names, they are one voter's votes
+    return all(heading in _NUMBERED_BALLOT for heading in headings)
 
 
 def _may_name_candidate(label: str) -> bool:
@@ -175,6 +201,8 @@ def _are_ballots(grid: Grid, cell_reader: CellReader) -> bool:
         valid_lines = [marks for marks in marked_lines if is_regular(marks)]
     elif question.kind == "choosing" and not is_approval(question):
         valid_lines = [marks for marks in marked_lines if sum(marks) <= question.seats]
+    elif question.counting_method.cumulative:
+        valid_lines = [marks for marks in marked_lines if sum(marks) <= question.votes_to_spread]
     else:
         return False
     return 3 * len(valid_lines) > 2 * len(marked_lines)
