@@ -300,7 +300,7 @@ def _add_total(
     counts = counts_by_weight.setdefault(typed.read_weight(poll, share), {})
     if key in counts:
         raise LocalError("it is given twice")
-    counts[key] = typed.read_count(count)
+    counts[key] = typed.read_count(count) if choice is None else typed.read_total(question, count)
 
 
 @app.command()
@@ -383,7 +383,8 @@ def _summary_lines(poll: Poll, summary: counting.Summary) -> Iterator[str]:
 
 def _question_lines(totals: counting.Totals) -> Iterator[str]:
     question = totals.question
-    measures = question.grades or (_MEASURES[question.kind],)
+    measure = "votes" if question.counting_method.cumulative else _MEASURES[question.kind]
+    measures = question.grades or (measure,)
     rows = [
         (choice, *(f"{count:,}" for count in counts))
         for choice, counts in zip(question.choices, totals.votes, strict=True)

@@ -81,8 +81,8 @@ class Line(NamedTuple):
 class Totals(NamedTuple):
     """The papers' answers to one question, without weights.
 
-    `votes` has for each choice one number: its crosses, its first places or its points. With
-    grades, it has a number for each grade.
+    `votes` has for each choice one number: its crosses, first places, points or cumulative votes.
+    With grades, it has a number for each grade.
     """
 
     question: Question

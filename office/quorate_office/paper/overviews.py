@@ -132,6 +132,11 @@ class CountOverview:
         """Whether the tellers may enter totals instead of single papers."""
         return typed.takes_totals(self.poll)
 
+    @property
+    def has_several_votes(self) -> bool:
+        """Whether a paper may have several votes in its first question."""
+        return typed.most_on_paper(self.poll.definition.questions[0]) > 1
+
 
 def read_count_overview(poll: Poll) -> CountOverview:
     """Return what the tellers have typed so far."""

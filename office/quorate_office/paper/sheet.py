@@ -1,7 +1,8 @@
 """Reads paper ballots from a CSV file or a workbook, with a row for each paper.
 
 `sheet_columns` finds the columns. A cell has what `typed` reads, or what `quorate count` reads:
-names such as `Ann; Ben` and `Ann > Ben = Cyn`, or a mark. An empty cell is blank.
+names such as `Ann; Ben` and `Ann > Ben = Cyn`, or a mark. An empty cell is blank. Cumulative votes
+name a candidate once for each vote.
 
 Every filled cell is used, named in a warning, or refused. A place is the index of a column.
 """
@@ -22,7 +23,7 @@ from quorate_counting.formats.text import InputError
 from quorate_counting.questions import Question
 from quorate_office.paper import marking, typed
 from quorate_office.paper.poll import Poll
-from quorate_office.paper.sheet_columns import Columns, Headings, Shape
+from quorate_office.paper.sheet_columns import Columns, Headings, Shape, takes_names
 from quorate_proto.signing.encoding import to_json
 from quorate_record.offline_votes import MAX_MARKS, Papers
 
@@ -288,7 +289,9 @@ def _read_answer(poll: Poll, question: Question, shape: Shape, cells: Sequence[s
 
 def _read_single_cell(question: Question, text: str, withdrawn: Sequence[int]) -> typed.Given:
     """Return the answer that stands in one cell, as names or as `typed` reads it."""
-    if text and question.kind != "scoring":
+    # Beside candidates named by numbers, `2,0,1` must still be the votes in the boxes.
+    are_boxes = question.kind == "scoring" and not any(char.isalpha() for char in text)
+    if text and takes_names(question) and not are_boxes:
         ranks = typed.named_choices(question, text)
         if ranks:
             return _from_ranks(question, ranks, withdrawn)
@@ -298,7 +301,8 @@ def _read_single_cell(question: Question, text: str, withdrawn: Sequence[int]) -
     is_sign = typed.is_spoilt(text) or typed.is_blank(text)
     # If choices are named by numbers, an unknown number must not be read as a position.
     has_numeric_names = question.kind == "choosing" and any(map(str.isdecimal, question.choices))
-    is_name = has_numeric_names or any(char.isalpha() for char in text)
+    without_crosses = text.replace("x", "") if question.counting_method.cumulative else text
+    is_name = has_numeric_names or any(char.isalpha() for char in without_crosses)
     if is_name and not is_sign and not question.grades:
         raise _not_on_ballot()
     return typed.read_answer(question, text or "-", withdrawn)
@@ -331,6 +335,9 @@ def _from_ranks(
     question: Question, ranks: Sequence[Sequence[int]], withdrawn: Sequence[int]
 ) -> typed.Given:
     choices = sorted(choice for rank in ranks for choice in rank)
+    if question.counting_method.cumulative and choices:
+        votes = tuple(choices.count(choice) for choice in range(len(question.choices)))
+        return typed.checked(question, votes, withdrawn)
     if len(set(choices)) < len(choices):
         raise LocalError("a name is there twice; correct it, or enter it as spoilt")
     if question.kind == "ranking":
@@ -347,6 +354,8 @@ def _read_choice_cells(
         return SPOILT
     if question.kind == "ranking" and any(has_points(cell) for cell in cells):
         raise LocalError("it has points, but the question asks for ranks; write 1 for the first")
+    if question.counting_method.cumulative:
+        return typed.read_boxes(question, cells, withdrawn)
     if question.grades:
         return typed.read_boxes(question, _grade_boxes(question, cells), withdrawn)
     reader = CellReader(question)

@@ -18,7 +18,7 @@ from typing import Literal, NamedTuple
 from quorate_client import LocalError
 from quorate_counting import vocabulary
 from quorate_counting.formats.model import excerpt
-from quorate_counting.formats.sheet_cells import CellReader, rank_in_heading
+from quorate_counting.formats.sheet_cells import CellReader, rank_in_heading, vote_in_heading
 from quorate_counting.formats.sheet_layout import is_bookkeeping
 from quorate_counting.formats.table import MAX_HEADER_ROW, Row, fold, heading_key, plain_digits
 from quorate_counting.questions import Question
@@ -33,6 +33,7 @@ _ROLES = {
     "unread": vocabulary.Headings("<paper_headings.unread>|<ballot_headings.comment>"),
 }
 _VOTE = vocabulary.Headings("<paper_headings.vote>")
+_SUM_OF_VOTES = vocabulary.Headings("<ballot_headings.sum_of_votes>|<rows.total>")
 _MIN_SIMILARITY = 0.8
 Shape = Literal["cell", "choices", "names"]
 
@@ -66,6 +67,7 @@ class Headings:
 
     def __init__(self, questions: Sequence[Question]) -> None:
         self._questions = questions
+        self._has_cumulative = any(question.counting_method.cumulative for question in questions)
         self._known = _known_headings(questions)
         self._choices_by_key = [_choices_by_key(question) for question in questions]
 
@@ -125,6 +127,8 @@ class Headings:
             cells = cells_at[place]
             left = headings[place - 1] if place else None
             role = _role(title, cells)
+            if not role and self._has_cumulative and title in _SUM_OF_VOTES:
+                role = "unread"
             if not title:
                 headings[place] = self._read_untitled(place, cells, left)
                 if cells and not headings[place]:
@@ -193,7 +197,7 @@ class Headings:
         """Return the rank that a title such as "1st choice" names, if its question is clear."""
         rank = None if title.isdigit() else rank_in_heading(title)
         if rank is None:
-            return None
+            return self._read_vote(title, taken)
         position = rank.number - 1
         named = self._read_known(rank.rest)
         if named and named.shape == "cell":
@@ -209,6 +213,21 @@ class Headings:
             if free:
                 return _Heading(free[0], "names", position) if len(free) == 1 else None
         return None
+
+    def _read_vote(self, title: str, taken: Container[int]) -> _Heading | None:
+        """Return the cumulative vote that a title such as "Vote 2" names, if one question fits."""
+        vote = vote_in_heading(title) if self._has_cumulative else None
+        if vote is None:
+            return None
+        fitting = [
+            index
+            for index, question in enumerate(self._questions)
+            if question.counting_method.cumulative and index not in taken
+        ]
+        if heading_key(vote.rest):
+            named = self._read_known(vote.rest)
+            fitting = [index for index in fitting if named == _Heading(index, "cell")]
+        return _Heading(fitting[0], "names", vote.number - 1) if len(fitting) == 1 else None
 
     def _check_unread(self, place: int, cells: set[str], left: _Heading | None) -> None:
         """Raise LocalError if a list of names has run on into a column such as that of notes."""
@@ -245,6 +264,11 @@ class Headings:
                 if is_number or reader[cell] or typed.named_choices(question, cell):
                     return True
         return False
+
+
+def takes_names(question: Question) -> bool:
+    """Return whether a list of names can be an answer."""
+    return question.kind != "scoring" or question.counting_method.cumulative
 
 
 def _known_headings(questions: Sequence[Question]) -> dict[str, _Heading]:
@@ -335,11 +359,12 @@ def _answer_columns(question: Question, headings: dict[int, _Heading]) -> Answer
     positions = [headings[place].position for place in places]
     if shapes == {"cell"} and len(places) == 1:
         return Answer("cell", places)
-    if shapes == {"cell"} and question.kind == "choosing":  # the same heading for each cross
+    has_crosses = question.kind == "choosing" or question.counting_method.cumulative
+    if shapes == {"cell"} and has_crosses:  # the same heading for each cross
         return Answer("names", places)
     if shapes == {"choices"} and positions == list(range(len(question.choices))):
         return Answer("choices", places)
-    are_ranks = "names" in shapes and "choices" not in shapes and question.kind != "scoring"
+    are_ranks = "names" in shapes and "choices" not in shapes and takes_names(question)
     if are_ranks and positions == list(range(len(positions))):
         return Answer("names", places)
     raise LocalError(

@@ -5,14 +5,15 @@
 | choosing | the numbers that are printed beside the marked choices: `1 3` |
 | ranking | what each box has, from top to bottom, with `-` for an empty one: `2 - 1` |
 | scoring | likewise. A grade is its name, or the number of its column |
+| cumulative | likewise. Each `x` is one vote: `xx - 1` |
 
 `-` alone is a blank answer, and `/` a spoilt one. No error repeats an answer.
 """
 
 import re
 from collections import Counter
-from collections.abc import Collection, Sequence
-from typing import Literal
+from collections.abc import Collection, Iterator, Sequence
+from typing import Literal, cast
 
 from quorate_client.errors import local_error
 from quorate_counting.answer_words import meaning_of, meaning_of_initial
@@ -22,7 +23,7 @@ from quorate_counting.formats import sheet_cells
 from quorate_counting.formats.table import fold, plain_digits
 from quorate_counting.naming import find_choice, find_grade
 from quorate_counting.paper import complete, offered
-from quorate_counting.questions import Question
+from quorate_counting.questions import YES_GRADE, Question
 from quorate_counting.vocabulary import Words
 from quorate_office.paper.poll import Poll
 from quorate_office.roll.shares.reading import find_weight
@@ -123,6 +124,9 @@ def read_boxes(question: Question, boxes: Sequence[str], withdrawn: Collection[i
             "for an empty one"
         )
         raise local_error(text, code="paper-boxes", count=len(question.choices))
+    if question.counting_method.cumulative:
+        votes = tuple(_read_votes(box) for box in boxes)
+        return checked(question, votes if any(votes) else (), withdrawn)
     if question.kind == "scoring":
         scores = tuple(_read_score(question, box) for box in boxes)
         is_empty = all(score == _NO_SCORE for score in scores)
@@ -159,6 +163,8 @@ def checked(question: Question, answer: Answer, withdrawn: Collection[int]) -> A
     if not answer:
         problem = "this question cannot be left blank; enter it as spoilt"
         raise local_error(problem, code="paper-not-blank")
+    if question.kind == "scoring":
+        _check_vote_limits(question, cast("Sequence[int]", answer))
     if question.kind == "ranking" and "same rank" in check(question, answer):
         problem = "two choices have the same number; correct it, or type / for spoilt"
         raise local_error(problem, code="paper-equal-ranks")
@@ -167,6 +173,39 @@ def checked(question: Question, answer: Answer, withdrawn: Collection[int]) -> A
         raise local_error(problem, code="paper-one-choice")
     text = f"{printed.min} to {printed.max} choices are allowed; correct it, or type / for spoilt"
     raise local_error(text, code="paper-choices", least=printed.min, most=printed.max)
+
+
+def _check_vote_limits(question: Question, scores: Sequence[int]) -> None:
+    """Raise LocalError for too many yes votes or cumulative votes."""
+    if question.max_yes and scores.count(YES_GRADE) > question.max_yes:
+        problem = (
+            f"this paper has more yes votes than the limit of {question.max_yes}; correct it, or "
+            "type / for spoilt"
+        )
+        raise local_error(problem, code="paper-too-many-yes", most=question.max_yes)
+    if not question.counting_method.cumulative:
+        return
+    if sum(scores) > question.votes_to_spread:
+        problem = (
+            f"this paper has more votes than the limit of {question.votes_to_spread}; correct it, "
+            "or type / for spoilt"
+        )
+        raise local_error(problem, code="paper-overspent", most=question.votes_to_spread)
+    if max(scores) > question.best:
+        problem = (
+            f"a candidate has more votes than the limit of {question.best}; correct it, or type / "
+            "for spoilt"
+        )
+        raise local_error(problem, code="paper-per-candidate", most=question.best)
+
+
+def _read_votes(box: str) -> int:
+    """Return the cumulative votes in a box, also if they are too many."""
+    votes = 0 if is_blank(box) else sheet_cells.parse_votes(box)
+    if votes is None:
+        problem = "a box has a number of votes, an x for each vote, or - if it is empty"
+        raise local_error(problem, code="paper-votes")
+    return votes
 
 
 def _read_choices(question: Question, parts: Sequence[str]) -> tuple[int, ...]:
@@ -211,8 +250,13 @@ def _number(text: str, least: int, most: int) -> int:
 
 
 def read_count(text: str) -> int:
-    """Return a number of papers or votes. Nothing is 0. Raises LocalError."""
+    """Return a number of papers. Nothing is 0. Raises LocalError."""
     return _number(text.strip() or "0", 0, MAX_MARKS)
+
+
+def read_total(question: Question, text: str) -> int:
+    """Return the votes of one choice on many papers. Nothing is 0. Raises LocalError."""
+    return _number(text.strip() or "0", 0, MAX_MARKS * _most_for_choice(question))
 
 
 def named_choice(question: Question, text: str) -> int | None:
@@ -283,9 +327,25 @@ def read_weight(poll: Poll, text: str) -> int:
 def takes_totals(poll: Poll) -> bool:
     """Return whether totals say all that the count needs."""
     question, *others = poll.definition.questions
-    if others or question.kind != "choosing" or poll.definition.roll_call:
+    if others or poll.definition.roll_call:
         return False
-    return question.max == 1 or not poll.withdrawn(question.id)
+    # After a withdrawal, only the single papers show which of them are void.
+    if most_on_paper(question) > 1 and poll.withdrawn(question.id):
+        return False
+    if question.counting_method.cumulative:
+        # Nor do totals show among how many candidates a paper spreads its votes.
+        most_named = min(question.votes_to_spread, len(question.choices))
+        return question.min == 1 and question.max >= most_named
+    return question.kind == "choosing"
+
+
+def most_on_paper(question: Question) -> int:
+    """Return the most crosses, or cumulative votes, that one paper may have."""
+    return question.votes_to_spread if question.counting_method.cumulative else question.max
+
+
+def _most_for_choice(question: Question) -> int:
+    return question.best if question.counting_method.cumulative else 1
 
 
 def expand_totals(  # noqa: PLR0913 - the lines of a tally sheet
@@ -302,28 +362,43 @@ def expand_totals(  # noqa: PLR0913 - the lines of a tally sheet
             code="paper-no-totals",
         )
     [question] = poll.definition.questions
-    crosses: list[int] = []
-    for choice, total in enumerate(votes):
-        crosses += [choice] * total
-    if not valid and question.max == 1:
-        valid = len(crosses)
-    if max(votes) > valid or not question.min * valid <= len(crosses) <= question.max * valid:
+    most = most_on_paper(question)
+    if not valid and most == 1:
+        valid = sum(votes)
+    fits_each_choice = max(votes) <= valid * _most_for_choice(question)
+    if not (fits_each_choice and question.min * valid <= sum(votes) <= most * valid):
         raise local_error(
-            f"{valid} valid papers with {question.min} to {question.max} votes each cannot have "
+            f"{valid} valid papers with {question.min} to {most} votes each cannot have "
             "these totals; count again, and check the number of valid papers",
             code="paper-totals",
             valid=valid,
             least=question.min,
-            most=question.max,
+            most=most,
         )
-    # The crosses are dealt like cards. No choice has more than `valid`, so no paper gets one twice.
-    answers: list[Given] = [tuple(crosses[paper::valid]) for paper in range(valid)]
+    answers: list[Given] = list(_deal_votes(question, votes, valid))
     if blank:
         answers += [checked(question, (), ())] * blank
     answers += [SPOILT] * spoilt
     if not answers:
         raise local_error("all totals are 0, so there is nothing to enter", code="paper-all-zero")
     return merged([Papers(to_json([answer]), 1, weight) for answer in answers])
+
+
+def _deal_votes(question: Question, totals: Sequence[int], papers: int) -> Iterator[Answer]:
+    """Yield so many answers with these totals.
+
+    The votes are dealt like cards. Each paper thus gets an even part of all votes, and of each
+    choice's, and breaks no limit that the totals keep.
+    """
+    votes: list[int] = []
+    for choice, total in enumerate(totals):
+        votes += [choice] * total
+    for paper in range(papers):
+        dealt = votes[paper::papers]
+        if question.counting_method.cumulative:
+            yield tuple(dealt.count(choice) for choice in range(len(totals)))
+        else:
+            yield tuple(dealt)
 
 
 def merged(stack: Sequence[Papers]) -> list[Papers]:

@@ -20,9 +20,12 @@ from support.fakes.fake_meeting import (
     refused,
     vote,
 )
+from support.samples.paper_polls import asking
 
 ENDED = {"state": MeetingState.ENDED, "ended_us": BEGAN_US + HOUR_US}
 TWO_SEATS = draft_of(candidates("Who?", ["Ann", "Ben", "Cyn"], seats=2))
+CUMULATIVE = draft_of(asking("board", "cumulative", max=1))
+ONE_YES = draft_of(asking("board", "yes-no-abstain", max_yes=1))
 OTHERS = [vote(name=f"other-{number}") for number in range(MAX_MEETING_VOTES - 1)]
 PLAN = HandsPlan(meeting(vote()), vote(), PRESENCE, weights={1: 1, 2: 1, 3: 1})
 WEIGHTED_PLAN = replace(
@@ -40,6 +43,8 @@ ADOPTED = Hands(heads=(2, 1, 0, 0))
         (meeting(vote(draft=replace(MOTION, secret=True))), "hands-secret"),
         (meeting(vote(draft=replace(MOTION, roll_call=True))), "hands-roll-call"),
         (meeting(vote(draft=TWO_SEATS)), "hands-unsuitable"),
+        (meeting(vote(draft=CUMULATIVE)), "hands-unsuitable"),
+        (meeting(vote(draft=ONE_YES)), "hands-unsuitable"),
         (meeting(vote(VoteState.PUBLISHED)), "hands-vote-over"),
         (meeting(vote(), state=MeetingState.PLANNED), "MEETING_NOT_OPEN"),
         (meeting(vote(), vote(VoteState.OPEN, name="agm-2")), "ANOTHER_VOTE_OPEN"),

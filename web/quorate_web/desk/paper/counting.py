@@ -142,9 +142,10 @@ def parse_paper(form: Form, poll: Poll) -> list[Papers]:
 def parse_totals(form: Form, poll: Poll) -> list[Papers]:
     """Read the form of totals, as papers that add up to them. Raises FormError and LocalError."""
     fields = _FieldReader(form)
-    choices = poll.definition.questions[0].choices
+    question = poll.definition.questions[0]
+    read_total = partial(typed.read_total, question)
     weight = fields.read("share", partial(typed.read_weight, poll), 1)
-    votes = [fields.read(f"total{index}", typed.read_count, 0) for index in range(len(choices))]
+    votes = [fields.read(f"total{index}", read_total, 0) for index in range(len(question.choices))]
     blank = fields.read("blank", typed.read_count, 0)
     spoilt = fields.read("spoilt", typed.read_count, 0)
     valid = fields.read("valid", typed.read_count, 0)
