@@ -29,7 +29,7 @@ from quorate_client import (
 )
 from quorate_client.files.ballot_file import Answers
 from quorate_common.files.parsing import parse_json
-from quorate_counting import Question
+from quorate_counting import Question, check
 from quorate_counting.definition import Definition
 from quorate_counting.naming import contains_digits, find_choice, read_vote
 from quorate_counting.paper import offered
@@ -182,15 +182,21 @@ def _read_answers_file(questions: Sequence[Question], file: Path, paper: Paper) 
 
 def _parse_answers(questions: Sequence[Question], answers: object, paper: Paper) -> Answers:
     """Parse a prepared vote, which may be older or newer than a withdrawal. Raises ValueError."""
-    # A withdrawal can lower a question's minimum and maximum. Accept the widest range of both.
+    # A withdrawal can lower a question's minimum, maximum and votes. Accept the widest range.
     relaxed_questions = []
     for question in questions:
         after_withdrawals = offered(question, paper.withdrawn_from(question))
-        relaxed_questions.append(replace(after_withdrawals, max=question.max))
+        relaxed = replace(question, min=after_withdrawals.min, blank=after_withdrawals.blank)
+        relaxed_questions.append(relaxed)
     vote = read_vote(relaxed_questions, answers)
     if paper.names_withdrawn(questions, vote):
         console.warn("the ballot names a candidate who has withdrawn; it is counted without them")
-    return paper.completed(questions, vote)
+    completed = paper.completed(questions, vote)
+    for question, answer in zip(questions, completed, strict=True):
+        if check(question, answer):  # no cumulative vote was left to reach the minimum with
+            votes = offered(question, paper.withdrawn_from(question)).votes_to_spread
+            raise ValueError(f"{question.id}: after the withdrawals, give at most {votes} votes")
+    return completed
 
 
 def _check_choice(settings: Settings, election: str, choice: str) -> None:

@@ -8,7 +8,7 @@ An answer refers to choices by their index in the question. It has one of three 
 
 - choosing: the chosen indices, in ascending order;
 - ranking: the ranks, best first, each with the indices that share it;
-- scoring: a score for each choice.
+- scoring: a score for each choice, or its cumulative votes.
 
 An empty answer is a blank vote.
 """
@@ -36,10 +36,11 @@ from quorate_counting.naming import (
     normalize,
 )
 from quorate_counting.paper import complete, display_order, named_choices, offered
+from quorate_counting.questions import YES_GRADE
 
 _QUESTION_WIDTH = 32  # columns of a question in the review
 _NO_SCORE = -1
-_MAX_SCORE_DIGITS = 4  # enough to see that a number is above the highest score, which is 100
+_MAX_SCORE_DIGITS = 4  # enough to see that a number is above any score or number of votes
 
 _Ranks = tuple[tuple[int, ...], ...]
 _Prompt = Callable[[str], str]
@@ -139,6 +140,10 @@ def _review(questions: Sequence[Question], vote: Sequence[Answer]) -> int | None
     for number, (question, answer) in enumerate(zip(questions, vote, strict=True), 1):
         text = fit_width(" ".join(question.text.split()), _QUESTION_WIDTH)
         console.print_note(f"{number:>3}  {text} {describe_answer(question, answer)}")
+        if question.counting_method.cumulative and answer:
+            votes = question.votes_to_spread
+            if unused := votes - sum(cast("tuple[int, ...]", answer)):
+                console.print_note(f"     Unused votes: {unused} of {votes}")
     numbers = [str(number) for number in range(1, len(questions) + 1)]
     alternative = "the number of an answer to change" if len(questions) > 1 else "1 to change it"
     while True:
@@ -155,8 +160,9 @@ def _ask_question(question: Question, title: str, paper: Paper) -> Answer:
     """Introduce a question, and ask it with the choices in this voter's order."""
     if question.text != title:
         console.print_note(*question.text.splitlines())
-    console.print_note(*explanation_lines(question, paper.weight_unit))
     withdrawn = paper.withdrawn_from(question)
+    on_offer = offered(question, withdrawn)
+    console.print_note(*explanation_lines(on_offer, paper.weight_unit))
     for choice in withdrawn:
         console.print_note(f"{question.choices[choice]} has withdrawn and cannot be chosen.")
 
@@ -165,12 +171,14 @@ def _ask_question(question: Question, title: str, paper: Paper) -> Answer:
         return ()
     details = tuple(question.details[choice] for choice in order) if question.details else ()
     displayed = replace(
-        offered(question, withdrawn),
+        on_offer,
         choices=tuple(question.choices[choice] for choice in order),
         details=details,
     )
     prompt = _prompt_with_statements(displayed, paper)
-    if question.kind == "scoring":
+    if question.counting_method.cumulative:
+        answer = _ask_cumulative_votes(displayed, prompt)
+    elif question.kind == "scoring":
         answer = _ask_scores(displayed, prompt)
     else:
         answer = _ask_choices(displayed, prompt)
@@ -186,7 +194,8 @@ def _in_ballot_order(question: Question, answer: Answer, order: Sequence[int]) -
         return ()
     if question.kind == "scoring":
         scores = dict(zip(order, cast("tuple[int, ...]", answer), strict=True))
-        return tuple(scores.get(choice, _NO_SCORE) for choice in range(len(question.choices)))
+        nothing = 0 if question.counting_method.cumulative else _NO_SCORE
+        return tuple(scores.get(choice, nothing) for choice in range(len(question.choices)))
 
     def to_indices(positions: Sequence[int]) -> tuple[int, ...]:
         return tuple(sorted(order[position] for position in positions))
@@ -270,13 +279,54 @@ def _ask_scores(question: Question, prompt: _Prompt) -> Answer:
             console.print_note(f"Vote {scale} on each candidate; {blank} counts as an abstention.")
         else:
             console.print_note(f"Give each choice a score ({scale}), or {blank} for none.")
-        scores = tuple(_ask_score(question, choice, prompt) for choice in question.choices)
+        scores = list[int]()
+        for choice in question.choices:
+            label = choice
+            if question.max_yes:
+                yes_left = max(0, question.max_yes - scores.count(YES_GRADE))
+                label += f" (yes votes left: {yes_left})"
+            scores.append(_ask_score(question, label, prompt))
         is_blank = all(score == _NO_SCORE for score in scores)
-        answer = () if is_blank else scores
+        answer = () if is_blank else tuple(scores)
         problem = check(question, answer)
         if not problem:
             return answer
         console.print_note(f"{problem}; nothing was sent")
+
+
+def _ask_cumulative_votes(question: Question, prompt: _Prompt) -> Answer:
+    """Ask for every choice's votes until the answer is valid. No vote at all is a blank vote.
+
+    A voter learns the names only here, so they are listed before the first vote is spent. Every
+    choice is asked for even if no vote is left, so that answers typed ahead keep their places.
+    """
+    console.print_note(*(f"  {choice}" for choice in question.choices))
+    while True:
+        console.print_note("Type the votes for each choice, or 0 for none.")
+        given = list[int]()
+        for choice in question.choices:
+            votes_left = question.votes_to_spread - sum(given)
+            given.append(_ask_votes(choice, votes_left, min(votes_left, question.best), prompt))
+        answer = tuple(given) if any(given) else ()
+        problem = check(question, answer)
+        if not problem:
+            return answer
+        console.print_note(f"{problem}; nothing was sent")
+
+
+def _ask_votes(choice: str, votes_left: int, most: int, prompt: _Prompt) -> int:
+    while True:
+        typed = prompt(f"  {choice} (votes left: {votes_left}): ")
+        if typed == "-":  # as for any other question
+            return 0
+        if not (typed.isascii() and typed.isdigit()):
+            console.print_note(f"type a whole number from 0 to {most}")
+        elif len(typed) <= _MAX_SCORE_DIGITS and int(typed) <= most:
+            return int(typed)
+        elif most:
+            console.print_note(f"you can give this choice at most {most}")
+        else:
+            console.print_note("you have no votes left: type 0; you can change your answer later")
 
 
 def _describe_scale(question: Question) -> str:
@@ -290,11 +340,11 @@ def _describe_scale(question: Question) -> str:
     return ", ".join(f"{score} {grade}" for score, grade in enumerate(question.grades))
 
 
-def _ask_score(question: Question, choice: str, prompt: _Prompt) -> int:
+def _ask_score(question: Question, label: str, prompt: _Prompt) -> int:
     blank = _blank_mark(question.grades)
     takes_numbers = not (question.counting_method.yes_or_no or contains_digits(question.grades))
     while True:
-        typed = prompt(f"  {choice}: ")
+        typed = prompt(f"  {label}: ")
         if typed == blank:
             return _NO_SCORE
         grade = find_grade(question, typed)

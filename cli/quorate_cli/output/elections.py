@@ -168,11 +168,24 @@ def _task(question: Question) -> str:
     if question.kind == "ranking":
         ranks_all = question.max == len(question.choices)
         return "put them in order" if ranks_all else f"put {_how_many(question)} in order"
+    if question.counting_method.cumulative:
+        return _cumulative_task(question)
     if question.counting_method.yes_or_no:
-        return f"answer for each: {yes_no_words(question)}"
+        limit = f"; yes to at most {question.max_yes}" if question.max_yes else ""
+        return f"answer for each: {yes_no_words(question)}{limit}"
     if question.grades:
         return f"give each a grade: {', '.join(question.grades)}"
     return f"give each 0 to {question.best}"
+
+
+def _cumulative_task(question: Question) -> str:
+    votes = question.votes_to_spread
+    task = "give one vote" if votes == 1 else f"spread up to {votes} votes"
+    if question.min > 1 or question.max < min(votes, len(question.choices)):
+        task += f" over {_how_many(question)} of the choices"
+    if question.best < votes:
+        task += f", at most {question.best} for one choice"
+    return task
 
 
 def _how_many(question: Question) -> str:

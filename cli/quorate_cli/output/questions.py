@@ -6,7 +6,7 @@ from quorate_client import QuorateError
 from quorate_common.attachments import statement_text
 from quorate_counting.details import ChoiceDetails
 from quorate_counting.publishing.markdown import to_text
-from quorate_counting.publishing.rule_wording import describe_rules
+from quorate_counting.publishing.rule_wording import describe_rules, describe_vote_limits
 from quorate_counting.questions import Question
 
 
@@ -22,6 +22,7 @@ def explanation_lines(question: Question, weight_unit: str = "") -> Iterator[str
         yield f"The lists share {question.seats} seats in proportion to their votes."
     elif question.seats > 1:
         yield f"There are {question.seats} seats."
+    yield from describe_vote_limits(question)
     yield from describe_rules(question, weighted=bool(question.weighted), weight_unit=weight_unit)
 
 

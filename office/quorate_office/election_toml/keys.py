@@ -42,6 +42,8 @@ _SYNONYMS = {
     "groups": ("electorate", "voters"),
     "latecomers": ("additions", "admit", "late"),
     "link": ("homepage", "url", "website"),
+    "max_per_candidate": ("cap", "max_votes_per_candidate", "per_candidate"),
+    "max_yes": ("max_yes_votes", "yes_limit", "yes_votes"),
     "more_than": ("above", "over"),
     "none_of_the_above": ("nota", "reopen_nominations", "ron"),
     "of": ("base", "by"),
@@ -53,6 +55,7 @@ _SYNONYMS = {
     "shuffle": ("random", "random_order", "randomise", "randomize"),
     "statement": ("bio", "description", "text"),
     "text": ("name", "prompt", "question", "title"),
+    "votes": ("max_votes", "total_votes", "votes_per_voter"),
 }
 """Words that people try for a key, and that are not spelled like it."""
 DETAILS_HEADING = '[questions.details."Ann Archer"]'

@@ -38,6 +38,7 @@ choices = ["Ann Archer", "Ben Bold"]
 text = "Which two shall assist?"
 choices = ["Cyn Cole", "Dee Dunn", "Eli East"]
 seats = 2                              # voters choose one or two
+# method = "cumulative"                # or give both votes to one: docs/guides/bylaws.md
 
 [[questions]]
 text = "On which day shall we meet? Put them in order."

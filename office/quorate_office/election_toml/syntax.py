@@ -49,6 +49,18 @@ _FLAGS = (
     "no_opinion",
     "shuffle",
 )
+_NUMBERS = (
+    "seats",
+    "min",
+    "max",
+    "top",
+    "min_class",
+    "runoff",
+    "option_quorum",
+    "votes",
+    "max_per_candidate",
+    "max_yes",
+)
 _LISTS = ("groups", "choices", "grades", "trustees")
 
 
@@ -149,7 +161,7 @@ def _value_hint(key: str, value: str) -> str:
         return _time_hint(value)
     if key in _LISTS and not value.startswith("["):
         return 'a list stands in square brackets: ["one", "another"]'
-    if key in ("seats", "min", "max", "top", "min_class", "runoff", "option_quorum"):
+    if key in _NUMBERS:
         return "write a whole number in digits, such as 2"
     if re.search(r"~[^\s,\]~][^~,]*~", value):
         return 'inside a text, write a quotation mark as \\"'

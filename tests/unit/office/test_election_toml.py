@@ -7,6 +7,7 @@ from pathlib import Path
 
 import pytest
 
+from quorate_cli.output.elections import ballot_lines
 from quorate_client import LocalError
 from quorate_client.keys import write_key_files
 from quorate_client.models import SealedTerms
@@ -55,6 +56,27 @@ def test_a_written_file_lets_voters_choose_more_when_its_seats_are_edited(file: 
     assert read_election_file(file).definition.questions[1].max == 3
 
 
+@pytest.mark.parametrize(
+    ("settings", "task"),
+    [
+        ('method = "cumulative"', "spread up to 2 votes; 2 are elected"),
+        ('method = "cumulative"\nvotes = 1', "give one vote"),
+        ('method = "cumulative"\nvotes = 6\nmax_per_candidate = 4', "6 votes, at most 4 for one"),
+        ('method = "cumulative"\nmin = 2', "2 votes over 2 to 3 of the choices"),
+        ('method = "yes-no-abstain"', "Yes, No or Abstain; 2 are elected"),
+        ('method = "yes-no-abstain"\nmax_yes = 2', "Yes, No or Abstain; yes to at most 2"),
+    ],
+)
+def test_votes_and_limits_survive_a_round_trip_and_show_in_the_summary(
+    file: Path, settings: str, task: str
+) -> None:
+    file.write_text(EXAMPLE.replace("seats = 2", f"seats = 2\n{settings}"))
+    election = read_election_file(file)
+    assert task in "\n".join(ballot_lines(election.definition))
+    file.write_text(format_election_file(election.name, election.definition))
+    assert read_election_file(file) == election
+
+
 def test_file_saved_on_windows_is_read(file: Path) -> None:
     file.write_bytes(b"\xef\xbb\xbf" + EXAMPLE.replace("\n", "\r\n").encode())
     assert read_election_file(file).name == "board"
@@ -72,7 +94,7 @@ def test_file_saved_on_windows_is_read(file: Path) -> None:
         ('"Ben Bold"]', '# Ben\n  "Ben",\n  "\u200bCyn",\n]', "line 32: question 1, choice 3"),
         ("seats", "seets", "line 35: question 2, seets: is not known here (perhaps seats)"),
         ("seats = 2", "seats = 0", "question 2, seats: must be a whole number from 1 to 200"),
-        ('"irv"', '"ivr"', "line 40: question 3, method ('ivr'): must be one of approval, dhondt"),
+        ('"irv"', '"ivr"', "line 41: question 3, method ('ivr'): must be one of approval, cumul"),
         ("text = ", "# ", "line 28: question 1, text: must be a text"),
         ('["members"]', '"members"', "line 6: groups ('members'): must be a list: [\"one\""),
         ("title = ", "titel = ", "line 5: titel ('Board of the sailing club'): is not known here"),
@@ -124,6 +146,9 @@ def test_an_error_is_reported_by_line_with_the_text_and_the_limit(
         ("seats = 2", "seats 2", "write seats = ..., with an equals sign"),
         ("seats = 2", "seats = 2 ; two", "a comment begins with #"),
         ("seats = 2", "winners = 2", "perhaps seats"),
+        ("seats = 2", "votes_per_voter = 2", "perhaps votes"),
+        ("seats = 2", "max_yes = two", "write a whole number in digits"),
+        ("seats = 2", "votes = 2", "line 35: question 2, votes: plurality has no such option"),
         ("ends = ", "deadline = ", "perhaps ends"),
         ("text = ", "question = ", "perhaps text"),
         ("text = ", "title = ", "perhaps text"),

@@ -37,6 +37,7 @@ from quorate_counting.publishing.rule_wording import (
     describe_reading,
     describe_rules,
     describe_tie_rule,
+    describe_vote_limits,
 )
 from quorate_office.agenda_numbers import renumbering_warning, vote_numbers
 from quorate_office.meetings import agenda, exclusions, weighting
@@ -55,6 +56,41 @@ CandidatesOption = Annotated[
 ]
 SeatsOption = Annotated[
     int | None, typer.Option("--seats", metavar="N", min=1, help="How many are elected.")
+]
+MethodOption = Annotated[
+    str | None,
+    typer.Option(
+        "--method",
+        metavar="METHOD",
+        help="How candidates are counted, such as cumulative. By default the most votes win.",
+    ),
+]
+VotesOption = Annotated[
+    int | None,
+    typer.Option(
+        "--votes",
+        metavar="N",
+        min=1,
+        help="For cumulative: each voter's votes. By default one for each seat.",
+    ),
+]
+MaxPerCandidateOption = Annotated[
+    int | None,
+    typer.Option(
+        "--max-per-candidate",
+        metavar="N",
+        min=0,
+        help="For cumulative: the most votes for one candidate, or 0 for no limit.",
+    ),
+]
+MaxYesOption = Annotated[
+    int | None,
+    typer.Option(
+        "--max-yes",
+        metavar="N",
+        min=0,
+        help="For yes-no-abstain: each voter's most yes votes, or 0 for no limit.",
+    ),
 ]
 MajorityOption = Annotated[
     str | None,
@@ -101,6 +137,10 @@ def add(  # noqa: PLR0913 - a vote has that many properties
     *,
     candidates: CandidatesOption = None,
     seats: SeatsOption = None,
+    method: MethodOption = None,
+    votes: VotesOption = None,
+    max_per_candidate: MaxPerCandidateOption = None,
+    max_yes: MaxYesOption = None,
     majority: MajorityOption = None,
     base: BaseOption = None,
     casting_vote: Annotated[
@@ -122,20 +162,22 @@ def add(  # noqa: PLR0913 - a vote has that many properties
 ) -> None:
     """Add a motion or an election to a meeting.
 
-    For the registrar. Other counting methods need the meeting's file.
+    For the registrar. Further rules, such as grades, need the meeting's file.
 
     Example: quorate meeting add agm "Buy the field?" --majority "at least 2/3" --majority-of
     present
 
     Example: quorate meeting add agm "Who shall chair?" --candidate Ann --candidate Ben --secret
     """
+    limits = _limit_fields(votes, max_per_candidate, max_yes)
     has_rules = any([candidates, seats, majority, casting_vote, secret, roll_call, exclude])
     has_weighting = weighted is not None or count_every_ballot is not None
-    if no_vote and (has_rules or has_weighting):
+    if no_vote and (has_rules or has_weighting or method or limits):
         raise typer.BadParameter("--no-vote takes no rules for a vote; leave them out")
     if amends and (position or no_vote):
         raise typer.BadParameter("--amends takes neither --position nor --no-vote")
-    fields: dict[str, object] = {"id": "q1", "method": "plurality" if candidates else "motion"}
+    usual_method = "plurality" if candidates else "motion"
+    fields: dict[str, object] = {"id": "q1", "method": method or usual_method, **limits}
     if casting_vote:
         fields["casting_vote"] = True
     question = _parse_question(fields | _question_fields(text, candidates, seats, majority, base))
@@ -186,6 +228,9 @@ def reword(  # noqa: PLR0913 - a vote has that many properties
     *,
     candidates: CandidatesOption = None,
     seats: SeatsOption = None,
+    votes: VotesOption = None,
+    max_per_candidate: MaxPerCandidateOption = None,
+    max_yes: MaxYesOption = None,
     majority: MajorityOption = None,
     base: BaseOption = None,
     secret: Annotated[
@@ -210,8 +255,9 @@ def reword(  # noqa: PLR0913 - a vote has that many properties
 
     Example: quorate meeting reword agm 2 "Buy the field for at most 90,000 euros?"
     """
-    changes = _question_fields(text, candidates, seats, majority, base)
-    has_rules = any([candidates, seats, majority, secret, roll_call, weighted, exclude])
+    limits = _limit_fields(votes, max_per_candidate, max_yes)
+    changes = _question_fields(text, candidates, seats, majority, base) | limits
+    has_rules = any([candidates, seats, limits, majority, secret, roll_call, weighted, exclude])
     find = find_vote if has_rules else find_item
     with settings.client() as client:
         meeting = client.get_meeting(name)
@@ -264,9 +310,19 @@ def _with_changed_question(vote: MeetingVote, changes: dict[str, object]) -> Vot
     if "choices" in changes or "seats" in changes:
         fields.pop("max", None)  # it follows from both
     new = _parse_question(fields | changes)
+    if new.seats != old.seats:
+        _warn_of_fixed_limit(new, changes)
     has_own_title = draft.title != title_for(old.text)
     title = draft.title if has_own_title else title_for(new.text)
     return replace(draft, title=title, questions=(new,))
+
+
+def _warn_of_fixed_limit(question: Question, changes: dict[str, object]) -> None:
+    """Warn of a number that an officer may expect to follow the seats, and that does not."""
+    if question.votes and "votes" not in changes:
+        console.warn(f"the votes for each voter stay at {question.votes}; --votes changes them")
+    if question.max_yes not in {0, question.seats} and "max_yes" not in changes:
+        console.warn(f"the limit on yes votes stays at {question.max_yes}; --max-yes changes it")
 
 
 @with_settings
@@ -380,10 +436,19 @@ def _question_fields(
     return {key: value for key, value in fields.items() if value}
 
 
+def _limit_fields(
+    votes: int | None, max_per_candidate: int | None, max_yes: int | None
+) -> dict[str, object]:
+    """Return the fields for the limits that the options give. None removes a field."""
+    given = {"votes": votes, "max_per_candidate": max_per_candidate, "max_yes": max_yes}
+    return {key: number or None for key, number in given.items() if number is not None}
+
+
 def _parse_question(fields: dict[str, object]) -> Question:
     """Return a question. An error names the argument or option that is at fault."""
+    stated = {key: value for key, value in fields.items() if value is not None}
     try:
-        return Question.from_json(fields)
+        return Question.from_json(stated)
     except QuestionError as error:
         path, _, reason = str(error).partition(": ")
         field, _, _ = path.partition("[")  # such as "choices[2]"
@@ -402,6 +467,7 @@ def _report(settings: Settings, client: Client, name: str, result: VoteResult, v
     noun = "vote" if vote.draft.questions else "item"
     rules = list[str]()
     for question in vote.draft.questions:
+        rules += describe_vote_limits(question)
         rules += describe_reading(question)
         rules += describe_rules(question, weight_unit=meeting.terms.weight_unit)
         rules += describe_tie_rule(question)

@@ -27,7 +27,7 @@ from quorate_cli.output.meetings import (
 )
 from quorate_cli.output.results import truncate
 from quorate_client import Meeting, MeetingVote
-from quorate_counting.publishing.rule_wording import describe_reading
+from quorate_counting.publishing.rule_wording import describe_reading, describe_vote_limits
 from quorate_office.agenda_numbers import vote_numbers
 from quorate_office.meetings.chairing import delete_meeting
 from quorate_office.meetings.file_import import save_meeting
@@ -175,10 +175,10 @@ def _agenda_table(meeting: Meeting) -> Sequence[str]:
 
 
 def _readings(meeting: Meeting) -> Iterator[str]:
-    """Yield which answers count as yes and no, for unopened votes where their order decides."""
+    """Yield the unopened votes' limits, and which answers count as yes and no by their order."""
     for vote in filter(is_unopened, meeting.votes):
         for question in vote.draft.questions:
-            if sentences := describe_reading(question):
+            if sentences := describe_vote_limits(question) + describe_reading(question):
                 yield f"{vote.name}: {' '.join(sentences)}"
 
 

@@ -8,7 +8,8 @@ import pytest
 
 from quorate_cli.commands import vote_plain
 from quorate_cli.options import ballot_prompts, prompts
-from quorate_client import ElectionDetails, NotDone
+from quorate_cli.options.ballot import BallotSource
+from quorate_client import ElectionDetails, LocalError, NotDone
 from quorate_counting import Question
 from quorate_counting.definition import Definition
 from quorate_counting.paper import display_order
@@ -285,3 +286,66 @@ def test_invalid_utf_8_at_the_prompt_is_asked_again(lunch: Terminal) -> None:
         typist.type("yes")
         assert typist.end() == 0, typist.screen
     assert choices_cast(lunch) == ["pizza"]
+
+
+def board_question(method: str, **settings: object) -> Question:
+    fields = {"id": "q1", "text": "Who?", "choices": ["Ann", "Ben", "Cyn"], "seats": 3}
+    return Question.from_json({**fields, "method": method, **settings})
+
+
+@pytest.mark.parametrize(
+    ("settings", "typed_lines", "answer", "shown"),
+    [
+        ({}, ["2", "-", "1"], (2, 0, 1), "Cyn (votes left: 1): "),
+        ({}, ["0", "1", "0"], (0, 1, 0), "Unused votes: 2 of 3"),
+        ({}, ["0", "0", "0"], (), "blank"),
+        ({}, ["2", "2", "1", "0"], (2, 1, 0), "at most 1"),
+        ({}, ["3", "1", "0", "0"], (3, 0, 0), "no votes left"),
+        ({}, ["", "-1", "1.5", "00001x", "1", "1", "1"], (1, 1, 1), "whole number from 0 to 3"),
+        ({"max_per_candidate": 2}, ["3", "2", "0", "0"], (2, 0, 0), "this choice at most 2"),
+        ({"blank": False}, ["0", "0", "0", "1", "0", "0"], (1, 0, 0), "nothing was sent"),
+    ],
+)
+def test_cumulative_votes_are_asked_with_the_votes_that_are_left(  # noqa: PLR0913, PLR0917
+    monkeypatch: pytest.MonkeyPatch,
+    capsys: pytest.CaptureFixture[str],
+    settings: dict[str, object],
+    typed_lines: list[str],
+    answer: tuple[int, ...],
+    shown: str,
+) -> None:
+    type_in(monkeypatch, *typed_lines, "yes")
+    question = board_question("cumulative", **settings)
+    assert ballot_prompts.fill_in([question], title="") == (answer,)
+    assert shown in capsys.readouterr().err
+
+
+def test_withdrawn_candidate_gets_no_cumulative_votes(monkeypatch: pytest.MonkeyPatch) -> None:
+    type_in(monkeypatch, "1", "2", "yes")
+    paper = ballot_prompts.Paper(withdrawn={"q1": (1,)})
+    vote = ballot_prompts.fill_in([board_question("cumulative")], title="", paper=paper)
+    assert vote == ((1, 0, 2),)
+
+
+def test_prepared_cumulative_votes_outlast_a_withdrawal(tmp_path: Path) -> None:
+    question = board_question("cumulative", min=3)
+    paper = ballot_prompts.Paper(withdrawn={"q1": (1,)})
+    file = tmp_path / "answers.json"
+    source = BallotSource(answers_from=file)
+    for answer in ('{"Ann": 1, "Ben": 1, "Cyn": 1}', '{"Ann": 1, "Cyn": 1}'):
+        file.write_text(f'{{"q1": {answer}}}')
+        assert source.vote([question], title="", paper=paper) == ((1, 1, 1),)
+    file.write_text('{"q1": {"Ann": 2, "Cyn": 1}}')
+    with pytest.raises(LocalError, match="give at most 2 votes"):
+        source.vote([question], title="", paper=paper)
+
+
+def test_too_many_yes_votes_are_asked_again(
+    monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    type_in(monkeypatch, "yes", "yes", "yes", "yes", "no", "yes", "yes")
+    question = board_question("yes-no-abstain", max_yes=2)
+    assert ballot_prompts.fill_in([question], title="") == ((2, 0, 2),)
+    shown = capsys.readouterr().err
+    assert "Ben (yes votes left: 1): " in shown
+    assert "at most 2, not 3; nothing was sent" in shown
