@@ -51,6 +51,7 @@ def find_pitfalls(definition: Definition, weights: Mapping[int, int]) -> Iterato
             # The title of an election with one question may state its seats: "Elect 3 auditors".
             title = definition.title if len(questions) == 1 else ""
             yield from _check_seats_in_text(number, question, f"{question.text}. {title}")
+            yield from _check_votes_usable(number, question)
         votes = entitled.weight if definition.is_weighted(question) else entitled.voters
         yield from _check_majority_reachable(number, question, votes)
 
@@ -140,7 +141,9 @@ def _check_seats_in_text(number: int, question: Question, text: str) -> Iterator
     if question.seats in (seats_in_text or picks_in_text):
         return
     # "Choose three" says nothing about the seats if three is what a voter may choose.
-    stated_numbers = seats_in_text or [picks for picks in picks_in_text if picks != question.max]
+    allowed_picks = {question.max, question.votes, question.max_yes}
+    other_picks = [picks for picks in picks_in_text if picks not in allowed_picks]
+    stated_numbers = seats_in_text or other_picks
     if stated_numbers and stated_numbers[0] > 1:
         stated_seats = stated_numbers[0]
         yield Pitfall(
@@ -150,6 +153,23 @@ def _check_seats_in_text(number: int, question: Question, text: str) -> Iterator
             number=number,
             stated=stated_seats,
             seats=question.seats,
+        )
+
+
+def _check_votes_usable(number: int, question: Question) -> Iterator[Pitfall]:
+    """Warn of cumulative votes that no voter can use up, because of the limits."""
+    if not question.counting_method.cumulative:
+        return
+    usable = question.best * question.max
+    votes = question.votes_to_spread
+    if usable < votes:
+        yield Pitfall(
+            f"question {number}: voters can use only {usable} of their {votes} votes; give them "
+            "fewer votes, or allow more for one candidate",
+            code="votes-unusable",
+            number=number,
+            usable=usable,
+            votes=votes,
         )
 
 

@@ -329,3 +329,26 @@ def test_showing_all_options_offers_every_method_and_keeps_what_is_typed(owners)
     desk.open("/meetings?options=usual")
     assert ("Who shall chair?" in page, 'value="schulze"' in page) == (True, True)
     assert not owners.meeting.votes
+
+
+def test_votes_and_limits_change_only_as_the_officer_sees_them(owners):
+    def question(number):
+        return owners.meeting.votes[number - 1].draft.questions[0]
+
+    board = "add Who? --candidate Ann --candidate Bo --candidate Cy --seats 2"
+    assert "at most 2" in owners.run(f"{board} --method yes-no-abstain --max-yes 2")
+    assert "limit on yes votes stays at 2" in owners.run("reword 1 --seats 3")
+    owners.run("reword 1 --max-yes 0")
+    assert (question(1).seats, question(1).max_yes) == (3, 0)
+    assert "--votes" in owners.run(f"{board} --votes 4", 2)
+    owners.run(f"{board} --method cumulative --votes 4 --max-per-candidate 3")
+    assert "votes for each voter stay at 4" in owners.run("reword 2 --seats 3")
+    assert "Votes on each ballot: 4, and at most 3" in owners.run("show")
+
+    desk = owners.desk
+    desk.open(f"/meeting/vote?name={owners.name}&vote={owners.meeting.votes[0].name}")
+    desk.press("Save", {"q0.seats": "2"})
+    assert (question(1).seats, question(1).max_yes) == (2, 0)
+    desk.open(f"/meeting/vote?name={owners.name}&vote={owners.meeting.votes[1].name}")
+    desk.press("Save", {"q0.votes": "5"})
+    assert (question(2).votes_to_spread, question(2).best) == (5, 3)

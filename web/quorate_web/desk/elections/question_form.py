@@ -25,6 +25,7 @@ Fields = Mapping[str, str]
 
 NUMBERS = ("seats", "min", "max", "top", "runoff", "option_quorum")
 FLAGS = ("casting_vote", "no_opinion", "shuffle")
+CUMULATIVE_NUMBERS = ("votes", "max_per_candidate")
 NO_QUORUM = "0"
 _BASE_KEYS = {"quorum": "by", "majority": "of", "heads_majority": "of", "threshold": ""}
 """For each rule, the key of its table that says what the amount is a share of."""
@@ -56,6 +57,7 @@ def question_table(prefix: str, fields: Fields) -> Table:
     grades = read_lines(fields.get("grades", ""))
     if method.scale == "grades" and (grades or not method.yes_or_no):
         table["grades"] = grades
+    table |= _vote_limits(prefix, fields, seats=table.get("seats", 1))
     table |= _optional_settings(prefix, fields, choices)
 
     if fields.get("heads"):
@@ -68,6 +70,23 @@ def question_table(prefix: str, fields: Fields) -> Table:
     if weighted := fields.get("weighted"):
         table["weighted"] = weighted == "yes"
     return table
+
+
+def _vote_limits(prefix: str, fields: Fields, seats: object) -> Table:
+    """Convert the cumulative votes, or the limit on yes votes. Raises FormError.
+
+    The form hides the fields of other methods, so their values do not count.
+    """
+    method = method_of(fields)
+    limits = Table()
+    if method.cumulative:
+        for name in CUMULATIVE_NUMBERS:
+            if text := fields.get(name, "").strip():
+                limits[name] = read_number(prefix + name, text)
+    if "max_yes" in method.options and fields.get("limits_yes"):
+        text = fields.get("max_yes", "").strip()
+        limits["max_yes"] = read_number(f"{prefix}max_yes", text) if text else seats
+    return limits
 
 
 def _optional_settings(prefix: str, fields: Fields, choices: Sequence[str]) -> Table:
@@ -221,7 +240,12 @@ def field_at(fields: Fields, place: Sequence[str | int]) -> str:
 def question_fields(question: Question, statements: Mapping[str, str]) -> dict[str, str]:
     """Return a question's fields. `statements` has the text of each long statement, by hash."""
     settings = question_settings(question)
-    fields = {name: str(settings[name]) for name in NUMBERS if name in settings}
+    numbers = (*NUMBERS, *CUMULATIVE_NUMBERS)
+    fields = {name: str(settings[name]) for name in numbers if name in settings}
+    if question.max_yes:
+        fields["limits_yes"] = "yes"
+        if question.max_yes != question.seats:  # an empty field follows when the seats are edited
+            fields["max_yes"] = str(question.max_yes)
     if question.heads_majority == question.required_majority:
         settings.pop("heads_majority", None)  # so it follows when the other one is edited
     for name in _BASE_KEYS:

@@ -145,6 +145,10 @@ TEXTS = {
         "Question %(number)s speaks of %(stated)s, but elects %(seats)s. Enter %(stated)s under "
         "“How many are elected”, or change the text."
     ),
+    "votes-unusable": lazy(
+        "In question %(number)s, voters can use only %(usable)s of their %(votes)s votes. Give "
+        "them fewer votes, or allow more for one candidate."
+    ),
     "majority-below-half": lazy(
         "Question %(number)s could be adopted with fewer yes than no votes. The usual majority is "
         "more than 1/2."

@@ -1,0 +1,107 @@
+"""The election form gives a question the votes and limits that the officer sees, and no others."""
+
+import re
+
+import pytest
+from starlette.testclient import TestClient
+
+from quorate_counting.questions import Question
+from quorate_web.desk.app import make_desk
+from quorate_web.desk.auth import DeskSecret
+from quorate_web.desk.elections.election_form import read_questions
+from quorate_web.desk.elections.question_form import question_fields
+from quorate_web.desk.fields import FormError
+from support.fakes.fake_admin_cluster import OfficeStandIn
+from support.pages.election_form import shown
+
+HERE = "http://127.0.0.1"
+BOARD = {"text": "Who?", "choices": "Ann\nBen\nCyn\nDee\nEli", "seats": "3"}
+EVERY_FIELD = {"votes": "6", "max_per_candidate": "2", "limits_yes": "yes", "max_yes": "4"}
+CUMULATIVE = {"method": "cumulative"}
+EACH = {"method": "yes-no-abstain"}
+
+
+def limits_of(fields):
+    [question] = read_questions([fields])
+    settings = question.as_json()
+    return {key: settings[key] for key in EVERY_FIELD if key in settings}
+
+
+@pytest.mark.parametrize(
+    ("typed", "limits"),
+    [
+        (CUMULATIVE, {}),
+        (CUMULATIVE | EVERY_FIELD, {"votes": 6, "max_per_candidate": 2}),
+        (EACH | EVERY_FIELD, {"max_yes": 4}),
+        (EACH | {"limits_yes": "yes"}, {"max_yes": 3}),
+        (EACH | {"limits_yes": "yes", "seats": ""}, {"max_yes": 1}),
+        (EACH | {"limits_yes": "yes", "choices": "Ann"}, {"max_yes": 3}),
+        (EACH | {"max_yes": "4"}, {}),
+        ({"method": "plurality"} | EVERY_FIELD | {"votes": "many"}, {}),
+    ],
+)
+def test_only_the_visible_fields_set_limits(typed, limits):
+    assert limits_of(BOARD | typed) == limits
+
+
+@pytest.mark.parametrize(
+    ("stored", "limits"),
+    [
+        (CUMULATIVE, {}),
+        (CUMULATIVE | {"votes": 6, "max_per_candidate": 2}, {"votes": 6, "max_per_candidate": 2}),
+        (EACH, {}),
+        (EACH | {"max_yes": 3}, {"max_yes": 4}),
+        (EACH | {"max_yes": 2}, {"max_yes": 2}),
+    ],
+)
+def test_empty_fields_follow_the_seats_and_shown_numbers_stay(stored, limits):
+    usual = {"id": "q1", "text": "Who?", "choices": list("ABCDE"), "seats": 3}
+    reopened = question_fields(Question.from_json(usual | stored), {})
+    assert limits_of(reopened | {"seats": "4"}) == limits
+
+
+@pytest.mark.parametrize(
+    ("typed", "field"),
+    [
+        (CUMULATIVE | {"votes": "three"}, "q0.votes"),
+        (CUMULATIVE | {"votes": "0"}, "q0.votes"),
+        (CUMULATIVE | {"max_per_candidate": "4"}, "q0.max_per_candidate"),
+        (EACH | {"limits_yes": "yes", "max_yes": "0"}, "q0.max_yes"),
+        (EACH | {"limits_yes": "yes", "seats": "0"}, "q0.seats"),
+    ],
+)
+def test_wrong_number_is_reported_at_its_field(typed, field):
+    with pytest.raises(FormError) as raised:
+        read_questions([BOARD | typed])
+    [error] = raised.value.errors
+    assert error.field == field
+    assert error.label is not None
+
+
+@pytest.fixture
+def cluster():
+    return OfficeStandIn()
+
+
+@pytest.fixture
+def desk(cluster, tmp_path):
+    key = DeskSecret()
+    with TestClient(make_desk(cluster.office(tmp_path), key), HERE) as browser:
+        browser.headers["Origin"] = HERE
+        browser.post("/open", data={"secret": key.secret}, follow_redirects=False)
+        yield browser
+
+
+@pytest.mark.long
+def test_new_draft_proposes_a_yes_vote_for_each_seat_until_the_officer_removes_it(desk, cluster):
+    typed = {"title": "Board", "groups": "g", "sealed": "no", "do": "save"}
+    typed |= {f"q0.{name}": value for name, value in (BOARD | EACH).items()}
+    summary = desk.post("/draft/write", data={**shown(desk.get("/draft/new").text), **typed}).text
+    assert cluster.drafts["board"].questions[0].max_yes == 3
+    assert re.search(r"Vote yes for at most 3\b", summary)
+
+    filled = {**shown(desk.get("/draft/edit?name=board").text), "do": ["save"]}
+    del filled["q0.limits_yes"]
+    desk.post("/draft/write", data=filled)
+    assert cluster.drafts["board"].questions[0].max_yes == 0
+    assert "q0.limits_yes" not in shown(desk.get("/draft/edit?name=board").text)
