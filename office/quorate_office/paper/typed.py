@@ -164,7 +164,7 @@ def checked(question: Question, answer: Answer, withdrawn: Collection[int]) -> A
         problem = "this question cannot be left blank; enter it as spoilt"
         raise local_error(problem, code="paper-not-blank")
     if question.kind == "scoring":
-        _check_vote_limits(question, cast("Sequence[int]", answer))
+        _check_vote_limits(printed, cast("Sequence[int]", answer))
     if question.kind == "ranking" and "same rank" in check(question, answer):
         problem = "two choices have the same number; correct it, or type / for spoilt"
         raise local_error(problem, code="paper-equal-ranks")

@@ -57,6 +57,13 @@ def test_a_typed_paper_beyond_a_limit_is_refused(question, text, problem):
         typed.read_answer(question, text)
 
 
+def test_after_a_withdrawal_the_limit_is_that_of_the_printed_paper():
+    question = asking("q", "cumulative", votes=4, min=3)
+    assert typed.read_answer(question, "2 - 1", withdrawn=[1]) == (2, 1, 1)
+    with pytest.raises(LocalError, match="more votes than the limit of 3"):
+        typed.read_answer(question, "2 - 2", withdrawn=[1])
+
+
 @pytest.mark.parametrize(
     "content",
     [
