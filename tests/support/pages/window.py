@@ -28,7 +28,7 @@ def next_page(page: Page) -> Generator[None]:
             yield
         return
     yield
-    page.locator("body:not(:has([data-left])) h1").first.wait_for()
+    page.locator("body:not(:has(#cast[data-left])) h1").first.wait_for()
     page.wait_for_load_state()
 
 
