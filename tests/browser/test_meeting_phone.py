@@ -8,6 +8,7 @@ from urllib.parse import urlencode
 import pytest
 from playwright.sync_api import Browser, Page, expect
 
+from quorate_counting import Question
 from quorate_office.meetings import secret
 from support.browsers.booth import WITHOUT_CURVES
 from support.nodes.cluster import eventually
@@ -27,7 +28,7 @@ pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
 @pytest.fixture(scope="module")
 def site(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Council]:
-    with Council(tmp_path_factory.mktemp("site"), 20, hosts=THREE_SITES) as council:
+    with Council(tmp_path_factory.mktemp("site"), 30, hosts=THREE_SITES) as council:
         yield council
 
 
@@ -180,6 +181,45 @@ def test_a_holder_casts_secret_ballots_only_under_the_links_fingerprint(
         "the vote is opened",
     )
     expect(page.locator(".outcome, .sides li:first-child .amount")).to_have_text(["Adopted", "3"])
+    expect(page.get_by_text("Your vote is in the count")).to_be_visible()
+    expect(page.get_by_text("The 2 votes that you cast as a proxy are in")).to_be_visible()
+    assert not window.complaints
+    window.context.close()
+
+
+@pytest.mark.extended
+def test_a_holder_spreads_secret_votes_for_all_and_finds_them_in_the_count(
+    chromium: Browser, site: Council, tmp_path: Path
+) -> None:
+    meeting, (holder, *away) = Assembly(site), (site.someone() for _ in range(3))
+    charter = site.office(lambda client: secret.prepare(client, tmp_path, meeting.name))
+    meeting.admit(holder, site.someone(), site.someone())
+    for member in away:
+        meeting.give_proxy(member, holder)
+    window = Window(chromium, holder.site_url)
+    page = window.page
+    follow_link(page, meeting, holder, charter.fingerprint.replace("-", ""))
+    asked = {"id": "board", "text": "Who?", "choices": ["Ann", "Ben", "Cyn"], "seats": 2}
+    board = Question.from_json(asked | {"method": "cumulative", "votes": 3})
+    vote = meeting.prepare(board, secret=True)
+    assert site.office(lambda client: secret.open_secret_vote(client, tmp_path, meeting.name, vote))
+
+    for_all = page.locator(".all-ballots")
+    for_all.get_by_label("No answer (blank)").check()
+    for name in ("Cyn", "Cyn", "Ann"):
+        for_all.get_by_role("button", name=f"One vote more: {name}").click()
+    expect(for_all).to_contain_text("Votes left: 0 of 3")
+    assert not barriers(page, "meeting-secret-cumulative", "phone")
+    page.get_by_role("button", name="Cast for all").click()
+    expect(page.get_by_text("cast: 3 of 3")).to_be_visible()
+
+    site.close(vote)
+    step = secret.advance_secret_vote
+    eventually(
+        lambda: site.office(lambda client: step(client, tmp_path, meeting.name, vote)).done,
+        "the vote is opened",
+    )
+    expect(page.locator(".winners li")).to_have_text(["Cyn", "Ann"])
     expect(page.get_by_text("Your vote is in the count")).to_be_visible()
     expect(page.get_by_text("The 2 votes that you cast as a proxy are in")).to_be_visible()
     assert not window.complaints

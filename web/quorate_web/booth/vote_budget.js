@@ -22,7 +22,7 @@ export function trackVotes(box) {
   lastChange.className = "hidden";
   const balance = document.createElement("span");
   status.append(lastChange, balance);
-  box.append(status);
+  box.prepend(status);
   const steppers = numberFields(box).map((field) => addButtons(field, lastChange));
 
   function refresh() {

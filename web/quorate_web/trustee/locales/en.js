@@ -61,6 +61,8 @@ export const EN = {
   "lost.meeting": "Without your key, no secret vote of this meeting can be counted. Tell the chair at once.",
   "summary": "The election",
   "summary.method": "Counting method: {method}. Seats: {seats}.",
+  "summary.votes": "Votes for each voter: {votes}. For one candidate: at most {best}.",
+  "summary.max-yes": "Yes votes for each voter: at most {most}.",
   "summary.period": "Voting",
   "summary.from-to": "From {from} to {to}.",
   "summary.by-hand": "The officers may end voting early.",

@@ -63,6 +63,8 @@ export const TRANSLATIONS = {
   "lost.meeting": "Ohne Ihren Schlüssel kann keine geheime Abstimmung dieser Versammlung ausgezählt werden. Sagen Sie es sofort der Versammlungsleitung.",
   "summary": "Die Wahl",
   "summary.method": "Zählverfahren: {method}. Sitze: {seats}.",
+  "summary.votes": "Stimmen je Stimmzettel: {votes}. Für eine Person: höchstens {best}.",
+  "summary.max-yes": "Ja-Stimmen je Stimmzettel: höchstens {most}.",
   "summary.period": "Abstimmung",
   "summary.from-to": "Von {from} bis {to}.",
   "summary.by-hand": "Die Wahlleitung darf die Abstimmung vorzeitig beenden.",

@@ -3,6 +3,7 @@
 
 import { fromUtf8 } from "../../booth/formats/bytes.js";
 import { formatWeight } from "../../booth/formats/definition.js";
+import { isCumulative, maxScoreOf, votesToSpread } from "../../booth/formats/questions.js";
 import { make, verbatim } from "../../booth/ui/dom.js";
 import { threshold } from "../../booth/formats/trustees.js";
 import { hint, more } from "./components.js";
@@ -44,18 +45,24 @@ function rules(definition) {
   };
 }
 
+/** @param {import("../../booth/formats/questions.js").Question} question */
+function questionCard(question) {
+  const { text, choices, max_yes, method, seats = 1 } = question;
+  return make(
+    "section",
+    { class: "card asked" },
+    verbatim("h3", text),
+    make("ul", {}, choices.map((choice) => verbatim("li", choice))),
+    hint("summary.method", { method: method.replace(/\/1$/, ""), seats }),
+    isCumulative(question) && hint("summary.votes", { votes: votesToSpread(question), best: maxScoreOf(question) }),
+    max_yes && hint("summary.max-yes", { most: max_yes }),
+  );
+}
+
 /** @param {Definition} definition */
 export const summary = (definition) => [
   make("h2", {}, say("summary")),
-  ...definition.questions.map(({ text, choices, method, seats = 1 }) =>
-    make(
-      "section",
-      { class: "card asked" },
-      verbatim("h3", text),
-      make("ul", {}, choices.map((choice) => verbatim("li", choice))),
-      hint("summary.method", { method: method.replace(/\/1$/, ""), seats }),
-    ),
-  ),
+  ...definition.questions.map(questionCard),
   make(
     "dl",
     { class: "card facts" },
