@@ -84,9 +84,9 @@ class Clients:
             done.add((election.name, voter))
             await self._cast(election, voter)
 
-    def notify(self, name: str, end_us: int) -> None:
-        """Let voters know of an election of several questions."""
-        self._elections.append(_Known(name, end_us, commands.vote))
+    def notify(self, name: str, end_us: int, cast: commands.Cast) -> None:
+        """Let voters know of an election of several questions, and how to answer them."""
+        self._elections.append(_Known(name, end_us, cast))
 
     async def _cast(self, election: _Known, voter: str) -> None:
         """Cast a ballot; sometimes twice at once, as one request or as two."""

@@ -4,11 +4,14 @@ There is one group, one set of choices and one key: who asks what, when and thro
 a run is about. Every bearer has the first version of its key.
 """
 
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 
 from quorate_proto.internal import command_pb2 as pb
+from quorate_proto.signing.encoding import to_json
 
 GROUP, CHOICES = "staff", ("yes", "no", "abstain")
+Cast = Callable[[str, str, str, bytes], pb.Command]
+"""Makes a ballot from the election's name, the voter, their choice and the request's id."""
 KEY = bytes(32)
 
 
@@ -69,6 +72,22 @@ def vote(election: str, voter: str, choice: str, request_id: bytes) -> pb.Comman
         bearer=_bearer(voter),
         election_name=election,
         vote=b"[[%d],[[%d]]]" % (number, number),
+    )
+    return pb.Command(cast_ballot=command)
+
+
+def vote_by_bylaws(election: str, voter: str, choice: str, request_id: bytes) -> pb.Command:
+    """Return the command that gives a choice the only yes, and two of three cumulative votes."""
+    number = CHOICES.index(choice)
+    grades = [2 if other == choice else 0 for other in CHOICES]
+    votes = [0] * len(CHOICES)
+    votes[number] = 2
+    votes[number - 1] = 1
+    command = pb.CastBallot(
+        request_id=request_id,
+        bearer=_bearer(voter),
+        election_name=election,
+        vote=to_json([grades, votes]),
     )
     return pb.Command(cast_ballot=command)
 

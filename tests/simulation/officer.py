@@ -33,6 +33,11 @@ QUESTIONS = (
 MOTION = Question(
     "1", "Shall we?", commands.CHOICES, "motion", casting_vote=True, quorum=Quorum(Threshold(1, 50))
 )
+_CANDIDATES = {"text": "Who?", "choices": list(commands.CHOICES)}
+BYLAWS = (
+    Question.from_json({"id": "1", "method": "yes-no-abstain", "max_yes": 1, **_CANDIDATES}),
+    Question.from_json({"id": "2", "method": "cumulative", "seats": 2, "votes": 3, **_CANDIDATES}),
+)
 
 
 class SimOfficer:
@@ -42,7 +47,7 @@ class SimOfficer:
         requests: how clients ask.
         history: who was told what can't be.
         rng: every decision.
-        tell: lets voters know of an election, and when it ends.
+        tell: lets voters know of an election, when it ends, and how to answer it.
     """
 
     def __init__(
@@ -50,18 +55,19 @@ class SimOfficer:
         requests: Requests,
         history: History,
         rng: random.Random,
-        report: Callable[[str, int], None],
+        report: Callable[[str, int, commands.Cast], None],
     ) -> None:
         self._requests, self._history, self._rng, self._notify = requests, history, rng, report
 
-    async def work(self) -> None:
-        """Hold one election after another."""
+    async def work(self, *, with_bylaws: bool = False) -> None:
+        """Hold one election after another. `with_bylaws` asks the questions of `BYLAWS`."""
         while not self._requests.over:
             name, rng = f"c{self._requests.serial():03d}", self._rng
             end_us = self._requests.now_us() + int(rng.uniform(3, 12) * 1e6)
+            usual = rng.choice((QUESTIONS[0], MOTION)), QUESTIONS[1]
             definition = Definition(
                 name,
-                (rng.choice((QUESTIONS[0], MOTION)), QUESTIONS[1]),
+                BYLAWS if with_bylaws else usual,
                 (commands.GROUP,),
                 end_us,
                 opens_us=end_us - 2_500_000 if rng.random() < 0.3 else 0,
@@ -71,7 +77,7 @@ class SimOfficer:
             if not await self._announce(name, definition):
                 await asyncio.sleep(2.0)  # most clocks may be ahead: each try leaves a draft behind
                 continue
-            self._notify(name, end_us)
+            self._notify(name, end_us, commands.vote_by_bylaws if with_bylaws else commands.vote)
             await asyncio.sleep(rng.uniform(0.5, 3.0))
             await self._finish(name, end_us)
 

@@ -37,6 +37,7 @@ LOOK_S = 0.1
 MEETING_EVERY = 3  # seeds
 DESKS_EVERY = 7
 ELECTORATES_EVERY = 8  # from seed 2 on
+BYLAWS_EVERY = 4  # from seed 2 on
 WRONG_CLOCK_EVERY = 11
 
 
@@ -89,6 +90,7 @@ def _run(seed: int, size: int, began: float, *, keep_trace: bool, until: str) ->
         with_meeting=with_meeting,
         with_desks=with_desks,
         with_electorates=seed % ELECTORATES_EVERY == 2,
+        with_bylaws=seed % BYLAWS_EVERY == 2,
         with_wrong_clock=seed % WRONG_CLOCK_EVERY == 0,
     )
     nemesis = Nemesis(cluster, split(rng))

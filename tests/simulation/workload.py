@@ -36,6 +36,7 @@ class Workload:
         with_meeting: whether a meeting is held too.
         with_desks: whether desks use the officers' store.
         with_electorates: whether elections with their own electorates are held too.
+        with_bylaws: whether one officer asks the questions that bylaws demand.
         with_wrong_clock: whether all machines have a wrong time for a while.
     """
 
@@ -49,6 +50,7 @@ class Workload:
         with_meeting: bool = False,
         with_desks: bool = False,
         with_electorates: bool = False,
+        with_bylaws: bool = False,
         with_wrong_clock: bool = False,
     ) -> None:
         self._loop, self._servers = loop, servers
@@ -60,6 +62,7 @@ class Workload:
         self._with_desks, self._with_electorates = with_desks, with_electorates
         self.wrong_clock = WrongClock(self._requests, servers, history, rng)
         self._with_wrong_clock = with_wrong_clock
+        self._with_bylaws = with_bylaws
 
     async def run(self, until: float) -> None:
         """Work until then, and until all is answered or given up."""
@@ -74,7 +77,7 @@ class Workload:
         clients.append(SignedRoll(self._requests, self._history, self._rng).keep(self._meeting))
         clients += [self._meeting.hold()] if self._meeting else []
         officer = SimOfficer(self._requests, self._history, self._rng, kinds.notify)
-        clients += [officer.work(), officer.work()]
+        clients += [officer.work(), officer.work(with_bylaws=self._with_bylaws)]
         clients.append(Leavers(self._requests, self._history, self._rng).work())
         clients += [self.desks.work()] if self._with_desks else []
         if self._with_electorates:

@@ -2,7 +2,7 @@
 
 She knows who was told what, so she knows the result before it is counted; whatever dies meanwhile,
 it must be exactly that, and what she annulled must stay so. A candidate may withdraw, and the
-chair decides a tied motion.
+chair decides a tied motion. Every other election also has the questions of `BYLAWS`.
 """
 
 import asyncio
@@ -42,6 +42,11 @@ FEE = Question(
     casting_vote=True,
     quorum=Quorum(Threshold(QUORUM)),
 )
+_CANDIDATES = {"text": "Who?", "choices": list(CHAIR.choices)}
+BYLAWS = (
+    Question.from_json({"id": "board", "method": "cumulative", "seats": 2, **_CANDIDATES}),
+    Question.from_json({"id": "audit", "method": "yes-no-abstain", "max_yes": 1, **_CANDIDATES}),
+)
 VOTERS = 15
 OPEN_S = (3.0, 8.0)
 ANNULLED = 0.2  # how often an election is taken back
@@ -55,6 +60,11 @@ class Holding:
         self._recorder, self._roll, self._rng = recorder, roll, rng
         self._made = 0
 
+    @property
+    def _has_bylaws(self) -> bool:
+        """Whether the current election has `BYLAWS`, which nodes refuse before an upgrade."""
+        return self._made % 2 == 0
+
     async def keep_holding(self, client: AsyncClient, stopping: asyncio.Event) -> None:
         """Hold elections until it is time to stop; the last one is held to its end."""
         while await sleep_unless(stopping, 0.5):
@@ -63,7 +73,8 @@ class Holding:
 
     async def _hold(self, client: AsyncClient, name: str) -> None:
         ends_us = int((time.time() + self._rng.uniform(*OPEN_S)) * 1e6)
-        definition = Definition(name, (CHAIR, ORDER, FEE), (GROUP,), ends_us, revote=True)
+        questions = (CHAIR, ORDER, FEE, *(BYLAWS if self._has_bylaws else ()))
+        definition = Definition(name, questions, (GROUP,), ends_us, revote=True)
         for what in (client.put_draft, client.announce_election):
             outcome = await self._act(partial(what, name, definition))
             if outcome != ActionOutcome.DONE:
@@ -94,6 +105,9 @@ class Holding:
                 continue
             choice, request_id = self._rng.randrange(3), new_request_id()
             vote: Vote = [[choice], [[choice]], [choice]]
+            if self._has_bylaws:
+                twos = [2 if other == choice else 0 for other in range(3)]
+                vote = [*vote, twos, twos]  # both votes, and the only yes
             cast = await answer_to(
                 partial(client.cast_vote, name, vote, by=token, request_id=request_id)
             )
@@ -116,8 +130,13 @@ class Holding:
         decision = "adopted" if yes > no else "tied" if yes == no > 0 else "rejected"
         decision = decision if len(chosen) >= QUORUM else "no-quorum"
         expected = [[0 if at == withdrawn else n for at, n in enumerate(counts)], counts, decision]
-        chair, _, fee = json.loads(results.result or b'{"questions": [{}, {}, {}]}')["questions"]
-        if (told := [chair.get("counts"), fee.get("counts"), fee.get("decision")]) != expected:
+        if self._has_bylaws:
+            expected += [[2 * count for count in counts], counts]
+        result = json.loads(results.result or b'{"questions": [{}, {}, {}]}')
+        chair, _, fee, *further = result["questions"]
+        told = [chair.get("counts"), fee.get("counts"), fee.get("decision")]
+        told += [question["counts"] for question in further]
+        if told != expected:
             self._recorder.unexpected.append(f"{name}: {told} where voters were told {expected}")
         await self._decide(client, name, results, is_tied=decision == "tied")
 
