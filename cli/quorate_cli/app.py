@@ -7,7 +7,7 @@ command does.
 
 import functools
 import inspect
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Collection, Iterator, Mapping
 from copy import copy
 from difflib import get_close_matches
 from importlib import import_module
@@ -25,7 +25,9 @@ from quorate_cli.command_table import (
     OLD_COMMANDS,
     OLD_OPTIONS,
     ROLE_BY_COMMAND,
+    GroupTable,
 )
+from quorate_cli.options.conversion import convert_without_pydantic
 from quorate_cli.options.root import add_common_options
 from quorate_common.startup import importing
 
@@ -49,13 +51,13 @@ def build() -> TyperGroup:
     )
     base.callback()(_root)
     group = get_group(base)
-    _hide_flag_metavars(group)
-    group.commands = _LazyCommands()  # type: ignore[assignment] # it only looks things up
+    _prepare_parameters(group)
+    group.commands = _LazyCommands(COMMANDS, _load)  # type: ignore[assignment] # only read
     return group
 
 
 def print_help() -> None:
-    """Print what `quorate --help` prints, without the parser, which imports pydantic."""
+    """Print what `quorate --help` prints, without parsing anything."""
     context = typer.Context(build(), info_name="quorate", help_option_names=_HELP_OPTIONS)
     typer.echo(context.get_help())
 
@@ -139,35 +141,73 @@ def _root(
 
 
 class _LazyCommands(Mapping[str, Command]):
-    """The commands by name, imported and built at their first lookup."""
+    """Commands by name, imported and built at their first lookup."""
+
+    def __init__(self, names: Collection[str], load: Callable[[str], Command]) -> None:
+        self._names = names
+        self._load = load
 
     def __getitem__(self, name: str) -> Command:
-        return _load(name)
+        return self._load(name)
 
     def __iter__(self) -> Iterator[str]:
-        return iter(COMMANDS)
+        return iter(self._names)
 
     def __len__(self) -> int:
-        return len(COMMANDS)
+        return len(self._names)
 
 
 @functools.cache
 def _load(name: str) -> Command:
     """Import a command's module, and build its parser."""
     entry = COMMANDS[name]
-    with importing():
-        from quorate_cli.linux_only import disable_unless_linux  # noqa: PLC0415 - slow to load
-
-        module = import_module(f"quorate_cli.commands.{entry.module}")
-    command = _build_parser(getattr(module, entry.attribute))
-    command.name = name
+    declaration = _import(entry.module, entry.attribute)
+    if isinstance(declaration, GroupTable):
+        command: Command = _build_lazy_group(name, declaration)
+    else:
+        command = _build_command(name, declaration)
+        if isinstance(command, TyperGroup):
+            _add_old_commands(name, command)
+            if name == "node":
+                command.commands = {**_member_commands(), **command.commands}
     command.rich_help_panel = ROLE_BY_COMMAND[name]
-    disable_unless_linux(name, command)
+    return command
+
+
+def _import(module: str, attribute: str) -> Any:  # noqa: ANN401 - the tables say what it is
+    """Return an attribute of a module of `commands/`."""
+    with importing():
+        return getattr(import_module(f"quorate_cli.commands.{module}"), attribute)
+
+
+def _build_lazy_group(group_name: str, table: GroupTable) -> TyperGroup:
+    """Build the parser of a group, without those of its commands."""
+    old_names = OLD_COMMANDS.get(group_name, {})
+    current_names = {old_name: current_name for current_name, old_name in old_names.items()}
+
+    @functools.cache
+    def load(name: str) -> Command:
+        if name in current_names:
+            return _alias(load(current_names[name]), name)
+        entry = table.commands[name]
+        function = _import(f"{COMMANDS[group_name].module}.{entry.module}", entry.function)
+        command = _build_command(f"{group_name} {name}", function)
+        command.rich_help_panel = entry.panel
+        return command
+
+    group = cast("TyperGroup", _build_command(group_name, typer.Typer(help=table.help)))
+    group.commands = _LazyCommands([*table.commands, *current_names], load)  # type: ignore[assignment] # only read
+    return group
+
+
+def _build_command(path: str, declaration: typer.Typer | Callable[..., None]) -> Command:
+    """Build the command with a path such as "status" or "election result"."""
+    from quorate_cli.linux_only import disable_unless_linux  # noqa: PLC0415 - slow to load
+
+    command = _build_parser(declaration)
+    command.name = path.rpartition(" ")[2]
+    disable_unless_linux(path, command)
     _prepare(command)
-    if isinstance(command, TyperGroup):
-        _add_old_commands(name, command)
-        if name == "node":
-            command.commands = {**_member_commands(), **command.commands}
     return command
 
 
@@ -199,12 +239,17 @@ def _add_old_options(command: Command) -> None:
 def _add_old_commands(name: str, group: TyperGroup) -> None:
     """Let the group `name` accept the older names of its commands."""
     for current_name, old_name in OLD_COMMANDS.get(name, {}).items():
-        alias = copy(group.commands[current_name])
-        alias.name = old_name
-        alias.short_help = f"Same as {current_name}."
-        if isinstance(alias, TyperCommand):
-            alias.rich_help_panel = "Older command names"
-        group.commands[old_name] = alias
+        group.commands[old_name] = _alias(cast("Command", group.commands[current_name]), old_name)
+
+
+def _alias(command: Command, old_name: str) -> Command:
+    """Return a command under its older name."""
+    alias = copy(command)
+    alias.name = old_name
+    alias.short_help = f"Same as {command.name}."
+    if isinstance(alias, TyperCommand):
+        alias.rich_help_panel = "Older command names"
+    return alias
 
 
 def _member_commands() -> dict[str, Any]:
@@ -219,7 +264,7 @@ def _member_commands() -> dict[str, Any]:
 def _prepare(command: Command) -> None:
     """Add older option names, tidy the help, and enable interrupts once the command starts."""
     _add_old_options(command)
-    _hide_flag_metavars(command)
+    _prepare_parameters(command)
     if any(parameter.secondary_opts for parameter in command.params):
         command.format_help = functools.partial(_format_stacked, command)  # type: ignore[method-assign]
     if isinstance(command, TyperGroup):
@@ -231,12 +276,14 @@ def _prepare(command: Command) -> None:
         command.callback = _with_interrupts(command.callback)
 
 
-def _hide_flag_metavars(command: Command) -> None:
-    """Show `--wait` in the help, not `--wait <bool>`, which invites `--wait true`."""
+def _prepare_parameters(command: Command) -> None:
+    """Choose how a command's values are converted, and how its flags are shown."""
     context = typer.Context(command, help_option_names=_HELP_OPTIONS)
-    for option in command.get_params(context):  # this also creates --help, once
+    parameters = command.get_params(context)  # this also creates --help, once
+    convert_without_pydantic(parameters)
+    for option in parameters:
         if isinstance(option, TyperOption) and option.is_flag:
-            option.metavar = ""
+            option.metavar = ""  # `--wait <bool>` would invite `--wait true`
 
 
 def _format_stacked(command: Command, ctx: Any, formatter: Any) -> None:  # noqa: ANN401 - private in typer

@@ -18,9 +18,25 @@ class CommandEntry(NamedTuple):
     module: str
     """A module of `commands/`."""
     attribute: str
-    """The function or the `typer.Typer` group in that module."""
+    """The function, the `typer.Typer` group or the `GroupTable` in that module."""
     summary: str
     """The first paragraph of the command's own help. A test keeps the two equal."""
+
+
+class Subcommand(NamedTuple):
+    """The location of a subcommand's code, and its heading in the group's help."""
+
+    module: str
+    """A module of the group's package."""
+    function: str
+    panel: str | None = None
+
+
+class GroupTable(NamedTuple):
+    """A group of commands that are imported only when they are used."""
+
+    help: str
+    commands: dict[str, Subcommand]
 
 
 ROLES = {

@@ -1,75 +1,56 @@
 """The `quorate election` commands, in the order of the help."""
 
-import typer
-
-from quorate_cli.commands.election import (
-    certificate,
-    corrections,
-    create,
-    decisions,
-    deleting,
-    drafts,
-    electorate,
-    freezes,
-    key_holder,
-    manage,
-    restored,
-    result,
-    sealed_setup,
-    sealed_status,
-    sealed_tally,
-    show,
-    trustees,
-    watch,
-)
+from quorate_cli.command_table import GroupTable, Subcommand
 
 SEALED = "Sealed elections, for officers"
 VOTERS = "Voters, readers and corrections, for officers"
-app = typer.Typer(help="Create and manage elections, and see their results.")
 
-app.command("list")(show.list_)
-app.command()(show.mine)
-app.command()(show.show)
-app.command()(watch.watch)
-app.command()(result.result)
-app.command()(certificate.certificate)
-app.command()(create.create)
-app.command()(drafts.draft)
-app.command()(drafts.drafts)
-app.command()(drafts.announce)
-app.command()(manage.extend)
-app.command()(decisions.withdraw_candidate)
-app.command()(manage.close)
-app.command()(manage.publish)
-app.command()(decisions.casting_vote)
-app.command()(decisions.runoff)
-app.command()(manage.annul)
-app.command()(deleting.delete)
-app.command()(deleting.retention)
-app.command()(manage.take_over)
-app.command()(create.creators)
-
-app.command(rich_help_panel=VOTERS)(corrections.admit)
-app.command(rich_help_panel=VOTERS)(corrections.replace_code)
-app.command(rich_help_panel=VOTERS)(corrections.dispute)
-app.command(rich_help_panel=VOTERS)(corrections.notice)
-app.command(rich_help_panel=VOTERS)(electorate.voters)
-app.command("codes", rich_help_panel=VOTERS)(electorate.codes_)
-app.command("electorate", rich_help_panel=VOTERS)(electorate.electorate_)
-app.command(rich_help_panel=VOTERS)(electorate.link)
-app.command(rich_help_panel=VOTERS)(electorate.disclose)
-
-app.command("open", rich_help_panel=SEALED)(key_holder.open_)
-app.command(rich_help_panel=SEALED)(trustees.trustees)
-app.command(rich_help_panel=SEALED)(sealed_setup.freeze)
-app.command(rich_help_panel=SEALED)(freezes.freezes)
-app.command(rich_help_panel=SEALED)(freezes.thaw)
-app.command(rich_help_panel=SEALED)(sealed_setup.collect)
-app.command(rich_help_panel=SEALED)(sealed_status.status)
-app.command(rich_help_panel=SEALED)(sealed_setup.page)
-app.command(rich_help_panel=SEALED)(sealed_tally.hand_in)
-app.command(rich_help_panel=SEALED)(sealed_tally.declare_lost)
-app.command(rich_help_panel=SEALED)(sealed_tally.proceed)
-app.command(rich_help_panel=SEALED)(sealed_tally.extend_opening)
-app.command(rich_help_panel=SEALED)(restored.resume)
-app.command("confirm", rich_help_panel=SEALED)(manage.confirm_outcome)
+app = GroupTable(
+    "Create and manage elections, and see their results.",
+    {
+        "list": Subcommand("show", "list_"),
+        "mine": Subcommand("show", "mine"),
+        "show": Subcommand("show", "show"),
+        "watch": Subcommand("watch", "watch"),
+        "result": Subcommand("result", "result"),
+        "certificate": Subcommand("certificate", "certificate"),
+        "create": Subcommand("create", "create"),
+        "draft": Subcommand("drafts", "draft"),
+        "drafts": Subcommand("drafts", "drafts"),
+        "announce": Subcommand("drafts", "announce"),
+        "extend": Subcommand("manage", "extend"),
+        "withdraw-candidate": Subcommand("decisions", "withdraw_candidate"),
+        "close": Subcommand("manage", "close"),
+        "publish": Subcommand("manage", "publish"),
+        "casting-vote": Subcommand("decisions", "casting_vote"),
+        "runoff": Subcommand("decisions", "runoff"),
+        "annul": Subcommand("manage", "annul"),
+        "delete": Subcommand("deleting", "delete"),
+        "retention": Subcommand("deleting", "retention"),
+        "take-over": Subcommand("manage", "take_over"),
+        "creators": Subcommand("create", "creators"),
+        "admit": Subcommand("corrections", "admit", VOTERS),
+        "replace-code": Subcommand("corrections", "replace_code", VOTERS),
+        "dispute": Subcommand("corrections", "dispute", VOTERS),
+        "notice": Subcommand("corrections", "notice", VOTERS),
+        "voters": Subcommand("electorate", "voters", VOTERS),
+        "codes": Subcommand("electorate", "codes_", VOTERS),
+        "electorate": Subcommand("electorate", "electorate_", VOTERS),
+        "link": Subcommand("electorate", "link", VOTERS),
+        "disclose": Subcommand("electorate", "disclose", VOTERS),
+        "open": Subcommand("key_holder", "open_", SEALED),
+        "trustees": Subcommand("trustees", "trustees", SEALED),
+        "freeze": Subcommand("sealed_setup", "freeze", SEALED),
+        "freezes": Subcommand("freezes", "freezes", SEALED),
+        "thaw": Subcommand("freezes", "thaw", SEALED),
+        "collect": Subcommand("sealed_setup", "collect", SEALED),
+        "status": Subcommand("sealed_status", "status", SEALED),
+        "page": Subcommand("sealed_setup", "page", SEALED),
+        "hand-in": Subcommand("sealed_tally", "hand_in", SEALED),
+        "declare-lost": Subcommand("sealed_tally", "declare_lost", SEALED),
+        "proceed": Subcommand("sealed_tally", "proceed", SEALED),
+        "extend-opening": Subcommand("sealed_tally", "extend_opening", SEALED),
+        "resume": Subcommand("restored", "resume", SEALED),
+        "confirm": Subcommand("manage", "confirm_outcome", SEALED),
+    },
+)
