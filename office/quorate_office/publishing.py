@@ -1,12 +1,12 @@
 """Prepares a finished election's results and ballots for publication.
 
-`quorate_counting.publishing` renders the results as JSON, CSV or HTML. `write_certificate` writes
-the document that officers sign. `write_ballots` exports the ballots for other counting programs, if
-the definition allows it.
+`results.py` fetches the results, and `quorate_counting.publishing` renders them as JSON, CSV or
+HTML. `write_certificate` writes the document that officers sign. `write_ballots` exports the
+ballots for other counting programs, if the definition allows it.
 """
 
 from collections import Counter
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 from dataclasses import replace
 from datetime import UTC, tzinfo
 from pathlib import Path
@@ -14,121 +14,49 @@ from typing import cast
 
 from quorate_client import (
     Client,
-    ElectionDetails,
-    GetResultsOutcome,
     LocalError,
-    Results,
-    SealedElection,
-    SealedStage,
 )
-from quorate_client.sealed.withheld import apply_doubts
 from quorate_client.sync import download_record
 from quorate_client.validation import from_microseconds
 from quorate_counting.answers import SPOILT, Answer, pack
-from quorate_counting.definition import Definition
 from quorate_counting.formats import BallotSet, Candidate, write_abif, write_blt
 from quorate_counting.publishing.certificate import MAX_ORGANISATION_LENGTH, certificate
 from quorate_counting.publishing.export import write_certificate_page
-from quorate_counting.publishing.publication import Corrections, Publication
+from quorate_counting.publishing.publication import Publication
 from quorate_counting.publishing.sentences import (
-    Translate,
     capitalized,
-    format_weight,
-    untranslated,
 )
 from quorate_counting.publishing.sentences import outcome as describe_outcome
 from quorate_counting.questions import Question
 from quorate_counting.result import Result
-from quorate_counting.rules import Headcount
 from quorate_counting.slate import Slate
 from quorate_office.i18n import SOURCE_LANGUAGE, format_time, translations
 from quorate_office.paper_tellers import tellers_of
+from quorate_office.results import (
+    describe_irregularities,
+    describe_sealed,
+    fetch_publication,
+    find_publication,
+    read_publication,
+)
 from quorate_proto.signing.encoding import from_json
-from quorate_proto.v1.election_pb2 import Election
 from quorate_record.audit.audit import audit
 from quorate_record.audit.reader import Record
 from quorate_record.formats import archive, ballots
-from quorate_record.formats.definition import needs_weights
-from quorate_record.formats.tally import Outcome, is_weighted
+from quorate_record.formats.tally import is_weighted
+
+__all__ = [
+    "describe_irregularities",
+    "describe_sealed",
+    "fetch_publication",
+    "find_publication",
+    "read_publication",
+    "with_tellers",
+    "write_ballots",
+    "write_certificate",
+]
 
 _PAGE_SIZE = 1000
-
-
-def find_publication(
-    client: Client, name: str, *, language: str = SOURCE_LANGUAGE
-) -> Publication | None:
-    """Return an election's result, if it is published. Raises LocalError."""
-    results = client.get_results(name)
-    if results.outcome != GetResultsOutcome.AVAILABLE:
-        return None
-    return fetch_publication(client, name, results, language=language)
-
-
-def fetch_publication(
-    client: Client, name: str, results: Results, *, language: str = SOURCE_LANGUAGE
-) -> Publication:
-    """Return AVAILABLE results together with their election's details. Raises LocalError.
-
-    `language` is that of the sentences about a sealed election.
-    """
-    if not results.result:
-        return read_publication(name, results, None)
-    details = client.get_election_details(name)
-    election_hash = details.election.sealed
-    if not election_hash:
-        return read_publication(name, results, details)
-    sealed = client.get_sealed_election(name, e=election_hash)
-    return read_publication(
-        name, results, details, describe_sealed(sealed, language), sealed=sealed
-    )
-
-
-def read_publication(
-    name: str,
-    results: Results,
-    now: ElectionDetails | None,
-    about_sealed: Iterable[str] = (),
-    *,
-    sealed: SealedElection | None = None,
-) -> Publication:
-    """Build a publication from a node's AVAILABLE results. Raises LocalError.
-
-    `now` is ignored if the results have only counts, as from a node of version 0.1 or with an end
-    after the year 2255. `about_sealed` has the sentences of `describe_sealed`. A sealed election
-    needs `sealed`, fetched after the results: only that says which ballots are withheld.
-    """
-    if now is None or not results.result:
-        choices = [count.choice for count in results.counts]
-        plain = Definition.of_one_choice(name, choices, (), 0)
-        return Publication.from_counts(name, plain, [count.count for count in results.counts])
-    election = now.election
-    try:
-        publication = Publication.read(
-            name,
-            now.definition,
-            results.result,
-            committed=bool(election.definition_hash or election.sealed),
-            casting_votes=results.casting_votes,
-        )
-    except (ValueError, KeyError) as error:
-        reason = "this program can't read the result; a newer quorate may"
-        raise LocalError(f"{name}: {reason}") from error
-    turnout = election.turnout
-    if publication.electorate is None and turnout.eligible:
-        electorate = Headcount(turnout.eligible, turnout.eligible_weight)
-        publication = replace(publication, electorate=electorate, voted_weight=turnout.voted_weight)
-    if election.sealed and not needs_weights(now.definition.questions):
-        # Such an election's list of ballots may have every ballot at weight 1.
-        publication = replace(publication, voted_weight=None)
-    publication = apply_doubts(publication, now, sealed)
-    return replace(
-        publication,
-        about_sealed=tuple(about_sealed),
-        opened_us=max(election.open_time.ToMicroseconds(), election.announce_time.ToMicroseconds()),
-        closed_us=election.end_time.ToMicroseconds(),
-        corrections=_read_corrections(election),
-        heading=election.title if election.meeting else "",
-    )
 
 
 def with_tellers(client: Client, folder: Path, publication: Publication) -> Publication:
@@ -136,26 +64,6 @@ def with_tellers(client: Client, folder: Path, publication: Publication) -> Publ
     if not publication.paper or not publication.paper.ballots:
         return publication
     return replace(publication, tellers=tellers_of(folder, client.get_election(publication.name)))
-
-
-def _read_corrections(election: Election) -> Corrections:
-    """Return an election's corrections. A chair's closing of a meeting's vote is not one."""
-    corrections = election.corrections
-    # Without the field `disputed_marks`, any dispute may concern a mark for paper.
-    may_dispute_marks = corrections.disputed > 0 and election.paper.marks > 0
-    knows_marks = corrections.HasField("disputed_marks") or not may_dispute_marks
-    return Corrections(
-        added=corrections.added,
-        rekeyed=corrections.rekeyed,
-        disputed=Headcount(corrections.disputed, corrections.disputed_weight),
-        disputed_marks=corrections.disputed_marks if knows_marks else None,
-        notices=tuple(
-            (notice.text, notice.time.ToMicroseconds()) for notice in corrections.notices
-        ),
-        extensions_us=tuple(new_end.ToMicroseconds() for new_end in corrections.extensions),
-        closed_early=corrections.closed_early and not election.meeting,
-        restored_to_us=election.restore.data_time.ToMicroseconds(),
-    )
 
 
 def write_certificate(
@@ -263,62 +171,3 @@ def _audited_record(client: Client, name: str, election_hash: bytes) -> Record:
     if record.outcome is None:
         raise LocalError(f"{name}: this node's record does not have the result yet; try again")
     return record
-
-
-def describe_sealed(election: SealedElection, language: str = SOURCE_LANGUAGE) -> Iterator[str]:
-    """Yield the sentences below a sealed election's published result. Raises ValueError.
-
-    They are its fingerprint, who held the keys, any irregularities, and whether the result is
-    final.
-    """
-    definition = election.definition
-    # The English sentences are also in the JSON and CSV exports, whose numbers programs read.
-    translate = untranslated if language == SOURCE_LANGUAGE else translations(language).gettext
-    yield translate("Secret ballot {}").format(election.fingerprint)
-    if definition.key_holder:
-        yield translate("An election officer held the key to the ballots.")
-    else:
-        names = ", ".join(trustee.name for trustee in definition.trustees)
-        yield translate("Trustees: {}.").format(names)
-    yield from describe_irregularities(election, translate)
-    if election.stage == SealedStage.FINAL and definition.key_holder:
-        yield translate("The result is final.")
-    elif election.stage == SealedStage.FINAL:
-        yield translate("Officers have confirmed it: it is final.")
-    elif definition.complaints_s:
-        until = format_time(from_microseconds(election.response.complaints_until_us), language)
-        yield translate("Provisional: complaints may come until {}.").format(until)
-    elif not definition.key_holder:
-        yield translate("Provisional: an officer has yet to confirm the result.")
-
-
-def describe_irregularities(
-    election: SealedElection, translate: Translate = untranslated
-) -> Iterator[str]:
-    """Yield sentences on a counted election's ballots that did not count. Raises ValueError."""
-    response = election.response
-    outcome = Outcome.read(response.outcome)
-    if response.unopened:
-        yield translate("Ballots that did not open, and don't count: {:,}.").format(
-            response.unopened
-        )
-    if response.copies:
-        yield translate("Copies of other ballots, which don't count: {:,}.").format(response.copies)
-    if response.contested:
-        missing = translate("Ballots with a receipt that are missing from the board: {:,}.")
-        yield missing.format(response.contested)
-    if len(outcome.invalid) == 1:
-        yield translate("1 ballot was invalid, and not counted.")
-    elif outcome.invalid:
-        yield translate("{:,} ballots were invalid, and not counted.").format(len(outcome.invalid))
-    if outcome.duplicates:
-        several = translate("Trackers that are there more than once, and count each time: {}.")
-        yield several.format(len(outcome.duplicates))
-    if outcome.withheld:
-        definition = election.definition
-        unit = definition.weight_unit if needs_weights(definition.questions) else ""
-        weights = [format_weight(weight, unit, translate) for weight in outcome.withheld]
-        has_commas = any("," in weight for weight in weights)
-        separator = "; " if unit or has_commas else ", "
-        few = translate("So few ballots had weight {} that they stay unopened, and don't count.")
-        yield few.format(separator.join(weights))

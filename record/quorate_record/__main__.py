@@ -73,7 +73,8 @@ def _run_verify_command(args: Namespace) -> int:
     from quorate_record.audit.report import dump_json  # noqa: PLC0415
     from quorate_record.formats import archive  # noqa: PLC0415
     from quorate_record.voters.ballot_file import MAX_BYTES, BallotFile  # noqa: PLC0415
-    from quorate_record.voters.verify import parse_voter_number, verify  # noqa: PLC0415
+    from quorate_record.voters.numbers import parse_voter_number  # noqa: PLC0415
+    from quorate_record.voters.verify import verify  # noqa: PLC0415
 
     ballot = BallotFile.read(_read_file(args.ballot, MAX_BYTES))
     files = archive.read(_read_file(args.record, archive.MAX_BYTES))

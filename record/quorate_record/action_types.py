@@ -21,6 +21,7 @@ from quorate_proto.signing.electorate import MAX_NOTICE_BYTES
 from quorate_proto.signing.encoding import MAX_JSON_INT, FieldReader, MemberError, from_json
 from quorate_record.meetings import ID_BYTES
 from quorate_record.offline_votes import MAX_MARKS, Hands
+from quorate_record.retention import MAX_RETENTION_S
 
 MAX_OBJECT_BYTES = 16 << 10
 MAX_SEALED_OBJECT_BYTES = 2 * MAX_OBJECT_BYTES
@@ -28,7 +29,6 @@ MAX_SEALED_OBJECT_BYTES = 2 * MAX_OBJECT_BYTES
 MAX_REASON_BYTES = 500
 MAX_GROUPS = 200
 _DAY_S = 86_400
-MAX_RETENTION_S = 36_500 * _DAY_S
 _HASH_BYTES = 32
 _MAX_POSITION = 1000
 """The highest position of a vote on a meeting's agenda."""

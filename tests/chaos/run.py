@@ -22,7 +22,7 @@ from chaos.load.workload import FULL, LIGHT, SEALED_TIMEOUT_S, FullWorkload
 from chaos.program import origin_of
 from chaos.stage import Stage
 from quorate_cli.output.chaos_report import print_report
-from quorate_cli.output.console import TolerantConsole
+from quorate_cli.output.tolerant_console import TolerantConsole
 from quorate_client import LocalError
 from quorate_operations.chaos.run.cluster import namespace
 from quorate_operations.chaos.run.command import Show, run_in_temporary_folder, snapshot_entries_for

@@ -33,8 +33,8 @@ from quorate_cli.options.common import (
 from quorate_cli.options.off_site import ask_target
 from quorate_cli.output import console
 from quorate_cli.output.backups import contents_json, contents_lines, pluralize, shown_path
-from quorate_cli.output.console import TolerantConsole
 from quorate_cli.output.times import format_iso, format_time
+from quorate_cli.output.tolerant_console import TolerantConsole
 from quorate_client import LocalError, Profile, QuorateError, event_loop
 from quorate_client.validation import format_duration, parse_duration
 from quorate_office.sharing import KEY_FILE

@@ -14,6 +14,7 @@ import typer
 from quorate_cli.options.common import JsonOption, file_name, non_empty, outer_settings
 from quorate_cli.output import console
 from quorate_cli.output.outcomes import CommandInterrupted
+from quorate_cli.output.tolerant_console import TolerantConsole
 from quorate_client import LocalError, QuorateError
 from quorate_operations.chaos.docker import COMPOSE_FILE
 
@@ -196,7 +197,7 @@ def _run_and_report(arguments: _Arguments) -> bool:
         compose_file=arguments.compose_file,
         image=arguments.image,
     )
-    screen = console.TolerantConsole(sys.stderr if arguments.as_json else sys.stdout)
+    screen = TolerantConsole(sys.stderr if arguments.as_json else sys.stdout)
     try:
         record, verdict = run_chaos(options, screen.print_line)
     except KeyboardInterrupt:

@@ -17,8 +17,8 @@ from quorate_cli.options.common import (
     with_settings,
 )
 from quorate_cli.options.off_site import ask_target
-from quorate_cli.output.console import TolerantConsole
 from quorate_cli.output.supervisor_events import to_json
+from quorate_cli.output.tolerant_console import TolerantConsole
 from quorate_client import LocalError, Profile
 from quorate_common.address import MAX_PORT
 from quorate_common.browser import open_privately

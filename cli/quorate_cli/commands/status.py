@@ -11,7 +11,7 @@ import typer
 
 from quorate_cli.options.common import Settings, with_settings
 from quorate_cli.options.on_server import uses_server
-from quorate_cli.output import console, live
+from quorate_cli.output import console
 from quorate_cli.output.clocks import clock_fields
 from quorate_cli.output.status import node_json, print_nodes
 from quorate_cli.output.times import format_iso
@@ -23,8 +23,7 @@ from quorate_office.checks.disk_space import describe_space, is_low
 from quorate_office.sealed.signers import SigningNodes
 from quorate_operations import packaged
 from quorate_operations.members.signers import signing_nodes
-from quorate_operations.pki.inventory import RENEWAL_WINDOW
-from quorate_operations.pki.store import read_certificates
+from quorate_operations.pki.certificate_files import RENEWAL_WINDOW, read_certificates
 from quorate_operations.processes.tasks import wait_first
 from quorate_operations.watch import Watcher
 from quorate_proto.v1.cluster_pb2 import GetClusterStatusResponse, NodeStatus, Role
@@ -89,6 +88,8 @@ def status(
 
 
 async def _watch(watcher: Watcher, *, as_json: bool) -> None:
+    from quorate_cli.output import live  # noqa: PLC0415 - it is slow to load
+
     panel = live.Panel("Quorate cluster", keys=["Ctrl+C quit" if WINDOWS else "q quit"])
     await wait_first(live.show(watcher, lambda: panel, as_json=as_json), watcher.run())
 

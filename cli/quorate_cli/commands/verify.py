@@ -10,7 +10,13 @@ from typing import Annotated
 import typer
 
 from quorate_cli.commands.vote_sealed import find_election
-from quorate_cli.options.common import Settings, file_argument, file_option, with_settings
+from quorate_cli.options.common import (
+    Settings,
+    file_argument,
+    file_option,
+    voter_number,
+    with_settings,
+)
 from quorate_cli.output import console
 from quorate_cli.output.console import command_line
 from quorate_cli.output.outcomes import Deleted, Rejected
@@ -33,18 +39,8 @@ from quorate_record.voters.verify import (
     complaint,
     describe_mark,
     mismatched_weight,
-    parse_voter_number,
 )
 from quorate_record.voters.verify import verify as verify_ballot
-
-
-def voter_number(value: str) -> int:
-    """Parse the value of `--number`."""
-    try:
-        return parse_voter_number(value)
-    except ValueError as error:
-        raise typer.BadParameter(str(error)) from None
-
 
 NEEDS_SAVED_RECORD = "If you have a saved copy of its record, give that to `quorate verify`"
 

@@ -13,7 +13,7 @@ from typing import Annotated
 
 import typer
 
-from quorate_cli.commands import verify, vote_plain, vote_sealed
+from quorate_cli.commands import vote_plain, vote_sealed
 from quorate_cli.options import prompts
 from quorate_cli.options.ballot import BallotSource
 from quorate_cli.options.common import (
@@ -25,6 +25,7 @@ from quorate_cli.options.common import (
     name_argument,
     name_option,
     request_id,
+    voter_number,
     with_settings,
 )
 from quorate_cli.options.failover import showing_failover
@@ -101,7 +102,7 @@ def vote(  # noqa: PLR0913 - one argument per option
         typer.Option(
             "--number",
             metavar="N",
-            parser=verify.voter_number,
+            parser=voter_number,
             help="With --check, if you did not vote in a sealed election: check that nobody "
             "voted under your voter number. No node learns the number.",
         ),
@@ -149,6 +150,8 @@ def vote(  # noqa: PLR0913 - one argument per option
         code=code,
     )
     if check and number is not None:
+        from quorate_cli.commands import verify  # noqa: PLC0415 - it loads the whole audit
+
         verify.check_number(settings, election, fingerprint, number)
         return
     with showing_failover(settings, node):

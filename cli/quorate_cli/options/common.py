@@ -36,6 +36,7 @@ from quorate_client.validation import (
 )
 from quorate_office.cluster_choice import KEY_FILE, using_cluster
 from quorate_record.formats.definition import parse_fingerprint
+from quorate_record.voters.numbers import parse_voter_number
 
 DEFAULT_FOLDER = Path("cluster")
 # These two repeat the cluster's limits, which this package may not import. A test compares them.
@@ -43,6 +44,8 @@ MAX_NAME_BYTES = 256
 MAX_TEXTS = 200  # groups, or choices, of an election
 _OFFICE_COMMANDS = {"election", "letters", "mail", "meeting", "paper", "practice"}
 """The commands before which a shared officers' folder is brought up to date."""
+_CLUSTER_ONLY_COMMANDS = {("election", "result")}
+"""Those among their subcommands that read nothing in an officers' folder."""
 _NAME_PREVIEW = 20  # characters that an error shows of a name that is too long
 
 P = ParamSpec("P")
@@ -185,7 +188,7 @@ def with_settings(command: Callable[Concatenate[Settings, P], None]) -> Callable
     def wrapper(ctx: typer.Context, *args: P.args, **kwargs: P.kwargs) -> None:
         common_options = {name: kwargs.pop(name) for name in COMMON}
         settings = apply_settings(ctx, common_options)
-        if ctx.find_root().invoked_subcommand in _OFFICE_COMMANDS:
+        if _may_read_office(ctx):
             # Any path may be an officers' folder, or a file in one.
             paths = [value for value in kwargs.values() if isinstance(value, Path)]
             parents = [path.parent for path in paths]
@@ -195,6 +198,11 @@ def with_settings(command: Callable[Concatenate[Settings, P], None]) -> Callable
             command(settings, *args, **kwargs)
 
     return add_common_options(wrapper)
+
+
+def _may_read_office(ctx: typer.Context) -> bool:
+    group = ctx.find_root().invoked_subcommand
+    return group in _OFFICE_COMMANDS and (group, ctx.command.name) not in _CLUSTER_ONLY_COMMANDS
 
 
 def apply_settings(ctx: typer.Context, options: Mapping[str, object]) -> Settings:
@@ -376,6 +384,14 @@ def _parse_end_option(text: str) -> datetime:
         return parse_time(text)
     except ValueError as problem:
         raise typer.BadParameter(f"{text!r} {problem}", param_hint="--end") from None
+
+
+def voter_number(value: str) -> int:
+    """Parse the value of `--number`."""
+    try:
+        return parse_voter_number(value)
+    except ValueError as error:
+        raise typer.BadParameter(str(error)) from None
 
 
 def check_fingerprint(value: str | None) -> str | None:

@@ -10,7 +10,7 @@ from rich.progress import BarColumn, MofNCompleteColumn, Progress, TextColumn
 from rich.table import Table
 from rich.text import Text
 
-from quorate_cli.output.console import TolerantConsole
+from quorate_cli.output.tolerant_console import TolerantConsole
 from quorate_counting.display import visible
 from quorate_operations.demo.checker import CLOSED, DemoReport, NodeAnswer
 from quorate_operations.demo.meeting import MeetingReport

@@ -18,9 +18,10 @@ from rich.text import Text
 
 from quorate_cli import streams
 from quorate_cli.output import console
-from quorate_cli.output.console import TolerantConsole, escape_for_output, format_table
+from quorate_cli.output.console import escape_for_output, format_table
 from quorate_cli.output.elections import format_turnout, turnout_json
 from quorate_cli.output.times import format_iso
+from quorate_cli.output.tolerant_console import TolerantConsole
 from quorate_client import NodeCondition
 from quorate_operations.watch import (
     Event,

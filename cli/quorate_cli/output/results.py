@@ -6,17 +6,19 @@ Nothing is left out. A long name gets its own line, and a wide matrix is split.
 
 from collections.abc import Iterator, Mapping, Sequence
 
-from rich.cells import cell_len, chop_cells, set_cell_size
+from rich.cells import cell_len, chop_cells
 
 from quorate_cli.output import console
 from quorate_cli.output.outcomes import require_outcome
+from quorate_cli.output.widths import fit_width as fit_width  # noqa: PLC0414
+from quorate_cli.output.widths import truncate as truncate  # noqa: PLC0414
 from quorate_client import GetResultsOutcome, Results
 from quorate_counting import Question, Result, Round
 from quorate_counting.display import visible
 from quorate_counting.publishing.charts import best_first, marks, totals_chart
 from quorate_counting.publishing.corrections import describe_corrections, describe_dispute
 from quorate_counting.publishing.publication import Publication
-from quorate_counting.publishing.sections import wording
+from quorate_counting.publishing.question_wording import wording
 from quorate_counting.publishing.sentences import CountWording, Translate, counts_label, round_step
 from quorate_counting.publishing.turnout import describe_counting, describe_turnout
 from quorate_counting.publishing.verdict import brief_verdict
@@ -216,19 +218,6 @@ def _labelled(label: str, width: int, rest: str) -> Iterator[str]:
     line = f"{label}{padding}{rest}".rstrip()
     if line:
         yield line
-
-
-def truncate(text: str, width: int) -> str:
-    """Shorten a text to `width` cells, ending with "..." if it was too wide."""
-    if cell_len(text) <= width:
-        return text
-    start = set_cell_size(text, width - len("..."))
-    return f"{start.rstrip()}..."
-
-
-def fit_width(text: str, width: int) -> str:
-    """Truncate or pad a text to `width` cells, ending with a space."""
-    return set_cell_size(truncate(text, width - 1), width)
 
 
 def result_lines(publication: Publication) -> Iterator[str]:

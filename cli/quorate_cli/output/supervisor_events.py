@@ -10,8 +10,8 @@ from pathlib import Path
 from rich.table import Table
 from rich.text import Text
 
-from quorate_cli.output.console import TolerantConsole
 from quorate_cli.output.times import event_timestamp, with_event_time
+from quorate_cli.output.tolerant_console import TolerantConsole
 from quorate_counting.display import visible
 from quorate_operations.supervisor.events import Event, NodeRow, Opened, Ready
 

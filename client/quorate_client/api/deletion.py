@@ -7,7 +7,7 @@ from quorate_client.api.admin import AdminApi
 from quorate_client.models import ActionResult
 from quorate_proto.v1.election_pb2 import GetRetentionRequest
 from quorate_proto.v1.election_pb2_grpc import ElectionServiceStub
-from quorate_record.action_types import MAX_RETENTION_S
+from quorate_record.retention import MAX_RETENTION_S
 
 SECOND = timedelta(seconds=1)
 

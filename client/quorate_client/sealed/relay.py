@@ -7,7 +7,7 @@ from quorate_client.api.base import ClientBase
 from quorate_client.profile import OFFICER_ROLES
 from quorate_proto.v1 import relay_pb2 as pb
 from quorate_proto.v1.relay_pb2_grpc import RelayServiceStub
-from quorate_record.trustees.relay import MAX_FILE_BYTES, link_hash
+from quorate_record.trustees.relay_link import MAX_FILE_BYTES, link_hash
 
 
 class RelayApi(ClientBase):

@@ -6,7 +6,7 @@
 - `corrections.py` describes what officers have changed.
 - `headline.py` has the outcome as pages show it, and `pictures.py` chooses the charts below it.
 - `sections.py` and `certificate.py` collect the words, charts and tables for the templates.
-- `export.py` writes JSON, CSV and HTML.
+- `export.py` writes HTML, and `data_export.py` JSON and CSV.
 
 A parameter `words` is a `sentences.CountWording`: one question with its result, and the means to
 format its names and figures. A parameter `gettext` translates an English text.

@@ -21,12 +21,12 @@ from quorate_counting.publishing.figures import describe_figures
 from quorate_counting.publishing.headline import Headline, headline
 from quorate_counting.publishing.pictures import pictures
 from quorate_counting.publishing.publication import Publication
+from quorate_counting.publishing.question_wording import wording as wording  # noqa: PLC0414
 from quorate_counting.publishing.rule_wording import describe_rules, describe_vote_limits
 from quorate_counting.publishing.sentences import (
     CountWording,
     Translate,
     capitalized,
-    display_names,
     method,
     untranslated,
 )
@@ -127,29 +127,6 @@ def sections(
         if count > 1 and count == len(all_sections)
     ]
     return [replace(section, common=common) for section in all_sections]
-
-
-def wording(  # noqa: PLR0913 - the last three are optional
-    publication: Publication,
-    question: Question,
-    result: Result,
-    gettext: Translate = untranslated,
-    name: Translate = isolated,
-    *,
-    neutral: bool = True,
-) -> CountWording:
-    """Return the wording of one question, with weights as shares if the election has a unit."""
-    return CountWording(
-        question,
-        result,
-        [name(choice_name) for choice_name in display_names(question, gettext)],
-        gettext=gettext,
-        name=name,
-        neutral=neutral,
-        weighted=publication.definition.is_weighted(question),
-        weight_unit=publication.definition.weight_unit,
-        paper=bool(publication.paper and publication.paper.ballots),
-    )
 
 
 def _build_section(

@@ -9,8 +9,6 @@ from collections.abc import Iterable, Sequence
 from datetime import UTC, datetime, timedelta
 from typing import NamedTuple, Self
 
-from babel.dates import format_timedelta
-
 from quorate_client import Client
 from quorate_client.api.clock import has_ended_early
 from quorate_proto.v1.cluster_pb2 import NodeStatus
@@ -83,5 +81,7 @@ def ended_early(client: Client, now: datetime) -> list[Election]:
 
 def describe_span(span: timedelta, language: str = "en") -> str:
     """Return a rounded span of time, such as "30 days"."""
+    from babel.dates import format_timedelta  # noqa: PLC0415 - slow, and clocks are rarely wrong
+
     # A unit is used from five of it on, so that rounding changes the span by at most a tenth.
     return format_timedelta(span, threshold=5, locale=language)

@@ -16,6 +16,7 @@ from quorate_client import AsyncClient, Client, Profile, QuorateError
 from quorate_client.files.io import read_file
 from quorate_common import age
 from quorate_common.files.staging import PRIVATE_FOLDER
+from quorate_office.sealed.unfinished import unfinished_sealed_elections
 from quorate_operations.backups.archive import (
     ArchiveEncoder,
     ArchiveWriter,
@@ -41,7 +42,6 @@ from quorate_operations.cluster_folder import (
     file_errors,
     lock_folder,
 )
-from quorate_operations.pki.live_checks import unfinished_sealed_elections
 from quorate_proto.v1.cluster_pb2 import GetClusterStatusResponse, NodeStatus
 
 SETTLED_TIMEOUT_S = 2.0

@@ -27,7 +27,7 @@ from quorate_operations.doctor.model import (
     skipped,
     warning,
 )
-from quorate_operations.pki.inventory import RENEWAL_WINDOW
+from quorate_operations.pki.certificate_files import RENEWAL_WINDOW
 from quorate_operations.pki.store import (
     CA_CERTIFICATE,
     CA_KEY,

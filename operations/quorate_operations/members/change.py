@@ -23,6 +23,7 @@ from quorate_client import (
 )
 from quorate_client.files.io import read_toml
 from quorate_common.files.staging import NewContent
+from quorate_office.sealed.unfinished import unfinished_sealed_elections
 from quorate_operations.cluster_folder import (
     FORMER,
     PROFILE,
@@ -47,7 +48,6 @@ from quorate_operations.members.signers import (
 )
 from quorate_operations.pki import staleness
 from quorate_operations.pki.issue import issue_node, load_signing_keys
-from quorate_operations.pki.live_checks import unfinished_sealed_elections
 from quorate_operations.pki.store import NODE_CERTIFICATE, CertificateStore
 from quorate_operations.processes.process_table import lock_holder
 from quorate_operations.provision.plan import METRICS, NodePlan

@@ -12,7 +12,7 @@ from quorate_client import (
 )
 from quorate_client.api.audit_log import load_authorities
 from quorate_office.sealed.signers import SigningNodes
-from quorate_operations.pki.live_checks import unfinished_sealed_elections
+from quorate_office.sealed.unfinished import unfinished_sealed_elections
 from quorate_proto.v1.cluster_pb2 import NodeStatus
 from quorate_record.formats.definition import Definition
 

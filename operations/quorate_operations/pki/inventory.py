@@ -7,6 +7,7 @@ from pathlib import Path
 
 from quorate_client import LocalError, Officer, Profile
 from quorate_client.transport.tls import load_tls
+from quorate_operations.pki.certificate_files import RENEWAL_WINDOW
 from quorate_operations.pki.store import (
     CA_CERTIFICATE,
     CertificateStore,
@@ -16,7 +17,6 @@ from quorate_operations.pki.store import (
     revoked_serials,
 )
 
-RENEWAL_WINDOW = dt.timedelta(days=42)  # nodes start to warn at the same time
 CA_NAME = "the cluster's CA"
 CA_ROLE = "CA"
 

@@ -10,12 +10,12 @@ from contextlib import suppress
 
 from cryptography import x509
 
-from quorate_client import Client, NotDone, QuorateError, SealedStage
+from quorate_client import Client, NotDone, QuorateError
 from quorate_client.sealed.definition import names_authority
+from quorate_office.sealed.unfinished import unfinished_sealed_elections
 from quorate_operations.pki.inventory import officer_profile
 from quorate_operations.pki.store import CertificateStore
 from quorate_proto.v1.cluster_pb2 import NodeCertificates, NodeStatus
-from quorate_record.formats.definition import Definition
 
 RELOAD_TIMEOUT_S = 5.0  # nodes reload their files once a second
 STATUS_TIMEOUT_S = 5.0
@@ -59,25 +59,6 @@ def check_elections(store: CertificateStore, authority: x509.Certificate) -> Non
     if names:
         why = "sealed under the old CA alone: continue after an officer has confirmed or annulled"
         raise _not_done(names, f"is {why} it", f"are {why} them")
-
-
-def unfinished_sealed_elections(client: Client) -> list[Definition]:
-    """Return the sealed elections that are neither final nor annulled. Raises QuorateError.
-
-    One that survived a restore is left out: it needs neither this CA nor these receipt keys.
-    """
-    sealed = [summary for summary in client.list_elections() if summary.sealed]
-    finished_stages = (SealedStage.FINAL, SealedStage.ANNULLED)
-    stages_with_board = (SealedStage.OPENING, SealedStage.COUNTED, SealedStage.PROVISIONAL)
-    unfinished = []
-    for summary in sealed:
-        election = client.get_sealed_election(summary.name, e=summary.sealed)
-        if election.stage in finished_stages:
-            continue
-        if election.stage in stages_with_board and election.response.HasField("restored"):
-            continue
-        unfinished.append(election.definition)
-    return unfinished
 
 
 def _find_blocker(

@@ -31,6 +31,7 @@ from quorate_common.files.staging import NewContent
 from quorate_operations.cluster_folder import SETTINGS
 from quorate_operations.hostnames import is_loopback
 from quorate_operations.pki.ca import OFFICER_NAME, CertificateAuthority, Identity
+from quorate_operations.pki.certificate_files import read_certificates as read_certificates  # noqa: PLC0414
 
 NODE_CERTIFICATE = "node.pem"
 NODE_ROLE = "node"
@@ -153,14 +154,6 @@ def _client_folders(directory: Path, also: Sequence[Path]) -> tuple[Path, ...]:
     for root in roots:
         officers += [path.parent for path in sorted(root.glob(f"officers/*/{FILE_NAME}"))]
     return (*roots, *officers)
-
-
-def read_certificates(path: Path) -> list[x509.Certificate]:
-    """Read one or more certificates from a PEM file. Raises LocalError."""
-    try:
-        return x509.load_pem_x509_certificates(read_file(path))
-    except ValueError as error:
-        raise LocalError(f"{path}: not a certificate in PEM; nothing was changed") from error
 
 
 def certificates_in_files(credentials: Iterable[Credential]) -> list[x509.Certificate]:

@@ -2,7 +2,7 @@
 
 from quorate_client import Client, MeetingState
 from quorate_office.meetings.meeting_key import charter_of
-from quorate_operations.pki.live_checks import unfinished_sealed_elections
+from quorate_office.sealed.unfinished import unfinished_sealed_elections
 
 
 def unfinished_signers(client: Client) -> dict[str, dict[str, bytes]]:

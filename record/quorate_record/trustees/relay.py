@@ -8,7 +8,6 @@ Rule 2: a name is a file's kind, with its layer if it has one. A trustee has one
 which bounds what the relay holds.
 """
 
-from hashlib import sha256
 from typing import NamedTuple
 
 from quorate_proto.signing.ed25519 import is_signed
@@ -28,11 +27,11 @@ from quorate_record.trustees.files import (
     RecoveryShares,
     Takeover,
 )
+from quorate_record.trustees.relay_link import MAX_FILE_BYTES as MAX_FILE_BYTES  # noqa: PLC0414
+from quorate_record.trustees.relay_link import link_hash as link_hash  # noqa: PLC0414
 
 MAX_OPENING_BYTES = 64 << 20
 """The size limit of an uploaded layer."""
-MAX_FILE_BYTES = 16 << 10
-"""The size limit of a file. The largest, an acceptance among seven trustees, has about 4 KiB."""
 MAX_OFFICER_BYTES = 192 << 10
 """The size limit of the officer's files together: the draft, the definition and all acceptances."""
 TOKEN_PATTERN = r"[A-Za-z0-9_.~-]{16,400}"  # noqa: S105 - no secret
@@ -40,11 +39,6 @@ TOKEN_PATTERN = r"[A-Za-z0-9_.~-]{16,400}"  # noqa: S105 - no secret
 DEPOSIT = "deposit"
 """The kind of the evidence that a lost key's shares are false."""
 _NOT_YOURS = "it is of another trustee or another election"
-
-
-def link_hash(token: str) -> bytes:
-    """Return the hash that the cluster stores in place of the secret in a trustee's link."""
-    return sha256(token.encode()).digest()
 
 
 def kind_of(content: bytes) -> str:

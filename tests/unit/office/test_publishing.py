@@ -6,12 +6,13 @@ import pytest
 
 from quorate_office import publishing
 from quorate_office.i18n import translations
+from quorate_record.formats.tally import Outcome
 
 
 @pytest.fixture
 def election(monkeypatch):
     outcome = MagicMock(invalid=(), duplicates=(), withheld=(1000, 2500))
-    monkeypatch.setattr(publishing.Outcome, "read", lambda _: outcome)
+    monkeypatch.setattr(Outcome, "read", lambda _: outcome)
     election = MagicMock(response=MagicMock(unopened=0, copies=0, contested=0))
     election.definition.questions = ()
     election.definition.complaints_s = 0

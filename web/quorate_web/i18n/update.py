@@ -54,7 +54,7 @@ OTHER_SOURCES = (
 """Modules of other packages whose texts the pages show."""
 _FOR_VOTERS = re.compile(
     r"booth|counting/|letter:(?!trustee$|officer$)"
-    r"|office/(i18n|jobs/prox|letters|mail|meetings|paper|publishing)"
+    r"|office/(i18n|jobs/prox|letters|mail|meetings|paper|publishing|results)"
     r"|web/(site|server/(?!i18n/errors)|desk/portal/(?!templates/tested))"
     r"|web/desk/meetings/templates/(projector|macros)"
 )

@@ -19,10 +19,10 @@ from quorate_cli.output.results import require_available, result_lines
 from quorate_client import NotFound
 from quorate_client.files.io import write_file
 from quorate_counting.display import visible
-from quorate_counting.publishing.export import write_csv, write_json, write_page
+from quorate_counting.publishing.data_export import write_csv, write_json
 from quorate_counting.publishing.publication import Publication
-from quorate_office.publishing import fetch_publication, write_ballots
 from quorate_office.refusal import describe_awaited_paper
+from quorate_office.results import fetch_publication
 
 
 class Format(StrEnum):
@@ -36,7 +36,7 @@ class Format(StrEnum):
     ABIF = "abif"
 
 
-_WRITERS = {Format.JSON: write_json, Format.CSV: write_csv, Format.HTML: write_page}
+_WRITERS = {Format.JSON: write_json, Format.CSV: write_csv}
 
 
 @with_settings
@@ -91,10 +91,16 @@ def result(  # noqa: PLR0913 - as many ways to write it
         if form is Format.BLT or form is Format.ABIF:
             if client.get_election(name).HasField("delete_time"):
                 raise Deleted("For the result itself, leave out --format")
+            from quorate_office.publishing import write_ballots  # noqa: PLC0415 - it loads the audit
+
             question_id = _question_id(publication, question)
             content = write_ballots(client, publication, question_id, in_abif=form is Format.ABIF)
         elif form is Format.TABLE:
             content = "".join(f"{visible(line)}\n" for line in result_lines(publication)).encode()
+        elif form is Format.HTML:
+            from quorate_counting.publishing.export import write_page  # noqa: PLC0415 - loads Jinja
+
+            content = write_page(publication)
         else:
             content = _WRITERS[form](publication)
     if to is None:

@@ -22,7 +22,7 @@ from quorate_cli.options.common import (
     with_settings,
 )
 from quorate_cli.output import console
-from quorate_cli.output.console import TolerantConsole, command_line, with_names
+from quorate_cli.output.console import command_line, with_names
 from quorate_cli.output.elections import (
     format_duration,
     format_turnout,
@@ -30,6 +30,7 @@ from quorate_cli.output.elections import (
     turnout_json,
 )
 from quorate_cli.output.times import format_iso, format_time
+from quorate_cli.output.tolerant_console import TolerantConsole
 from quorate_client import ElectionState
 from quorate_counting.display import visible
 from quorate_proto.v1.election_pb2 import WatchElectionResponse

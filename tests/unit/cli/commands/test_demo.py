@@ -4,8 +4,8 @@ import io
 
 import pytest
 
-from quorate_cli.output.console import TolerantConsole
 from quorate_cli.output.demo import print_report
+from quorate_cli.output.tolerant_console import TolerantConsole
 from quorate_operations.demo.checker import DemoReport, NodeAnswer, VoterOutcomes
 
 

@@ -13,12 +13,12 @@ from quorate_record.formats import archive
 from quorate_record.formats.ballots import Receipt
 from quorate_record.formats.definition import Definition
 from quorate_record.voters.ballot_file import BallotFile
+from quorate_record.voters.numbers import parse_voter_number
 from quorate_record.voters.verify import (
     CheckState,
     check_abstention,
     complaint,
     never_accepted,
-    parse_voter_number,
     verify,
 )
 from support import trust

@@ -13,7 +13,7 @@ from quorate_client import ActionResult, Client
 from quorate_client.api.deletion import SECOND
 from quorate_office.elections import deleting
 from quorate_proto.v1.election_pb2 import Election
-from quorate_record.action_types import MAX_RETENTION_S
+from quorate_record.retention import MAX_RETENTION_S
 from quorate_web.desk.elections.elections import ask_to_confirm, submit
 from quorate_web.desk.elections.status import read_status
 from quorate_web.desk.fields import FieldError

@@ -1,0 +1,194 @@
+"""Reads a finished election's result from the cluster. `publishing.py` makes documents of it."""
+
+from collections.abc import Iterable, Iterator
+from dataclasses import replace
+
+from quorate_client import (
+    Client,
+    ElectionDetails,
+    GetResultsOutcome,
+    LocalError,
+    Results,
+    SealedElection,
+    SealedStage,
+)
+from quorate_client.sealed.withheld import apply_doubts
+from quorate_client.validation import from_microseconds
+from quorate_counting.definition import Definition
+from quorate_counting.publishing.publication import Corrections, Publication
+from quorate_counting.publishing.sentences import (
+    Translate,
+    format_weight,
+    untranslated,
+)
+from quorate_counting.rules import Headcount
+from quorate_proto.v1.election_pb2 import Election
+from quorate_record.formats.definition import needs_weights
+from quorate_record.formats.tally import Outcome
+
+_ENGLISH = "en"
+"""It needs no catalogue, and so not `quorate_office.i18n`, which is slow to load."""
+
+
+def find_publication(client: Client, name: str, *, language: str = _ENGLISH) -> Publication | None:
+    """Return an election's result, if it is published. Raises LocalError."""
+    results = client.get_results(name)
+    if results.outcome != GetResultsOutcome.AVAILABLE:
+        return None
+    return fetch_publication(client, name, results, language=language)
+
+
+def fetch_publication(
+    client: Client, name: str, results: Results, *, language: str = _ENGLISH
+) -> Publication:
+    """Return AVAILABLE results together with their election's details. Raises LocalError.
+
+    `language` is that of the sentences about a sealed election.
+    """
+    if not results.result:
+        return read_publication(name, results, None)
+    details = client.get_election_details(name)
+    election_hash = details.election.sealed
+    if not election_hash:
+        return read_publication(name, results, details)
+    sealed = client.get_sealed_election(name, e=election_hash)
+    return read_publication(
+        name, results, details, describe_sealed(sealed, language), sealed=sealed
+    )
+
+
+def read_publication(
+    name: str,
+    results: Results,
+    now: ElectionDetails | None,
+    about_sealed: Iterable[str] = (),
+    *,
+    sealed: SealedElection | None = None,
+) -> Publication:
+    """Build a publication from a node's AVAILABLE results. Raises LocalError.
+
+    `now` is ignored if the results have only counts, as from a node of version 0.1 or with an end
+    after the year 2255. `about_sealed` has the sentences of `describe_sealed`. A sealed election
+    needs `sealed`, fetched after the results: only that says which ballots are withheld.
+    """
+    if now is None or not results.result:
+        choices = [count.choice for count in results.counts]
+        plain = Definition.of_one_choice(name, choices, (), 0)
+        return Publication.from_counts(name, plain, [count.count for count in results.counts])
+    election = now.election
+    try:
+        publication = Publication.read(
+            name,
+            now.definition,
+            results.result,
+            committed=bool(election.definition_hash or election.sealed),
+            casting_votes=results.casting_votes,
+        )
+    except (ValueError, KeyError) as error:
+        reason = "this program can't read the result; a newer quorate may"
+        raise LocalError(f"{name}: {reason}") from error
+    turnout = election.turnout
+    if publication.electorate is None and turnout.eligible:
+        electorate = Headcount(turnout.eligible, turnout.eligible_weight)
+        publication = replace(publication, electorate=electorate, voted_weight=turnout.voted_weight)
+    if election.sealed and not needs_weights(now.definition.questions):
+        # Such an election's list of ballots may have every ballot at weight 1.
+        publication = replace(publication, voted_weight=None)
+    publication = apply_doubts(publication, now, sealed)
+    return replace(
+        publication,
+        about_sealed=tuple(about_sealed),
+        opened_us=max(election.open_time.ToMicroseconds(), election.announce_time.ToMicroseconds()),
+        closed_us=election.end_time.ToMicroseconds(),
+        corrections=_read_corrections(election),
+        heading=election.title if election.meeting else "",
+    )
+
+
+def _read_corrections(election: Election) -> Corrections:
+    """Return an election's corrections. A chair's closing of a meeting's vote is not one."""
+    corrections = election.corrections
+    # Without the field `disputed_marks`, any dispute may concern a mark for paper.
+    may_dispute_marks = corrections.disputed > 0 and election.paper.marks > 0
+    knows_marks = corrections.HasField("disputed_marks") or not may_dispute_marks
+    return Corrections(
+        added=corrections.added,
+        rekeyed=corrections.rekeyed,
+        disputed=Headcount(corrections.disputed, corrections.disputed_weight),
+        disputed_marks=corrections.disputed_marks if knows_marks else None,
+        notices=tuple(
+            (notice.text, notice.time.ToMicroseconds()) for notice in corrections.notices
+        ),
+        extensions_us=tuple(new_end.ToMicroseconds() for new_end in corrections.extensions),
+        closed_early=corrections.closed_early and not election.meeting,
+        restored_to_us=election.restore.data_time.ToMicroseconds(),
+    )
+
+
+def describe_sealed(election: SealedElection, language: str = _ENGLISH) -> Iterator[str]:
+    """Yield the sentences below a sealed election's published result. Raises ValueError.
+
+    They are its fingerprint, who held the keys, any irregularities, and whether the result is
+    final.
+    """
+    definition = election.definition
+    translate = _translator(language)
+    yield translate("Secret ballot {}").format(election.fingerprint)
+    if definition.key_holder:
+        yield translate("An election officer held the key to the ballots.")
+    else:
+        names = ", ".join(trustee.name for trustee in definition.trustees)
+        yield translate("Trustees: {}.").format(names)
+    yield from describe_irregularities(election, translate)
+    if election.stage == SealedStage.FINAL and definition.key_holder:
+        yield translate("The result is final.")
+    elif election.stage == SealedStage.FINAL:
+        yield translate("Officers have confirmed it: it is final.")
+    elif definition.complaints_s:
+        from quorate_office.i18n import format_time  # noqa: PLC0415 - it is slow to load
+
+        until = format_time(from_microseconds(election.response.complaints_until_us), language)
+        yield translate("Provisional: complaints may come until {}.").format(until)
+    elif not definition.key_holder:
+        yield translate("Provisional: an officer has yet to confirm the result.")
+
+
+def _translator(language: str) -> Translate:
+    if language == _ENGLISH:
+        # These sentences are also in the JSON and CSV exports, whose numbers programs read.
+        return untranslated
+    from quorate_office.i18n import translations  # noqa: PLC0415 - it is slow to load
+
+    return translations(language).gettext
+
+
+def describe_irregularities(
+    election: SealedElection, translate: Translate = untranslated
+) -> Iterator[str]:
+    """Yield sentences on a counted election's ballots that did not count. Raises ValueError."""
+    response = election.response
+    outcome = Outcome.read(response.outcome)
+    if response.unopened:
+        yield translate("Ballots that did not open, and don't count: {:,}.").format(
+            response.unopened
+        )
+    if response.copies:
+        yield translate("Copies of other ballots, which don't count: {:,}.").format(response.copies)
+    if response.contested:
+        missing = translate("Ballots with a receipt that are missing from the board: {:,}.")
+        yield missing.format(response.contested)
+    if len(outcome.invalid) == 1:
+        yield translate("1 ballot was invalid, and not counted.")
+    elif outcome.invalid:
+        yield translate("{:,} ballots were invalid, and not counted.").format(len(outcome.invalid))
+    if outcome.duplicates:
+        several = translate("Trackers that are there more than once, and count each time: {}.")
+        yield several.format(len(outcome.duplicates))
+    if outcome.withheld:
+        definition = election.definition
+        unit = definition.weight_unit if needs_weights(definition.questions) else ""
+        weights = [format_weight(weight, unit, translate) for weight in outcome.withheld]
+        has_commas = any("," in weight for weight in weights)
+        separator = "; " if unit or has_commas else ", "
+        few = translate("So few ballots had weight {} that they stay unopened, and don't count.")
+        yield few.format(separator.join(weights))
