@@ -301,6 +301,10 @@ def _ask_cumulative_votes(question: Question, prompt: _Prompt) -> Answer:
     choice is asked for even if no vote is left, so that answers typed ahead keep their places.
     """
     console.print_note(*(f"  {choice}" for choice in question.choices))
+    if question.min > 1:
+        console.print_note(f"Vote for at least {question.min} of them.")
+    if question.max < min(question.votes_to_spread, len(question.choices)):
+        console.print_note(f"Vote for at most {question.max} of them.")
     while True:
         console.print_note("Type the votes for each choice, or 0 for none.")
         given = list[int]()

@@ -303,6 +303,8 @@ def board_question(method: str, **settings: object) -> Question:
         ({}, ["3", "1", "0", "0"], (3, 0, 0), "no votes left"),
         ({}, ["", "-1", "1.5", "00001x", "1", "1", "1"], (1, 1, 1), "whole number from 0 to 3"),
         ({"max_per_candidate": 2}, ["3", "2", "0", "0"], (2, 0, 0), "this choice at most 2"),
+        ({"min": 2}, ["3", "0", "0", "2", "1", "0"], (2, 1, 0), "Vote for at least 2 of them."),
+        ({"max": 2}, ["1", "1", "1", "2", "1", "0"], (2, 1, 0), "Vote for at most 2 of them."),
         ({"blank": False}, ["0", "0", "0", "1", "0", "0"], (1, 0, 0), "nothing was sent"),
     ],
 )
