@@ -24,7 +24,7 @@ from quorate_client.api.voting import VotingApi
 from quorate_client.sealed.ballots import SealedVotingApi
 from quorate_client.sealed.relay import RelayApi
 from quorate_client.sealed.setup import SealedAdminApi
-from quorate_client.sealed.withheld import WithheldApi
+from quorate_client.sealed.undecided import WithheldApi
 from quorate_client.validation import new_request_id
 
 __all__ = ["AsyncClient", "new_request_id"]

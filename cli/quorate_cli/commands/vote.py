@@ -281,9 +281,9 @@ def _sample_member(settings: Settings, election: str | None, voter: str | None) 
         return None
     if not os.path.exists(_CODES_FILE):  # noqa: PTH110 - unlike Path.exists, it never raises
         return None
-    from quorate_office.elections import practice  # noqa: PLC0415 - it is slow to load
+    from quorate_office.elections import sample_members  # noqa: PLC0415 - it is slow to load
 
-    by_short_name = practice.sample_letters(Path())
+    by_short_name = sample_members.sample_letters(Path())
     if not by_short_name:
         return None
     by_roll_name = {letter.name.casefold(): letter for letter in by_short_name.values()}

@@ -6,42 +6,12 @@ would reveal their votes. A question is undecided if the missing ballots could c
 
 from dataclasses import replace
 
-from quorate_client.api.elections import ElectionsApi
-from quorate_client.errors import LocalError
 from quorate_client.models import ElectionDetails
-from quorate_client.sealed.ballots import SealedVotingApi
 from quorate_client.sealed.verify_election import SealedElection
 from quorate_counting.doubts import Doubts
 from quorate_counting.publishing.publication import Publication
 from quorate_counting.rules import Headcount
 from quorate_record.formats.tally import Outcome
-
-
-class WithheldApi(ElectionsApi, SealedVotingApi):
-    """The query for questions that missing ballots leave undecided."""
-
-    async def get_undecided(self, name: str) -> list[str]:
-        """Return the ids of the questions that have no decision, whatever `get_results` says.
-
-        Their outcome could be changed by withheld ballots, or by papers that missed their deadline.
-        """
-        results = await self.get_results(name)
-        if not results.result:
-            return []
-
-        details = await self.get_election_details(name)
-        election_hash = details.election.sealed
-        if not election_hash and not details.election.paper.HasField("missing"):
-            return []
-        sealed = None
-        if election_hash:
-            sealed = await self.get_sealed_election(name, e=election_hash)
-
-        try:
-            publication = Publication.read(name, details.definition, results.result, committed=True)
-        except (ValueError, KeyError) as error:
-            raise LocalError(f"{name}: {error}; a newer quorate may know it") from error
-        return [question.id for question in apply_doubts(publication, details, sealed).undecided]
 
 
 def apply_doubts(

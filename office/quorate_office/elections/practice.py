@@ -18,7 +18,6 @@ from quorate_client import (
     ActionOutcome,
     Client,
     ElectionState,
-    LocalError,
     PutRollBatchOutcome,
     RollChanged,
     WrittenElection,
@@ -30,10 +29,11 @@ from quorate_counting.definition import ELECTION_CODES, MEMBERS, Definition
 from quorate_office.election_toml import Table
 from quorate_office.elections import drafting, manage
 from quorate_office.elections.refusals import Refused
+from quorate_office.elections.sample_members import MARKER, is_running, sample_letters
 from quorate_office.i18n import SOURCE_LANGUAGE, translations
 from quorate_office.mail import Mailer
 from quorate_office.roll.apply import RollUpdater
-from quorate_office.roll.credentials import CODES_FILE, CodeList, Letter, open_codes
+from quorate_office.roll.credentials import CODES_FILE, CodeList, open_codes
 from quorate_office.roll.csv_import import ListOptions, read_member_list
 from quorate_office.roll.directory import Directory
 from quorate_office.roll.plan import Plan, compare
@@ -45,7 +45,7 @@ from quorate_office.sealed.election_files import (
     unannounced_elections,
 )
 from quorate_office.sealed.setup_folder import SetupFolder
-from quorate_office.store.database import STORE_FILE, Store
+from quorate_office.store.database import Store
 from quorate_office.store.released import Documents
 from quorate_office.store.schema.documents import PRACTICE
 from quorate_proto.v1.roll_pb2 import Voter
@@ -62,25 +62,10 @@ __all__ = [
     "sample_letters",
 ]
 
-MARKER = "practice.txt"
 DURATION = timedelta(days=7)
 SAMPLE_MEMBERS = ("Alex", "Billie", "Charlie", "Dana", "Eli")
 _MARKER_TEXT = b"A practice election is running. End it at the desk; that removes this file.\n"
 _PAGE_SIZE = 1000
-
-
-def is_running(folder: Path) -> bool:
-    """Return whether a practice was begun from this folder, and has not been ended.
-
-    Every desk page asks, so this never writes, and a store that cannot be read has no practice.
-    """
-    if (folder / MARKER).exists():  # of an earlier release
-        return True
-    with suppress(LocalError):
-        if (folder / STORE_FILE).exists():
-            with Store(folder, create=False) as store:
-                return MARKER in Documents(store, PRACTICE).names()
-    return False
 
 
 def begin(client: Client, folder: Path, *, language: str = SOURCE_LANGUAGE) -> str:
@@ -102,18 +87,6 @@ def add_sample_members(client: Client, folder: Path) -> None:
     """Like `begin`, but without an election."""
     with _sample_roll(client, folder):
         pass
-
-
-def sample_letters(folder: Path) -> dict[str, Letter]:
-    """Return the letters of the sample members in this folder, by first name in lower case."""
-    if not is_running(folder):
-        return {}
-    letters = dict[str, Letter]()
-    for letter in open_codes(folder / CODES_FILE):
-        if letter.group == GROUP and letter.code:
-            first_name = letter.display_name.split()[0]
-            letters[first_name.casefold()] = letter
-    return letters
 
 
 def draft_secret_ballot(client: Client, folder: Path, *, language: str = SOURCE_LANGUAGE) -> Path:
