@@ -17,7 +17,7 @@ import typer
 from quorate_cli.options import prompts
 from quorate_cli.options.access import HINT
 from quorate_cli.options.ballot import MAX_LISTED_ELECTIONS, BallotSource, shuffle_seed
-from quorate_cli.options.ballot_prompts import Paper
+from quorate_cli.options.ballot_paper import Paper
 from quorate_cli.options.common import Settings
 from quorate_cli.output import console
 from quorate_cli.output.ballots import (

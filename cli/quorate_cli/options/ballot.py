@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import cast
 
 from quorate_cli.options import prompts
-from quorate_cli.options.ballot_prompts import EMPTY_PAPER, Paper, fill_in
+from quorate_cli.options.ballot_paper import EMPTY_PAPER, Paper
 from quorate_cli.options.common import Settings, check_name
 from quorate_cli.output import console
 from quorate_cli.output.ballots import notice_lines
@@ -127,6 +127,8 @@ class BallotSource:
             return _parse_single_choice(questions, choice, paper)
         if self.answers_from is not None:
             return _read_answers_file(questions, self.answers_from, paper)
+        from quorate_cli.options.ballot_prompts import fill_in  # noqa: PLC0415 - slow to load
+
         return fill_in(questions, title=title, paper=paper, review=self.review)
 
     def _given_choice(self) -> str | None:

@@ -13,19 +13,20 @@ An answer refers to choices by their index in the question. It has one of three 
 An empty answer is a blank vote.
 """
 
-from collections.abc import Callable, Collection, Mapping, Sequence
-from dataclasses import dataclass, field, replace
+from collections.abc import Callable, Sequence
+from dataclasses import replace
 from typing import cast
 
 import typer
 
+from quorate_cli.options.ballot_paper import EMPTY_PAPER, Paper
 from quorate_cli.options.prompts import ask
 from quorate_cli.output import console
 from quorate_cli.output.ballots import notice_lines
 from quorate_cli.output.elections import withdrawal_lines
 from quorate_cli.output.questions import detail_lines, explanation_lines, prose_lines, yes_no_words
-from quorate_cli.output.results import fit_width
-from quorate_client import ElectionDetails, NotDone, NotFound
+from quorate_cli.output.widths import fit_width
+from quorate_client import NotDone, NotFound
 from quorate_client.models import count_ballot_changes
 from quorate_counting import Answer, Question, check
 from quorate_counting.naming import (
@@ -35,7 +36,7 @@ from quorate_counting.naming import (
     find_grade,
     normalize,
 )
-from quorate_counting.paper import complete, display_order, named_choices, offered
+from quorate_counting.paper import display_order, offered
 from quorate_counting.questions import YES_GRADE
 
 _QUESTION_WIDTH = 32  # columns of a question in the review
@@ -45,47 +46,6 @@ _MAX_SCORE_DIGITS = 4  # enough to see that a number is above any score or numbe
 _Ranks = tuple[tuple[int, ...], ...]
 _Prompt = Callable[[str], str]
 """Shows a prompt, and returns what the voter types."""
-
-
-@dataclass(frozen=True, slots=True)
-class Paper:
-    """Everything on one voter's ballot paper besides the questions."""
-
-    description: str = ""
-    seed: str = ""
-    """Sets this voter's order of shuffled choices."""
-    withdrawn: Mapping[str, Collection[int]] = field(default_factory=dict[str, Collection[int]])
-    """The candidates who have withdrawn, by question id."""
-    fetch_attachment: Callable[[str], bytes] | None = None
-    """Returns an attachment by its hash."""
-    weight_unit: str = ""
-    notices_seen: int = 0
-    """The number of officers' notices that the voter has been shown."""
-    reload: Callable[[], ElectionDetails] | None = None
-    """Fetches the election again, to find notices and withdrawals that came meanwhile."""
-
-    def withdrawn_from(self, question: Question) -> Collection[int]:
-        """Return the candidates who have withdrawn from a question."""
-        return self.withdrawn.get(question.id, ())
-
-    def completed(
-        self, questions: Sequence[Question], vote: Sequence[Answer]
-    ) -> tuple[Answer, ...]:
-        """Return a vote that meets every minimum in spite of withdrawals."""
-        return tuple(
-            complete(question, answer, self.withdrawn_from(question))
-            for question, answer in zip(questions, vote, strict=True)
-        )
-
-    def names_withdrawn(self, questions: Sequence[Question], vote: Sequence[Answer]) -> bool:
-        """Return whether a vote names a withdrawn candidate."""
-        return any(
-            named_choices(question, answer) & set(self.withdrawn_from(question))
-            for question, answer in zip(questions, vote, strict=True)
-        )
-
-
-EMPTY_PAPER = Paper()
 
 
 def fill_in(

@@ -10,8 +10,7 @@ from rich.cells import cell_len, chop_cells
 
 from quorate_cli.output import console
 from quorate_cli.output.outcomes import require_outcome
-from quorate_cli.output.widths import fit_width as fit_width  # noqa: PLC0414
-from quorate_cli.output.widths import truncate as truncate  # noqa: PLC0414
+from quorate_cli.output.widths import truncate
 from quorate_client import GetResultsOutcome, Results
 from quorate_counting import Question, Result, Round
 from quorate_counting.display import visible

@@ -25,7 +25,7 @@ from quorate_cli.output.meetings import (
     time_json,
     vote_state,
 )
-from quorate_cli.output.results import truncate
+from quorate_cli.output.widths import truncate
 from quorate_client import Meeting, MeetingVote
 from quorate_counting.publishing.rule_wording import describe_reading, describe_vote_limits
 from quorate_office.agenda_numbers import vote_numbers
