@@ -92,9 +92,12 @@ def ballots(poll: Poll, organisation: Organisation, weights: Sequence[int]) -> b
 def _as_printed(poll: Poll, question: Question, gettext: Translate) -> _PrintedQuestion:
     withdrawn = poll.withdrawn(question.id)
     names = display_names(question, gettext)
+    mentions_weights = bool(question.weighted)
+    if question.counting_method.cumulative:  # or owners would multiply their votes themselves
+        mentions_weights = poll.definition.is_weighted(question)
     rules = describe_rules(
         question,
-        weighted=bool(question.weighted),
+        weighted=mentions_weights,
         gettext=gettext,
         names=names,
         weight_unit=poll.unit.text,

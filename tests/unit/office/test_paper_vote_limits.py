@@ -1,5 +1,7 @@
 """Cumulative votes and a limit on yes votes, on paper."""
 
+from dataclasses import replace
+
 import pytest
 
 from quorate_client import LocalError
@@ -113,3 +115,9 @@ def test_the_printed_ballot_states_the_limits():
     assert "You may vote yes at most 2 times." in page
     assert page.count("If you exceed a limit, your answer is spoilt.") == 2
     assert "points" not in page
+
+
+def test_a_weighted_cumulative_ballot_says_that_the_weight_is_applied():
+    poll = poll_of([BOARD], marks=0)
+    poll = replace(poll, definition=replace(poll.definition, weighted=True))
+    assert b"Each ballot counts with its" in printing.ballots(poll, Organisation("Club"), [12])
