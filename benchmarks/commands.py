@@ -61,6 +61,7 @@ class Club:
         with (self.officer / "letters.csv").open(encoding="utf-8-sig") as letters:
             self._codes = iter([row["code"] for row in csv.DictReader(letters)])
 
+        self._as_officer("practice", "begin")  # before a secret ballot freezes the roll
         for name in ("ordinary", "ordinary-counted"):
             self._as_officer("election", "draft", self._write_election(name, PLAIN))
             self._as_officer("election", "announce", name, "--yes")
@@ -80,7 +81,10 @@ class Club:
         cpu_s([*QUORATE, "desk", "share", "--output=handover"], self.shared)
 
     def _as_officer(self, *words: str) -> bytes:
-        return subprocess.check_output([*QUORATE, *words], cwd=self.officer)
+        ran = subprocess.run([*QUORATE, *words], cwd=self.officer, capture_output=True, check=False)
+        if ran.returncode:
+            sys.exit(f"{words} has failed: {(ran.stdout + ran.stderr).decode()}")
+        return ran.stdout
 
     def _write_election(self, name: str, kind: str) -> str:
         ends = (datetime.now(UTC) + timedelta(days=7)).isoformat(timespec="seconds")
@@ -109,15 +113,19 @@ class Club:
 
     def cases(self) -> Iterator[Case]:
         """Yield the commands of one round, each for text and for JSON."""
-        for form in ([], ["--json"]):
+        practice = json.loads(self._as_officer("practice", "begin", "--json"))["election"]
+        for form, sample_member in (([], "alex"), (["--json"], "billie")):
             suffix = ", JSON" if form else ""
             yield Case(f"status{suffix}", self.officer, ["status", *form])
+            # Only a sample member's vote reads the officer's folder.
+            words = ["vote", practice, "2", f"--as={sample_member}", *form]
+            yield Case(f"vote, practice{suffix}", self.officer, words)
             for kind in ("ordinary", "secret"):
-                # An officer's folder costs a vote more only if it names a sample member.
                 yield Case(f"vote, {kind}{suffix}", self.voter, [*self._vote(kind), *form])
                 for folder in (self.voter, self.officer, self.shared):
                     words = ["election", "result", f"{kind}-counted", *form]
                     yield Case(f"result, {kind}, {folder.name}{suffix}", folder, words)
+        self._as_officer("election", "close", practice, "--yes")
 
 
 def cpu_s(command: list[str], folder: Path) -> float:

@@ -288,7 +288,7 @@ def _sample_member(settings: Settings, election: str | None, voter: str | None) 
         return None
     by_roll_name = {letter.name.casefold(): letter for letter in by_short_name.values()}
     letter = (by_short_name | by_roll_name).get(voter.casefold())
-    with settings.client() as client:
+    with settings.query_client() as client:
         with suppress(NotFound):  # casting reports that
             details = client.get_election(election)
             # A sealed election has its own codes.

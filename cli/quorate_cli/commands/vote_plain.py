@@ -66,7 +66,7 @@ def fetch_read_token(settings: Settings, election: str, by: VoterKey) -> str | N
 
     Errors are ignored here, because casting reports them.
     """
-    with suppress(QuorateError), settings.client() as client:
+    with suppress(QuorateError), settings.query_client() as client:
         if client.get_election(election).members_only:
             return to_base64(client.get_read_token(election, by=by))
     return None

@@ -74,9 +74,9 @@ def find_election(settings: Settings, name: str, fingerprint: str | None) -> Sea
     """
     hash_prefix = b"" if fingerprint is None else parse_fingerprint(fingerprint)
     # Outside the `try`: an error in the settings says nothing about the election.
-    client = settings.client()
+    connection = settings.query_client()
     try:
-        with client:
+        with connection as client:
             return client.get_sealed_election(name, e=hash_prefix)
     except NotFound as error:
         if fingerprint is None:
@@ -136,7 +136,7 @@ class Booth:
         self._require_open()
         self.election.check()
         definition = self.election.definition
-        with self.settings.client() as client:
+        with self.settings.query_client() as client:
             weight = self._weight_of(client, by)
             console.print_note(*heading(self.election))
             if not self.election.is_identified:

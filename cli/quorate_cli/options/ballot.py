@@ -95,7 +95,7 @@ class BallotSource:
             if not repeated:
                 _check_choice(settings, election, choice)
             return choice, None
-        with settings.client() as client:
+        with settings.query_client() as client:
             details = client.get_election_details(election)
             if details.election.HasField("delete_time"):
                 raise rejected("ELECTION_DELETED")
@@ -204,7 +204,7 @@ def _parse_answers(questions: Sequence[Question], answers: object, paper: Paper)
 def _check_choice(settings: Settings, election: str, choice: str) -> None:
     """Raise Rejected for a single choice that would make the ballot void. Warn of weights."""
     try:
-        with settings.client() as client:
+        with settings.query_client() as client:
             details = client.get_election_details(election)
     except NotFound:  # casting reports that
         return

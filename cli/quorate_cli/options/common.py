@@ -7,7 +7,7 @@ and receives them as one `Settings` object.
 import functools
 import os
 from collections.abc import Callable, Generator, Mapping
-from contextlib import ExitStack, contextmanager, suppress
+from contextlib import AbstractContextManager, ExitStack, contextmanager, nullcontext, suppress
 from dataclasses import dataclass, field, fields
 from datetime import datetime, timedelta
 from pathlib import Path
@@ -64,6 +64,8 @@ class Settings:
     json: bool = False
     read_with: Path | None = None
     access: Access = field(default_factory=Access, compare=False)
+    kept_clients: list[Client] = field(default_factory=list[Client], compare=False)
+    """The client of `query_client`, once there is one."""
 
     @property
     def readers(self) -> list[VoterKey | Ed25519PrivateKey]:
@@ -132,6 +134,23 @@ class Settings:
             self.access.grant(client, self.read_with)
             stack.pop_all()  # the client is closed here only if `grant` fails
         return client
+
+    def query_client(self) -> AbstractContextManager[Client]:
+        """Return a client that stays connected for the command's next queries.
+
+        A change needs a new one from `client`. If a node has died during a prompt, only a new
+        connection shows that the request was definitely not sent.
+        """
+        if not self.kept_clients:
+            self.kept_clients.append(self.client())
+        [client] = self.kept_clients
+        self.access.grant(client, self.read_with)  # the command may have got a voter's key since
+        return nullcontext(client)
+
+    def close(self) -> None:
+        """Close the client of `query_client`."""
+        while self.kept_clients:
+            self.kept_clients.pop().close()
 
 
 def option_words(options: Mapping[str, object]) -> list[str]:
@@ -210,6 +229,7 @@ def apply_settings(ctx: typer.Context, options: Mapping[str, object]) -> Setting
     new_settings = Settings(**options)  # type: ignore[arg-type] # typer has parsed each value
     settings = with_defaults(new_settings, outer_settings(ctx))
     ctx.find_root().obj = settings
+    ctx.call_on_close(settings.close)
     ctx.with_resource(using_cluster(settings.profile))
     return settings
 

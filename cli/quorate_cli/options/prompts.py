@@ -200,7 +200,7 @@ def _load_voter(
 
 def _voter_by_code(settings: Settings, voter: str | None, code: str) -> VoterKey:
     """Derive a voter's keys from their code. Ask for their name if the code is not enough."""
-    with settings.client() as client:
+    with settings.query_client() as client:
         try:
             return client.voter_by_code(voter or "", code)
         except Unauthenticated as error:
