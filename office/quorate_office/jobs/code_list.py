@@ -87,6 +87,7 @@ def _write_file(path: Path, stop: Event) -> None:
             has_paused = status.revision == last_revision
             if is_stopping or has_paused or polls_unwritten >= MAX_POLLS_UNWRITTEN:
                 codes.flush()
+                polls_unwritten = 0  # or steady changes would have a long file written at each poll
             last_revision = status.revision
         except QuorateError as error:
             codes = None

@@ -219,12 +219,36 @@ class Directory:
 
     def near(self, name: str, *, limit: int = 200) -> tuple[list[Member], list[Letter]]:
         """Return present and former members who have a part of this name, to compare it with."""
+        texts = list(dict.fromkeys(variant_searches(name)))
+        # A search reads the whole index. So the short texts come first, and a longer one is looked
+        # for only among their members, unless the limit has cut those off.
+        found = dict[str, list[Member]]()
+        for text in sorted(texts, key=len):
+            candidates = None
+            for earlier_text, earlier_members in found.items():
+                if len(earlier_members) != limit and _narrows(text, earlier_text):
+                    candidates = earlier_members
+            found[text] = self._search_among(candidates, text, limit)
+
         members = list[Member]()
         former_members = list[Letter]()
-        for text in dict.fromkeys(variant_searches(name)):
-            members += self.search(text, limit=limit).members
+        for text in texts:
+            members += found[text]
             former_members += self.former(text, limit=limit)
         return list(dict.fromkeys(members)), list(dict.fromkeys(former_members))
+
+    def _search_among(self, candidates: list[Member] | None, text: str, limit: int) -> list[Member]:
+        """Like `search`, among some members or else all, and without counting the matches."""
+        where, values = _search_conditions(text, addresses=self.shows_addresses)
+        if candidates is None:
+            rows = "members INDEXED BY members_order WHERE list = ?"
+        else:
+            rows = "members WHERE +list = ?"
+            where += f" AND login {_IN_LIST}"
+            values.append(json.dumps([member.login_id for member in candidates]))
+        sql = f"""SELECT {_MEMBER} FROM {rows} AND voter IS NOT NULL{where}
+            ORDER BY sort_key, login LIMIT ?"""
+        return self._members(sql, (self.list, *values, limit))
 
     def get(self, login: str) -> Member | None:
         """Return the member who has exactly this login id."""
@@ -289,6 +313,12 @@ class Directory:
             _member(name, email if self.shows_addresses else "", *rest)
             for name, email, *rest in self.store.query(sql, values)
         ]
+
+
+def _narrows(text: str, broader_text: str) -> bool:
+    """Return whether a name that matches `text` must also match `broader_text`."""
+    words = text.split()
+    return all(any(word.startswith(start) for word in words) for start in broader_text.split())
 
 
 def _search_conditions(text: str, *, addresses: bool) -> tuple[str, list[Any]]:

@@ -2,6 +2,7 @@
 
 from contextlib import contextmanager, nullcontext
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 
@@ -339,6 +340,40 @@ def test_the_desk_writes_a_long_file_in_the_background_and_when_it_stops(
     runner.close()
     assert b",Cy," in FILE.read_bytes()
     assert b"Bob@" in FILE.read_bytes()
+
+
+@pytest.mark.long
+def test_steady_changes_have_a_long_file_written_only_every_few_polls(client, monkeypatch):
+    monkeypatch.setattr(credentials, "MAX_WRITTEN_AT_ONCE", 1)
+    listed_at_each_poll = []
+
+    def add_a_member(_timeout_s):
+        listed_at_each_poll.append(FILE.read_text("utf-8").count("Member"))
+        members.add_member(
+            client, open_codes(FILE, background=True), f"Member {len(listed_at_each_poll)}"
+        )
+        return len(listed_at_each_poll) == 7
+
+    code_list._write_file(FILE, SimpleNamespace(wait=add_a_member))  # noqa: SLF001
+    assert listed_at_each_poll == [0, 0, 0, 3, 3, 3, 6]
+
+
+@pytest.mark.long
+def test_near_names_need_one_pass_over_the_index_unless_the_limit_is_reached(client, monkeypatch):
+    annabel = members.add_member(client, open_codes(FILE), "Annabel", namesake=True)
+    roll = directory(client)
+    [ann] = roll.search("Ann@").members
+    statements = []
+    query = Store.query
+
+    def record(store, sql, *values):
+        statements.append(sql)
+        return query(store, sql, *values)
+
+    monkeypatch.setattr(Store, "query", record)
+    assert roll.near("Annabel") == ([annabel, ann], [])
+    assert sum("members_order" in sql for sql in statements) == 1
+    assert roll.near("Annabel", limit=1) == ([annabel, ann], [])
 
 
 @pytest.mark.long
