@@ -2,7 +2,9 @@
 /** Reading and validating the ballot form. A sealed ballot cannot be corrected later. */
 
 import { areScores, isAnswer, isCumulative, kindOf, maxScoreOf, sharesRanks, votesToSpread, votesUsed, yesVotes } from "../formats/questions.js";
+import { withWritten } from "../formats/written_names.js";
 import { complete, namedChoices, offered } from "./offer.js";
+import { SOMEBODY_ELSE, typedNames, writeInError } from "./write_ins.js";
 
 /** @typedef {import("../formats/questions.js").Question} Question */
 /** @typedef {{question: number, code: string, details: import("../ui/i18n.js").Values}} AnswerError */
@@ -20,7 +22,9 @@ export function readVote(questions, filled, withdrawn) {
   const errors = [];
   const vote = questions.map((question, number) => {
     const answer = READERS[kindOf(question)](question, `q${number}`, filled);
-    const error = errorOf(offered(question, withdrawn[number]), answer);
+    const shown = offered(question, withdrawn[number]);
+    const code = question.write_ins && writeInError(shown, `q${number}`, filled);
+    const error = code ? { code, details: {} } : errorOf(shown, answer);
     if (error) errors.push({ question: number, ...error });
     return complete(question, answer, withdrawn[number]);
   });
@@ -29,12 +33,10 @@ export function readVote(questions, filled, withdrawn) {
 
 const READERS = {
   /** @param {Question} _ @param {string} field @param {FormData} filled */
-  choosing: (_, field, filled) =>
-    filled
-      .getAll(field)
-      .filter((value) => value !== "")
-      .map(Number)
-      .sort((a, b) => a - b),
+  choosing(_, field, filled) {
+    const ticked = filled.getAll(field).filter((value) => value !== "" && value !== SOMEBODY_ELSE);
+    return withWritten(ticked.map(Number), typedNames(field, filled));
+  },
 
   /** @param {Question} question @param {string} field @param {FormData} filled */
   ranking({ choices }, field, filled) {

@@ -10,6 +10,7 @@ import { cumulativeFields, cumulativeInstructions, limitsYes, withYesLimit } fro
 import { candidate } from "./candidate.js";
 import { offered } from "./offer.js";
 import { describeRules, gradeName } from "./rules.js";
+import { SOMEBODY_ELSE, writeInFields } from "./write_ins.js";
 
 /** @typedef {import("../formats/questions.js").Question} Question */
 /** @typedef {ReturnType<typeof candidate> & {choice: number}} Row */
@@ -105,6 +106,7 @@ const INSTRUCTIONS = {
     else if (max === 1) yield translate("how.one");
     else if (min === max) yield translate("how.exactly", { max });
     else yield min === 1 ? translate("how.up-to", { max }) : translate("how.between", { min, max });
+    if (question.write_ins && max > 1) yield _("A name that you write counts as one choice.");
   },
 
   *ranking(question, choices) {
@@ -151,12 +153,16 @@ const CONTROLS = {
     const type = question.max === 1 ? "radio" : "checkbox";
     const option = (/** @type {string | number} */ value, /** @type {Node[]} */ label) =>
       make("label", {}, make("input", { type, name: field, value }), label);
-    return make(
+    const somebodyElse = type === "radio" && option(SOMEBODY_ELSE, [live(() => _("Somebody else"))]);
+    const writeIns = question.write_ins && writeInFields(question, field, somebodyElse);
+    const list = make(
       "ul",
       { class: "choices" },
       rows.map(({ choice, label, about }) => make("li", {}, option(choice, label), about)),
+      type === "radio" && writeIns,
       type === "radio" && offersBlank(question) && make("li", {}, option("", [localized("no-answer")])),
     );
+    return writeIns && type === "checkbox" ? [list, writeIns] : list;
   },
 
   ranking(question, field, rows) {

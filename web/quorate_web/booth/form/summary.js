@@ -2,6 +2,7 @@
 /** A vote in words, in the voter's order. */
 
 import { isCumulative, isYesOrNo, kindOf, lowestNamingScore, votesToSpread, votesUsed } from "../formats/questions.js";
+import { splitAnswer } from "../formats/written_names.js";
 import { make, verbatim } from "../ui/dom.js";
 import { _, live, localized, withName } from "../ui/i18n.js";
 import { namedChoices, withdrawnFrom } from "./offer.js";
@@ -59,9 +60,24 @@ function answerSummary(question, answer, number, count, withdrawn) {
     gone.map((at) =>
       make("p", { class: named.includes(at) ? "flaw" : "withdrawn" }, withName(named.includes(at) ? warning : news, () => question.choices[at])),
     ),
+    question.write_ins && listedAmongWritten(question, answer, gone),
     left > 0 && make("p", { class: "hint" }, localized("review.left", { count: left })),
     isCumulative(question) && answer.length > 0 && unusedVotes(question, answer),
   );
+}
+
+/** Return a note for each listed candidate whose name the voter has written. @param {Question} question @param {any[]} answer @param {number[]} withdrawn */
+function listedAmongWritten(question, answer, withdrawn) {
+  const written = splitAnswer(answer).names.map((name) => name.toLowerCase());
+  const notes = [];
+  for (const [choice, name] of question.choices.entries()) {
+    if (!written.includes(name.toLowerCase())) continue;
+    const hasWithdrawn = withdrawn.includes(choice);
+    const note = (/** @type {{name: string}} */ values) =>
+      hasWithdrawn ? _("%(name)s has withdrawn. Your ballot is counted without them.", values) : _("%(name)s is already on the ballot.", values);
+    notes.push(make("p", { class: hasWithdrawn ? "flaw" : "hint" }, withName(note, () => name)));
+  }
+  return notes;
 }
 
 /** @param {Question} question @param {number[]} answer */
@@ -76,13 +92,16 @@ const ABSTAIN = 1; // the middle one of the grades No, Abstain and Yes
 /** @param {Question} question @param {number} choice */
 const nameOf = (question, choice) => verbatim("bdi", live(() => choiceName(question, choice)));
 
+/** @param {string} name */
+const writtenName = (name) => [verbatim("bdi", name), " ", make("span", { class: "mark" }, live(() => _("written in")))];
+
 /** @type {Record<string, (question: Question, answer: any[]) => Node>} */
 const SHOWN = {
   choosing: (question, answer) =>
     make(
       "ul",
       {},
-      answer.map((choice) => make("li", {}, nameOf(question, choice))),
+      answer.map((entry) => make("li", {}, typeof entry === "string" ? writtenName(entry) : nameOf(question, entry))),
     ),
   ranking: (question, answer) =>
     make(

@@ -5,6 +5,7 @@
  */
 
 import { fieldError, flag, integer, list, matching, object, oneOf, table, text } from "./schema.js";
+import { areWrittenNames, splitAnswer } from "./written_names.js";
 
 /**
  * A question as it stands in a definition; see `quorate_counting.questions`.
@@ -31,6 +32,7 @@ const KINDS = {
   "star/1": "scoring",
 };
 
+const MAX_WRITE_INS = 20;
 const YES = 2; // the last of the grades No, Abstain and Yes
 
 const name = text(256, 1);
@@ -73,6 +75,7 @@ const VERSION_4 = {
   max_per_candidate: integer(1, 200),
   max_yes: integer(1, 200),
   votes: integer(1, 200),
+  write_ins: flag,
 };
 const NEWER_METHODS = ["cumulative", "dhondt", "meek", "motion", "sainte-lague", "star/2", "yes-no-abstain"];
 
@@ -80,9 +83,9 @@ const fields = object(
   {
     choices: list(name, 1, 200),
     id: text(64, 1),
-    max: integer(1, 200),
+    max: integer(1, 400),
     method: text(64, 1),
-    min: integer(1, 200),
+    min: integer(1, 400),
     text: text(4000, 1),
   },
   { ...OLDER, ...NEWER, heads_majority: majority, ...VERSION_4 },
@@ -97,7 +100,7 @@ const fields = object(
 export const question = (value, where) => {
   const read = fields(value, where);
   if (!kindOf(read)) throw fieldError(`${where}.method`, "is not known here");
-  if (read.min > read.max || read.max > read.choices.length) {
+  if (read.min > read.max || read.max > read.choices.length + (read.write_ins ? (read.seats ?? 1) : 0)) {
     throw fieldError(`${where}.max`, "must be from min to the number of choices");
   }
   const { details, ratios, default_option, none_of_the_above } = read;
@@ -128,6 +131,9 @@ export const needsVersion3 = (question) =>
 
 /** Return whether a question needs version 5 of the definition. @param {Question} question */
 export const needsVersion5 = (question) => isCumulative(question) || Object.keys(VERSION_4).some((field) => field in question);
+
+/** Return how many names an answer may have written in. @param {Question} question */
+export const maxWriteIns = ({ max, seats = 1, write_ins }) => (write_ins ? Math.min(seats, max, MAX_WRITE_INS) : 0);
 
 /** Return whether voters spread a number of votes over the choices. @param {Question} question */
 export const isCumulative = ({ method }) => method === "cumulative";
@@ -189,7 +195,7 @@ export function maxScoreOf(question) {
 export const sharesRanks = ({ method }) => method.startsWith("schulze");
 
 /**
- * Return whether an answer may be given: [] is a blank, choosing [0, 3], ranking [[2], [0, 1]] with
+ * Return whether an answer may be given: [] is a blank, choosing [0, 3] or [0, "Zoe"], ranking [[2], [0, 1]] with
  * the best first, scoring [5, -1, 0] with -1 for none, cumulative votes [2, 0, 1].
  *
  * @param {Question} question
@@ -205,7 +211,11 @@ export function isAnswer(question, answer) {
     if (question.max_yes && yesVotes(answer) > question.max_yes) return false;
     return fits(question, answer.filter((score) => score >= lowestNamingScore(question)).length);
   }
-  if (kind === "choosing") return isRank(question, answer) && fits(question, answer.length);
+  if (kind === "choosing") {
+    const { chosen, names } = splitAnswer(answer);
+    if (names.length > maxWriteIns(question) || !areWrittenNames(names)) return false;
+    return (!chosen.length || isRank(question, chosen)) && fits(question, answer.length);
+  }
   const mayShare = sharesRanks(question);
   const areRanks = answer.every((rank) => isRank(question, rank) && (mayShare || rank.length === 1));
   const ranked = answer.flat();

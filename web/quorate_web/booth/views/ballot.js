@@ -79,10 +79,14 @@ export function showBallot(visit, orders) {
 
 /** Enter a form's choices in a new fieldset. Ranks close up. @param {HTMLElement} fieldset @param {FormData} filled */
 function refill(fieldset, filled) {
-  for (const input of fieldset.querySelectorAll("input")) {
+  const inputs = [...fieldset.querySelectorAll("input")];
+  for (const input of inputs) {
     if (input.type === "number") input.value = String(filled.get(input.name) ?? "");
     else input.checked = filled.getAll(input.name).includes(input.value);
   }
+  const writeIns = inputs.filter(({ type }) => type === "text");
+  for (const [index, input] of writeIns.entries()) input.value = String(filled.getAll(input.name)[index] ?? "");
+  fieldset.querySelector(".write-ins")?.dispatchEvent(new Event("filled"));
   const ranked = [...fieldset.querySelectorAll("select")].filter(({ name }) => filled.get(name));
   const ranks = ranked.map(({ name }) => Number(filled.get(name)));
   ranked.forEach((select, at) => (select.value = String(new Set(ranks.filter((rank) => rank <= ranks[at])).size)));

@@ -18,7 +18,7 @@ const SEED_HALVES = 64;
 const CHECK = 4;
 
 /**
- * Return the backup code, in groups of five letters.
+ * Return the backup code, in groups of five letters. Throws RangeError for a vote with a written name.
  *
  * @param {Uint8Array} seed
  * @param {unknown[]} vote
@@ -26,6 +26,7 @@ const CHECK = 4;
  */
 export async function writeBackupCode(seed, vote, cast) {
   const parsed = Array.from(JSON.stringify(vote), (letter) => JSON_LETTERS.indexOf(letter));
+  if (parsed.includes(-1)) throw new RangeError("a backup code cannot hold a written name; use the ballot file");
   const values = regroupBits([...regroupBits(seed, 8, 4), ...parsed, END], 4, 5);
   const letters = values.map((value) => ALPHABET[value]).join("");
   return (letters + (await checksum(cast))).replace(/(.{5})(?=.)/g, "$1-");
