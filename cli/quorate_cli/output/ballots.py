@@ -17,8 +17,7 @@ from quorate_client import ElectionDetails, SealedCast, SealedElection
 from quorate_client.files.ballot_file import SavedBallot
 from quorate_counting.shares import WeightUnit
 from quorate_proto.v1.ballot_pb2 import Receipt
-from quorate_record.formats.definition import Definition, format_fingerprint
-from quorate_record.formats.tally import is_weighted
+from quorate_record.formats.definition import Definition, format_fingerprint, is_weighted
 
 _MAX_STEM_LENGTH = 60  # characters of a title that go into a file's name
 

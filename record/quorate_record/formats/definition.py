@@ -139,6 +139,11 @@ def weight_classes(weights: Iterable[int]) -> tuple[WeightClass, ...]:
     return tuple(WeightClass(weight, holders) for weight, holders in holders_by_weight)
 
 
+def is_weighted(question: Question) -> bool:
+    """Return whether answers count with their weights. In a sealed election that is the default."""
+    return question.weighted is not False
+
+
 def needs_weights(questions: Sequence[Question]) -> bool:
     """Return whether a count, or a quorum of ballots, depends on the ballots' weights."""
     for question in questions:

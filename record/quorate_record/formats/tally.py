@@ -39,6 +39,7 @@ from quorate_record.formats.definition import (
     Definition,
     read_head,
 )
+from quorate_record.formats.definition import is_weighted as is_weighted  # noqa: PLC0414
 from quorate_record.formats.signed_messages import Head, Signed, read_signatures, signatures_json
 
 _TOLERATED_LOSSES = 3
@@ -327,11 +328,6 @@ def tally(
         electorate=circumstances.electorate if has_rules else None,
         voted=circumstances.voted if has_rules else None,
     )
-
-
-def is_weighted(question: Question) -> bool:
-    """Return whether answers count with their weights. In a sealed election that is the default."""
-    return question.weighted is not False
 
 
 def _build_context(
