@@ -222,6 +222,8 @@ class ActionOutcome(Outcome):
     TOO_MANY_HANDS = 88
     ELECTION_NOT_OPEN = 89
     TOO_MANY_MARKS = 90
+    AWAITS_WRITE_INS = 100
+    WRITE_INS_REVIEWED = 101
 
 
 class SetCreatorsOutcome(Outcome):
@@ -326,7 +328,7 @@ def parse_outcome(kind: type[T], number: int, request_id: bytes) -> T:
     return kind(number)
 
 
-Vote = Sequence[Sequence[int] | Sequence[Sequence[int]]]
+Vote = Sequence[Sequence[int | str] | Sequence[Sequence[int]]]
 """The answers to all questions of an election, in their order; see `AsyncClient.cast_vote`."""
 
 
@@ -439,6 +441,8 @@ class Results:
         waits_for: the trustee who must open a sealed election next.
         casting_votes: by question id, whether the chair decided a tied motion with yes. `result`
             never changes, so it still says `tied`.
+        write_ins: by question id, the result after the review of write-ins, as canonical JSON. It
+            replaces the one in `result`. `counts` follows it, and ends with the new names.
     """
 
     outcome: GetResultsOutcome
@@ -447,6 +451,7 @@ class Results:
     result: bytes = b""
     waits_for: str = ""
     casting_votes: Mapping[str, bool] = field(default_factory=dict[str, bool])
+    write_ins: Mapping[str, bytes] = field(default_factory=dict[str, bytes])
 
 
 @dataclass(frozen=True, slots=True)

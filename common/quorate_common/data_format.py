@@ -41,7 +41,7 @@ class DataFormat(enum.IntEnum):
     An agenda can have items without a vote.
     """
     V8 = 8
-    """An officer can set the cluster clock back. Cumulative votes, and a limit on yes votes."""
+    """An officer can set the cluster clock back. Cumulative votes, limited yes votes, write-ins."""
 
 
 LATEST_FORMAT = int(max(DataFormat))

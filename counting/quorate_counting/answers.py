@@ -4,7 +4,7 @@ Choices are numbers in ballot order, and `Question.kind` says which form an answ
 of tuples or lists:
 
 - blank: `()`;
-- choosing: the chosen choices, ascending, `(0, 3)`;
+- choosing: the chosen choices, ascending, `(0, 3)`. Written names follow, `(0, "Zoe")`;
 - ranking: the ranks, best first, each ascending, `((2,), (0, 1))`;
 - scoring: an integer for every choice, -1 for none, `(5, -1, 0)`. Cumulative votes have the same
   form, but with 0 for none, `(2, 0, 1)`.
@@ -12,15 +12,17 @@ of tuples or lists:
 Equal answers pack to equal bytes, and a blank packs to none. Choosing and ranking take one byte for
 each choice, in order, with 255 between two of equal rank (two bytes and 65535 if there are more
 than 255 choices). So the ranking above packs to the bytes 2, 0, 255, 1. Scoring takes one byte for
-each choice: the score + 1.
+each choice: the score + 1. A written name is the byte 255, which UTF-8 never has, and its UTF-8.
 """
 
 from collections.abc import Mapping, Sequence
+from itertools import pairwise
 from typing import Final, cast
 
 from quorate_counting.questions import YES_GRADE, Question
+from quorate_counting.written_names import check_name, split_answer
 
-Answer = tuple[int, ...] | tuple[tuple[int, ...], ...]
+Answer = tuple[int, ...] | tuple[tuple[int, ...], ...] | tuple[int | str, ...]
 
 Profile = Mapping[bytes, int]
 """The input of a count: the total weight of the voters who gave each packed answer."""
@@ -33,6 +35,8 @@ SPOILT: Final = 0
 """A vote has this in place of an answer where its paper ballot was spoilt for that question."""
 SPOILT_PACKED = b"\xff\xff"
 """The encoding of `SPOILT`. No answer begins with these bytes. A count takes it as void."""
+_WRITTEN_NAME = b"\xff"
+"""The marker before each written name."""
 
 
 def check(question: Question, answer: object) -> str:
@@ -47,17 +51,20 @@ def check(question: Question, answer: object) -> str:
     if question.kind == "scoring":
         return _check_scores(question, entries)
     if question.kind == "choosing":
-        return _check_choices(question, entries) or _check_count(question, len(entries), "choose")
+        return _check_chosen(question, entries) or _check_count(question, len(entries), "choose")
     return _check_ranks(question, entries)
 
 
-def pack(question: Question, answer: Sequence[int] | Sequence[Sequence[int]]) -> bytes:
+def pack(question: Question, answer: Sequence[int | str] | Sequence[Sequence[int]]) -> bytes:
     """Return the encoding of an answer.
 
     The answer may break `min`, `max` and the rule on equal ranks, as imported ballots sometimes do.
     """
     if question.kind == "scoring":
         return bytes(score + 1 for score in cast("Sequence[int]", answer))
+    if question.write_ins and not is_wide(question):
+        chosen, names = split_answer(answer)
+        return _WRITTEN_NAME.join([bytes(chosen), *map(str.encode, names)])
     numbers: list[int] = []
     if question.kind == "choosing":
         numbers += cast("Sequence[int]", answer)
@@ -75,9 +82,11 @@ def unpack(question: Question, packed: bytes) -> Answer:
     """Return the answer that `pack` encoded as these bytes."""
     if question.kind == "scoring":
         return tuple(byte - 1 for byte in packed)
-    numbers = unpack_numbers(question, packed)
     if question.kind == "choosing":
-        return tuple(numbers)
+        listed, names = split_packed(question, packed)
+        entries: tuple[int | str, ...] = (*unpack_numbers(question, listed), *names)
+        return entries
+    numbers = unpack_numbers(question, packed)
     ranks: list[tuple[int, ...]] = []
     marker = _equal_rank_marker(question)
     joins_last_rank = False
@@ -92,6 +101,15 @@ def unpack(question: Question, packed: bytes) -> Answer:
     return tuple(ranks)
 
 
+def split_packed(question: Question, packed: bytes) -> tuple[bytes, tuple[str, ...]]:
+    """Return a packed answer without its written names, and those names."""
+    # A question is wide only with the new names of a review, which has left no written ones.
+    if not question.write_ins or is_wide(question) or packed == SPOILT_PACKED:
+        return packed, ()
+    listed, *names = packed.split(_WRITTEN_NAME)
+    return listed, tuple(map(bytes.decode, names))
+
+
 def unpack_numbers(question: Question, packed: bytes) -> Sequence[int]:
     """Return the choices and equal-rank markers of a packed answer, in order."""
     if not is_wide(question):
@@ -100,7 +118,7 @@ def unpack_numbers(question: Question, packed: bytes) -> Sequence[int]:
 
 
 def is_wide(question: Question) -> bool:
-    """Return whether choices take two bytes each. Only imported ballot files have so many."""
+    """Return whether choices take two bytes each. No cluster's ballot has so many."""
     return len(question.choices) > EQUAL_RANK
 
 
@@ -115,6 +133,22 @@ def _check_count(question: Question, named_count: int, verb: str) -> str:
     if question.min == question.max:
         return f"{verb} {question.min}, not {named_count}"
     return f"{verb} {question.min} to {question.max}, not {named_count}"
+
+
+def _check_chosen(question: Question, entries: Sequence[object]) -> str:
+    """Return why the chosen choices and written names are invalid, or "" if they are not."""
+    if not question.write_ins:
+        return _check_choices(question, entries)
+    names = [entry for entry in entries if isinstance(entry, str)]
+    if len(names) > question.max_write_ins:
+        return f"write in at most {question.max_write_ins}, not {len(names)}"
+    for name in names:
+        if problem := check_name(name):
+            return problem
+    if any(name >= next_name for name, next_name in pairwise(names)):
+        return "written names stand in ascending order, none of them twice"
+    # If a name stands before a number, it is among these, and is refused as no number.
+    return _check_choices(question, entries[: len(entries) - len(names)])
 
 
 def _check_choices(question: Question, numbers: Sequence[object]) -> str:

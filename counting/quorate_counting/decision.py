@@ -28,6 +28,7 @@ from dataclasses import dataclass, replace
 from itertools import takewhile
 
 from quorate_counting.answers import Profile, pack
+from quorate_counting.details import ChoiceDetails
 from quorate_counting.methods.common import TieBreaker, fill_seats, group_by_value
 from quorate_counting.questions import (
     DEFAULT_RUNOFF,
@@ -201,7 +202,7 @@ def runoff_question(question: Question, result: Result) -> Question:
     if not candidates:
         raise ValueError(f"question {question.id} needs no run-off")
     seats = question.seats - len(result.elected)
-    narrowed = replace(with_candidates(question, candidates), seats=seats, min=1)
+    narrowed = replace(with_candidates(question, candidates), seats=seats, min=1, write_ins=False)
     was_stopped_by_tie = tie is not None and tie.step != "elect"
     if question.default_option or was_stopped_by_tie:
         return narrowed
@@ -249,6 +250,14 @@ def with_candidates(question: Question, candidates: Sequence[int]) -> Question:
         ratios=tuple((name, ratio) for name, ratio in question.ratios if name in names),
         list_sizes=list_sizes,
     )
+
+
+def with_further_choices(question: Question, names: Sequence[str]) -> Question:
+    """Return a question with unlisted candidates after its choices, which keep their numbers."""
+    details = question.details
+    if details:
+        details += (ChoiceDetails(),) * len(names)
+    return replace(question, choices=(*question.choices, *names), details=details)
 
 
 def _compute_base(majority: Majority, for_or_against: int, result: Result, context: Context) -> int:

@@ -15,6 +15,7 @@ from quorate_counting.questions import (
     Question,
     QuestionError,
     check_weighting,
+    check_write_in_count,
 )
 from quorate_counting.rules import Quorum
 from quorate_counting.shares import WeightUnit
@@ -343,6 +344,12 @@ def _read_questions(
         if any(earlier.id == question.id for earlier in questions):
             raise DefinitionError(f"questions[{index}].id", "another question has it")
         questions.append(question)
+
+    try:
+        check_write_in_count(questions)
+    except QuestionError as error:
+        member, _, reason = str(error).partition(": ")
+        raise DefinitionError(member, reason, error.code, **error.params) from None
     return tuple(questions)
 
 

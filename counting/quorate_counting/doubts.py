@@ -1,4 +1,4 @@
-"""Whether withheld, uncounted, missing or disputed ballots could change a question's outcome.
+"""Whether write-ins, or withheld, uncounted, missing or disputed ballots could change an outcome.
 
 The nodes sign the count of the ballots that they could read. Some ballots may be outside that
 count, or wrongly in it. Every published form of a result, and the audit, calls `assess` to learn
@@ -19,6 +19,8 @@ paper ballots, and is undecided beside 15. `margins.py` does the arithmetic.
 6. Nobody knows what a disputed ballot says, what its member would have said, or whether they would
    have voted. So a quorum of ballots must be met without it.
 7. The signed result never changes. `assess` derives the one that people are shown.
+8. Until their review, written names count for nobody. Like uncounted ballots, they leave a question
+   undecided if they could change its outcome. They already count towards a quorum.
 
 "Votes" are what ballots count for in a question: their weight, or their number. "Heads" are always
 their number. A weighted motion may need a second majority, with one vote for each voter. Only then
@@ -99,17 +101,18 @@ def assess(question: Question, result: Result, doubts: Doubts, *, weighted: bool
         result, withheld_votes, withheld_heads, at_most=doubts.withheld_at_most
     )
     is_undecided = _could_withheld_change(question, result, withheld_votes, withheld_heads)
+    is_undecided = is_undecided or _could_write_ins_change(question, result)
 
     if doubts.papers.voters:
         absent_votes = _votes_of(doubts.papers, weighted=weighted)
         # Could the papers change the outcome? True and False are certain, and None is unknown.
         if is_undecided:
-            could_change = None  # the withheld ballots have left no outcome to change
+            could_change = None  # there is no outcome left to change
         elif result.decision == "no-quorum":
             could_change = _meets_quorum(question, result, doubts.papers)
         else:
             # The withheld ballots could go the same way as the papers, so both are added.
-            further_votes = Further(void=withheld_votes, absent=absent_votes)
+            further_votes = Further(withheld_votes, absent_votes, result.unreviewed)
             further_heads = Further(void=withheld_heads, absent=doubts.papers.voters)
             could_change = margins.could_add_up(question, result, further_votes, further_heads)
 
@@ -131,6 +134,8 @@ def assess(question: Question, result: Result, doubts: Doubts, *, weighted: bool
 
     if is_undecided:
         shown_result = replace(without_winners(shown_result), decision="undecided", dropped=())
+    if is_undecided and result.write_ins and result.unreviewed:
+        shown_result = replace(shown_result, write_ins=replace(result.write_ins, could_change=True))
     disputes = _assess_disputes(question, shown_result, doubts, weighted=weighted)
     return Assessment(shown_result, disputes)
 
@@ -156,13 +161,22 @@ def _separate_withheld(result: Result, votes: int, heads: int, *, at_most: bool)
 
 
 def _could_withheld_change(question: Question, result: Result, votes: int, heads: int) -> bool:
-    """Return whether the withheld ballots alone leave the question undecided (rules 3 and 4)."""
+    """Return whether withheld ballots leave it undecided, without any paper (rules 3 and 4)."""
     if not votes or result.decision == "no-quorum":
         return False
     if not (question.counting_method.is_motion or question.counting_method is PLURALITY):
         return True
-    could_change = margins.could_add_up(question, result, Further(void=votes), Further(void=heads))
+    further_votes = Further(void=votes, written=result.unreviewed)
+    could_change = margins.could_add_up(question, result, further_votes, Further(void=heads))
     return could_change is not False  # None means unknown, which is no decision either
+
+
+def _could_write_ins_change(question: Question, result: Result) -> bool:
+    """Return whether the written names alone leave the question undecided (rule 8)."""
+    if not result.unreviewed or result.decision == "no-quorum":
+        return False
+    further_votes = Further(written=result.unreviewed)
+    return margins.could_add_up(question, result, further_votes, Further()) is not False
 
 
 def _meets_quorum(question: Question, result: Result, added_ballots: Headcount) -> bool:
@@ -200,8 +214,8 @@ def _assess_disputes(
     if result.decision == "undecided":
         return Effect(could_change=None)
 
-    # Withheld and uncounted ballots could go the same way as the disputed ones.
-    doubtful_votes = _votes_of(disputed, weighted=weighted) + result.withheld
+    # Withheld and uncounted ballots, and written names, could go the same way as the disputed ones.
+    doubtful_votes = _votes_of(disputed, weighted=weighted) + result.withheld + result.unreviewed
     doubtful_heads = disputed.voters
     if papers and not papers.is_confirmed:
         doubtful_votes += papers.votes

@@ -17,6 +17,9 @@ majority is the number of votes that it is a share of. Further votes are judged 
 3. The totals of the other methods (rankings and STAR) do not tell what further votes would do.
    Their winners need a lead that is certainly enough.
 
+If a question takes write-ins, further votes can also go to *unlisted* candidates. A recount needs
+only one of them: if several could take a seat or a place in a run-off, one with all the votes can.
+
 The booth has the same rules in `booth/counting/margins.js`.
 """
 
@@ -26,7 +29,7 @@ from typing import NamedTuple
 
 from quorate_counting.answers import Profile, pack
 from quorate_counting.counter import count
-from quorate_counting.decision import Context, missed_majorities
+from quorate_counting.decision import Context, missed_majorities, with_further_choices
 from quorate_counting.methods.majority_judgment import order_by_grades
 from quorate_counting.methods.schulze import beats_default
 from quorate_counting.questions import YES, Question
@@ -40,28 +43,31 @@ _NO_CHOICE = -1
 
 
 class Further(NamedTuple):
-    """The votes that a count lacks. The two kinds differ in what they add to a majority's base.
+    """The votes that a count lacks. The kinds differ in what they add to a majority's base.
 
     Attributes:
         void: the votes of ballots that the count got but could not read, and so has as void.
             These are the withheld ballots.
         absent: the votes of ballots that the count never got. These are paper ballots.
+        written: the votes of valid answers whose written names count for nobody yet. They are in
+            every base already.
     """
 
     void: int = 0
     absent: int = 0
+    written: int = 0
 
     @property
     def total(self) -> int:
-        """The votes of both kinds."""
-        return self.void + self.absent
+        """The votes of all kinds."""
+        return self.void + self.absent + self.written
 
     def base(self, majority: Majority | None, counted: int) -> int:
         """Return a majority's base with these votes. `counted` is the base without them."""
         if majority is None:
             return counted
         if majority.of == "yes+no":
-            return counted + self.total
+            return counted + self.void + self.absent
         if majority.of in _BASES_WITH_VOID:
             return counted + self.absent  # the void ones are in it already
         return counted  # those present or entitled are the same, however many of them vote
@@ -84,7 +90,14 @@ def could_add_up(question: Question, result: Result, votes: Further, heads: Furt
         return not _yes_votes_hold(question, result, votes)
     if _spread_could_change(question, result, votes):
         return True
+    if question.write_ins:
+        question, result = _with_unlisted(question, result)
     return _recount_could_change(question, result, votes, heads)
+
+
+def _with_unlisted(question: Question, result: Result) -> tuple[Question, Result]:
+    """Return a question and its result with one more candidate, who has no votes."""
+    return with_further_choices(question, [""]), replace(result, counts=(*result.counts, 0))
 
 
 def _recount_could_change(
@@ -140,7 +153,8 @@ def _spread_could_change(question: Question, result: Result, votes: Further) -> 
     votes_for_none = sum(result.counts) - candidate_votes
     standing_count = len(question.candidates) - len(result.withdrawn)
     needed = question.majority.threshold.needed(votes.base(question.majority, result.base))
-    return standing_count > question.seats and votes_for_none < needed
+    could_be_contested = question.write_ins or standing_count > question.seats
+    return could_be_contested and votes_for_none < needed
 
 
 def _recount(
@@ -400,6 +414,8 @@ def margin(question: Question, result: Result) -> int:
     is_by_totals = method.counter == "plurality" and question.kind == "choosing"
     if not is_by_totals or len(result.elected) != question.seats:
         return 0
+    if question.write_ins:
+        question, result = _with_unlisted(question, result)
     # The weakest winner loses the seat by falling below the votes needed, or to a loser.
     weakest_votes = min(result.counts[winner] for winner in result.elected)
     margins = [weakest_votes - max(result.needed, 1) + 1]

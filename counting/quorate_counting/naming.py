@@ -1,7 +1,8 @@
 """Answers written with the names of the choices, as in files and programs.
 
 - blank: null;
-- choosing: "Ann", or ["Ann", "Ben"];
+- choosing: "Ann", or ["Ann", "Ben"]. A name that is not on the ballot is {"write_in": "Zoe"}, so
+  that a misspelt candidate stays an error;
 - ranking: ["roof", ["garden", "bell"]], the best first, equal ones together;
 - scoring: {"Ann": 5, "Ben": 0}, or {"Ann": "good"} with named grades. An omitted choice has no
   score;
@@ -17,6 +18,7 @@ from typing import cast
 from quorate_counting.answer_words import meaning_of
 from quorate_counting.answers import Answer, check
 from quorate_counting.questions import MOTION_CHOICES, YES_NO_GRADES, Question
+from quorate_counting.written_names import split_answer, with_written
 
 _MAX_LISTED_IDS = 5
 """An error lists only so many ids of questions, since there may be a hundred."""
@@ -115,7 +117,10 @@ def describe_answer(question: Question, answer: Answer) -> str:
         scores = zip(question.choices, cast("tuple[int, ...]", answer), strict=True)
         return ", ".join(f"{name}: {_describe_score(question, score)}" for name, score in scores)
     if question.kind == "choosing":
-        return ", ".join(question.choices[number] for number in cast("tuple[int, ...]", answer))
+        chosen, written_names = split_answer(answer)
+        names = [question.choices[number] for number in chosen]
+        names += [f"{name} (written in)" for name in written_names]
+        return ", ".join(names)
     places: list[str] = []
     for place, rank in enumerate(cast("tuple[tuple[int, ...], ...]", answer), 1):
         equal_names = " = ".join(question.choices[number] for number in rank)
@@ -150,7 +155,18 @@ def _find_choices(question: Question, names: Iterable[object]) -> tuple[int, ...
 
 
 def _read_choices(question: Question, value: object) -> Answer:
-    return _find_choices(question, _read_list(value))
+    entries = [value] if isinstance(value, Mapping) and question.write_ins else _read_list(value)
+    listed_names: list[object] = []
+    texts: list[str] = []
+    for entry in entries:
+        match entry:
+            case {"write_in": str(text), **others} if not others:
+                texts.append(text)
+            case _:
+                listed_names.append(entry)
+    if texts and not question.write_ins:
+        raise ValueError(f"{question.id}: this question takes no write-ins")
+    return with_written(_find_choices(question, listed_names), texts)
 
 
 def _read_ranking(question: Question, value: object) -> Answer:

@@ -19,6 +19,7 @@ from typing import cast
 
 from quorate_counting.answers import Answer
 from quorate_counting.questions import Question
+from quorate_counting.written_names import split_answer, with_written
 
 
 def display_order(question: Question, seed: str, withdrawn: Collection[int] = ()) -> list[int]:
@@ -41,7 +42,7 @@ def offered(question: Question, withdrawn: Collection[int]) -> Question:
         return question
     candidate_count = len(question.candidates)
     remaining_candidates = candidate_count - len(withdrawn)
-    remaining_choices = len(question.choices) - len(withdrawn)
+    remaining_choices = len(question.choices) - len(withdrawn) + question.max_write_ins
     # The minimum drops by the candidates that a voter would have to name and no longer can.
     required_candidates = min(question.min, candidate_count)
     shortfall = max(0, required_candidates - remaining_candidates)
@@ -53,18 +54,19 @@ def offered(question: Question, withdrawn: Collection[int]) -> Question:
         question,
         min=lowered_min,
         max=max(1, min(question.max, remaining_choices)),
-        blank=question.blank or remaining_choices == 0,
+        blank=question.blank or len(withdrawn) == len(question.choices),
     )
 
 
 def named_choices(question: Question, answer: Answer) -> set[int]:
-    """Return the choices that an answer chooses, ranks or scores."""
+    """Return the listed choices that an answer chooses, ranks or scores."""
     if question.kind == "ranking":
         ranks = cast("tuple[tuple[int, ...], ...]", answer)
         return {choice for rank in ranks for choice in rank}
-    numbers = cast("tuple[int, ...]", answer)
     if question.kind == "choosing":
-        return set(numbers)
+        chosen, _ = split_answer(answer)
+        return set(chosen)
+    numbers = cast("tuple[int, ...]", answer)
     lowest = _lowest_naming_score(question)
     return {choice for choice, score in enumerate(numbers) if score >= lowest}
 
@@ -79,7 +81,8 @@ def complete(question: Question, answer: Answer, withdrawn: Collection[int]) -> 
     if not answer and question.blank:
         return answer
     named = named_choices(question, answer)
-    shortfall = max(0, question.min - len(named))
+    _, written_names = split_answer(answer)
+    shortfall = max(0, question.min - len(named) - len(written_names))
     fillers = sorted(set(withdrawn) - named)[:shortfall]
     if not fillers:
         return answer
@@ -89,7 +92,7 @@ def complete(question: Question, answer: Answer, withdrawn: Collection[int]) -> 
         last_ranks = [(choice,) for choice in fillers]
         return (*ranks, *last_ranks)
     if question.kind == "choosing":
-        return tuple(sorted([*named, *fillers]))
+        return with_written([*named, *fillers], written_names)
     lowest = _lowest_naming_score(question)
     scores = cast("tuple[int, ...]", answer) or (lowest - 1,) * len(question.choices)
     return tuple(lowest if choice in fillers else score for choice, score in enumerate(scores))

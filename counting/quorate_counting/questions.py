@@ -34,7 +34,11 @@ MAX_SEATS = 200
 """Also the most cumulative votes of a voter, since they default to one for each seat."""
 MAX_LIST_SEATS = 1000
 BYLAWS_VERSION = 4
-"""The version with cumulative votes and a limit on yes votes. It needs data format 8."""
+"""The version with cumulative votes, a limit on yes votes and write-ins. It needs data format 8."""
+MAX_WRITE_INS = 20
+"""The most names that one answer may write in."""
+MAX_ELECTION_WRITE_INS = 100
+"""The most for all questions together, so that a voter's answers fit into a snapshot's record."""
 DEFAULT_TOP = 5
 """The highest score, unless a question sets `top`."""
 DEFAULT_RUNOFF = 2
@@ -100,6 +104,7 @@ class Question:
         votes: for `cumulative/1`, the votes that a voter spreads. 0 means one for each seat.
         max_per_candidate: the most of those votes that one choice may get. 0 means all of them.
         max_yes: for `yes-no-abstain/1`, the most yes votes in one answer. 0 means no limit.
+        write_ins: voters may write in names. Each counts towards `min` and `max` like a choice.
     """
 
     id: str
@@ -132,6 +137,7 @@ class Question:
     votes: int = 0
     max_per_candidate: int = 0
     max_yes: int = 0
+    write_ins: bool = False
 
     @property
     def rule(self) -> str:
@@ -156,6 +162,11 @@ class Question:
         return self.votes or self.seats
 
     @property
+    def max_write_ins(self) -> int:
+        """The most names that an answer may write in: one for each seat, or 0 if it may not."""
+        return min(self.seats, self.max, MAX_WRITE_INS) if self.write_ins else 0
+
+    @property
     def best(self) -> int:
         """The highest score that an answer may give a choice, or the most cumulative votes."""
         method = METHODS.get(self.rule)
@@ -173,7 +184,7 @@ class Question:
         Version 1 has what release 0.2 has, version 2 what 0.3 has, version 3 what 0.5 has, and
         version 4 the rest.
         """
-        if self.counting_method.since_version == BYLAWS_VERSION or self.max_yes:
+        if self.counting_method.since_version == BYLAWS_VERSION or self.max_yes or self.write_ins:
             return BYLAWS_VERSION
         if self.heads_majority:
             return 3
@@ -260,6 +271,7 @@ class Question:
                 self.votes_to_spread,
             ),
             "max_yes": (self.max_yes, 0),
+            "write_ins": (self.write_ins, False),
         }
         changed = {name: value for name, (value, default) in optional.items() if value != default}
         return fields | changed
@@ -300,7 +312,9 @@ class Question:
         votes = read_int(fields, "votes", default=seats, least=1, most=most_seats)
         per_candidate = read_int(fields, "max_per_candidate", default=votes, least=1, most=votes)
 
-        highest_max = 1 if method.one_choice else choice_count
+        write_ins = read_flag(fields, "write_ins")
+        nameable_count = choice_count + seats if write_ins else choice_count
+        highest_max = 1 if method.one_choice else nameable_count
         default_max = min(seats, highest_max) if method.max_is_seats else highest_max
         # Of the two methods with yes and no votes, only `yes-no-abstain` has a scale.
         default_grades = YES_NO_GRADES if method.yes_or_no and method.scale else ()
@@ -309,7 +323,7 @@ class Question:
             text=read_text(fields, "text", MAX_TEXT_BYTES),
             choices=choices,
             method=method_name.removesuffix("/1"),
-            min=read_int(fields, "min", default=1, least=1, most=choice_count),
+            min=read_int(fields, "min", default=1, least=1, most=nameable_count),
             max=read_int(fields, "max", default=default_max, least=1, most=highest_max),
             seats=seats,
             blank=read_flag(fields, "blank", default=True),
@@ -336,6 +350,7 @@ class Question:
             votes=0 if votes == seats else votes,
             max_per_candidate=0 if per_candidate == votes else per_candidate,
             max_yes=_read_max_yes(fields),
+            write_ins=write_ins,
         )
         _check_consistent(question)
         _check_yes_or_no(question)
@@ -346,6 +361,19 @@ class Question:
 def needs_format_8(questions: Iterable[Question]) -> bool:
     """Return whether a node before data format 8 would call one of the questions invalid."""
     return any(question.version >= BYLAWS_VERSION for question in questions)
+
+
+def check_write_in_count(questions: Iterable[Question]) -> None:
+    """Raise QuestionError if the questions of one ballot take too many written names."""
+    name_count = sum(question.max_write_ins for question in questions)
+    if name_count > MAX_ELECTION_WRITE_INS:
+        raise QuestionError(
+            f"questions: the ballot has {name_count} fields for write-ins, one for each seat, and "
+            f"{MAX_ELECTION_WRITE_INS} are allowed",
+            code="too-many-write-ins",
+            count=name_count,
+            most=MAX_ELECTION_WRITE_INS,
+        )
 
 
 def attachments_of(questions: Iterable[Question]) -> tuple[str, ...]:
@@ -490,9 +518,7 @@ def _check_consistent(question: Question) -> None:
             code="too-many-choices",
             most=most,
         )
-    _check_min(question, "max", question.max)
-    if method.cumulative:
-        _check_min(question, "votes", question.votes_to_spread)
+    _check_min(question)
 
     if method.is_motion and question.seats > 1:
         raise QuestionError("seats: a motion has none", code="motion-seats")
@@ -516,12 +542,19 @@ def _check_consistent(question: Question) -> None:
         raise QuestionError(f"grades: only {method_names(scale='grades')} has them")
 
 
-def _check_min(question: Question, field: str, most: int) -> None:
-    """Raise QuestionError if `min` is above the value of another field."""
-    if question.min > most:
-        raise QuestionError(
-            f"min: must not be more than {field} ({most})", code="min-above-max", most=most
-        )
+def _check_min(question: Question) -> None:
+    """Raise QuestionError if no answer could reach `min`."""
+    bounds = {
+        "max": question.max,
+        "the choices and write-ins": len(question.choices) + question.max_write_ins,
+    }
+    if question.counting_method.cumulative:
+        bounds["votes"] = question.votes_to_spread
+    for name, most in bounds.items():
+        if question.min > most:
+            raise QuestionError(
+                f"min: must not be more than {name} ({most})", code="min-above-max", most=most
+            )
 
 
 def meaning_of(name: str) -> str:

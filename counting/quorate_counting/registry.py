@@ -22,7 +22,7 @@ MEEK_UNIT = 1_000_000_000
 
 # The values of `CountingMethod.options` that several methods share.
 _FOR_PEOPLE = frozenset({"none_of_the_above", "shuffle"})
-_WITH_MAJORITY = _FOR_PEOPLE | {"majority", "runoff"}
+_BY_CROSSES = _FOR_PEOPLE | {"majority", "runoff", "write_ins"}
 _FOR_LISTS = frozenset({"list_sizes", "shuffle", "threshold"})
 
 
@@ -132,7 +132,7 @@ PLURALITY = CountingMethod(
     name="plurality",
     kind="choosing",
     counter="plurality",
-    options=_WITH_MAJORITY,
+    options=_BY_CROSSES,
     max_is_seats=True,
     most_votes_win=True,
     title=_("most votes win"),
@@ -193,7 +193,7 @@ _ALL = (
         name="approval",
         kind="choosing",
         counter="plurality",
-        options=_WITH_MAJORITY,
+        options=_BY_CROSSES,
         most_votes_win=True,
         title=_("approval voting"),
         summary=_("Approval: name all that you find good"),

@@ -120,6 +120,46 @@ class HeadsCount:
 
 
 @dataclass(frozen=True, slots=True)
+class WriteIns:
+    """The votes for written names. It never has their spellings.
+
+    Attributes:
+        answers: the weight of the answers that have a written name. Nobody can gain more.
+        votes: the same, with each answer counted once for each of its written names.
+        names: after a review, the new names. They are the choices after the listed ones.
+        moved: after a review, the votes that each choice has gained.
+        could_change: the question is undecided, and waits for the review. Only `doubts.py` sets
+            this, and the canonical form lacks it.
+    """
+
+    answers: int
+    votes: int
+    names: tuple[str, ...] = ()
+    moved: tuple[int, ...] = ()
+    could_change: bool = False
+
+    @property
+    def is_reviewed(self) -> bool:
+        """Whether an officer has said whom the spellings mean."""
+        return bool(self.moved)
+
+    @property
+    def void(self) -> int:
+        """The votes that a review found invalid, or that named one person a second time."""
+        return self.votes - sum(self.moved) if self.is_reviewed else 0
+
+    def as_json(self) -> dict[str, object]:
+        """Return the canonical form."""
+        fields: dict[str, object] = {
+            "answers": _json_integer(self.answers),
+            "votes": _json_integer(self.votes),
+        }
+        if not self.is_reviewed:
+            return fields
+        return fields | {"moved": list(map(_json_integer, self.moved)), "names": list(self.names)}
+
+
+@dataclass(frozen=True, slots=True)
 class Tie:
     """A tie between choices at some step of a count.
 
@@ -215,6 +255,7 @@ class Result:
         heads: a second count, with one vote for each voter. None unless the question has
             `heads_majority`.
         papers: the paper ballots that were expected but never entered, if there are any.
+        write_ins: the votes for written names, if there are any.
     """
 
     blank: int
@@ -242,6 +283,14 @@ class Result:
     withheld_at_most: bool = False
     heads: HeadsCount | None = None
     papers: AbsentPapers | None = None
+    write_ins: WriteIns | None = None
+
+    @property
+    def unreviewed(self) -> int:
+        """The weight of the answers whose written names count for nobody yet."""
+        if self.write_ins is None or self.write_ins.is_reviewed:
+            return 0
+        return self.write_ins.answers
 
     @property
     def seats_by_choice(self) -> tuple[int, ...]:
@@ -277,6 +326,7 @@ class Result:
             "withdrawn": list(self.withdrawn),
             "casting_vote": self.casting_vote,
             "heads": self.heads.as_json() if self.heads else None,
+            "write_ins": self.write_ins.as_json() if self.write_ins else None,
             "seats": list(self.seats_by_choice) if question.counting_method.lists else [],
         }
         return fields | {name: value for name, value in optional.items() if value}
@@ -310,6 +360,7 @@ class Result:
                 withdrawn=_read_amounts(fields.get("withdrawn", ())),
                 casting_vote=_read_string(fields.get("casting_vote", "")),
                 heads=_read_heads(question, fields["heads"]) if question.heads_majority else None,
+                write_ins=_read_write_ins(fields["write_ins"]) if "write_ins" in fields else None,
             )
             # Writing it again shows up unknown fields, and known ones in another form.
             if result.canonical(question) == rfc8785.dumps(fields):
@@ -425,6 +476,15 @@ def _read_heads(question: Question, fields: dict[str, Any]) -> HeadsCount:
         void=_read_amount(fields["void"]),
         base=_read_amount(fields["base"]),
         needed=_read_amount(fields["needed"]),
+    )
+
+
+def _read_write_ins(fields: dict[str, Any]) -> WriteIns:
+    return WriteIns(
+        answers=_read_amount(fields["answers"]),
+        votes=_read_amount(fields["votes"]),
+        names=tuple(map(_read_string, fields.get("names", ()))),
+        moved=_read_amounts(fields.get("moved", ())),
     )
 
 

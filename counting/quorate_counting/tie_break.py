@@ -41,7 +41,7 @@ class Lot:
     def renumbered(self, originals: Sequence[int]) -> "Lot":
         """Return the same lot for a count whose choice `n` is the question's `originals[n]`."""
         lot = Lot(self._question, self._profile, self._seed)
-        lot._originals = originals
+        lot._originals = [self._originals[choice] for choice in originals]
         return lot
 
     @property

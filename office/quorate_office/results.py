@@ -83,6 +83,7 @@ def read_publication(
             results.result,
             committed=bool(election.definition_hash or election.sealed),
             casting_votes=results.casting_votes,
+            write_ins=results.write_ins,
         )
     except (ValueError, KeyError) as error:
         reason = "this program can't read the result; a newer quorate may"

@@ -22,6 +22,7 @@ from quorate_proto.signing.encoding import MAX_JSON_INT, FieldReader, MemberErro
 from quorate_record.meetings import ID_BYTES
 from quorate_record.offline_votes import MAX_MARKS, Hands
 from quorate_record.retention import MAX_RETENTION_S
+from quorate_record.write_in_review import Review, read_review
 
 MAX_OBJECT_BYTES = 16 << 10
 MAX_SEALED_OBJECT_BYTES = 2 * MAX_OBJECT_BYTES
@@ -201,6 +202,13 @@ class CastingVote(NamedTuple):
     yes: bool
 
 
+class ReviewWriteIns(NamedTuple):
+    """Say whom the written names mean, and state the results that follow."""
+
+    name: str
+    review: Review
+
+
 class PutMeeting(NamedTuple):
     """Store a meeting's terms in place of those with hash `replaces`. Empty `terms` delete it."""
 
@@ -307,6 +315,7 @@ ElectionAction = (
     | TakeOver
     | WithdrawCandidate
     | CastingVote
+    | ReviewWriteIns
     | Notice
     | Dispute
     | PaperAction
@@ -631,6 +640,12 @@ ACTION_TYPES: Mapping[str, ActionType] = {
         _parse_casting_vote,
         sealed=True,
         since=DataFormat.V5,
+    ),
+    "write-ins": ActionType(
+        _("reviewed the write-ins of %(name)s"),
+        lambda fields: ReviewWriteIns(_read_name(fields), read_review(fields)),
+        sealed=True,
+        since=DataFormat.V8,
     ),
     "delete": ActionType(
         _("deleted the ballots of %(name)s"),

@@ -27,7 +27,13 @@ from quorate_counting.definition import (
     PUBLIC,
     Definition,
 )
-from quorate_counting.questions import MAX_NAME_BYTES, MAX_TEXT_BYTES, Question, QuestionError
+from quorate_counting.questions import (
+    MAX_ELECTION_WRITE_INS,
+    MAX_NAME_BYTES,
+    MAX_TEXT_BYTES,
+    Question,
+    QuestionError,
+)
 from quorate_counting.rules import Presence, Quorum
 from quorate_counting.shares import WeightUnit
 from quorate_proto.signing.encoding import (
@@ -307,6 +313,8 @@ class VoteDraft(_Document):
         )
         if len({question.id for question in questions}) < len(questions):
             raise fields.error("questions", "two have the same id")
+        if sum(question.max_write_ins for question in questions) > MAX_ELECTION_WRITE_INS:
+            raise fields.error("questions", f"have more than {MAX_ELECTION_WRITE_INS} write-ins")
         if any(question.attachments for question in questions):
             raise fields.error("questions", "a meeting's votes have no photos or statement files")
         if fields.has("roll_call") and fields.has("secret"):

@@ -1,8 +1,17 @@
-"""The signed actions that bear on a result: a candidate's withdrawal, and the casting vote."""
+"""The signed actions that bear on a result: a withdrawal, a casting vote, a review of write-ins."""
+
+from collections.abc import Mapping, Sequence
+from typing import Any, cast
 
 from quorate_client import validation
 from quorate_client.api.admin import AdminApi
+from quorate_client.api.base import Listing
 from quorate_client.models import ActionResult
+from quorate_client.validation import MAX_PAGE_SIZE
+from quorate_common.data_format import DataFormat
+from quorate_proto.signing.encoding import from_json, to_json
+from quorate_proto.v1.office_pb2 import CountWriteInsRequest, ListWriteInsRequest, WriteIn
+from quorate_proto.v1.office_pb2_grpc import OfficeServiceStub
 
 
 class DecisionsApi(AdminApi):
@@ -36,3 +45,63 @@ class DecisionsApi(AdminApi):
             "question": validation.text(question, "question"),
         }
         return await self._act_on_election("casting-vote", election, fields, act_id)
+
+    def list_write_ins(self, election: str) -> Listing[WriteIn]:
+        """Return each distinct spelling that voters wrote in, with its votes (registrar).
+
+        Raises PermissionDenied until the election has a result, and once its ballots are deleted.
+        """
+        name = validation.text(election, "election")
+
+        async def fetch(page_token: str) -> tuple[Sequence[WriteIn], str]:
+            page = await self._query(
+                lambda channel: OfficeServiceStub(channel).ListWriteIns,
+                ListWriteInsRequest(name=name, page_size=MAX_PAGE_SIZE, page_token=page_token),
+                as_officer=True,
+            )
+            return page.write_ins, page.next_page_token
+
+        return Listing(fetch)
+
+    async def preview_write_ins(
+        self, election: str, accepted: Mapping[str, Mapping[str, str]]
+    ) -> dict[str, bytes]:
+        """Return what `Results.write_ins` would be after `review_write_ins` (registrar).
+
+        Raises InvalidRequest if `accepted` breaks a rule, and otherwise as `list_write_ins`.
+        """
+        review = await self._count_write_ins(election, accepted)
+        return {entry["question"]: to_json(entry["result"]) for entry in review["questions"]}
+
+    async def review_write_ins(
+        self,
+        election: str,
+        accepted: Mapping[str, Mapping[str, str]],
+        *,
+        act_id: bytes | None = None,
+    ) -> ActionResult:
+        """Record whom the written names mean, once for the whole election (registrar).
+
+        `accepted` has, by question id, the name for each spelling that counts: a listed choice or
+        a new name. Every other spelling is invalid. In a sealed election, do this after publishing
+        the outcome and before confirming it. Raises as `preview_write_ins`.
+        """
+        review = await self._count_write_ins(election, accepted)
+        return await self._act_on_election("write-ins", election, review, act_id, DataFormat.V8)
+
+    async def _count_write_ins(
+        self, election: str, accepted: Mapping[str, Mapping[str, str]]
+    ) -> dict[str, Any]:
+        """Return the fields of the action that accepts these spellings, as a node counts them."""
+        request = CountWriteInsRequest(name=validation.text(election, "election"))
+        for question_id, name_by_spelling in accepted.items():
+            for spelling, name in name_by_spelling.items():
+                request.accepted.add(
+                    question_id=validation.text(question_id, "accepted"),
+                    spelling=validation.text(spelling, "accepted"),
+                    name=validation.text(name, "accepted"),
+                )
+        response = await self._query(
+            lambda channel: OfficeServiceStub(channel).CountWriteIns, request, as_officer=True
+        )
+        return cast("dict[str, Any]", from_json(response.review))

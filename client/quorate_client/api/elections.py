@@ -70,7 +70,8 @@ class ElectionsApi(ClientBase):
     async def get_results(self, name: str) -> Results:
         """Return an election's results, which are empty unless the outcome is AVAILABLE.
 
-        The results of a sealed election leave out withheld ballots, so also call `get_undecided`.
+        The results of a sealed election leave out withheld ballots, and all results leave out
+        write-ins until their review. So also call `get_undecided`.
         """
         response = await self._read(
             lambda channel: ElectionServiceStub(channel).GetResults,
@@ -85,6 +86,7 @@ class ElectionsApi(ClientBase):
             result=response.result,
             waits_for=response.waits_for,
             casting_votes=dict(response.casting_votes),
+            write_ins=dict(response.write_ins),
         )
 
     def list_elections(self, *, page_size: int = 100) -> Listing[Election]:

@@ -11,7 +11,8 @@ class WithheldApi(ElectionsApi, SealedVotingApi):
     async def get_undecided(self, name: str) -> list[str]:
         """Return the ids of the questions that have no decision, whatever `get_results` says.
 
-        Their outcome could be changed by withheld ballots, or by papers that missed their deadline.
+        Their outcome could be changed by withheld ballots, by papers that missed their deadline, or
+        by write-ins that no officer has reviewed.
         """
         results = await self.get_results(name)
         if not results.result:
@@ -19,7 +20,8 @@ class WithheldApi(ElectionsApi, SealedVotingApi):
 
         details = await self.get_election_details(name)
         election_hash = details.election.sealed
-        if not election_hash and not details.election.paper.HasField("missing"):
+        takes_write_ins = any(question.write_ins for question in details.definition.questions)
+        if not (election_hash or takes_write_ins or details.election.paper.HasField("missing")):
             return []
         sealed = None
         if election_hash:
@@ -30,7 +32,13 @@ class WithheldApi(ElectionsApi, SealedVotingApi):
         from quorate_counting.publishing.publication import Publication  # noqa: PLC0415
 
         try:
-            publication = Publication.read(name, details.definition, results.result, committed=True)
+            publication = Publication.read(
+                name,
+                details.definition,
+                results.result,
+                committed=True,
+                write_ins=results.write_ins,
+            )
         except (ValueError, KeyError) as error:
             raise LocalError(f"{name}: {error}; a newer quorate may know it") from error
         return [question.id for question in apply_doubts(publication, details, sealed).undecided]

@@ -294,7 +294,7 @@ def _take_top_choices(ranks: Answer, most: int) -> tuple[int, ...]:
     """Return the choices of the top ranks, for as long as a whole rank fits within `most`."""
     top_choices: tuple[int, ...] = ()
     for rank in ranks:
-        choices = rank if isinstance(rank, tuple) else (rank,)
+        choices = rank if isinstance(rank, tuple) else (int(rank),)
         if len(top_choices) + len(choices) > most:
             break
         top_choices += choices

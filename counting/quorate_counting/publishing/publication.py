@@ -19,6 +19,7 @@ from quorate_counting.doubts import Doubts, assess
 from quorate_counting.questions import Question
 from quorate_counting.result import Result
 from quorate_counting.rules import Headcount
+from quorate_counting.write_ins import with_new_names
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -122,12 +123,13 @@ class Publication:
         committed: bool,
         electorate: Headcount | None = None,
         casting_votes: Mapping[str, bool] | None = None,
+        write_ins: Mapping[str, bytes] | None = None,
     ) -> "Publication":
         """Parse a node's result. Raises ValueError if it does not fit the definition.
 
         `electorate` serves for a result that does not state its own. `casting_votes` says, by
         question id, whether the chair voted yes. They change `results`, but not `content`: a
-        casting vote follows the committed count.
+        casting vote follows the committed count. So do `write_ins`; see `reviewed`.
         """
         document = cast("dict[str, Any]", json.loads(content))
         written_results = cast("Sequence[Mapping[str, object]]", document["questions"])
@@ -141,7 +143,7 @@ class Publication:
             electorate = Headcount(
                 int(stated_electorate["voters"]), int(stated_electorate["weight"])
             )
-        return cls(
+        publication = cls(
             name=name,
             definition=definition,
             results=tuple(results),
@@ -152,6 +154,7 @@ class Publication:
             voted_weight=int(document["voted_weight"]) if "voted_weight" in document else None,
             paper=PaperCount(**document["paper"]) if "paper" in document else None,
         )
+        return publication.reviewed(write_ins or {})
 
     @classmethod
     def from_counts(cls, name: str, definition: Definition, counts: Sequence[int]) -> "Publication":
@@ -163,6 +166,17 @@ class Publication:
         profile = {pack(question, (choice,)): votes for choice, votes in enumerate(counts)}
         result = count(replace(question, ties="none"), profile, b"")
         return cls(name, definition, (result,), sum(counts))
+
+    def reviewed(self, write_ins: Mapping[str, bytes]) -> "Publication":
+        """Return the publication with the results of a review of write-ins. Raises ValueError.
+
+        `write_ins` has those results by question id. Call `doubting` afterwards.
+        """
+        results = list(self.results)
+        for index, question in enumerate(self.definition.questions):
+            if question.id in write_ins:
+                results[index] = Result.from_json(question, json.loads(write_ins[question.id]))
+        return replace(self, results=tuple(results))
 
     def doubting(self, doubts: Doubts) -> "Publication":
         """Return the publication as it is shown beside the ballots that its count lacks.
@@ -184,10 +198,20 @@ class Publication:
 
     @property
     def undecided(self) -> tuple[Question, ...]:
-        """The questions whose outcome withheld or uncounted ballots could change."""
+        """The questions whose outcome write-ins, or withheld or uncounted ballots could change."""
         return tuple(
             question for question, result in self.counted if result.decision == "undecided"
         )
+
+    @property
+    def has_unreviewed(self) -> bool:
+        """Whether there are written names that no officer has reviewed."""
+        return any(result.unreviewed for result in self.results)
+
+    @property
+    def awaits_review(self) -> bool:
+        """Whether a question with such names is undecided. Only `doubting` finds that out."""
+        return any(result.write_ins and result.write_ins.could_change for result in self.results)
 
     @property
     def has_heads(self) -> bool:
@@ -243,5 +267,6 @@ class Publication:
 
     @property
     def counted(self) -> Sequence[tuple[Question, Result]]:
-        """Each question with its result."""
-        return list(zip(self.definition.questions, self.results, strict=True))
+        """Each question with its result. Accepted write-ins are among the question's choices."""
+        pairs = zip(self.definition.questions, self.results, strict=True)
+        return [(with_new_names(question, result), result) for question, result in pairs]

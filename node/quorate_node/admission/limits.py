@@ -41,7 +41,7 @@ POLL_S = 0.1  # between two polls of the connections
 MAX_MESSAGE_BYTES = 2048  # eight names of maximum length
 # Holds an election's groups and choices, even if there are more of them than are allowed.
 MAX_LARGE_MESSAGE_BYTES = 256 * 1024
-# A valid vote is never longer than its election's definition.
+# A valid vote is never longer than the largest definition, even with all its written names.
 MAX_VOTE_BYTES = MAX_DEFINITION_BYTES + MAX_MESSAGE_BYTES
 # A sealed ballot: the padded vote, 48 bytes for each trustee's layer of encryption, and 256 bytes
 # for a key, a signature and the election hash.
@@ -134,6 +134,7 @@ _METHODS_BY_COST = {
         "GetEntitled",
         "ListAttendance",
         "ListPaperMarks",
+        "ListWriteIns",
         "ListRollCall",
         "ListMeetings",
         "ReadRecords",
@@ -183,6 +184,7 @@ _LARGER_METHODS = {
     "PutOpening": _UPLOAD,
     "PutRecord": _UPLOAD,
     "ListVoters": MethodLimits(CostClass.LISTING, MAX_LARGE_MESSAGE_BYTES),  # 1,000 names
+    "CountWriteIns": MethodLimits(CostClass.LISTING, MAX_LARGE_MESSAGE_BYTES),
     "PlanErasure": MethodLimits(CostClass.LISTING, 4 * MAX_MESSAGE_BYTES),
 }
 

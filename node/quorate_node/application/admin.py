@@ -24,6 +24,7 @@ from quorate_node.application.erasure import find_erased
 from quorate_node.application.queries import ResultQueries, fit_page
 from quorate_node.application.signed_roll import check_officer_name, enter_signer
 from quorate_node.application.validation import ConfusableChecker, NewVoter, find_warnings
+from quorate_node.application.write_ins import WriteInReviews
 from quorate_node.auth.officers import OfficerKey
 from quorate_node.auth.tokens import Bearer
 from quorate_node.cluster.node_clock import NodeClock
@@ -101,6 +102,7 @@ class AdminApplication:
 
     def __init__(self, replica: Replica, clock: NodeClock, results: ResultQueries) -> None:
         self.results = results
+        self.write_ins = WriteInReviews(replica, results)
         self.on_outcome: Callable[[Outcome], None] = lambda _: None
         """Receives the outcome of every write."""
         self._replica = replica
@@ -133,10 +135,9 @@ class AdminApplication:
         if isinstance(action, CountPapers):
             # Parsed only in order to refuse a malformed stack of paper ballots.
             _read_attachment(act.attachment, "stack", action.stack, PaperStack.read)
-        if act.what == "casting-vote" and isinstance(action, SealedAction):
-            rejection = await self.results.check_sealed_tie(action.fields, timeout_s)
-            if rejection is not None:
-                return rejection
+        rejection = await self._check_against_result(act.what, action, timeout_s)
+        if rejection is not None:
+            return rejection
         if isinstance(action, SetClockBack):
             await self.clock_checks.check_setting_back()
         if isinstance(action, Delete):
@@ -148,6 +149,14 @@ class AdminApplication:
 
         act.by = await self._enter_signer(signer, timeout_s)
         return await self._replica.propose(pb.Command(act=act), timeout_s)
+
+    async def _check_against_result(
+        self, what: str, action: object, timeout_s: float
+    ) -> Outcome | None:
+        """Return the rejection of an action that depends on a result, which the state lacks."""
+        if what == "casting-vote" and isinstance(action, SealedAction):
+            return await self.results.check_sealed_tie(action.fields, timeout_s)
+        return await self.write_ins.check_action(what, action, timeout_s)
 
     async def _check_meeting_document(
         self, action: object, attachment: bytes, timeout_s: float

@@ -21,7 +21,7 @@ Anyone can count a plain election again from its exported answers. These rules p
 Rule 1: equal answers are one entry, questions are separate, and entries are sorted by their bytes.
 Nothing reveals who gave an answer, or when.
 Rule 2: a coercer can demand a rare answer with several choices from a voter, and look it up later.
-So such answers are exported only if the definition announced it.
+So such answers, and written names, are exported only if the definition announced it.
 Rule 3: nothing is exported of an election with few ballots. A spoilt answer is left out.
 """
 
@@ -37,20 +37,23 @@ from functools import lru_cache
 from heapq import merge
 from itertools import groupby, islice
 from time import monotonic
-from typing import NamedTuple, TypeVar, cast
+from typing import NamedTuple, TypeVar
 
 import grpc
 
 from quorate_counting.answers import SPOILT_PACKED, unpack
 from quorate_counting.decision import awaits_casting_vote
 from quorate_counting.definition import Definition
+from quorate_counting.doubts import Doubts, assess
 from quorate_counting.questions import Question
+from quorate_counting.result import Result
 from quorate_counting.rules import Headcount, Presence
 from quorate_node.auth.audience import ANYBODY, INSIDER, Reader, is_hidden_from, not_found
 from quorate_node.auth.tokens import Bearer
 from quorate_node.counting.cache import ResultCache
 from quorate_node.counting.child import encode_result, result_of
 from quorate_node.errors import Refusal, election_deleted, invalid_field, invalid_token
+from quorate_node.sealed.record.documents import Losses
 from quorate_node.sealed.record.progress import ElectionProgress
 from quorate_node.sealed.record.record_store import RecordStore
 from quorate_proto.internal.command_pb2 import KeptResult
@@ -60,6 +63,7 @@ from quorate_proto.v1 import record_pb2 as pb
 from quorate_record.anonymity import is_rare_weight
 from quorate_record.formats.tally import Outcome, results
 from quorate_record.meetings import VoteDraft
+from quorate_record.write_in_review import results_in
 from quorate_replication import Elections, NotCommitted, Replica
 from quorate_replication import Outcome as ActOutcome
 from quorate_replication.state import limits
@@ -91,6 +95,8 @@ class SealedResult(NamedTuple):
     """Whether there is an outcome, even if it is not published yet."""
     casting_votes: Mapping[str, bool] = {}
     """The chair's casting votes, by question id."""
+    write_ins: Mapping[str, bytes] = {}
+    """The results after the review of write-ins, by question id."""
 
 
 async def sealed_result(
@@ -106,7 +112,12 @@ async def sealed_result(
         outcome = Outcome.read(await record_store.outcome(progress))
         result = _encode_outcome(progress, view, outcome)
         history = progress.history
-        return SealedResult(result, is_counted=True, casting_votes=history.casting_votes)
+        return SealedResult(
+            result,
+            is_counted=True,
+            casting_votes=history.casting_votes,
+            write_ins=results_in(history.write_ins),
+        )
     if stage == pb.SEALED_STAGE_COUNTED:
         return SealedResult(is_counted=True)
 
@@ -604,6 +615,10 @@ class ResultLookup(NamedTuple):
     """A sentence about the step that is pending, if trustees or officers have to act."""
     casting_votes: Mapping[str, bool] = {}
     """The chair's casting votes, by question id. `result` does not include them."""
+    write_ins: Mapping[str, bytes] = {}
+    """The results after the review of write-ins, by question id. They replace those in `result`."""
+    new_names: Sequence[str] = ()
+    """The accepted write-ins whose votes are at the end of `counts`."""
 
 
 class ResultQueries:
@@ -644,7 +659,7 @@ class ResultQueries:
         return await self._plain_result(view, left_s, unpublished=unpublished)
 
     async def result_to_keep(self, name: str, timeout_s: float) -> KeptResult | ActOutcome:
-        """Return the result to keep when an election's ballots are deleted, or RESULT_TOO_LARGE.
+        """Return the result to keep when an election's ballots are deleted, or the rejection.
 
         The result is empty where there is nothing to keep, as for an election that is not finished.
         Raises NotCommitted and OSError.
@@ -655,6 +670,10 @@ class ResultQueries:
             return KeptResult()
         if view.box.counts:  # a course election's counts are in the state anyway
             return KeptResult()
+        takes_write_ins = any(question.write_ins for question in view.terms.questions)
+        # A sealed election is final by now, so it can have no review any more.
+        if takes_write_ins and not view.box.e and await self.awaits_review(name, timeout_s):
+            return ActOutcome.AWAITS_WRITE_INS
 
         store = self.record_store
         if view.box.e and store is not None:
@@ -673,6 +692,32 @@ class ResultQueries:
         if len(compressed) > limits.MAX_KEPT_RESULT_BYTES or len(result) > limits.MAX_RESULT_BYTES:
             return ActOutcome.RESULT_TOO_LARGE
         return KeptResult(result=compressed)
+
+    async def awaits_review(self, name: str, timeout_s: float) -> bool:
+        """Return whether a result is undecided, and has write-ins that nobody has reviewed."""
+        lookup = await self.find(name, timeout_s, INSIDER, unpublished=True)
+        view = lookup.view
+        if view is None or not lookup.result or lookup.write_ins:
+            return False
+
+        doubts = Doubts()
+        if view.paper is not None and view.has_uncounted_paper:
+            uncounted = Headcount(view.paper.marks - view.paper.ballots, view.missing_weight or 0)
+            doubts = replace(doubts, papers=uncounted)
+        store = self.record_store
+        if view.box.e and store is not None:
+            progress = await store.progress(view.box.e, _BY_HASH, timeout_s, INSIDER)
+            losses = Losses() if progress is None else await store.losses(progress)
+            withheld = Headcount(losses.withheld_ballots, losses.withheld_weight)
+            doubts = replace(doubts, withheld=withheld)
+
+        written_results = json.loads(lookup.result)["questions"]
+        for question, written in zip(view.terms.questions, written_results, strict=True):
+            result = Result.from_json(question, written)
+            shown, _ = assess(question, result, doubts, weighted=view.terms.is_weighted(question))
+            if shown.write_ins and shown.write_ins.could_change:
+                return True
+        return False
 
     async def check_sealed_tie(
         self, fields: Mapping[str, object], timeout_s: float
@@ -722,7 +767,7 @@ class ResultQueries:
         result = await self._count_locally(view.name, timeout_s)
         if result is None:
             return ResultLookup(Stage.ANNULLED, view)
-        return _available(view, result, view.box.casting_votes)
+        return _available(view, result, view.box.casting_votes, view.box.write_ins)
 
     async def _count_locally(self, name: str, timeout_s: float) -> bytes | None:
         """Return this node's own count of a counted election, or None if it is annulled.
@@ -742,7 +787,7 @@ class ResultQueries:
             return ResultLookup(Stage.OPENING, view)
         status = await sealed_result(self.record_store, view, self._clock_us(), timeout_s)
         if status.result:
-            return _available(view, status.result, status.casting_votes)
+            return _available(view, status.result, status.casting_votes, status.write_ins)
         stage = Stage.UNPUBLISHED if status.is_counted else Stage.OPENING
         return ResultLookup(stage, view, waits_for=status.waits_for)
 
@@ -802,11 +847,21 @@ def _course_result(view: ElectionView) -> bytes:
 
 
 def _available(
-    view: ElectionView, result: bytes, casting_votes: Mapping[str, bool]
+    view: ElectionView,
+    result: bytes,
+    casting_votes: Mapping[str, bool],
+    write_ins: Mapping[str, bytes],
 ) -> ResultLookup:
-    return ResultLookup(
-        Stage.AVAILABLE, view, _counts_per_choice(view, result), result, casting_votes=casting_votes
+    lookup = ResultLookup(
+        Stage.AVAILABLE, view, result=result, casting_votes=casting_votes, write_ins=write_ins
     )
+    question, *other_questions = view.terms.questions
+    if other_questions or question.kind != "choosing":
+        return lookup
+    if question.id in write_ins:
+        reviewed = json.loads(write_ins[question.id])
+        return lookup._replace(counts=reviewed["counts"], new_names=reviewed["write_ins"]["names"])
+    return lookup._replace(counts=json.loads(result)["questions"][0]["counts"])
 
 
 def _read_election_hash(fields: Mapping[str, object]) -> bytes:
@@ -815,14 +870,6 @@ def _read_election_hash(fields: Mapping[str, object]) -> bytes:
         return from_base64(fields.get("election"))
     except ValueError:
         return b""
-
-
-def _counts_per_choice(view: ElectionView, result: bytes) -> Sequence[int]:
-    """Return the votes per choice if the election has a single choosing question."""
-    questions = view.terms.questions
-    if len(questions) != 1 or questions[0].kind != "choosing":
-        return ()
-    return cast("list[int]", json.loads(result)["questions"][0]["counts"])
 
 
 MIN_BALLOTS = 20  # for exporting answers (rule 3)
@@ -911,7 +958,8 @@ def find_answers(election: Election | None, question_id: str) -> _QuestionAnswer
         if question.id != question_id:
             continue
         is_single_choice = question.kind == "choosing" and question.max == 1
-        if not is_single_choice and not contest.terms.export:  # rule 2
+        could_be_rare = question.write_ins or not is_single_choice
+        if could_be_rare and not contest.terms.export:  # rule 2
             return _export_refusal("this election's definition does not allow exporting ballots")
         answers = profile.copy()
         if _SPOILT in answers:

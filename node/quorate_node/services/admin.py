@@ -5,6 +5,7 @@ from hashlib import sha256
 
 import grpc
 
+from quorate_node.application.queries import fit_page
 from quorate_node.application.voting import Application
 from quorate_node.auth.officers import OPERATOR, REGISTRAR, check_signature
 from quorate_node.errors import Refusal, invalid_field
@@ -28,6 +29,7 @@ from quorate_proto.signing.electorate import READ_TOKEN_BYTES
 from quorate_proto.v1 import office_pb2 as pb
 from quorate_proto.v1 import office_pb2_grpc
 from quorate_replication import Outcome
+from quorate_replication.state import limits
 from quorate_replication.state.ballot_box.contest import parse_definition
 
 MAX_HELD_LISTED = 200
@@ -192,6 +194,35 @@ class OfficeService(office_pb2_grpc.OfficeServiceServicer):
         )
 
     @unary_rpc
+    async def ListWriteIns(
+        self, request: pb.ListWriteInsRequest, context: Context
+    ) -> pb.ListWriteInsResponse:
+        self._officers.check(context, REGISTRAR)
+        size, start = check_offset(request.page_size, request.page_token)
+        reviews = self._application.write_ins
+        spellings = await reviews.list_spellings(request.name, call_timeout(context))
+        requested = [pb.WriteIn(**entry._asdict()) for entry in spellings[start : start + size]]
+        page = fit_page(requested, limits.MAX_PAGE_BYTES, _size_in_list)
+        end = start + len(page)
+        next_start = end if end < len(spellings) else 0
+        return pb.ListWriteInsResponse(write_ins=page, next_page_token=page_token(next_start))
+
+    @unary_rpc
+    async def CountWriteIns(
+        self, request: pb.CountWriteInsRequest, context: Context
+    ) -> pb.CountWriteInsResponse:
+        self._officers.check(context, REGISTRAR)
+        accepted: dict[str, dict[str, str]] = {}
+        for entry in request.accepted:
+            name_by_spelling = accepted.setdefault(entry.question_id, {})
+            if entry.spelling in name_by_spelling:
+                raise invalid_field("accepted", "has a spelling twice")
+            name_by_spelling[entry.spelling] = entry.name
+        reviews = self._application.write_ins
+        review = await reviews.count(request.name, accepted, call_timeout(context))
+        return pb.CountWriteInsResponse(review=review)
+
+    @unary_rpc
     async def PutRecord(
         self, request_iterator: AsyncIterator[pb.PutRecordRequest], context: Context
     ) -> pb.PutRecordResponse:
@@ -199,6 +230,10 @@ class OfficeService(office_pb2_grpc.OfficeServiceServicer):
         self._officers.check(context, REGISTRAR)
         await self._adopter.receive(part.data async for part in request_iterator)
         return pb.PutRecordResponse()
+
+
+def _size_in_list(write_in: pb.WriteIn) -> int:
+    return pb.ListWriteInsResponse(write_ins=[write_in]).ByteSize()
 
 
 def _draft_message(name: str, definition: bytes) -> pb.Draft:

@@ -398,8 +398,10 @@ class ElectionService(election_pb2_grpc.ElectionServiceServicer):
         if lookup.view is not None and lookup.stage is Stage.AVAILABLE:
             reply.result = lookup.result
             reply.casting_votes.update(lookup.casting_votes)
+            reply.write_ins.update(lookup.write_ins)
+            choices = (*lookup.view.choices, *lookup.new_names)
             # `counts` is empty unless the election has a single choosing question.
-            for choice, count in zip(lookup.view.choices, lookup.counts, strict=False):
+            for choice, count in zip(choices, lookup.counts, strict=False):
                 reply.counts.add(choice=choice, count=count)
         return reply
 

@@ -864,6 +864,7 @@ class ContestState(_message.Message):
     PUBLISHED_FIELD_NUMBER: _builtins.int
     WITHDRAWN_FIELD_NUMBER: _builtins.int
     CASTING_VOTES_FIELD_NUMBER: _builtins.int
+    WRITE_INS_FIELD_NUMBER: _builtins.int
     definition: _builtins.bytes
     """canonical JSON"""
     weight: _builtins.int
@@ -881,6 +882,10 @@ class ContestState(_message.Message):
     def casting_votes(self) -> _containers.RepeatedCompositeFieldContainer[Global___CastingVoteState]:
         """by question id"""
 
+    @_builtins.property
+    def write_ins(self) -> _containers.RepeatedCompositeFieldContainer[Global___WriteInsState]:
+        """since data format 8; by question id"""
+
     def __init__(
         self,
         *,
@@ -891,14 +896,40 @@ class ContestState(_message.Message):
         published: _builtins.bool = ...,
         withdrawn: _abc.Iterable[Global___WithdrawnState] | None = ...,
         casting_votes: _abc.Iterable[Global___CastingVoteState] | None = ...,
+        write_ins: _abc.Iterable[Global___WriteInsState] | None = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["casting_votes", b"casting_votes", "closed", b"closed", "definition", b"definition", "published", b"published", "result", b"result", "weight", b"weight", "withdrawn", b"withdrawn"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["casting_votes", b"casting_votes", "closed", b"closed", "definition", b"definition", "published", b"published", "result", b"result", "weight", b"weight", "withdrawn", b"withdrawn", "write_ins", b"write_ins"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
 Global___ContestState: _TypeAlias = ContestState  # noqa: Y015
+
+@_typing.final
+class WriteInsState(_message.Message):
+    """The result of one question after the review of its write-ins."""
+
+    DESCRIPTOR: _descriptor.Descriptor
+
+    QUESTION_ID_FIELD_NUMBER: _builtins.int
+    RESULT_FIELD_NUMBER: _builtins.int
+    question_id: _builtins.str
+    result: _builtins.bytes
+    """canonical JSON"""
+    def __init__(
+        self,
+        *,
+        question_id: _builtins.str = ...,
+        result: _builtins.bytes = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["question_id", b"question_id", "result", b"result"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___WriteInsState: _TypeAlias = WriteInsState  # noqa: Y015
 
 @_typing.final
 class WithdrawnState(_message.Message):

@@ -1232,12 +1232,33 @@ class GetResultsResponse(_message.Message):
         def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
         def WhichOneof(self, oneof_group: _Never) -> None: ...
 
+    @_typing.final
+    class WriteInsEntry(_message.Message):
+        DESCRIPTOR: _descriptor.Descriptor
+
+        KEY_FIELD_NUMBER: _builtins.int
+        VALUE_FIELD_NUMBER: _builtins.int
+        key: _builtins.str
+        value: _builtins.bytes
+        def __init__(
+            self,
+            *,
+            key: _builtins.str = ...,
+            value: _builtins.bytes = ...,
+        ) -> None: ...
+        _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+        def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+        _ClearFieldArgType: _TypeAlias = _typing.Literal["key", b"key", "value", b"value"]  # noqa: Y015
+        def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+        def WhichOneof(self, oneof_group: _Never) -> None: ...
+
     OUTCOME_FIELD_NUMBER: _builtins.int
     COUNTS_FIELD_NUMBER: _builtins.int
     ANNULLED_BECAUSE_FIELD_NUMBER: _builtins.int
     RESULT_FIELD_NUMBER: _builtins.int
     WAITS_FOR_FIELD_NUMBER: _builtins.int
     CASTING_VOTES_FIELD_NUMBER: _builtins.int
+    WRITE_INS_FIELD_NUMBER: _builtins.int
     outcome: Global___GetResultsOutcome.ValueType
     annulled_because: _builtins.str
     """the officer's reason, if it is annulled"""
@@ -1260,6 +1281,12 @@ class GetResultsResponse(_message.Message):
     def casting_votes(self) -> _containers.ScalarMap[_builtins.str, _builtins.bool]:
         """By question id, the chair's casting votes: true is yes. `result` never changes, so it still says "tied"."""
 
+    @_builtins.property
+    def write_ins(self) -> _containers.ScalarMap[_builtins.str, _builtins.bytes]:
+        """By question id, the results after the review of write-ins, each as canonical JSON. They replace those in
+        `result`, which never changes. `counts` follows them, and has the new names after the listed choices.
+        """
+
     def __init__(
         self,
         *,
@@ -1269,10 +1296,11 @@ class GetResultsResponse(_message.Message):
         result: _builtins.bytes = ...,
         waits_for: _builtins.str = ...,
         casting_votes: _abc.Mapping[_builtins.str, _builtins.bool] | None = ...,
+        write_ins: _abc.Mapping[_builtins.str, _builtins.bytes] | None = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["annulled_because", b"annulled_because", "casting_votes", b"casting_votes", "counts", b"counts", "outcome", b"outcome", "result", b"result", "waits_for", b"waits_for"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["annulled_because", b"annulled_because", "casting_votes", b"casting_votes", "counts", b"counts", "outcome", b"outcome", "result", b"result", "waits_for", b"waits_for", "write_ins", b"write_ins"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 

@@ -143,6 +143,10 @@ class _ActOutcomeEnumTypeWrapper(_enum_type_wrapper._EnumTypeWrapper[_ActOutcome
     """paper: voting has not started"""
     ACT_OUTCOME_TOO_MANY_MARKS: _ActOutcome.ValueType  # 90
     """10,000 in one election"""
+    ACT_OUTCOME_AWAITS_WRITE_INS: _ActOutcome.ValueType  # 100
+    """confirm, delete: write-ins could change the result, so review them first"""
+    ACT_OUTCOME_WRITE_INS_REVIEWED: _ActOutcome.ValueType  # 101
+    """by another action, which stands"""
 
 class ActOutcome(_ActOutcome, metaclass=_ActOutcomeEnumTypeWrapper): ...
 
@@ -264,6 +268,10 @@ ACT_OUTCOME_ELECTION_NOT_OPEN: ActOutcome.ValueType  # 89
 """paper: voting has not started"""
 ACT_OUTCOME_TOO_MANY_MARKS: ActOutcome.ValueType  # 90
 """10,000 in one election"""
+ACT_OUTCOME_AWAITS_WRITE_INS: ActOutcome.ValueType  # 100
+"""confirm, delete: write-ins could change the result, so review them first"""
+ACT_OUTCOME_WRITE_INS_REVIEWED: ActOutcome.ValueType  # 101
+"""by another action, which stands"""
 Global___ActOutcome: _TypeAlias = ActOutcome  # noqa: Y015
 
 @_typing.final
@@ -794,6 +802,156 @@ class PutRecordResponse(_message.Message):
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
 Global___PutRecordResponse: _TypeAlias = PutRecordResponse  # noqa: Y015
+
+@_typing.final
+class ListWriteInsRequest(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    NAME_FIELD_NUMBER: _builtins.int
+    PAGE_SIZE_FIELD_NUMBER: _builtins.int
+    PAGE_TOKEN_FIELD_NUMBER: _builtins.int
+    name: _builtins.str
+    page_size: _builtins.int
+    """1 to 1000; 0 means 100. A page has 64 KiB at most, so it may have fewer."""
+    page_token: _builtins.str
+    """next_page_token of the previous page, or empty."""
+    def __init__(
+        self,
+        *,
+        name: _builtins.str = ...,
+        page_size: _builtins.int = ...,
+        page_token: _builtins.str = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["name", b"name", "page_size", b"page_size", "page_token", b"page_token"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___ListWriteInsRequest: _TypeAlias = ListWriteInsRequest  # noqa: Y015
+
+@_typing.final
+class ListWriteInsResponse(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    WRITE_INS_FIELD_NUMBER: _builtins.int
+    NEXT_PAGE_TOKEN_FIELD_NUMBER: _builtins.int
+    next_page_token: _builtins.str
+    """empty on the last page"""
+    @_builtins.property
+    def write_ins(self) -> _containers.RepeatedCompositeFieldContainer[Global___WriteIn]: ...
+    def __init__(
+        self,
+        *,
+        write_ins: _abc.Iterable[Global___WriteIn] | None = ...,
+        next_page_token: _builtins.str = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["next_page_token", b"next_page_token", "write_ins", b"write_ins"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___ListWriteInsResponse: _TypeAlias = ListWriteInsResponse  # noqa: Y015
+
+@_typing.final
+class WriteIn(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    QUESTION_ID_FIELD_NUMBER: _builtins.int
+    SPELLING_FIELD_NUMBER: _builtins.int
+    VOTES_FIELD_NUMBER: _builtins.int
+    question_id: _builtins.str
+    spelling: _builtins.str
+    """as voters typed it"""
+    votes: _builtins.int
+    """the number of their ballots, or their weight if the question is weighted"""
+    def __init__(
+        self,
+        *,
+        question_id: _builtins.str = ...,
+        spelling: _builtins.str = ...,
+        votes: _builtins.int = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["question_id", b"question_id", "spelling", b"spelling", "votes", b"votes"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___WriteIn: _TypeAlias = WriteIn  # noqa: Y015
+
+@_typing.final
+class CountWriteInsRequest(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    @_typing.final
+    class Accepted(_message.Message):
+        """A spelling that counts. `name` is a listed choice, or else a new name."""
+
+        DESCRIPTOR: _descriptor.Descriptor
+
+        QUESTION_ID_FIELD_NUMBER: _builtins.int
+        SPELLING_FIELD_NUMBER: _builtins.int
+        NAME_FIELD_NUMBER: _builtins.int
+        question_id: _builtins.str
+        spelling: _builtins.str
+        name: _builtins.str
+        def __init__(
+            self,
+            *,
+            question_id: _builtins.str = ...,
+            spelling: _builtins.str = ...,
+            name: _builtins.str = ...,
+        ) -> None: ...
+        _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+        def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+        _ClearFieldArgType: _TypeAlias = _typing.Literal["name", b"name", "question_id", b"question_id", "spelling", b"spelling"]  # noqa: Y015
+        def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+        def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+    NAME_FIELD_NUMBER: _builtins.int
+    ACCEPTED_FIELD_NUMBER: _builtins.int
+    name: _builtins.str
+    @_builtins.property
+    def accepted(self) -> _containers.RepeatedCompositeFieldContainer[Global___CountWriteInsRequest.Accepted]:
+        """every other spelling is invalid"""
+
+    def __init__(
+        self,
+        *,
+        name: _builtins.str = ...,
+        accepted: _abc.Iterable[Global___CountWriteInsRequest.Accepted] | None = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["accepted", b"accepted", "name", b"name"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___CountWriteInsRequest: _TypeAlias = CountWriteInsRequest  # noqa: Y015
+
+@_typing.final
+class CountWriteInsResponse(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    REVIEW_FIELD_NUMBER: _builtins.int
+    review: _builtins.bytes
+    """The action's object without the election, as canonical JSON of at most 15 KiB:
+    {"questions": [{"accepted": [[spelling, name]], "question": its id, "result": the recount}]}
+    """
+    def __init__(
+        self,
+        *,
+        review: _builtins.bytes = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["review", b"review"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___CountWriteInsResponse: _TypeAlias = CountWriteInsResponse  # noqa: Y015
 
 @_typing.final
 class ListPaperMarksRequest(_message.Message):

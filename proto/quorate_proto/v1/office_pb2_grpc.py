@@ -79,6 +79,16 @@ class OfficeServiceStub:
                 request_serializer=quorate__proto_dot_v1_dot_office__pb2.ListPaperMarksRequest.SerializeToString,
                 response_deserializer=quorate__proto_dot_v1_dot_office__pb2.ListPaperMarksResponse.FromString,
                 _registered_method=True)
+        self.ListWriteIns = channel.unary_unary(
+                '/quorate.v1.OfficeService/ListWriteIns',
+                request_serializer=quorate__proto_dot_v1_dot_office__pb2.ListWriteInsRequest.SerializeToString,
+                response_deserializer=quorate__proto_dot_v1_dot_office__pb2.ListWriteInsResponse.FromString,
+                _registered_method=True)
+        self.CountWriteIns = channel.unary_unary(
+                '/quorate.v1.OfficeService/CountWriteIns',
+                request_serializer=quorate__proto_dot_v1_dot_office__pb2.CountWriteInsRequest.SerializeToString,
+                response_deserializer=quorate__proto_dot_v1_dot_office__pb2.CountWriteInsResponse.FromString,
+                _registered_method=True)
 
 
 class OfficeServiceServicer:
@@ -129,6 +139,10 @@ class OfficeServiceServicer:
         casting-vote  {"name", "question": its id, "vote": "yes" or "no"}
         Decides a tied motion, once. If it is sealed: after
         "outcome" and before "confirm".
+
+        This one needs data format 8. For a sealed election, "election" takes the place of "name".
+        write-ins  {"name", "questions": from CountWriteIns}          Says whom the written names mean, once. If it is
+        sealed: after "outcome" and before "confirm".
 
         These two need data format 5 too. "delete" names a sealed election by its "name", like any other.
         delete     {"name"}                                           Deletes a finished election's ballots and
@@ -292,6 +306,21 @@ class OfficeServiceServicer:
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
+    def ListWriteIns(self, request, context):
+        """Lists the names that voters wrote in, by question and spelling. For the registrar. NOT_FOUND, and
+        PERMISSION_DENIED unless the election has a result and still has its ballots.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def CountWriteIns(self, request, context):
+        """Counts an election as the action "write-ins" would, and changes nothing. It is refused like ListWriteIns.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
 
 def add_OfficeServiceServicer_to_server(servicer, server):
     rpc_method_handlers = {
@@ -339,6 +368,16 @@ def add_OfficeServiceServicer_to_server(servicer, server):
                     servicer.ListPaperMarks,
                     request_deserializer=quorate__proto_dot_v1_dot_office__pb2.ListPaperMarksRequest.FromString,
                     response_serializer=quorate__proto_dot_v1_dot_office__pb2.ListPaperMarksResponse.SerializeToString,
+            ),
+            'ListWriteIns': grpc.unary_unary_rpc_method_handler(
+                    servicer.ListWriteIns,
+                    request_deserializer=quorate__proto_dot_v1_dot_office__pb2.ListWriteInsRequest.FromString,
+                    response_serializer=quorate__proto_dot_v1_dot_office__pb2.ListWriteInsResponse.SerializeToString,
+            ),
+            'CountWriteIns': grpc.unary_unary_rpc_method_handler(
+                    servicer.CountWriteIns,
+                    request_deserializer=quorate__proto_dot_v1_dot_office__pb2.CountWriteInsRequest.FromString,
+                    response_serializer=quorate__proto_dot_v1_dot_office__pb2.CountWriteInsResponse.SerializeToString,
             ),
     }
     generic_handler = grpc.method_handlers_generic_handler(
@@ -584,6 +623,60 @@ class OfficeService:
             '/quorate.v1.OfficeService/ListPaperMarks',
             quorate__proto_dot_v1_dot_office__pb2.ListPaperMarksRequest.SerializeToString,
             quorate__proto_dot_v1_dot_office__pb2.ListPaperMarksResponse.FromString,
+            options,
+            channel_credentials,
+            insecure,
+            call_credentials,
+            compression,
+            wait_for_ready,
+            timeout,
+            metadata,
+            _registered_method=True)
+
+    @staticmethod
+    def ListWriteIns(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(
+            request,
+            target,
+            '/quorate.v1.OfficeService/ListWriteIns',
+            quorate__proto_dot_v1_dot_office__pb2.ListWriteInsRequest.SerializeToString,
+            quorate__proto_dot_v1_dot_office__pb2.ListWriteInsResponse.FromString,
+            options,
+            channel_credentials,
+            insecure,
+            call_credentials,
+            compression,
+            wait_for_ready,
+            timeout,
+            metadata,
+            _registered_method=True)
+
+    @staticmethod
+    def CountWriteIns(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(
+            request,
+            target,
+            '/quorate.v1.OfficeService/CountWriteIns',
+            quorate__proto_dot_v1_dot_office__pb2.CountWriteInsRequest.SerializeToString,
+            quorate__proto_dot_v1_dot_office__pb2.CountWriteInsResponse.FromString,
             options,
             channel_credentials,
             insecure,

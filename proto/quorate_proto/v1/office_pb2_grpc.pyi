@@ -77,6 +77,10 @@ class OfficeServiceStub:
                                                                   Decides a tied motion, once. If it is sealed: after
                                                                   "outcome" and before "confirm".
 
+    This one needs data format 8. For a sealed election, "election" takes the place of "name".
+    write-ins  {"name", "questions": from CountWriteIns}          Says whom the written names mean, once. If it is
+                                                                  sealed: after "outcome" and before "confirm".
+
     These two need data format 5 too. "delete" names a sealed election by its "name", like any other.
     delete     {"name"}                                           Deletes a finished election's ballots and
                                                                   participation, and keeps its result.
@@ -195,6 +199,12 @@ class OfficeServiceStub:
     """Uploads a record of at most 256 MiB, for the action "resume" that follows at once. For the registrar."""
     ListPaperMarks: _grpc.UnaryUnaryMultiCallable[_office_pb2.ListPaperMarksRequest, _office_pb2.ListPaperMarksResponse]
     """Lists who is marked for a paper ballot, by number. For officers of any role. NOT_FOUND."""
+    ListWriteIns: _grpc.UnaryUnaryMultiCallable[_office_pb2.ListWriteInsRequest, _office_pb2.ListWriteInsResponse]
+    """Lists the names that voters wrote in, by question and spelling. For the registrar. NOT_FOUND, and
+    PERMISSION_DENIED unless the election has a result and still has its ballots.
+    """
+    CountWriteIns: _grpc.UnaryUnaryMultiCallable[_office_pb2.CountWriteInsRequest, _office_pb2.CountWriteInsResponse]
+    """Counts an election as the action "write-ins" would, and changes nothing. It is refused like ListWriteIns."""
 
 @_typing.type_check_only
 class OfficeServiceAsyncStub(OfficeServiceStub):
@@ -244,6 +254,10 @@ class OfficeServiceAsyncStub(OfficeServiceStub):
     casting-vote  {"name", "question": its id, "vote": "yes" or "no"}
                                                                   Decides a tied motion, once. If it is sealed: after
                                                                   "outcome" and before "confirm".
+
+    This one needs data format 8. For a sealed election, "election" takes the place of "name".
+    write-ins  {"name", "questions": from CountWriteIns}          Says whom the written names mean, once. If it is
+                                                                  sealed: after "outcome" and before "confirm".
 
     These two need data format 5 too. "delete" names a sealed election by its "name", like any other.
     delete     {"name"}                                           Deletes a finished election's ballots and
@@ -363,6 +377,12 @@ class OfficeServiceAsyncStub(OfficeServiceStub):
     """Uploads a record of at most 256 MiB, for the action "resume" that follows at once. For the registrar."""
     ListPaperMarks: _aio.UnaryUnaryMultiCallable[_office_pb2.ListPaperMarksRequest, _office_pb2.ListPaperMarksResponse]  # type: ignore[assignment]
     """Lists who is marked for a paper ballot, by number. For officers of any role. NOT_FOUND."""
+    ListWriteIns: _aio.UnaryUnaryMultiCallable[_office_pb2.ListWriteInsRequest, _office_pb2.ListWriteInsResponse]  # type: ignore[assignment]
+    """Lists the names that voters wrote in, by question and spelling. For the registrar. NOT_FOUND, and
+    PERMISSION_DENIED unless the election has a result and still has its ballots.
+    """
+    CountWriteIns: _aio.UnaryUnaryMultiCallable[_office_pb2.CountWriteInsRequest, _office_pb2.CountWriteInsResponse]  # type: ignore[assignment]
+    """Counts an election as the action "write-ins" would, and changes nothing. It is refused like ListWriteIns."""
 
 class OfficeServiceServicer(metaclass=_abc_1.ABCMeta):
     @_abc_1.abstractmethod
@@ -415,6 +435,10 @@ class OfficeServiceServicer(metaclass=_abc_1.ABCMeta):
         casting-vote  {"name", "question": its id, "vote": "yes" or "no"}
                                                                       Decides a tied motion, once. If it is sealed: after
                                                                       "outcome" and before "confirm".
+
+        This one needs data format 8. For a sealed election, "election" takes the place of "name".
+        write-ins  {"name", "questions": from CountWriteIns}          Says whom the written names mean, once. If it is
+                                                                      sealed: after "outcome" and before "confirm".
 
         These two need data format 5 too. "delete" names a sealed election by its "name", like any other.
         delete     {"name"}                                           Deletes a finished election's ballots and
@@ -582,5 +606,23 @@ class OfficeServiceServicer(metaclass=_abc_1.ABCMeta):
         context: _ServicerContext,
     ) -> _typing.Union[_office_pb2.ListPaperMarksResponse, _abc.Awaitable[_office_pb2.ListPaperMarksResponse]]:
         """Lists who is marked for a paper ballot, by number. For officers of any role. NOT_FOUND."""
+
+    @_abc_1.abstractmethod
+    def ListWriteIns(
+        self,
+        request: _office_pb2.ListWriteInsRequest,
+        context: _ServicerContext,
+    ) -> _typing.Union[_office_pb2.ListWriteInsResponse, _abc.Awaitable[_office_pb2.ListWriteInsResponse]]:
+        """Lists the names that voters wrote in, by question and spelling. For the registrar. NOT_FOUND, and
+        PERMISSION_DENIED unless the election has a result and still has its ballots.
+        """
+
+    @_abc_1.abstractmethod
+    def CountWriteIns(
+        self,
+        request: _office_pb2.CountWriteInsRequest,
+        context: _ServicerContext,
+    ) -> _typing.Union[_office_pb2.CountWriteInsResponse, _abc.Awaitable[_office_pb2.CountWriteInsResponse]]:
+        """Counts an election as the action "write-ins" would, and changes nothing. It is refused like ListWriteIns."""
 
 def add_OfficeServiceServicer_to_server(servicer: OfficeServiceServicer, server: _typing.Union[_grpc.Server, _aio.Server]) -> None: ...

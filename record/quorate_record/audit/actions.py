@@ -33,6 +33,7 @@ from quorate_record.formats.definition import (
     read_head,
 )
 from quorate_record.offline_votes import MAX_MARKS
+from quorate_record.write_in_review import Review, read_review
 
 SECOND_US = 1_000_000
 CLUSTER_ACTIONS = frozenset({"close", "restored", "differs", "seen", "here"})
@@ -133,6 +134,8 @@ class ElectionHistory:
     """The candidates who withdrew, by question id. The mapping is replaced, and never changed."""
     casting_votes: Mapping[str, bool] = field(default_factory=dict[str, bool])
     """Whether each casting vote is yes, by question id. It too is replaced, and never changed."""
+    write_ins: Review = ()
+    """The officers' review of write-ins, or empty."""
     marks: dict[int, Mark] = field(default_factory=dict[int, Mark])
     """The paper marks by number, in the order of the log."""
     mark_keys: dict[bytes, int] = field(default_factory=dict[bytes, int])
@@ -263,6 +266,7 @@ class ActionAuditor:
             "page": self._apply_page,
             "outcome": self._apply_outcome,
             "casting-vote": self._apply_casting_vote,
+            "write-ins": self._apply_write_ins,
             "confirm": self._apply_confirm,
             "annul": self._apply_annul,
         }
@@ -626,6 +630,21 @@ class ActionAuditor:
             yield "gives a second casting vote on a question"
         else:
             history.casting_votes = {**history.casting_votes, question.id: yes}
+
+    def _apply_write_ins(self, _: Action, fields: FieldReader) -> Iterator[str]:
+        """Record the review of write-ins. `audit.write_ins` counts it again."""
+        review = read_review(fields)
+        history = self.history
+        if not any(question.write_ins for question in self._definition.questions):
+            yield "reviews the write-ins of an election that takes none"
+        elif not history.outcome:
+            yield "reviews the write-ins before the outcome is published"
+        elif history.final_action is not None:
+            yield "reviews the write-ins after the election was confirmed or annulled"
+        elif history.write_ins:
+            yield "reviews the write-ins a second time"
+        else:
+            history.write_ins = review
 
     def _apply_confirm(self, row: Action, fields: FieldReader) -> Iterator[str]:
         outcome_hash = fields.data("hash", HASH_BYTES)

@@ -15,10 +15,12 @@ from quorate_counting.publishing import sentences
 from quorate_counting.publishing.corrections import describe_effect
 from quorate_counting.publishing.verdict import brief_verdict, outcome_json
 from quorate_counting.questions import YES
+from quorate_counting.write_ins import with_new_names
 from quorate_record.audit.actions import SECOND_US, ElectionHistory
 from quorate_record.audit.blame import Coverage
 from quorate_record.audit.reader import Record
 from quorate_record.audit.report import Report, format_utc
+from quorate_record.audit.write_ins import apply_review, describe_write_ins
 from quorate_record.formats import archive, ballots, tally
 from quorate_record.formats.signed_messages import Head
 from quorate_record.formats.tally import Outcome
@@ -139,6 +141,8 @@ def _find_margins(record: Record) -> Iterator[tuple[int, bool]]:
         results = tally.results(record.definition, record.outcome) if record.outcome else []
     except ValueError:
         return  # results that cannot be parsed have no margins
+    if any(result.write_ins for result in results):
+        return  # the outcome does not say for whom those votes are
     for question, result in zip(record.definition.questions, results, strict=False):
         is_weight = tally.is_weighted(question)
         if question.counting_method.is_motion:
@@ -198,13 +202,17 @@ def count_record(record: Record, history: ElectionHistory, actions: Head, step: 
     `actions` is the audit log's head when the last layer was decrypted, and `step` is that step's
     hash. The outcome only repeats both.
     """
-    circumstances = tally.Circumstances(
+    circumstances = _circumstances(record, history)
+    return tally.tally(record.definition, _last_lists(record), circumstances, (actions, step))
+
+
+def _circumstances(record: Record, history: ElectionHistory) -> tally.Circumstances:
+    return tally.Circumstances(
         electorate=record.electorate(),
         voted=record.voted(),
         withdrawn=history.withdrawn,
         withheld=record.withheld(),
     )
-    return tally.tally(record.definition, _last_lists(record), circumstances, (actions, step))
 
 
 def _last_lists(record: Record) -> dict[int, Sequence[bytes]]:
@@ -226,7 +234,10 @@ def _recount(  # noqa: PLR0913, PLR0917 - a record, and what the audit knows of 
     lists = _last_lists(record)
     recount = count_record(record, history, outcome.actions, step)
     if recount.written == record.files[archive.OUTCOME]:
-        results = _apply_casting_votes(record, recount, history, report)
+        results = list(_apply_casting_votes(record, recount, history, report))
+        if history.write_ins:
+            opened = tally.read_lists(record.definition, lists, _circumstances(record, history))
+            results = apply_review(opened.count_inputs, results, history.write_ins, report)
         _report_results(record, history, results, report)
         vote_count = sum(map(len, lists.values()))
         report.add_check("votes", vote_count, "counted again, with the same outcome")
@@ -295,7 +306,8 @@ def _report_results(
 ) -> None:
     """Report each question's result, and whether the doubts could change it."""
     doubts = doubts_of(record, history)
-    for question, result in zip(record.definition.questions, results, strict=True):
+    for listed_question, result in zip(record.definition.questions, results, strict=True):
+        question = with_new_names(listed_question, result)
         assessment = assess(question, result, doubts, weighted=tally.is_weighted(question))
         report.results.append(_describe_result(record, question, assessment, doubts))
         report.outcomes.append(outcome_json(question, assessment.result))
@@ -345,7 +357,9 @@ def _describe_result(
         counts = zip(question.choices, result.counts, strict=True)
         votes_by_choice = ", ".join(f"{choice} {format_count(count)}" for choice, count in counts)
         parts.append(f"{wording.measured(sentences.counts_label(question))}: {votes_by_choice}")
+    if result.write_ins:
+        parts.append(describe_write_ins(question, result.write_ins, format_count))
     parts.append(f"{format_count(result.blank)} blank")
-    if result.void and record.definition.paper_s:
+    if result.void and (record.definition.paper_s or result.write_ins):
         parts.append(f"{format_count(result.void)} spoilt or void")
     return "; ".join(parts)

@@ -29,6 +29,7 @@ from quorate_counting.definition import ELECTION_CODES, LASTING_CODES, MAX_LATEC
 from quorate_counting.definition import Definition as PlainDefinition
 from quorate_counting.questions import MAX_TEXT_BYTES, needs_format_8
 from quorate_counting.shares import WeightUnit
+from quorate_counting.written_names import MAX_WRITTEN_BYTES
 from quorate_proto.signing.ed25519 import is_of_small_order
 from quorate_proto.signing.electorate import MEMBER, OWN_KEYS
 from quorate_proto.signing.encoding import (
@@ -56,10 +57,11 @@ def max_ballot_bytes(questions: Sequence[Question]) -> int:
 def _longest_answer(question: Question) -> object:
     """Return an answer with the longest possible encoding."""
     count = len(question.choices)
-    last_choices = range(count - question.max, count)  # the highest numbers are the longest
+    listed_count = min(count, question.max - question.max_write_ins)
+    last_choices = range(count - listed_count, count)  # the highest numbers are the longest
     # A ranking is longest without ties, where each choice has a list of its own.
     if question.kind == "choosing":
-        return list(last_choices)
+        return [*last_choices, *["x" * MAX_WRITTEN_BYTES] * question.max_write_ins]
     if question.kind == "ranking":
         return [[choice] for choice in last_choices]
     if question.counting_method.cumulative:
@@ -89,7 +91,7 @@ Its outcome states the electorate.
 WEIGHTS_VERSION = 4
 """The version with electorates, paper, shares, `by_heads`, and meetings that count every ballot."""
 BYLAWS_VERSION = 5
-"""The version with cumulative votes and a limit on yes votes."""
+"""The version with cumulative votes, a limit on yes votes and write-ins."""
 OFFICER = "officer"
 """The only value of `key_holder`."""
 MAX_TITLE_BYTES = 1000

@@ -25,6 +25,7 @@ from typing import NamedTuple, Self, cast
 
 from quorate_counting import Context, Headcount, Question, Result, count
 from quorate_counting.answers import Profile
+from quorate_counting.write_ins import CountInput
 from quorate_proto.signing import merkle
 from quorate_proto.signing.ed25519 import SIGNATURE_BYTES
 from quorate_proto.signing.encoding import FieldReader, decode_entries, digest, to_base64, to_json
@@ -292,6 +293,37 @@ def tally(
     `lists` are the last trustee's, by weight. `position` is the audit log's head when the last
     layer was decrypted, and that step's hash.
     """
+    opened = read_lists(definition, lists, circumstances)
+    question_results = [
+        count(*count_input).as_json(count_input.question) for count_input in opened.count_inputs
+    ]
+
+    head_of_actions, step = position
+    has_rules = definition.version >= RULES_VERSION
+    return Outcome(
+        actions=head_of_actions,
+        duplicates=opened.duplicates,
+        invalid=opened.invalid,
+        questions=tuple(question_results),
+        step=step,
+        withheld=tuple(circumstances.withheld),
+        electorate=circumstances.electorate if has_rules else None,
+        voted=circumstances.voted if has_rules else None,
+    )
+
+
+class OpenedBallots(NamedTuple):
+    """The decrypted ballots, added up for each question. See `Outcome` for the other fields."""
+
+    count_inputs: Sequence[CountInput]
+    duplicates: tuple[str, ...]
+    invalid: tuple[bytes, ...]
+
+
+def read_lists(
+    definition: Definition, lists: Mapping[int, Sequence[bytes]], circumstances: Circumstances
+) -> OpenedBallots:
+    """Add up the last trustee's lists, which are given by weight."""
     questions = definition.questions
     # For each question, a profile maps each distinct answer to its total. `profiles` add up weights
     # if the question is weighted. `head_profiles` always count each ballot as 1.
@@ -310,24 +342,13 @@ def tally(
                 profiles[index][answer] += weight if is_weighted(questions[index]) else 1
                 head_profiles[index][answer] += 1
 
-    question_results: list[Mapping[str, object]] = []
+    count_inputs: list[CountInput] = []
     for question, profile, head_profile in zip(questions, profiles, head_profiles, strict=True):
         context = _build_context(definition, question, profile, head_profile, circumstances)
-        result = count(question, profile, definition.e, context)  # the hash seeds the lot (rule 3)
-        question_results.append(result.as_json(question))
-
-    head_of_actions, step = position
-    has_rules = definition.version >= RULES_VERSION
-    return Outcome(
-        actions=head_of_actions,
-        duplicates=tuple(sorted(tracker for tracker, times in trackers.items() if times > 1)),
-        invalid=tuple(invalid),
-        questions=tuple(question_results),
-        step=step,
-        withheld=tuple(circumstances.withheld),
-        electorate=circumstances.electorate if has_rules else None,
-        voted=circumstances.voted if has_rules else None,
-    )
+        # The election hash seeds the lot (rule 3).
+        count_inputs.append(CountInput(question, profile, definition.e, context))
+    duplicates = sorted(tracker for tracker, times in trackers.items() if times > 1)
+    return OpenedBallots(count_inputs, tuple(duplicates), tuple(invalid))
 
 
 def _build_context(

@@ -166,6 +166,10 @@ class Outcome(enum.IntEnum):
     PAPERS_DIFFER = 146
     TOO_MANY_HANDS = 147
 
+    # Write-ins. `quorate/v1/office.proto` explains each.
+    AWAITS_WRITE_INS = 150
+    WRITE_INS_REVIEWED = 151
+
     # The officers' store. `quorate/v1/store.proto` explains each.
     LEASE_NOT_HELD = 120
     REVISION_DIFFERS = 121

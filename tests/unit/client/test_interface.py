@@ -109,6 +109,8 @@ ARGUMENTS: dict[str, tuple[tuple[object, ...], dict[str, object]]] = {
     "set_retention": ((None,), {}),
     "take_over_election": (("lunch",), {}),
     "withdraw_candidate": (("lunch", "1", "soup"), {}),
+    "list_write_ins": (("lunch",), {}),
+    **dict.fromkeys(("preview_write_ins", "review_write_ins"), (("lunch", {"1": {"a": "A"}}), {})),
     "give_casting_vote": (("lunch", "1"), {"yes": True}),
     "get_attachment": (("0" * 64,), {}),
     "put_attachment": ((b"text",), {}),

@@ -30,6 +30,7 @@ from quorate_record.formats.ballots import BoardRow, head_json
 from quorate_record.formats.definition import Definition
 from quorate_record.formats.signed_messages import Head
 from quorate_record.formats.tally import Opening
+from quorate_record.write_in_review import Accepted
 from quorate_replication import Elections, Replica
 from quorate_replication.state.ballot_box.sealed import SIGNATURE_BYTES, SealedBox
 from quorate_replication.state.collections import SortedView
@@ -229,6 +230,26 @@ class DocumentBuilder:
             **circumstances,
         )
         return from_base64(result["file"])
+
+    async def review_write_ins(
+        self, election_hash: bytes, accepted: Accepted | None
+    ) -> Mapping[str, Any]:
+        """Run `review_task` on the ballots of an election whose outcome is published."""
+        sealed = await self._sealed(election_hash)
+        lists = {str(files.weight): files.list for files in sealed.steps[-1].files}
+        digests = [sealed.outcome, *lists.values()]
+        await self.fetch_all(digests)
+        circumstances = await self._replica.read(lambda state: _circumstances(state, sealed.e))
+        async with self._lock:
+            return await self.run(
+                "write-ins",
+                in_thread=_is_simple_vote(sealed.terms) or await self.are_small(digests),
+                definition=sealed.definition.decode(),
+                outcome=to_base64(sealed.outcome),
+                lists={weight: to_base64(digest) for weight, digest in lists.items()},
+                withdrawn=circumstances["withdrawn"],
+                accepted=accepted,
+            )
 
     async def fetch_all(self, digests: Iterable[bytes]) -> None:
         """Fetch the blobs that are not stored here yet."""

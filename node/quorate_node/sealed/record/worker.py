@@ -8,12 +8,13 @@ result as JSON to standard output. For small work the node calls `TASKS` in a th
 import json
 import os
 import sys
-from collections.abc import Callable, Iterable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
 from quorate_counting import Headcount
+from quorate_node.counting.write_ins import review_task
 from quorate_node.sealed.record.blobs import Blob, BlobStore
 from quorate_proto.internal import command_pb2 as pb
 from quorate_proto.signing.ed25519 import is_signed
@@ -72,10 +73,7 @@ def count_outcome(task: Json, store: BlobStore) -> Json:
     """
     definition = Definition.read(task["definition"].encode())
     record = board_record(definition, store.lines(from_base64(task["board"])))
-    entry_bytes = definition.entry_bytes(len(definition.trustees))
-    lists = {}
-    for weight, digest in task["lists"].items():
-        lists[int(weight)] = split_entries(store.read(from_base64(digest)), entry_bytes)
+    lists = _read_last_lists(definition, task, store)
     actions = Head(task["actions"]["count"], from_base64(task["actions"]["root"]))
     last_step = from_base64(task["step"])
     electorate = Headcount(*task.get("electorate", ()))
@@ -83,6 +81,31 @@ def count_outcome(task: Json, store: BlobStore) -> Json:
     circumstances = tally.Circumstances(electorate, record.voted(), withdrawn, record.withheld())
     outcome = tally.tally(definition, lists, circumstances, (actions, last_step))
     return _blob_fields(store.put([outcome.written]))
+
+
+def review_write_ins(task: Json, store: BlobStore) -> Json:
+    """Run `review_task` for `definition`, `outcome`, `lists`, `withdrawn` and `accepted`."""
+    definition = Definition.read(task["definition"].encode())
+    outcome = tally.Outcome.read(store.read(from_base64(task["outcome"])))
+    circumstances = tally.Circumstances(
+        electorate=outcome.electorate or Headcount(),
+        voted=outcome.voted or Headcount(),
+        withdrawn=task["withdrawn"],
+        withheld=outcome.withheld,
+    )
+    opened = tally.read_lists(definition, _read_last_lists(definition, task, store), circumstances)
+    return review_task(opened.count_inputs, task["accepted"])
+
+
+def _read_last_lists(
+    definition: Definition, task: Json, store: BlobStore
+) -> dict[int, Sequence[bytes]]:
+    """Return the decrypted ballots of a task's `lists`, by weight."""
+    entry_bytes = definition.entry_bytes(len(definition.trustees))
+    lists: dict[int, Sequence[bytes]] = {}
+    for weight, digest in task["lists"].items():
+        lists[int(weight)] = split_entries(store.read(from_base64(digest)), entry_bytes)
+    return lists
 
 
 def verify_opening(task: Json, store: BlobStore) -> Json:
@@ -181,6 +204,7 @@ TASKS: Mapping[str, Callable[[Json, BlobStore], Json]] = {
     "opening": verify_opening,
     "outcome": count_outcome,
     "record": unpack_record,
+    "write-ins": review_write_ins,
 }
 
 if __name__ == "__main__":

@@ -22,6 +22,7 @@ from quorate_counting.answers import SPOILT, SPOILT_PACKED, check, pack
 from quorate_counting.definition import Definition
 from quorate_counting.questions import Question
 from quorate_proto.internal import snapshot_pb2 as pb
+from quorate_proto.signing.encoding import from_json
 
 
 class BoxSummary(NamedTuple):
@@ -41,6 +42,8 @@ class BoxSummary(NamedTuple):
     published: bool = False
     casting_votes: Mapping[str, bool] = {}
     """The chair's yes or no on tied motions, by question id. Empty for a sealed election."""
+    write_ins: Mapping[str, bytes] = {}
+    """The results after the review of write-ins, by question id. Empty for a sealed election."""
 
 
 class BallotBox(Protocol):
@@ -151,18 +154,33 @@ def read_vote(
     Only an answer `on_paper` can be spoilt.
     """
     pattern = _PAPER if on_paper else _VOTE
-    if not pattern.fullmatch(vote):
+    answers: list[object]
+    if pattern.fullmatch(vote):
+        answers = json.loads(vote)
+    elif any(question.write_ins for question in questions):
+        answers = _parse_with_names(vote)
+    else:
         raise VoteError("a vote is a list of answers, lists of whole numbers, in canonical JSON")
-    answers: list[object] = json.loads(vote)
     if len(answers) != len(questions):
         raise VoteError(f"there are {len(questions)} questions, and {len(answers)} answers")
 
     packed: list[bytes] = []
     for number, (question, answer) in enumerate(zip(questions, answers, strict=True), 1):
-        if answer == SPOILT:
+        if on_paper and type(answer) is int and answer == SPOILT:
             packed.append(SPOILT_PACKED)
         elif error := check(question, answer):
             raise VoteError(f"question {number}: {error}")
         else:
             packed.append(pack(question, cast("Sequence[int]", answer)))
     return tuple(packed)
+
+
+def _parse_with_names(vote: bytes) -> list[object]:
+    """Parse a vote that may have written names, which the quick patterns do not match."""
+    try:
+        answers = from_json(vote)
+    except ValueError:
+        answers = None  # the error's text could reveal a choice
+    if not isinstance(answers, list):
+        raise VoteError("a vote is a list of answers, in canonical JSON")
+    return cast("list[object]", answers)

@@ -100,7 +100,13 @@ class CountFacts(NamedTuple):
         self, terms: Definition, question: Question, profiles: Sequence[packing.Profile], lot: bytes
     ) -> Result:
         """Count one question, given its one or two profiles. `lot` seeds the draw for a tie."""
-        context = Context(
+        return count(question, profiles[0], lot, self.context_of(terms, question, profiles))
+
+    def context_of(
+        self, terms: Definition, question: Question, profiles: Sequence[packing.Profile]
+    ) -> Context:
+        """Return these facts as the count of one question takes them."""
+        return Context(
             entitled=self.electorate,
             voted=self.voted,
             weighted=terms.is_weighted(question),
@@ -108,7 +114,6 @@ class CountFacts(NamedTuple):
             presence=self.presence,
             heads=profiles[1] if question.heads_majority else None,
         )
-        return count(question, profiles[0], lot, context)
 
 
 Profile = SortedMap[int]
@@ -147,6 +152,8 @@ class ContestBox:
     """The candidates who withdrew, by question id. Copies share it, so it is only ever replaced."""
     casting_votes: Mapping[str, bool] = field(default_factory=dict[str, bool])
     """The chair's yes or no, by question id. It too is only ever replaced."""
+    write_ins: Mapping[str, bytes] = field(default_factory=dict[str, bytes])
+    """The results after the review of write-ins, by question id. Likewise only ever replaced."""
 
     @classmethod
     def create(cls, definition: bytes) -> "ContestBox":
@@ -187,6 +194,7 @@ class ContestBox:
             counted=bool(self.result),
             published=self.published,
             casting_votes=self.casting_votes,
+            write_ins=self.write_ins,
         )
 
     def total_weight(self, ballots: int) -> int:
@@ -283,6 +291,7 @@ class ContestBox:
         self.delete_ballots()
         self.weight = 0
         self.result = b""
+        self.write_ins = {}
 
     def delete_ballots(self) -> None:
         self.profiles = [Profile() for _ in self.profiles]
@@ -308,6 +317,7 @@ class ContestBox:
         box.published = record.published
         box.withdrawn = {saved.question_id: tuple(saved.choices) for saved in record.withdrawn}
         box.casting_votes = {saved.question_id: saved.yes for saved in record.casting_votes}
+        box.write_ins = {saved.question_id: saved.result for saved in record.write_ins}
         return box
 
     def save(self, record: pb.ElectionState) -> None:
@@ -321,6 +331,8 @@ class ContestBox:
             saved.withdrawn.add(question_id=question_id, choices=choices)
         for question_id, yes in sorted(self.casting_votes.items()):
             saved.casting_votes.add(question_id=question_id, yes=yes)
+        for question_id, result in sorted(self.write_ins.items()):
+            saved.write_ins.add(question_id=question_id, result=result)
 
     def extra_records(self) -> Iterator[pb.SnapshotRecord]:
         for replaced in batched(self.replaced.in_order(), PARTICIPANTS_PER_RECORD):

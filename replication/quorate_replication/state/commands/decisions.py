@@ -1,4 +1,4 @@
-"""The signed actions that bear on a result: a candidate's withdrawal, and the casting vote.
+"""The signed actions that bear on a result: a withdrawal, a casting vote, a review of write-ins.
 
 A casting vote is the chair's yes or no on a motion whose count is a tie.
 
@@ -10,8 +10,10 @@ has at most five distinct answers. For a sealed motion the state has only the ou
 proposing node checks the tie, and so does every audit.
 Rule 4: a tie takes no casting vote if a sealed ballot was withheld from the count, or a paper was
 not counted in time, since that ballot might have broken the tie.
+Rule 5: write-ins are reviewed once, after the committed count, which never changes. The proposing
+node has checked the results that the review states.
 
-A sealed election keeps both actions only as rows of the audit log. Its history is read from those.
+A sealed election keeps these actions only as rows of the audit log. Its history is read from those.
 """
 
 from collections.abc import Collection, Mapping, Sequence
@@ -23,11 +25,13 @@ from quorate_proto.internal import command_pb2 as pb
 from quorate_proto.signing.encoding import FieldReader, from_base64
 from quorate_record.action_types import (
     CastingVote,
+    ReviewWriteIns,
     WithdrawCandidate,
     read_casting_vote,
     read_withdrawal,
 )
 from quorate_record.formats.audit_log import Action
+from quorate_record.write_in_review import results_in
 from quorate_replication.state.ballot_box.contest import ContestBox
 from quorate_replication.state.ballot_box.sealed import SealedBox
 from quorate_replication.state.commands.sealed_audit import history_of, log_if_allowed
@@ -135,6 +139,33 @@ def give_sealed_casting_vote(state: StateStore, act: pb.Act, row: Action) -> Out
         motion = _find_motion(election, question_id, history.casting_votes, counted=is_counted)
         if isinstance(motion, Outcome):
             return motion
+    return log_if_allowed(state, act, row)
+
+
+def review_write_ins(
+    state: StateStore, election: Election, action: ReviewWriteIns, *_: object
+) -> Outcome:
+    """Store the results that follow from the review of an unsealed election's write-ins."""
+    takes_write_ins = any(question.write_ins for question in election.questions)
+    if not holds(election, ContestBox) or not takes_write_ins:
+        return Outcome.NOT_BY_HAND
+    if not election.box.result:
+        return Outcome.ELECTION_OPEN
+    if election.box.write_ins:
+        return Outcome.WRITE_INS_REVIEWED
+    if election.deletion is not None:
+        return Outcome.ELECTION_DELETED
+    state.mutable(election).box.write_ins = results_in(action.review)
+    return Outcome.ACCEPTED
+
+
+def review_sealed_write_ins(state: StateStore, act: pb.Act, row: Action) -> Outcome:
+    """Log the review of a sealed election's write-ins, whose outcome is published."""
+    election = state.sealed(from_base64(row.payload["election"]))
+    if election is None or election.annulled_because:
+        return log_if_allowed(state, act, row)
+    if history_of(state, election.box).write_ins:
+        return Outcome.WRITE_INS_REVIEWED
     return log_if_allowed(state, act, row)
 
 

@@ -123,7 +123,7 @@ def _answer_repeat(state: StateStore, act: pb.Act) -> Outcome:
 
 
 _NEVER_SHARED = frozenset(
-    {"draft", "notice", "disclose", "drop-electorate", "restore-done"}
+    {"draft", "notice", "disclose", "drop-electorate", "restore-done", "write-ins"}
     | {"meeting-show", "meeting-code", "meeting-hands"}
 )
 """The actions that stay out of every election's record, from format 6 on."""
@@ -406,6 +406,7 @@ HANDLERS: Mapping[str, Handler[Any]] = {
     "clock-back": clock_back.set_back,
     "withdraw-candidate": _on_election(decisions.withdraw_candidate),
     "casting-vote": _on_election(decisions.give_casting_vote),
+    "write-ins": _on_election(decisions.review_write_ins),
     "notice": _on_election(corrections.post_notice),
     "disputed": _on_election(corrections.record_dispute),
     "disclose": corrections.disclose,
@@ -432,6 +433,7 @@ SEALED_HANDLERS: Mapping[str, sealed.Handler] = {
     "close-early": sealed.close_early,
     "withdraw-candidate": decisions.withdraw_sealed_candidate,
     "casting-vote": decisions.give_sealed_casting_vote,
+    "write-ins": decisions.review_sealed_write_ins,
     "notice": corrections.post_sealed_notice,
     "disputed": corrections.record_sealed_dispute,
     "paper": paper.mark_sealed,

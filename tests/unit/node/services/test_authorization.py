@@ -42,6 +42,8 @@ METHODS_BY_ROLES = {
         "Meeting.CheckProxy",
         "Meeting.SetAttendance",
         "Office.Act",
+        "Office.CountWriteIns",
+        "Office.ListWriteIns",
         "Office.PutRecord",
         "Relay.PutRelay",
         "Roll.PlanErasure",

@@ -430,6 +430,8 @@ def test_the_numbers_of_all_outcomes_are_those_that_old_snapshots_hold() -> None
         "ELECTION_DELETED": 100,
         "NOT_FINAL": 101,
         "AWAITS_CASTING_VOTE": 102,
+        "AWAITS_WRITE_INS": 150,
+        "WRITE_INS_REVIEWED": 151,
         "MEETING_NOT_ENDED": 103,
         "RESULT_TOO_LARGE": 104,
         "NOT_EXPIRED": 105,

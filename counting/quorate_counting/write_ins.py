@@ -1,0 +1,145 @@
+"""The review of write-ins: an officer says whom each spelling means, and the votes are recounted.
+
+A count cannot know that "Zoe Park" and "Z. Park" are one person. So the signed result has only the
+number of write-in votes, and `doubts.py` leaves it undecided if they could matter. A review
+*accepts* spellings, each for a listed choice or for a *new name*. All other spellings are invalid.
+
+1. An answer that names one person twice counts once for them.
+2. An answer that is left without any choice is void.
+3. A candidate who has withdrawn cannot return as a write-in.
+4. The officer has no say in a tie. The lot is drawn from the answers as they were cast, and a new
+   name takes the place of its first spelling, in the lot and in ballot order.
+5. Names are compared by ASCII alone, so that all nodes and audits agree. The office knows more.
+
+The booth has the same rules in `booth/counting/`.
+"""
+
+import re
+from collections import Counter
+from collections.abc import Collection, Mapping
+from dataclasses import replace
+from typing import NamedTuple
+
+from quorate_counting.answers import SPOILT_PACKED, Profile, pack, split_packed
+from quorate_counting.counter import count_with_lot
+from quorate_counting.decision import Context, with_further_choices
+from quorate_counting.questions import Question
+from quorate_counting.result import Result, WriteIns
+from quorate_counting.tie_break import Lot
+from quorate_counting.written_names import check_name
+
+MAX_NEW_NAMES = 100
+"""The most new names that a review accepts for one question."""
+_ASCII_PUNCTUATION = re.compile(rb"[^0-9a-z\x80-\xff]")
+
+
+class CountInput(NamedTuple):
+    """The arguments of `counter.count` for one question."""
+
+    question: Question
+    profile: Profile
+    lot: bytes
+    context: Context
+
+
+def list_spellings(question: Question, profile: Profile) -> dict[str, int]:
+    """Return the votes of each distinct spelling, in the order of code points."""
+    votes_by_spelling = Counter[str]()
+    for packed, weight in profile.items():
+        _, spellings = split_packed(question, packed)
+        for spelling in spellings:
+            votes_by_spelling[spelling] += weight
+    return dict(sorted(votes_by_spelling.items()))
+
+
+def with_new_names(question: Question, result: Result) -> Question:
+    """Return the question that a result's numbers refer to: with its new names, if it has any."""
+    if result.write_ins is None or not result.write_ins.names:
+        return question
+    return with_further_choices(question, result.write_ins.names)
+
+
+def recount(count_input: CountInput, accepted: Mapping[str, str]) -> Result:
+    """Count a question again, given the name for each accepted spelling. Raises ValueError."""
+    question, profile, seed, context = count_input
+    spellings = list_spellings(question, profile)
+    if not accepted.keys() <= spellings.keys():
+        raise ValueError("a spelling is on no ballot")
+
+    # For each new name, the position of its first spelling among all spellings (rule 4).
+    first_positions: dict[str, int] = {}
+    for position, spelling in enumerate(spellings):
+        if spelling in accepted and accepted[spelling] not in question.choices:
+            first_positions.setdefault(accepted[spelling], position)
+    new_names = tuple(first_positions)
+    _check_new_names(question, new_names)
+    _check_withdrawn(question, accepted, context.withdrawn)
+
+    listed_count = len(question.choices)
+    lot_numbers = list(range(listed_count))
+    lot_numbers += [listed_count + position for position in first_positions.values()]
+    lot = Lot(with_further_choices(question, tuple(spellings)), profile, seed)
+
+    extended = with_further_choices(question, new_names)
+    reviewed_profile, write_ins = _move_votes(question, extended, profile, accepted)
+    result = count_with_lot(extended, reviewed_profile, lot.renumbered(lot_numbers), context)
+    return replace(result, write_ins=write_ins)
+
+
+def _move_votes(
+    question: Question, extended: Question, profile: Profile, accepted: Mapping[str, str]
+) -> tuple[Profile, WriteIns]:
+    """Return the answers with choices of `extended` for their spellings, and what has moved."""
+    number_by_name = {name: number for number, name in enumerate(extended.choices)}
+    reviewed_profile = Counter[bytes]()
+    moved = [0] * len(extended.choices)
+    written_answers = 0
+    written_votes = 0
+    for packed, weight in profile.items():
+        if packed in (b"", SPOILT_PACKED):
+            reviewed_profile[packed] += weight
+            continue
+        listed, spellings = split_packed(question, packed)
+        if spellings:
+            written_answers += weight
+            written_votes += weight * len(spellings)
+
+        chosen = list(listed)  # one byte is one choice
+        for spelling in spellings:
+            number = number_by_name[accepted[spelling]] if spelling in accepted else None
+            if number is not None and number not in chosen:  # rule 1
+                chosen.append(number)
+                moved[number] += weight
+        reviewed_answer = pack(extended, sorted(chosen)) if chosen else SPOILT_PACKED  # rule 2
+        reviewed_profile[reviewed_answer] += weight
+
+    new_names = extended.choices[len(question.choices) :]
+    return reviewed_profile, WriteIns(written_answers, written_votes, new_names, tuple(moved))
+
+
+def _check_new_names(question: Question, new_names: tuple[str, ...]) -> None:
+    """Raise ValueError unless each new name is valid, and stands for another person."""
+    if len(new_names) > MAX_NEW_NAMES:
+        raise ValueError(f"there are {len(new_names)} new names, and {MAX_NEW_NAMES} are allowed")
+    taken_keys = {_comparison_key(name) for name in question.choices}
+    for name in new_names:
+        if problem := check_name(name):
+            raise ValueError(problem)
+        if _comparison_key(name) in taken_keys:
+            raise ValueError("a new name differs from another name only in case or punctuation")
+        taken_keys.add(_comparison_key(name))
+
+
+def _check_withdrawn(
+    question: Question, accepted: Mapping[str, str], withdrawn: Collection[int]
+) -> None:
+    """Raise ValueError if a spelling is, or is accepted for, a withdrawn candidate (rule 3)."""
+    withdrawn_keys = {_comparison_key(question.choices[choice]) for choice in withdrawn}
+    for spelling, name in accepted.items():
+        if _comparison_key(spelling) in withdrawn_keys or _comparison_key(name) in withdrawn_keys:
+            raise ValueError("a candidate who has withdrawn cannot get write-in votes")
+
+
+def _comparison_key(name: str) -> bytes:
+    """Return a name without ASCII's capitals, spaces and punctuation (rule 5)."""
+    return _ASCII_PUNCTUATION.sub(b"", name.encode().lower())

@@ -1,0 +1,53 @@
+"""The names that voters write on a ballot, in place of a listed candidate.
+
+1. A written name is part of a signed ballot, so every node and audit must agree on whether it is
+   valid. `check_name` therefore uses no table of Unicode, since those differ between versions.
+2. Front ends pass typed text through `tidy_name`, so that fewer spellings of one name arise. No
+   reader checks that.
+3. The limit applies to a name's JSON, because every secret ballot is padded for the longest one.
+
+The booth has the same rules in `booth/formats/`.
+"""
+
+import re
+import unicodedata
+from collections.abc import Iterable, Sequence
+
+MAX_WRITTEN_BYTES = 100
+"""The length of a name in UTF-8. A quotation mark or a backslash counts twice, as in JSON."""
+# Control characters, line separators, and the marks that reorder the text around them.
+_FORBIDDEN = re.compile("[\x00-\x1f\x7f-\x9f\u2028-\u202e\u2066-\u2069\ud800-\udfff]")
+# Joiners (U+200C and U+200D) are not among these: Persian and Indic names need them.
+_INVISIBLE = re.compile("[\u00ad\u200b\u200e\u200f\u2060\ufeff]")
+
+
+def tidy_name(text: str) -> str:
+    """Return typed text in NFC, with single spaces and without invisible characters."""
+    on_one_line = " ".join(text.split())
+    visible = _INVISIBLE.sub("", _FORBIDDEN.sub("", on_one_line))
+    return unicodedata.normalize("NFC", " ".join(visible.split()))
+
+
+def check_name(name: str) -> str:
+    """Return why a written name is invalid, or "" if it is valid. The text does not repeat it."""
+    if _FORBIDDEN.search(name):
+        return "a written name has no control characters"
+    if not name or name != name.strip(" "):
+        return "a written name is not empty, and has no space at either end"
+    escaped_bytes = len(name.encode()) + name.count('"') + name.count("\\")
+    if escaped_bytes > MAX_WRITTEN_BYTES:
+        return f"a written name has at most {MAX_WRITTEN_BYTES} bytes"
+    return ""
+
+
+def with_written(chosen: Iterable[int], texts: Iterable[str]) -> tuple[int | str, ...]:
+    """Return the answer with these choices and typed names. Empty and repeated names drop out."""
+    names = {tidy_name(text) for text in texts} - {""}
+    return (*sorted(chosen), *sorted(names))
+
+
+def split_answer(answer: Sequence[object]) -> tuple[tuple[int, ...], tuple[str, ...]]:
+    """Return the listed choices and the written names of a valid answer that chooses."""
+    chosen = tuple(entry for entry in answer if isinstance(entry, int))
+    names = tuple(entry for entry in answer if isinstance(entry, str))
+    return chosen, names
