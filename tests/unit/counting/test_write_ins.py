@@ -107,7 +107,7 @@ def test_written_name_counts_towards_the_minimum_after_a_withdrawal():
 
 @pytest.mark.parametrize("method", ["motion", "irv", "cumulative", "dhondt", "yes-no-abstain"])
 def test_only_methods_with_crosses_take_write_ins(method):
-    with pytest.raises(QuestionError, match="write_ins: .* it is for plurality, approval"):
+    with pytest.raises(QuestionError, match=r"write_ins: .* it is for plurality, approval"):
         chair(method=method)
 
 

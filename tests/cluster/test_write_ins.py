@@ -1,0 +1,136 @@
+"""Write-ins on real nodes: the review of an ordinary and of a secret ballot."""
+
+import json
+from datetime import timedelta
+
+import pytest
+from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
+
+from quorate_client import (
+    ActionOutcome,
+    CastBallotOutcome,
+    Client,
+    InvalidRequest,
+    PermissionDenied,
+    SealedStage,
+    VoterKey,
+    validation,
+)
+from quorate_client.sync import download_record
+from quorate_counting import Question
+from quorate_counting.definition import Definition
+from quorate_office.publishing import find_publication
+from quorate_office.sealed.actions import confirmation, publication
+from quorate_record.audit.audit import audit
+from quorate_record.formats import archive
+from support.nodes.cluster import LocalCluster
+from support.sealed import on_nodes
+
+pytestmark = [pytest.mark.cluster, pytest.mark.long]
+
+CHAIR = Question("chair", "Who shall chair?", ("Ann",), "plurality", write_ins=True)
+ANSWERS = ([0], [0], ["Zoe Park"], ["zoe"], ["Z. Park"], ["Mickey"])
+ACCEPTED = {"chair": dict.fromkeys(("Zoe Park", "zoe", "Z. Park"), "Zoë Park")}
+NAMES = [f"voter{number}" for number in range(len(ANSWERS))]
+
+
+@pytest.fixture(scope="module")
+def cluster(tmp_path_factory):
+    with LocalCluster(tmp_path_factory.mktemp("write-ins") / "cluster") as running:
+        yield running
+
+
+@pytest.fixture(scope="module")
+def client(cluster):
+    with Client(cluster.folder) as connected:
+        yield connected
+
+
+@pytest.fixture(scope="module")
+def voters(client):
+    keys = {
+        name: VoterKey(name, Ed25519PrivateKey.generate(), Ed25519PrivateKey.generate())
+        for name in NAMES
+    }
+    on_nodes.enroll(client, keys, {name: number for number, name in enumerate(NAMES, 1)})
+    return keys
+
+
+def review(client, name):
+    """Review an undecided election's write-ins, and check what each step shows."""
+    assert client.get_undecided(name) == ["chair"]
+    spellings = [(entry.spelling, entry.votes) for entry in client.list_write_ins(name)]
+    assert spellings == [("Mickey", 1), ("Z. Park", 1), ("Zoe Park", 1), ("zoe", 1)]
+    signed = client.get_results(name).result
+    with pytest.raises(InvalidRequest, match="on no ballot"):
+        client.review_write_ins(name, {"chair": {"Yan": "Yan"}})
+    preview = client.preview_write_ins(name, ACCEPTED)
+
+    action_id = bytes(15) + name[:1].encode()
+    for _ in range(2):
+        done = client.review_write_ins(name, ACCEPTED, act_id=action_id)
+        assert done.outcome == ActionOutcome.DONE
+    assert client.review_write_ins(name, {}).outcome == ActionOutcome.WRITE_INS_REVIEWED
+
+    results = client.get_results(name)
+    assert (results.result, results.write_ins) == (signed, preview)
+    assert client.get_undecided(name) == []
+
+
+def assert_zoe_has_won(client, name):
+    [(question, result)] = find_publication(client, name).counted
+    assert [question.choices[choice] for choice in result.elected] == ["Zoë Park"]
+    counts = client.get_results(name).counts
+    assert [(count.choice, count.count) for count in counts] == [("Ann", 2), ("Zoë Park", 3)]
+
+
+def test_ordinary_ballots_stay_until_the_review_and_its_result_outlasts_them(client, voters):
+    ends_us = validation.timestamp(client.cluster_clock() + timedelta(days=1), "").ToMicroseconds()
+    definition = Definition("Chair", (CHAIR,), ("staff",), ends_us, close_by_hand=True)
+    client.put_draft("plain", definition)
+    client.announce_election("plain", definition)
+    for name, answer in zip(NAMES, ANSWERS, strict=True):
+        cast = client.cast_vote("plain", [answer], by=voters[name])
+        assert cast.outcome == CastBallotOutcome.COUNTED
+    with pytest.raises(PermissionDenied, match="has no result"):
+        client.list_write_ins("plain")
+    client.close_election("plain")
+    [signed] = json.loads(client.wait_results("plain").result)["questions"]
+
+    assert client.delete_election("plain").outcome == ActionOutcome.AWAITS_WRITE_INS
+    false_result = {"accepted": [["zoe", "Ann"]], "question": "chair", "result": signed}
+    with pytest.raises(InvalidRequest, match="not what CountWriteIns gives"):
+        client.submit_action("write-ins", {"name": "plain", "questions": [false_result]})
+    review(client, "plain")
+
+    assert client.delete_election("plain").outcome == ActionOutcome.DONE
+    assert_zoe_has_won(client, "plain")
+
+
+def test_secret_ballot_is_confirmed_only_after_the_review(cluster, client, voters, tmp_path):
+    held = on_nodes.hold(
+        client, "sealed", voters, {}, seconds=3600, close_by_hand=True, questions=(CHAIR,)
+    )
+    election_hash = held.definition.e
+    election = client.get_sealed_election("sealed", e=election_hash)
+    for name, answer in zip(NAMES, ANSWERS, strict=True):
+        client.seal_vote(election, [answer], tmp_path / name, by=voters[name])
+        assert client.cast_sealed(tmp_path / name).is_cast
+    client.close_election("sealed")
+    on_nodes.set_peers(client, "sealed", SealedStage.OPENING)
+    for layer, keys in enumerate(held.trustees, 1):
+        record = download_record(client, election_hash)
+        client.put_opening(election_hash, on_nodes.opened(held.definition, keys, layer, record))
+    on_nodes.set_peers(client, "sealed", SealedStage.COUNTED)
+    client.submit_action_once(*publication(client.get_sealed_election("sealed")))
+    confirm = confirmation(client.get_sealed_election("sealed"))
+
+    assert client.submit_action_once(*confirm).outcome == ActionOutcome.AWAITS_WRITE_INS
+    review(client, "sealed")
+    assert client.submit_action_once(*confirm).outcome == ActionOutcome.DONE
+
+    on_nodes.set_peers(client, "sealed", SealedStage.FINAL)
+    assert_zoe_has_won(client, "sealed")
+    report, _ = audit(archive.read(download_record(client, election_hash)))
+    assert not report.findings
+    assert "write-in votes: 4 (3 moved to Zoë Park, 1 voided)" in report.results[0]
