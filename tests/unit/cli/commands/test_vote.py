@@ -12,6 +12,8 @@ from pathlib import Path
 import pytest
 
 from quorate_cli.main import main
+from quorate_cli.options.common import Settings
+from quorate_client import Client, UsageError
 from quorate_client.files.ballot_file import SavedBallot, lock_ballot, read_ballot
 from quorate_proto.v1.ballot_pb2 import (
     CastBallotOutcome,
@@ -274,3 +276,21 @@ def test_the_node_that_is_named_gets_the_ballot(terminal: Terminal, place: int) 
     node = terminal.cluster.nodes[place]
     terminal.ask("vote", "lunch", "soup", *AS_ALICE, "--node", node.endpoint)
     assert node.asked(CastBallotRequest)
+
+
+def test_the_queries_share_a_client_and_the_ballot_gets_a_new_one(
+    terminal: Terminal, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    clients: list[Client] = []
+    connect = Settings.client
+
+    def record(settings: Settings) -> Client:
+        clients.append(connect(settings))
+        return clients[-1]
+
+    monkeypatch.setattr(Settings, "client", record)
+    terminal.ask(*VOTE)
+    assert len(clients) == 2
+    for client in clients:
+        with pytest.raises(UsageError, match="closed"):
+            client.cluster_status()
