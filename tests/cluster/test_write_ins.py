@@ -107,7 +107,7 @@ def test_ordinary_ballots_stay_until_the_review_and_its_result_outlasts_them(cli
     assert_zoe_has_won(client, "plain")
 
 
-def test_secret_ballot_is_confirmed_only_after_the_review(cluster, client, voters, tmp_path):
+def test_secret_ballot_is_confirmed_only_after_the_review(client, voters, tmp_path):
     held = on_nodes.hold(
         client, "sealed", voters, {}, seconds=3600, close_by_hand=True, questions=(CHAIR,)
     )
