@@ -97,11 +97,11 @@ class CountTable:
         width = _NAME_WIDTH_BESIDE_SHARE if has_shares else _NAME_WIDTH
         yield ""
         yield from _row("", label, width=width)
-        for choice, row in zip(best_first(self._words), chart.rows, strict=True):
+        for row in chart.rows:
             share = f"{row.aside:>7}  " if has_shares else ""
             notes = list(row.marks)
-            if has_majority_per_choice and row.figure:
-                needed = self._words.figure(result.needed_by_choice[choice])
+            if has_majority_per_choice and row.figure and row.choice is not None:
+                needed = self._words.figure(result.needed_by_choice[row.choice])
                 notes.insert(0, f"needed {needed}")
             yield from _row(row.name, row.figure, mark=share + ", ".join(notes), width=width)
         if has_shares and chart.key:

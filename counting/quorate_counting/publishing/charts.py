@@ -108,7 +108,8 @@ def totals_chart(words: CountWording) -> Chart:
         else:
             row = replace(chart.rows[choice], is_winner=_has_won(words, choice))
         rows.append(replace(row, marks=marks(words, choice), choice=choice))
-    return replace(chart, rows=rows)
+    other_rows = chart.rows[len(words.names) :]
+    return replace(chart, rows=[*rows, *other_rows])
 
 
 def best_first(words: CountWording) -> list[int]:
@@ -239,7 +240,8 @@ def _build_counts_chart(words: CountWording) -> Chart:
         base = result.base if majority else result.valid
         full_bar = base
     needed, threshold_label = _find_first_threshold(words)
-    longest = max(*result.counts, result.needed)
+    unreviewed_votes = result.write_ins.votes if result.write_ins and result.unreviewed else 0
+    longest = max(*result.counts, result.needed, unreviewed_votes)
     has_track = is_motion or bool(needed) or full_bar <= longest * _MAX_TRACK_TO_LEADER
     scale = max(longest, full_bar) if has_track else longest
 
@@ -260,6 +262,10 @@ def _build_counts_chart(words: CountWording) -> Chart:
                 threshold=format_length(needed, scale * result.unit) if needed and can_win else "",
             )
         )
+    if unreviewed_votes:  # they may be for several people, so they get no percentage
+        segments = build_segments(scale, ("against", unreviewed_votes))
+        name = gettext("Write-ins (not reviewed)")
+        rows.append(Row(name, words.figure(unreviewed_votes), segments=segments))
 
     key = ""
     if base:

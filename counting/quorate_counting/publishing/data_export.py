@@ -62,13 +62,17 @@ def write_json(publication: Publication) -> bytes:
     outcome withheld or uncounted ballots could change. `outcomes` then says so too, while `result`
     stays as the nodes signed it.
 
+    An election that allowed write-ins has `undecided` too, and `write_ins` with an entry for each
+    question that got any. After their review, `outcomes` and `counts` follow the recount.
+
     `corrections` is present if officers have changed anything since the announcement. `paper` is
     present if the election allowed paper, and `weight_unit` if its whole weights stand for shares.
     """
     document: dict[str, object] = {"election": publication.name, "outcome": "AVAILABLE"}
     has_doubts = any(result.withheld or result.papers for result in publication.results)
     has_withdrawn = any(result.withdrawn for result in publication.results)
-    if publication.about_sealed or publication.paper or has_doubts:
+    takes_write_ins = any(question.write_ins for question in publication.definition.questions)
+    if publication.about_sealed or publication.paper or has_doubts or takes_write_ins:
         document["undecided"] = [question.id for question in publication.undecided]
     if publication.definition.version > 1 or has_withdrawn or has_doubts:
         document["outcomes"] = [
@@ -90,6 +94,8 @@ def write_json(publication: Publication) -> bytes:
         "definition": publication.definition.as_json(),
         **_result_json(publication),
     }
+    if takes_write_ins:
+        document["write_ins"] = _write_ins_json(publication)
     if unit := publication.definition.weight_unit:
         document["weight_unit"] = unit
     if paper := publication.paper:
@@ -103,6 +109,25 @@ def write_json(publication: Publication) -> bytes:
         fingerprint_note, *other_notes = publication.about_sealed
         document["about_sealed"] = [_reword_for_programs(fingerprint_note), *other_notes]
     return (json.dumps(document, indent=2) + "\n").encode()
+
+
+def _write_ins_json(publication: Publication) -> dict[str, object]:
+    """Return the write-in votes by question id, with what their review did with them."""
+    recounts = dict(publication.recounts)
+    entries = dict[str, object]()
+    for question, result in publication.counted:
+        write_ins = result.write_ins
+        if write_ins is None:
+            continue
+        entry: dict[str, object] = {"votes": write_ins.votes, "reviewed": write_ins.is_reviewed}
+        if write_ins.is_reviewed:
+            gains = zip(question.choices, write_ins.moved, strict=True)
+            entry["moved"] = [{"choice": name, "count": votes} for name, votes in gains if votes]
+            entry["void"] = write_ins.void
+        if question.id in recounts:
+            entry["result"] = json.loads(recounts[question.id])
+        entries[question.id] = entry
+    return entries
 
 
 def _reword_for_programs(fingerprint_note: str) -> str:
@@ -130,7 +155,10 @@ def _result_json(publication: Publication) -> dict[str, object]:
     # have also been changed for withheld and uncounted ballots, which `result` must not show.
     decided = list[object]()
     written_results = committed["questions"]
-    for (question, shown), written in zip(publication.counted, written_results, strict=True):
+    questions = publication.definition.questions  # without the new names, as they were counted
+    for question, shown, written in zip(
+        questions, publication.results, written_results, strict=True
+    ):
         result = Result.from_json(question, written)
         if shown.casting_vote:
             result = with_casting_vote(question, result, yes=shown.casting_vote == "yes")
@@ -213,6 +241,7 @@ def _question_rows(
     words = CountWording(question, result, question.choices)
     yield from _total_rows(words)
     yield from _choice_rows(words)
+    yield from _write_in_rows(words)
     yield from _round_rows(words)
     yield _CsvRow(f"outcome: {verdict(_build_wording(publication, question, result))}")
     yield from _decision_rows(words)
@@ -270,6 +299,20 @@ def _choice_rows(words: CountWording) -> Iterator[_CsvRow]:
     for choice, rival in permutations(range(len(result.pairs)), 2):
         votes = result.pairs[choice][rival]
         yield _CsvRow(f"preferred to: {names[rival]}", names[choice], words.figure(votes))
+
+
+def _write_in_rows(words: CountWording) -> Iterator[_CsvRow]:
+    """Yield the write-in votes: all of them, or after a review those moved and those voided."""
+    write_ins = words.result.write_ins
+    if write_ins is None:
+        return
+    if not write_ins.is_reviewed:
+        yield _CsvRow("write-in votes not reviewed", amount=words.figure(write_ins.votes))
+        return
+    for name, votes in zip(words.question.choices, write_ins.moved, strict=True):
+        if votes:
+            yield _CsvRow("write-in votes moved", name, words.figure(votes))
+    yield _CsvRow("write-in votes void", amount=words.figure(write_ins.void))
 
 
 def _round_rows(words: CountWording) -> Iterator[_CsvRow]:

@@ -95,6 +95,7 @@ class Publication:
         paper: the paper ballots, if the election allowed any. `voted` includes them.
         tellers: the people who counted the paper ballots, if known. Only the certificate names
             them.
+        recounts: the id and the signed result of each question whose write-ins are reviewed.
     """
 
     name: str
@@ -112,6 +113,7 @@ class Publication:
     heading: str = ""
     paper: PaperCount | None = None
     tellers: tuple[str, ...] = ()
+    recounts: tuple[tuple[str, bytes], ...] = ()
 
     @classmethod
     def read(  # noqa: PLR0913 - the optional facts are keywords
@@ -176,7 +178,7 @@ class Publication:
         for index, question in enumerate(self.definition.questions):
             if question.id in write_ins:
                 results[index] = Result.from_json(question, json.loads(write_ins[question.id]))
-        return replace(self, results=tuple(results))
+        return replace(self, results=tuple(results), recounts=tuple(sorted(write_ins.items())))
 
     def doubting(self, doubts: Doubts) -> "Publication":
         """Return the publication as it is shown beside the ballots that its count lacks.
@@ -245,6 +247,14 @@ class Publication:
     def digest(self) -> str:
         """The SHA-256 of `content`, in hexadecimal; "" if there is none."""
         return sha256(self.content).hexdigest() if self.content else ""
+
+    @property
+    def content_with_recounts(self) -> str:
+        """The JSON that a voter's browser checks: `content`, with any recounts as `write_ins`."""
+        if not self.recounts:
+            return self.content.decode()
+        recounts = {question_id: json.loads(recount) for question_id, recount in self.recounts}
+        return json.dumps(json.loads(self.content) | {"write_ins": recounts})
 
     @property
     def definition_hash(self) -> str:

@@ -130,7 +130,7 @@ def describe_rules(  # noqa: PLR0913 - all but the question are optional
         sentences.append(gettext("Each ballot counts with its voter's share."))
     elif weighted:
         sentences.append(gettext("Each ballot counts with its voter's weight."))
-    elif question.weighted is False and question.counting_method.cumulative:
+    elif question.weighted is False and (question.counting_method.cumulative or question.max_yes):
         sentences.append(gettext("All ballots count equally."))
     elif question.weighted is False:
         sentences.append(gettext("Each voter has one vote."))
@@ -138,10 +138,12 @@ def describe_rules(  # noqa: PLR0913 - all but the question are optional
 
 
 def describe_vote_limits(question: Question, gettext: Translate = untranslated) -> list[str]:
-    """Return the sentence on cumulative votes or a limit on yes votes, if the question has either.
+    """Return the sentence on cumulative votes, a limit on yes votes or write-ins, if one applies.
 
     It is not among `describe_rules`, because a ballot has it in its instructions.
     """
+    if question.write_ins:
+        return [gettext("Voters may write in other names.")]
     if question.max_yes:
         return [gettext("Yes votes on each ballot: at most {}.").format(question.max_yes)]
     if not question.counting_method.cumulative:

@@ -309,6 +309,8 @@ class CountWording:
         question = self.question
         result = self.result
         gettext = self.gettext
+        if result.write_ins and result.write_ins.could_change:
+            return gettext("no decision: write-in votes could change the outcome"), ()
         if result.decision == "undecided" and result.papers and result.papers.could_change:
             return gettext("no decision: uncounted paper ballots could change the outcome"), ()
         if result.decision in _NOTHING_DECIDED:
@@ -473,8 +475,9 @@ class CountWording:
         result = self.result
         gettext = self.gettext
         if result.void:
-            # After a withdrawal, void ballots may also be those that named nobody else.
-            is_spoilt = self._has_paper and not result.withdrawn
+            # After a withdrawal or a review, void ballots may also be those that are left empty.
+            has_void_write_ins = result.write_ins and result.write_ins.void
+            is_spoilt = self._has_paper and not (result.withdrawn or has_void_write_ins)
             void = gettext("{} spoilt") if is_spoilt else gettext("{} void")
             yield void.format(self.figure(result.void))
         if result.withheld:

@@ -20,6 +20,7 @@ from quorate_counting.decision import missed_majorities
 from quorate_counting.publishing.figures import describe_each_measure
 from quorate_counting.publishing.rule_wording import describe_majority_share, share
 from quorate_counting.publishing.sentences import CountWording, Translate, capitalized, counts_label
+from quorate_counting.publishing.write_in_wording import describe_write_ins
 from quorate_counting.questions import NO, YES, Question
 from quorate_counting.result import Attendance, Result
 from quorate_counting.rules import Majority, Quorum
@@ -143,8 +144,10 @@ def warnings(words: CountWording) -> list[str]:
     if result.decision == "tied":
         sentences += _describe_motion_tie(words)
     papers_may_matter = result.papers and result.papers.could_change is not False
-    if result.decision == "undecided" or papers_may_matter:
+    if result.decision == "undecided":
         sentences += _describe_doubts(words)
+    elif papers_may_matter:
+        sentences += _describe_absent_ballots(words)
     reasons = verdict(words).reasons
     return [sentence for sentence in sentences if sentence in reasons]
 
@@ -432,6 +435,12 @@ def _describe_withdrawals(words: CountWording) -> Iterator[str]:
 
 
 def _describe_doubts(words: CountWording) -> Iterator[str]:
+    """Yield the write-in votes and the ballots that the count lacks, and whether they matter."""
+    yield from describe_write_ins(words)
+    yield from _describe_absent_ballots(words)
+
+
+def _describe_absent_ballots(words: CountWording) -> Iterator[str]:
     """Yield the withheld, uncounted and missing ballots, and whether they matter."""
     result = words.result
     papers = words.result.papers
@@ -448,7 +457,8 @@ def _describe_doubts(words: CountWording) -> Iterator[str]:
             words, gettext("Paper ballots not counted by the deadline: {}.")
         )
     if result.decision == "undecided":
-        yield gettext("To reach a decision, the vote must be repeated.")
+        if not result.unreviewed:  # their review may still decide it
+            yield gettext("To reach a decision, the vote must be repeated.")
         return
     if has_withheld or has_uncounted:
         yield gettext("They could not have changed the outcome.")

@@ -14,6 +14,7 @@ from typing import NamedTuple, cast
 
 from quorate_client import Client, Meeting, MeetingVote
 from quorate_counting.answers import Answer
+from quorate_counting.written_names import split_answer, with_written
 from quorate_office.letters.proxy_form import wording_digest
 from quorate_office.roll.former_names import meeting_row
 from quorate_office.store.database import Store
@@ -102,8 +103,8 @@ def _move_answer(kind: str, answer: Answer, new_index: Sequence[int]) -> Answer:
         for tied_choices in cast("Sequence[Sequence[int]]", answer):
             ranks.append(tuple(sorted(new_index[choice] for choice in tied_choices)))
         return tuple(ranks)
-    numbers = cast("Sequence[int]", answer)
     if kind == "choosing":
-        return tuple(sorted(new_index[choice] for choice in numbers))
-    scores = dict(zip(new_index, numbers, strict=True))
+        chosen, written = split_answer(answer)
+        return with_written(sorted(new_index[choice] for choice in chosen), written)
+    scores = dict(zip(new_index, cast("Sequence[int]", answer), strict=True))
     return tuple(scores[choice] for choice in sorted(scores))

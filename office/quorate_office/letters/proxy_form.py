@@ -38,6 +38,8 @@ def newer_ballot_rules(question: Question) -> tuple[object, ...]:
         return "votes", question.votes_to_spread, question.best
     if question.max_yes:
         return "max_yes", question.max_yes
+    if question.write_ins:
+        return ("write_ins",)
     return ()
 
 

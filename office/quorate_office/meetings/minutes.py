@@ -22,6 +22,7 @@ from quorate_client.api.meetings import FIRST_CARD
 from quorate_client.sealed.definition import added_voters
 from quorate_counting.answers import Answer
 from quorate_counting.publishing.publication import Publication
+from quorate_office.accepted_names import accepted_names
 from quorate_office.agenda_numbers import vote_numbers
 from quorate_office.i18n import SOURCE_LANGUAGE
 from quorate_office.mail.mailings import Row, read_rows
@@ -48,6 +49,7 @@ from quorate_proto.signing.encoding import FieldReader, from_json, to_base64, to
 from quorate_proto.signing.roll import Add, Change, Reissue, Remove, parse_change
 from quorate_record.meetings import guest_name
 from quorate_record.offline_votes import Hands
+from quorate_record.write_in_review import Accepted
 
 
 class NamedBallot(NamedTuple):
@@ -79,6 +81,7 @@ class VoteRecord(NamedTuple):
         label: its number on the agenda, such as "2a".
         instructed: how many ballots had an instruction. None if no member gave one.
         corrected: its wordings before corrections that kept the meaning.
+        accepted: the names for the spellings of its write-ins, once they are reviewed.
     """
 
     number: int
@@ -94,6 +97,7 @@ class VoteRecord(NamedTuple):
     label: str = ""
     instructed: int | None = None
     corrected: Sequence[str] = ()
+    accepted: Accepted = MappingProxyType({})
 
 
 class Corrections(NamedTuple):
@@ -226,6 +230,7 @@ def read_minutes(
             corrected=_corrected_wordings(record.vote, notes),
             lost_proxies=reader.read_lost_proxies(record.vote, log),
             annulled_hands=_annulled_hands(meeting, record.vote, log),
+            accepted=accepted_names(log, record.vote.name) if record.roll_call else {},
         )
         for record in records
     ]

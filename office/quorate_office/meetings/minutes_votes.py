@@ -1,7 +1,7 @@
 """The sentences of the minutes on one vote: how it was taken, and a roll call's answers."""
 
 from collections import defaultdict
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import NamedTuple, cast
 
 from quorate_client import MeetingVote, VoteState
@@ -10,6 +10,7 @@ from quorate_counting.display import isolated
 from quorate_counting.publishing.sentences import Translate, display_names, join_names
 from quorate_counting.publishing.turnout import describe_paper
 from quorate_counting.questions import YES_NO_GRADES, Question
+from quorate_counting.written_names import split_answer
 from quorate_office.meetings.minutes import NamedBallot, VoteRecord
 
 _AFTERWARDS_US = 5 * 60 * 1_000_000
@@ -130,6 +131,7 @@ def roll_call_lines(
 ) -> list[tuple[str, list[str]]]:
     """Return each answer that was given to the question at this index, with who gave it."""
     question = record.vote.draft.questions[index]
+    name_by_spelling = record.accepted.get(question.id)
     voters = defaultdict[_AnswerLine, list[str]](list)
     for ballot in record.roll_call:
         answer = None if ballot.answers is None else ballot.answers[index]
@@ -139,11 +141,46 @@ def roll_call_lines(
             line = _AnswerLine(2, (), gettext("Spoilt"))
         elif not answer:
             line = _AnswerLine(1, (), gettext("Blank"))
+        elif split_answer(answer)[1]:
+            words = describe_reviewed_answer(question, answer, name_by_spelling, gettext)
+            line = _AnswerLine(0, _first_choice(question, answer, name_by_spelling), words)
         else:
             first_choice = tuple(answer[:1]) if question.kind == "choosing" else ()
             line = _AnswerLine(0, first_choice, describe_answer(question, answer, gettext))
         voters[line].append(_describe_voter(ballot, gettext))
     return [(line.label, voters[line]) for line in sorted(voters)]
+
+
+def describe_reviewed_answer(
+    question: Question,
+    answer: Answer,
+    name_by_spelling: Mapping[str, str] | None,
+    gettext: Translate,
+    quote: Translate = isolated,
+) -> str:
+    """Return an answer with written names in words. `name_by_spelling` is None before a review."""
+    chosen, spellings = split_answer(answer)
+    shown_names = dict(zip(question.choices, display_names(question, gettext), strict=True))
+    names = [question.choices[choice] for choice in chosen]
+    others = list[str]()
+    for spelling in spellings:
+        if name_by_spelling is None:
+            others.append(gettext("Write-in (not reviewed)"))
+        elif spelling not in name_by_spelling:
+            others.append(gettext("Write-in (void)"))
+        elif name_by_spelling[spelling] not in names:
+            names.append(name_by_spelling[spelling])
+    return join_names([quote(shown_names.get(name, name)) for name in names] + others, gettext)
+
+
+def _first_choice(
+    question: Question, answer: Answer, name_by_spelling: Mapping[str, str] | None
+) -> tuple[int]:
+    """Return the sort key of an answer with written names, as if they were on the ballot."""
+    chosen, spellings = split_answer(answer)
+    names = {(name_by_spelling or {}).get(spelling) for spelling in spellings}
+    meant = [choice for choice, name in enumerate(question.choices) if name in names]
+    return (min((*chosen, *meant), default=len(question.choices)),)
 
 
 def _describe_voter(ballot: NamedBallot, gettext: Translate) -> str:
@@ -159,7 +196,7 @@ def _describe_voter(ballot: NamedBallot, gettext: Translate) -> str:
 def describe_answer(
     question: Question, answer: Answer, gettext: Translate, quote: Callable[[str], str] = isolated
 ) -> str:
-    """Return an answer that is not blank, in words."""
+    """Return an answer that is not blank, in words. Written names stand as they were typed."""
     names = [quote(name) for name in display_names(question, gettext)]
     if question.kind == "ranking":
         ranks = list[str]()
@@ -167,9 +204,12 @@ def describe_answer(
             tied_names = " = ".join(names[choice] for choice in tied_choices)
             ranks.append(f"{place}. {tied_names}")
         return ", ".join(ranks)
-    numbers = cast("Sequence[int]", answer)
     if question.kind == "choosing":
-        return join_names([names[choice] for choice in numbers], gettext)
+        chosen, written = split_answer(answer)
+        remark = gettext("written in")
+        written_names = [f"{quote(name)} ({remark})" for name in written]
+        return join_names([names[choice] for choice in chosen] + written_names, gettext)
+    numbers = cast("Sequence[int]", answer)
     lowest_score = 1 if question.counting_method.cumulative else 0  # no votes is no mention
     translate = gettext if question.grades == YES_NO_GRADES else quote
     # Without named grades, a score stands for itself.

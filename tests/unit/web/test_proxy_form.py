@@ -25,11 +25,11 @@ TERMS = MeetingTerms(bytes(16), "AGM", ("members",), max_proxies=1)
 MEETING = Meeting("agm", TERMS, MeetingState.PLANNED, 0, Presence(), (VOTE,))
 
 
-def read(fields):
-    [item] = form_items(MEETING, Request(1, "ada"), str)
+def read(fields, meeting=MEETING):
+    [item] = form_items(meeting, Request(1, "ada"), str)
     filled = {item.prefix + name: values for name, values in fields.items()}
     form = Form(filled | {"chair": ["yes"], "item": [item.prefix]})
-    return parse_request(MEETING, form).instructions
+    return parse_request(meeting, form).instructions
 
 
 @pytest.mark.parametrize(
@@ -43,6 +43,34 @@ def read(fields):
 def test_the_holder_gets_the_fields_that_the_member_filled_in(fields):
     assert ballot_fields(read(fields)[VOTE.name], VOTE) == fields
     assert not ballot_fields(read(fields | {"earlier": ["yes"]})[VOTE.name], VOTE)
+
+
+def read_write_ins(fields, seats):
+    question = {"id": "q", "text": "Who?", "method": "plurality", "choices": ["A", "B"]}
+    draft = VoteDraft(
+        "Board", (Question.from_json(question | {"seats": seats, "write_ins": True}),)
+    )
+    vote = replace(VOTE, draft=draft)
+    instruction = read(fields, replace(MEETING, votes=(vote,))).get(vote.name)
+    return None if instruction is None else ballot_fields(instruction, vote)
+
+
+@pytest.mark.parametrize(
+    ("seats", "fields"),
+    [
+        (1, {"q0": ["w"], "q0.w": ["Zoe"]}),
+        (3, {"q0": ["1"], "q0.w": ["Yan", "Zoe"]}),
+        (3, {"q0.w": ["Zoe"]}),
+    ],
+)
+def test_the_holder_gets_the_names_that_the_member_wrote(seats, fields):
+    assert read_write_ins(fields, seats) == fields
+
+
+def test_no_instruction_is_refused_beside_a_written_name_but_not_beside_spaces():
+    assert read_write_ins({"q0": ["none"], "q0.w": [" "]}, seats=1) is None
+    with pytest.raises(FormError):
+        read_write_ins({"q0": ["none"], "q0.w": ["Zoe"]}, seats=1)
 
 
 def test_an_untouched_item_is_no_instruction():

@@ -1,7 +1,8 @@
 """The ballot as an HTML form: instructions, parsing, and the summary for review.
 
-The fields of question N (from 0) begin with `qN`: `q0` has the numbers of the chosen choices, and
-`q0.3` the rank, score or votes of choice 3. So a ballot travels from page to page as it was typed.
+The fields of question N (from 0) begin with `qN`: `q0` has the numbers of the chosen choices,
+`q0.3` the rank, score or votes of choice 3, and `q0.w` the written names. So a ballot travels from
+page to page as it was typed.
 """
 
 import re
@@ -15,6 +16,7 @@ from quorate_counting.answers import Answer, check
 from quorate_counting.definition import Definition
 from quorate_counting.paper import display_order, named_choices, offered
 from quorate_counting.questions import ABSTAIN, YES_GRADE, YES_NO_GRADES
+from quorate_counting.written_names import check_name, split_answer, with_written
 from quorate_web.server.form import Form, FormFields
 from quorate_web.server.i18n import Text, lazy
 
@@ -22,9 +24,11 @@ Withdrawn = Mapping[str, Collection[int]]
 """By question id, the indices of the candidates who have withdrawn."""
 _NO_SCORE = -1
 """The score of a choice that the voter has skipped."""
+SOMEBODY_ELSE = "w"
+"""The value of the radio button beside the field for a written name. It chooses nothing."""
 _BALLOT_FIELDS = {"election", "id", "owner", "seen"}
 """The fields of a ballot form besides its answers."""
-_ANSWER_FIELD = re.compile(r"q[0-9]{1,2}(\.[0-9]{1,3})?")
+_ANSWER_FIELD = re.compile(r"q[0-9]{1,2}(\.([0-9]{1,3}|w))?")
 _NUMBER = re.compile(r"[0-9]{1,3}")
 
 
@@ -116,7 +120,7 @@ def _seat_instructions(question: Question, candidates: int) -> Iterator[Text]:
         return
     if not _is_up_to(question) or question.max != seats:
         yield lazy("There are %(seats)s seats.", seats=seats)
-    if candidates < seats:
+    if candidates < seats and not question.write_ins:
         yield lazy("There are fewer candidates, so not every seat will be filled.")
 
 
@@ -132,6 +136,8 @@ def _choosing_instructions(question: Question) -> Iterator[Text]:
         yield lazy("Choose up to %(max)s.", **bounds)
     else:
         yield lazy("Choose %(min)s to %(max)s.", **bounds)
+    if question.write_ins and question.max > 1:
+        yield lazy("A name that you write counts as one choice.")
 
 
 def _ranking_instructions(question: Question, choices: int) -> Iterator[Text]:
@@ -267,8 +273,31 @@ def close_ranks(
 
 def _read_choices(question: Question, field: str, form: Form) -> Answer:
     last_choice = len(question.choices) - 1
-    chosen = {_parse_int(value, last_choice) for value in form.values(field) if value}
-    return tuple(sorted(chosen))
+    no_choice = {"", SOMEBODY_ELSE} if question.write_ins else {""}
+    ticked = form.values(field)
+    chosen = sorted({_parse_int(value, last_choice) for value in ticked if value not in no_choice})
+    if not question.write_ins:
+        return tuple(chosen)
+    answer = with_written(chosen, form.values(f"{field}.w"))
+    _check_written_names(question, split_answer(answer)[1], ticked)
+    return answer
+
+
+def _check_written_names(question: Question, names: Sequence[str], ticked: Sequence[str]) -> None:
+    """Raise an error for a name that is too long, or that contradicts the radio buttons."""
+    if any(map(check_name, names)):  # nothing else can be wrong with a tidied name
+        raise _InvalidAnswerError(lazy("A name is too long. Shorten it."))
+    if question.max > 1:
+        return
+    if names and set(ticked) - {SOMEBODY_ELSE}:
+        raise _InvalidAnswerError(
+            lazy(
+                "You chose an answer and also wrote a name. Choose “Somebody else”, or delete the "
+                "name."
+            )
+        )
+    if SOMEBODY_ELSE in ticked and not names:
+        raise _InvalidAnswerError(lazy("Write the person's name, or choose another answer."))
 
 
 def _read_ranking(question: Question, field: str, form: Form) -> tuple[tuple[int, ...], ...]:
@@ -334,7 +363,7 @@ def _check_count(question: Question, answer: Answer) -> None:
         raise _InvalidAnswerError(lazy("Please answer this question; it can't be left blank."))
     if question.kind == "scoring":
         _check_vote_limits(question, cast("tuple[int, ...]", answer))
-    named = len(named_choices(question, answer))
+    named = len(answer) if question.write_ins else len(named_choices(question, answer))
     if question.min == question.max:
         exactly = lazy(
             "You chose %(named)s. Choose exactly %(max)s.", max=question.max, named=named
@@ -376,6 +405,13 @@ class SummaryLine(NamedTuple):
     mark: str = ""
 
 
+class WrittenName(NamedTuple):
+    """A name that the voter wrote. `listed` is the index of the choice that has it too, if any."""
+
+    name: str
+    listed: int | None
+
+
 class AnswerSummary(NamedTuple):
     """One answer, in the voter's order. `left` counts the choices without a rank or score."""
 
@@ -386,6 +422,7 @@ class AnswerSummary(NamedTuple):
     """The withdrawn candidates that the answer names."""
     unused_votes: int = 0
     """The cumulative votes that an answer other than a blank one leaves unused."""
+    written: Sequence[WrittenName] = ()
 
 
 def summarize_answer(
@@ -398,9 +435,10 @@ def summarize_answer(
     summary = _summarize(offered(question, withdrawn), answer)
     # A withdrawn candidate was not on offer, so the voter has not left them out.
     unnamed_withdrawn = set(withdrawn) - named
+    meant = {*named, *(written.listed for written in summary.written)}
     return summary._replace(
         left=max(0, summary.left - len(unnamed_withdrawn)),
-        withdrawn=[question.choices[choice] for choice in withdrawn if choice in named],
+        withdrawn=[question.choices[choice] for choice in withdrawn if choice in meant],
     )
 
 
@@ -417,11 +455,20 @@ def _summarize(question: Question, answer: Answer) -> AnswerSummary:
         return _summarize_ranking(question, cast("tuple[tuple[int, ...], ...]", answer))
     numbers = cast("tuple[int, ...]", answer)
     if question.kind == "choosing":
-        lines = [SummaryLine((question.choices[choice],)) for choice in numbers]
-        return AnswerSummary(question, lines, 0)
+        return _summarize_choices(question, answer)
     if question.counting_method.cumulative:
         return _summarize_votes(question, numbers)
     return _summarize_scores(question, numbers)
+
+
+def _summarize_choices(question: Question, answer: Answer) -> AnswerSummary:
+    numbers, names = split_answer(answer)
+    lines = [SummaryLine((question.choices[choice],)) for choice in numbers]
+    if not names:
+        return AnswerSummary(question, lines, 0)
+    listed = {name.casefold(): choice for choice, name in enumerate(question.choices)}
+    written = [WrittenName(name, listed.get(name.casefold())) for name in names]
+    return AnswerSummary(question, lines, 0, written=written)
 
 
 def _summarize_ranking(question: Question, ranking: tuple[tuple[int, ...], ...]) -> AnswerSummary:

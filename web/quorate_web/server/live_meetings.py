@@ -296,7 +296,7 @@ class LiveMeeting:
             if meeting.current and vote.name == meeting.current.name:
                 return scene.publication
             cached = known.get(vote.name)
-            if cached is None or _awaits_chair(cached):
+            if cached is None or _awaits_chair(cached) or cached.has_unreviewed:
                 with suppress(QuorateError):  # the agenda must not keep anybody from a ballot
                     return (await self._read_scene(vote)).publication
             return cached

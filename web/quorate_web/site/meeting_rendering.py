@@ -150,7 +150,7 @@ def _check_attributes(vote: MeetingVote | None, result: Publication | None) -> d
         return {}
     return {
         "data-e": to_base64(vote.sealed),
-        "data-result": result.content.decode(),
+        "data-result": result.content_with_recounts,
         "data-title": vote.draft.title,
     }
 

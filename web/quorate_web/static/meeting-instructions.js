@@ -234,11 +234,12 @@ function isFollowed(form, given) {
  * @param {Instruction["fields"]} fields
  */
 function fill(form, fields) {
+  const unplaced = JSON.parse(JSON.stringify(fields)); // the fields for written names share one name
   for (const each of /** @type {NodeListOf<HTMLInputElement>} */ (form.querySelectorAll("[name^=q]"))) {
     if (["radio", "checkbox"].includes(each.type)) each.checked = fields[each.name]?.includes(each.value) ?? false;
-    else each.value = fields[each.name]?.[0] ?? "";
+    else each.value = unplaced[each.name]?.shift() ?? "";
   }
-  for (const list of form.querySelectorAll("[data-ranking], [data-budget]")) list.dispatchEvent(new Event("filled"));
+  for (const list of form.querySelectorAll("[data-ranking], [data-budget], [data-write-ins]")) list.dispatchEvent(new Event("filled"));
   const filled = new FormData(form);
   return Object.entries(fields).every(([name, values]) => values.every((value) => filled.getAll(name).includes(value)));
 }

@@ -6,6 +6,7 @@ import { toHex } from "/booth/formats/bytes.js";
 import { rankByButtons } from "/booth/ranking.js";
 import { trackVotes } from "/booth/vote_budget.js";
 import { recallLetter } from "/booth/voter/remembered_code.js";
+import { offerWriteIns } from "/booth/written_names.js";
 import { answersOf, awaitsInstructions, followInstructions, keepInstructions, mayCast } from "/looks/meeting-instructions.js";
 import { followOwnInstructions } from "/looks/meeting-own-instructions.js";
 import { follow } from "/looks/meeting-stream.js";
@@ -39,6 +40,7 @@ if (canFetch) {
     if (target.id === "absent" && member.code) target.hash = `code=${member.code}`;
   });
   root.addEventListener("change", keepBlankApart);
+  root.addEventListener("keydown", ignoreEnter);
   for (const type of ["change", "click"]) root.addEventListener(type, noteAnswer);
   follow(() => [`${server}/meeting/events?${query}`, options({})], { hello, view, item, agenda, status: quorum, beat, lost });
 }
@@ -202,6 +204,7 @@ function prepare(element) {
   sources.set(element, element.outerHTML);
   for (const list of element.querySelectorAll("[data-ranking]")) list.addEventListener("filled", rankByButtons(list));
   for (const box of element.querySelectorAll("[data-budget]")) trackVotes(box);
+  for (const box of element.querySelectorAll("[data-write-ins]")) offerWriteIns(box);
   for (const form of element.querySelectorAll("form[data-e]")) showSecret(form);
 }
 
@@ -217,6 +220,11 @@ function noteAnswer({ type, target }) {
   const isAnswer = type === "change" || target.closest("button[type=button]");
   if (isAnswer) target.closest(".question, .tick")?.closest("form").setAttribute("data-changed", "");
   if (isAnswer) updateAll();
+}
+
+/** A ballot has no review here, so the key that ends a typed name or number must not cast it. */
+function ignoreEnter(event) {
+  if (event.key === "Enter" && event.target.matches(".question input:is([type=text], [type=number])")) event.preventDefault();
 }
 
 /** Untick "blank" when an answer is given. */

@@ -1,8 +1,9 @@
-"""Absent members' instructions for cumulative votes, and under a limit on yes votes."""
+"""Absent members' instructions with cumulative votes, a limit on yes votes, or write-ins."""
 
 from itertools import permutations
 
 from quorate_counting import Question
+from quorate_office.instructions.former_wordings import follow_choices
 from quorate_office.letters.proxy_form import wording_digest
 from quorate_office.meetings import absence
 from quorate_office.meetings.rewording import Rewording
@@ -20,8 +21,18 @@ def test_instruction_names_only_the_candidates_with_votes():
     assert absence.describe(absence.instruct(board, [(2, 0, 1)]), board, str) == "A (2), C (1)"
 
 
+def test_written_name_stays_when_a_correction_moves_the_candidates():
+    board = vote(draft=election("plurality", write_ins=True))
+    [answer] = follow_choices(board, [(0, "Zoe")], [[2, 1, 0]])
+    assert (
+        absence.describe(absence.instruct(board, [answer]), board, str) == "C and Zoe (written in)"
+    )
+
+
 def test_other_limits_are_a_change_of_meaning_that_no_instruction_survives():
     drafts = [
+        election("plurality"),
+        election("plurality", write_ins=True),
         election("score"),
         election("cumulative"),
         election("cumulative", votes=5),

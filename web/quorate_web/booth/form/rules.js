@@ -49,7 +49,7 @@ function* weightRules(question, unit) {
   const { heads_majority, weighted } = question;
   if (heads_majority) return;
   if (weighted) yield unit ? _("Each ballot counts with its voter's share.") : _("Each ballot counts with its voter's weight.");
-  if (weighted === false) yield isCumulative(question) ? _("All ballots count equally.") : _("Each voter has one vote.");
+  if (weighted === false) yield isCumulative(question) || question.max_yes ? _("All ballots count equally.") : _("Each voter has one vote.");
 }
 
 /** @param {number} weight @param {string} unit */

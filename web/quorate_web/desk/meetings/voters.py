@@ -21,8 +21,12 @@ from quorate_counting.answers import Answer
 from quorate_counting.naming import describe_answer
 from quorate_counting.publishing.sentences import Translate, display_names
 from quorate_counting.questions import Question
+from quorate_counting.written_names import split_answer
+from quorate_office.accepted_names import accepted_names
 from quorate_office.meetings import turnout, votes
+from quorate_office.meetings.minutes_votes import describe_reviewed_answer
 from quorate_office.paper import Poll, marking
+from quorate_record.write_in_review import Accepted
 from quorate_web.desk.meetings.meeting_request import read_names
 from quorate_web.desk.request import DeskContext
 from quorate_web.desk.state import keep_recent
@@ -137,10 +141,15 @@ async def read_roll_call(ctx: DeskContext, meeting: Meeting) -> list[tuple[str, 
     rows = await ctx.client.list_roll_call(vote.name)
     entitled = await ctx.client.get_entitled(meeting.name, vote.name)
     unlisted = await _read_named(ctx, meeting, entitled, set(entitled.voters.values()))
+    accepted: Accepted = {}
+    if any(question.write_ins for question in vote.draft.questions):
+        accepted = accepted_names(await ctx.client.read_audit_log(), vote.name)
     by_answer = dict[str, list[Named]]()
     for row in sorted(rows, key=lambda row: row.vote):
         answers = zip(vote.draft.questions, json.loads(row.vote), strict=True)
-        words = " · ".join(_describe(question, answer, ctx.gettext) for question, answer in answers)
+        words = " · ".join(
+            _describe(question, answer, accepted, ctx.gettext) for question, answer in answers
+        )
         member = unlisted.pop(row.member)._replace(on_paper=row.on_paper)
         by_answer.setdefault(words, []).append(member)
     if unlisted:
@@ -148,11 +157,15 @@ async def read_roll_call(ctx: DeskContext, meeting: Meeting) -> list[tuple[str, 
     return [(words, _by_name(members)) for words, members in by_answer.items()]
 
 
-def _describe(question: Question, answer: Answer | int, gettext: Translate) -> str:
+def _describe(
+    question: Question, answer: Answer | int, accepted: Accepted, gettext: Translate
+) -> str:
     if isinstance(answer, int):  # a spoilt paper
         return gettext("Invalid")
     if not answer:
         return gettext("Abstentions")
+    if split_answer(answer)[1]:
+        return describe_reviewed_answer(question, answer, accepted.get(question.id), gettext, str)
     translated = replace(question, choices=tuple(display_names(question, gettext)))
     return describe_answer(translated, answer)
 

@@ -13,8 +13,10 @@ from typing import Any, NamedTuple
 
 from quorate_client import Meeting, MeetingVote
 from quorate_counting import Question
+from quorate_counting.answers import Answer
 from quorate_counting.paper import named_choices
 from quorate_counting.publishing.sentences import Translate
+from quorate_counting.written_names import split_answer
 from quorate_office.agenda_numbers import vote_numbers
 from quorate_office.instructions.former_wordings import FormerWording, FormerWordings
 from quorate_office.letters.proxy_form import wording_digest
@@ -22,7 +24,7 @@ from quorate_office.meetings.absence import MAX_TEXT_CHARS, describe, instruct, 
 from quorate_office.meetings.proxy_requests import Instruction, Request
 from quorate_office.meetings.votes import is_unopened
 from quorate_web.desk.fields import FieldError, FormError
-from quorate_web.server.ballot_form import BallotQuestion, lay_out, read_ballot
+from quorate_web.server.ballot_form import SOMEBODY_ELSE, BallotQuestion, lay_out, read_ballot
 from quorate_web.server.form import Form
 from quorate_web.server.i18n import lazy
 
@@ -118,7 +120,7 @@ def _answer_fields(name: str, question: Question, answer: Sequence[Any]) -> dict
     if not answer:
         return {name: [""]}  # a blank vote
     if question.kind == "choosing":
-        return {name: [str(choice) for choice in answer]}
+        return _choosing_fields(name, question, tuple(answer))
     fields = dict[str, list[str]]()
     if question.kind == "ranking":
         for rank, choices in enumerate(answer, 1):
@@ -128,6 +130,15 @@ def _answer_fields(name: str, question: Question, answer: Sequence[Any]) -> dict
         for choice in sorted(named_choices(question, tuple(answer))):
             fields[f"{name}.{choice}"] = [str(answer[choice])]
     return fields
+
+
+def _choosing_fields(name: str, question: Question, answer: Answer) -> dict[str, list[str]]:
+    numbers, written = split_answer(answer)
+    ticked = [str(choice) for choice in numbers]
+    if written and question.max == 1:
+        ticked.append(SOMEBODY_ELSE)
+    fields = {name: ticked, f"{name}.w": list(written)}
+    return {field: values for field, values in fields.items() if values}
 
 
 def filled_from(meeting: Meeting, request: Request) -> dict[str, list[str]]:
@@ -195,7 +206,12 @@ def _touched_fields(form: Form, prefix: str) -> dict[str, list[str]]:
     fields = dict[str, list[str]]()
     for name, values in form.fields.items():
         # An empty `q0` is a blank vote. An empty `q0.2` is a choice that was left alone.
-        is_empty_choice = "." in name and not any(values)
-        if name.startswith(prefix) and values != [_NONE] and not is_empty_choice:
+        is_empty_choice = "." in name and not any(map(str.strip, values))
+        if not name.startswith(prefix) or is_empty_choice:
+            continue
+        if values != [_NONE]:
             fields[name.removeprefix(prefix)] = values
+        elif form.text(f"{name}.w"):
+            # "No instruction" contradicts a written name, and is refused as a blank vote would be.
+            fields[name.removeprefix(prefix)] = [""]
     return fields
