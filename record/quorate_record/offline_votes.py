@@ -151,10 +151,10 @@ def _read_totals(fields: FieldReader, name: str) -> tuple[int, ...]:
 def measures_of(definition: Definition) -> tuple[str, ...]:
     """Return the fields of `Hands` that a vote's rules need. It is counted in the first one.
 
-    There are none unless the vote has one question, in which everybody chooses one answer.
+    There are none unless the vote has one question, in which everybody chooses one listed answer.
     """
     question, *other_questions = definition.questions
-    if other_questions or question.kind != "choosing" or question.max != 1:
+    if other_questions or question.kind != "choosing" or question.max != 1 or question.write_ins:
         return ()
     quorum = question.quorum
     quorum_measure = quorum.by if quorum and quorum.counts == "ballots" else ""

@@ -226,7 +226,8 @@ def enter(  # noqa: PLR0913 - the papers, and what the tellers confirm
             metavar="CHOICE=N[@WEIGHT]",
             help="Instead of a file, for a single question: a choice's votes, by heads. CHOICE may "
             "also be blank or spoilt, and valid for the papers with votes if each may have "
-            "several. WEIGHT is the weight or share on these papers.",
+            "several. A written name begins with +. WEIGHT is the weight or share on these "
+            "papers.",
         ),
     ] = None,
     sheet_name: Annotated[
@@ -263,7 +264,7 @@ def enter(  # noqa: PLR0913 - the papers, and what the tellers confirm
 
 def _read_totals(poll: Poll, totals: Sequence[str]) -> list[Papers]:
     """Return papers that add up to the --total options."""
-    # By weight, and then by a choice's index or by "blank", "spoilt" or "valid".
+    # By weight, and then by a choice's index, by "blank", "spoilt" or "valid", or by "+NAME".
     counts_by_weight: dict[int, dict[int | str, int]] = {}
     for text in totals:
         label, _, amount = text.rpartition("=")
@@ -283,6 +284,11 @@ def _read_totals(poll: Poll, totals: Sequence[str]) -> list[Papers]:
                 spoilt=counts.get("spoilt", 0),
                 valid=counts.get("valid", 0),
                 weight=weight,
+                written=[
+                    (key.removeprefix("+"), count)
+                    for key, count in counts.items()
+                    if isinstance(key, str) and key.startswith("+")
+                ],
             )
     return papers
 
@@ -295,8 +301,11 @@ def _add_total(
     count, _, share = amount.partition("@")
     choice = typed.named_choice(question, label.strip())
     key = typed.total_label(question, label) if choice is None else choice
+    if key == "" and question.write_ins and label.strip().startswith("+"):
+        key = label.strip()
     if not count or key == "":
-        raise LocalError("write CHOICE=N, with a name on the ballot, blank or spoilt")
+        hint = "; put + before a written name" if question.write_ins else ""
+        raise LocalError(f"write CHOICE=N, with a name on the ballot, blank or spoilt{hint}")
     counts = counts_by_weight.setdefault(typed.read_weight(poll, share), {})
     if key in counts:
         raise LocalError("it is given twice")
@@ -389,6 +398,7 @@ def _question_lines(totals: counting.Totals) -> Iterator[str]:
         (choice, *(f"{count:,}" for count in counts))
         for choice, counts in zip(question.choices, totals.votes, strict=True)
     ]
+    rows += [(f"+ {name}", f"{papers:,}") for name, papers in totals.written]
     if not question.grades:
         rows.append(("(blank)", f"{totals.blank:,}"))
         rows.append(("(spoilt)", f"{totals.spoilt:,}"))

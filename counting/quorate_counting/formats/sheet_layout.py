@@ -83,6 +83,7 @@ _ALSO_A_NAME = Headings("<ballot_headings.also_a_name>")
 """Headings of bookkeeping that people and options are also called, such as Ward and Booth."""
 _SUM_OF_VOTES = Headings("<ballot_headings.sum_of_votes>|<rows.total>")
 """Headings of a column in which tellers check how many cumulative votes a ballot uses."""
+_WRITE_IN = Words(r"\b<ballot_headings.write_in>")
 _VALID = Headings("<ballot_headings.valid>")
 _INVALID = Headings("<ballot_headings.invalid>")
 _STATUS = Headings("<ballot_headings.status>")
@@ -318,6 +319,7 @@ class LayoutFinder:
         left_out = [column for column in used_columns if column not in counted_columns]
         side_columns = [column for column in left_out if column not in ignored]
         spoiling = self._find_spoiling(side_columns)
+        self._warnings += _warn_of_write_ins(side_columns)
         return Layout(
             shape=question.shape,
             columns=question.columns,
@@ -1173,6 +1175,16 @@ def _warn_of_numbered_headings(names: Sequence[str]) -> Iterator[str]:
             f"{excerpt(names[0])} is counted as a candidate; if the columns are ranks, and the "
             "cells are the candidates' numbers, add --columns ranks"
         )
+
+
+def _warn_of_write_ins(side_columns: Sequence[Column]) -> Iterator[str]:
+    """Warn of written names, whose spellings only a person can judge."""
+    for column in side_columns:
+        if column.cells and _WRITE_IN.search(column.heading):
+            yield (
+                f"the write-ins under {excerpt(column.title)} are not counted, and may change the "
+                "result; enter each accepted name like a listed candidate"
+            )
 
 
 def _find_spoiling_cells(column: Column) -> set[str]:

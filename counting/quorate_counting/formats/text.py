@@ -30,6 +30,7 @@ _BINARY_FORMATS = (
     (b"\xff\xd8\xff", "a picture (JPEG)"),
     (b"SQLite format", "a database (SQLite)"),
 )
+_ELECTION_FILE = "an election file"
 # The patterns with which files of other text formats begin, and the formats' names for messages.
 _TEXT_FORMATS = {
     rb"\s*\{\\rtf": "a text document (RTF)",
@@ -38,6 +39,7 @@ _TEXT_FORMATS = {
     rb"(?i)\s*(?:<\?xml[^>]*>\s*)?<(?:!doctype html|html|table|head|meta)": "a web page (HTML)",
     rb"\s*<[?!A-Za-z][^<>]*>\s*<": "XML",
     rb"(?i)(?:.*\n)?#/ ?candidates ?:": "in the Condorcet Election Format",
+    rb"(?:.*\n)?\[\[questions\]\]": _ELECTION_FILE,
     rb"\s*META\s+key;value": "in Pabulib's format",
     rb"(?:.*\n)?\.(?:CANDIDATE|BALLOT-FORMAT)": "in ChoicePlus Pro's format",
     rb"\s*[0-9]+\s*\n1,[^\nA-Za-z]*[A-Za-z][^\n]*\n2,": "in PrefLib's format of before 2022",
@@ -91,6 +93,8 @@ def refuse_other_formats(utf8: bytes) -> None:
 
 def unsupported(name: str) -> InputError:
     """Return the error for a file that is, for example, "a PDF document"."""
+    if name == _ELECTION_FILE:
+        return InputError("format", f"it is {name}, which has no ballots or members")
     advice = (
         "unpack it, or save it as CSV"
         if re.search("archive|compressed", name)

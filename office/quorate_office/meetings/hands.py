@@ -137,6 +137,12 @@ def objection_to_hands(meeting: Meeting, vote: MeetingVote) -> Message | None:
     if vote.draft.roll_call:
         text = "a roll call cannot be a show of hands, whose totals name nobody"
         return Message(text, code="hands-roll-call")
+    if any(question.write_ins for question in vote.draft.questions):
+        text = (
+            "nobody can write a name in a show of hands; add the candidates to the vote, and turn "
+            "off its write-ins"
+        )
+        return Message(text, code="hands-write-ins")
     if not measures_of(vote.draft.definition(meeting.terms, 0)):
         text = "a show of hands needs one question, in which everybody chooses one answer"
         return Message(text, code="hands-unsuitable")

@@ -26,6 +26,7 @@ from quorate_common.messages import Message
 from quorate_counting.answers import SPOILT
 from quorate_counting.paper import named_choices
 from quorate_counting.questions import Question
+from quorate_counting.written_names import split_answer
 from quorate_office.elections.closing import warnings_of
 from quorate_office.paper import marking
 from quorate_office.paper.poll import Poll, unexpected
@@ -82,13 +83,15 @@ class Totals(NamedTuple):
     """The papers' answers to one question, without weights.
 
     `votes` has for each choice one number: its crosses, first places, points or cumulative votes.
-    With grades, it has a number for each grade.
+    With grades, it has a number for each grade. `written` has each spelling of a written name with
+    its number of papers.
     """
 
     question: Question
     votes: tuple[tuple[int, ...], ...]
     blank: int
     spoilt: int
+    written: tuple[tuple[str, int], ...] = ()
 
 
 @dataclass(frozen=True, slots=True)
@@ -333,6 +336,7 @@ def totals_of(index: int, question: Question, stack: Sequence[Papers]) -> Totals
     votes = [[0] * columns for _ in question.choices]
     blank = 0
     spoilt = 0
+    written = Counter[str]()
     for papers in stack:
         answer = answers_of(papers)[index]
         if answer == SPOILT:
@@ -351,7 +355,9 @@ def totals_of(index: int, question: Question, stack: Sequence[Papers]) -> Totals
             counted_part = answer[:1] if question.kind == "ranking" else answer
             for choice in named_choices(question, counted_part):
                 votes[choice][0] += papers.ballots
-    return Totals(question, tuple(map(tuple, votes)), blank, spoilt)
+            _, names = split_answer(answer)
+            written.update(dict.fromkeys(names, papers.ballots))
+    return Totals(question, tuple(map(tuple, votes)), blank, spoilt, tuple(sorted(written.items())))
 
 
 def _warnings(poll: Poll, stack: Sequence[Papers]) -> Iterator[Message]:

@@ -10,6 +10,7 @@ Every filled cell is used, named in a warning, or refused. A place is the index 
 import re
 from collections.abc import Generator, Iterator, Sequence
 from contextlib import contextmanager, suppress
+from dataclasses import replace
 from typing import NamedTuple
 
 from quorate_client import LocalError, NotFound
@@ -21,6 +22,8 @@ from quorate_counting.formats.sheet_cells import CellReader, has_points, is_tick
 from quorate_counting.formats.table import Row, Table, fold, is_remark, plain_digits, read_tables
 from quorate_counting.formats.text import InputError
 from quorate_counting.questions import Question
+from quorate_counting.vocabulary import Words
+from quorate_counting.written_names import split_answer
 from quorate_office.paper import marking, typed
 from quorate_office.paper.poll import Poll
 from quorate_office.paper.sheet_columns import Columns, Headings, Shape, takes_names
@@ -29,6 +32,9 @@ from quorate_record.offline_votes import MAX_MARKS, Papers
 
 MAX_FILE_BYTES = 16 << 20
 _DECIMAL = re.compile(r"[0-9]+[.,][0-9]+")
+# These lack the words that people are also called, such as Blanc and Nulla.
+_NO_NAME = Words("|0|--?|\u2013|\u2014|<marks.blank>")
+_SPOILT_ONLY = Words("<marks.spoilt>")
 
 
 class Sheet(NamedTuple):
@@ -251,10 +257,14 @@ def _read_row(poll: Poll, columns: Columns, row: Row) -> Papers:
 
     answers: list[typed.Given] = []
     is_spoilt = _is_ticked_column("spoilt", cell("spoilt"))
-    for question, (shape, places) in zip(poll.definition.questions, columns.answers, strict=True):
+    for index, question in enumerate(poll.definition.questions):
+        shape, places = columns.answers[index]
         cells = [row.text([place]) for place in places]
+        names = [row.text([place]) for place, owner in columns.written.items() if owner == index]
         try:
-            answers.append(SPOILT if is_spoilt else _read_answer(poll, question, shape, cells))
+            answers.append(
+                SPOILT if is_spoilt else _read_with_names(poll, question, shape, cells, names)
+            )
         except LocalError as error:
             raise LocalError(f"{question.id}: {error}") from None
     if _is_ticked_column("blank", cell("blank")) and any(answers):
@@ -276,6 +286,27 @@ def _is_ticked_column(column: str, cell: str) -> bool:
     if text not in {"", "-", "0", "1"} and is_ticked(text) is None:
         raise LocalError(f"the column {column} should have x or nothing; for totals, use --total")
     return text == "1" or bool(is_ticked(text))
+
+
+def _read_with_names(
+    poll: Poll, question: Question, shape: Shape, cells: Sequence[str], written_cells: Sequence[str]
+) -> typed.Given:
+    """Return the answer in a question's cells, with the names in its columns for write-ins."""
+    names = [cell for cell in written_cells if cell not in _NO_NAME]
+    if not names:
+        return _read_answer(poll, question, shape, cells)
+    if any(name == "/" or name in _SPOILT_ONLY for name in names):
+        return SPOILT
+    for name in names:
+        is_tick = fold(name) == "x" or not any(map(str.isalpha, name))
+        if is_tick or ";" in name:
+            raise LocalError("a column for write-ins should have one name, or nothing")
+    # The crosses alone may be fewer than the question demands.
+    crosses = _read_answer(poll, replace(question, min=1, blank=True), shape, cells)
+    if isinstance(crosses, int):
+        return SPOILT
+    chosen, _ = split_answer(crosses)
+    return typed.with_names(question, chosen, names, poll.withdrawn(question.id))
 
 
 def _read_answer(poll: Poll, question: Question, shape: Shape, cells: Sequence[str]) -> typed.Given:
@@ -304,7 +335,7 @@ def _read_single_cell(question: Question, text: str, withdrawn: Sequence[int]) -
     without_crosses = text.replace("x", "") if question.counting_method.cumulative else text
     is_name = has_numeric_names or any(char.isalpha() for char in without_crosses)
     if is_name and not is_sign and not question.grades:
-        raise _not_on_ballot()
+        raise _not_on_ballot(question)
     return typed.read_answer(question, text or "-", withdrawn)
 
 
@@ -325,7 +356,7 @@ def _read_name_cells(
         elif typed.is_blank(cell):
             has_passed_empty_cell = True
         else:
-            raise _not_on_ballot()
+            raise _not_on_ballot(question)
     if question.kind == "ranking" and has_gap:
         raise LocalError("the ranking skips a rank; correct it, or enter it as spoilt")
     return _from_ranks(question, ranks, withdrawn)
@@ -389,8 +420,9 @@ def _grade_boxes(question: Question, cells: Sequence[str]) -> list[str]:
     return boxes
 
 
-def _not_on_ballot() -> LocalError:
-    return LocalError("it names something that is not on the ballot; check the spelling")
+def _not_on_ballot(question: Question) -> LocalError:
+    hint = ", or put a written name into a column Write-in" if question.write_ins else ""
+    return LocalError(f"it names something that is not on the ballot; check the spelling{hint}")
 
 
 def _unformatted(text: str) -> str:

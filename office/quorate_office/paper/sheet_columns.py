@@ -6,6 +6,7 @@ A question has one of three shapes, as in the sheets of `quorate count`:
     board               Ann,Ben,Cy                    board,    or: 1st choice,2nd choice
     Ann; Cy             x,,x                          Ann,Cy
 
+Written names have columns of their own, headed "Write-in", beside any of these shapes.
 Other columns have a role, such as the paper's weight. A place is the index of a column.
 """
 
@@ -33,6 +34,7 @@ _ROLES = {
     "unread": vocabulary.Headings("<paper_headings.unread>|<ballot_headings.comment>"),
 }
 _VOTE = vocabulary.Headings("<paper_headings.vote>")
+_WRITE_IN = vocabulary.Words(r"\b<ballot_headings.write_in>(?![^\W\d])(?: ?[0-9]{1,2})?")
 _SUM_OF_VOTES = vocabulary.Headings("<ballot_headings.sum_of_votes>|<rows.total>")
 _MIN_SIMILARITY = 0.8
 Shape = Literal["cell", "choices", "names"]
@@ -60,6 +62,8 @@ class Columns:
     answers: list[Answer] = field(default_factory=list[Answer])
     roles: dict[str, int] = field(default_factory=dict[str, int])
     unread: list[int] = field(default_factory=list[int])
+    written: dict[int, int] = field(default_factory=dict[int, int])
+    """For each column of written names, by its place, the index of its question."""
 
 
 class Headings:
@@ -122,8 +126,12 @@ class Headings:
         width = max(cells_at, default=0) + 1
         titles = header.cells + [""] * (width - len(header.cells))
         columns = Columns()
-        headings = self._read(titles)
-        for place, title in enumerate(titles):
+        columns.written = self._find_written(titles)
+        other_titles = {
+            place: title for place, title in enumerate(titles) if place not in columns.written
+        }
+        headings = self._read([other_titles.get(place, "") for place in range(len(titles))])
+        for place, title in other_titles.items():
             cells = cells_at[place]
             left = headings[place - 1] if place else None
             role = _role(title, cells)
@@ -154,6 +162,28 @@ class Headings:
             }
             columns.answers.append(_answer_columns(question, of_question))
         return columns
+
+    def _find_written(self, titles: Sequence[str]) -> dict[int, int]:
+        """Return `Columns.written`. Raises LocalError if such a column's question is unclear."""
+        taking = [index for index, question in enumerate(self._questions) if question.write_ins]
+        written: dict[int, int] = {}
+        for place, title in enumerate(titles):
+            match = _WRITE_IN.search(title) if taking else None
+            if match is None or self._read_known(title) or self._read_choice(title):
+                continue
+            rest = match.string[: match.start()] + match.string[match.end() :]
+            named = self._read_known(rest)
+            if named and named.shape == "cell" and named.question in taking:
+                written[place] = named.question
+            elif len(taking) == 1 and not heading_key(rest):
+                written[place] = taking[0]
+            else:
+                example = f"{self._questions[taking[0]].id} write-in"
+                raise LocalError(
+                    f"the column {excerpt(title)} must name a question that takes write-ins, as in "
+                    f"{excerpt(example)}"
+                )
+        return written
 
     def _read(self, titles: Sequence[str]) -> list[_Heading | None]:
         """Return the heading of each title, or None if it is about no question.
@@ -303,7 +333,7 @@ def _choices_by_key(question: Question) -> dict[str, int]:
 
 def _count_roles(row: Row, headings: Sequence[_Heading | None]) -> int:
     """Count the roles that a row names. "No", "blank" and "spoilt" may be answers, and do not."""
-    roles: set[str] = set()
+    roles = {"write_in" for title in row.cells if title in _WRITE_IN}
     for place, title in enumerate(row.cells):
         may_be_answer = place > 0 and heading_key(title) == "no"
         if not headings[place] and not may_be_answer:

@@ -7,6 +7,7 @@
 | scoring | likewise. A grade is its name, or the number of its column |
 | cumulative | likewise. Each `x` is one vote: `xx - 1` |
 
+Each written name follows a plus sign, after any numbers: `1 + Zoe Park`.
 `-` alone is a blank answer, and `/` a spoilt one. No error repeats an answer.
 """
 
@@ -25,6 +26,13 @@ from quorate_counting.naming import find_choice, find_grade
 from quorate_counting.paper import complete, offered
 from quorate_counting.questions import YES_GRADE, Question
 from quorate_counting.vocabulary import Words
+from quorate_counting.written_names import (
+    MAX_WRITTEN_BYTES,
+    check_name,
+    split_answer,
+    tidy_name,
+    with_written,
+)
 from quorate_office.paper.poll import Poll
 from quorate_office.roll.shares.reading import find_weight
 from quorate_proto.signing.encoding import to_json
@@ -34,6 +42,7 @@ Given = Answer | Literal[0]
 """An answer, or `SPOILT`."""
 MAX_TYPED_CHARS = 2000
 _NUMBER = re.compile(r"[0-9]{1,9}")
+_NUMBERS = re.compile(r"[0-9,;\s]*")
 _MAX_ANSWER_WORDS = 4
 _MAX_LISTED_WEIGHTS = 20
 _COMPARED_LETTERS = 4
@@ -72,6 +81,11 @@ def is_spoilt(text: str) -> bool:
 
 def read_answer(question: Question, text: str, withdrawn: Collection[int] = ()) -> Given:
     """Return the answer that a teller has typed. Raises LocalError."""
+    if question.write_ins:
+        listed_text, names = _split_written(text[:MAX_TYPED_CHARS])
+        if names:
+            chosen = _read_listed(question, listed_text)
+            return with_names(question, chosen, names, withdrawn)
     word = fold(as_sign(question, text[:MAX_TYPED_CHARS]))
     if is_spoilt(word):
         return SPOILT
@@ -89,6 +103,42 @@ def read_answer(question: Question, text: str, withdrawn: Collection[int] = ()) 
     if question.kind == "choosing":
         return checked(question, _read_choices(question, parts), withdrawn)
     return read_boxes(question, parts, withdrawn)
+
+
+def _split_written(text: str) -> tuple[str, list[str]]:
+    """Return the part of a typed answer that has the crosses, and the written names."""
+    listed_text, *parts = text.split("+")
+    names: list[str] = []
+    for part in parts:
+        if _NUMBERS.fullmatch(part):  # tellers also put plus signs between crosses
+            listed_text += f" {part}"
+        else:
+            names.append(part)
+    return listed_text, names
+
+
+def _read_listed(question: Question, text: str) -> tuple[int, ...]:
+    """Return the listed choices that are typed before written names."""
+    word = fold(text)
+    return () if is_blank(word) else _read_choices(question, _split_entries(word))
+
+
+def with_names(
+    question: Question, chosen: Sequence[int], names: Sequence[str], withdrawn: Collection[int]
+) -> Answer:
+    """Return the answer with these crosses and written names. Raises LocalError."""
+    answer = with_written(chosen, names)
+    _, written = split_answer(answer)
+    if any(map(check_name, written)):
+        problem = f"a written name may have at most {MAX_WRITTEN_BYTES} bytes; shorten it"
+        raise local_error(problem, code="paper-name-long", most=MAX_WRITTEN_BYTES)
+    if len(written) > question.max_write_ins:
+        problem = (
+            f"this paper has more written names than the limit of {question.max_write_ins}; "
+            "correct it, or type / for spoilt"
+        )
+        raise local_error(problem, code="paper-too-many-names", most=question.max_write_ins)
+    return checked(question, answer, withdrawn)
 
 
 def _split_entries(text: str) -> list[str]:
@@ -209,6 +259,9 @@ def _read_votes(box: str) -> int:
 
 
 def _read_choices(question: Question, parts: Sequence[str]) -> tuple[int, ...]:
+    if question.write_ins and any(char.isalpha() for char in "".join(parts)):
+        problem = "type the numbers beside the crosses, and + before each written name"
+        raise local_error(problem, code="paper-unmarked-name")
     chosen = [_number(part, 1, len(question.choices)) - 1 for part in parts]
     if len(set(chosen)) < len(chosen):
         raise local_error("you have typed a number twice", code="paper-twice")
@@ -257,6 +310,19 @@ def read_count(text: str) -> int:
 def read_total(question: Question, text: str) -> int:
     """Return the votes of one choice on many papers. Nothing is 0. Raises LocalError."""
     return _number(text.strip() or "0", 0, MAX_MARKS * _most_for_choice(question))
+
+
+def read_written_totals(text: str) -> list[tuple[str, int]]:
+    """Return each name with its papers, from `Zoe Park = 3; Al = 1`. Raises LocalError."""
+    totals: list[tuple[str, int]] = []
+    for entry in text[:MAX_TYPED_CHARS].split(";"):
+        name, _, count = entry.rpartition("=")
+        if name.strip() and count.strip():
+            totals.append((name, read_count(count)))
+        elif entry.strip():
+            problem = "write each name with its number of papers, and semicolons between them"
+            raise local_error(problem, code="paper-written-totals")
+    return totals
 
 
 def named_choice(question: Question, text: str) -> int | None:
@@ -349,11 +415,19 @@ def _most_for_choice(question: Question) -> int:
 
 
 def expand_totals(  # noqa: PLR0913 - the lines of a tally sheet
-    poll: Poll, votes: Sequence[int], *, blank: int, spoilt: int, valid: int, weight: int
+    poll: Poll,
+    votes: Sequence[int],
+    *,
+    blank: int,
+    spoilt: int,
+    valid: int,
+    weight: int,
+    written: Sequence[tuple[str, int]] = (),
 ) -> list[Papers]:
     """Return papers with these totals. Raises LocalError.
 
     `valid` is the number of papers with votes, and needed only if a paper may have several.
+    `written` has each written name with its number of papers.
     """
     if not takes_totals(poll):
         raise local_error(
@@ -376,12 +450,31 @@ def expand_totals(  # noqa: PLR0913 - the lines of a tally sheet
             most=most,
         )
     answers: list[Given] = list(_deal_votes(question, votes, valid))
+    answers += _written_answers(poll, written)
     if blank:
         answers += [checked(question, (), ())] * blank
     answers += [SPOILT] * spoilt
     if not answers:
         raise local_error("all totals are 0, so there is nothing to enter", code="paper-all-zero")
     return merged([Papers(to_json([answer]), 1, weight) for answer in answers])
+
+
+def _written_answers(poll: Poll, written: Sequence[tuple[str, int]]) -> list[Answer]:
+    """Return an answer for each paper that has a written name. Raises LocalError."""
+    [question] = poll.definition.questions
+    # The review counts a person once on each paper, so it must know what else that paper has.
+    if written and (question.max > 1 or not question.write_ins):
+        problem = (
+            "totals take written names only if voters may write one and have one vote; enter "
+            "those papers one by one"
+        )
+        raise local_error(problem, code="paper-no-written-totals")
+    answers: list[Answer] = []
+    for name, papers in written:
+        if not tidy_name(name):
+            raise local_error("a written name is empty", code="paper-name-empty")
+        answers += [with_names(question, (), [name], poll.withdrawn(question.id))] * papers
+    return answers
 
 
 def _deal_votes(question: Question, totals: Sequence[int], papers: int) -> Iterator[Answer]:

@@ -36,3 +36,14 @@ def test_a_file_without_content_is_refused(data):
 def test_ballots_that_choose_too_many_are_void_with_a_warning():
     ballots = read(b"Alder,Birch\nx,\nx,\nx,x\n", CountOptions("plurality"))
     assert (ballots.void, ballots.warnings) == (1, ("ballots that choose more than 1 are void",))
+
+
+def test_a_column_of_written_names_is_left_out_with_a_warning() -> None:
+    ballots = read(b"Ann,Ben,Write-in\nx,,\n,x,\n,,Zoe Park\n", CountOptions("plurality"))
+    assert ballots.question.choices == ("Ann", "Ben")
+    assert any("write-ins under 'Write-in' are not counted" in text for text in ballots.warnings)
+
+
+def test_an_election_file_is_refused_by_name() -> None:
+    with pytest.raises(BallotFileError, match="it is an election file, which has no ballots"):
+        read(b'name = "a"\n[[questions]]\nwrite_ins = true\n', CountOptions("plurality"))

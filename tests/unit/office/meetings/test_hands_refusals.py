@@ -26,6 +26,7 @@ ENDED = {"state": MeetingState.ENDED, "ended_us": BEGAN_US + HOUR_US}
 TWO_SEATS = draft_of(candidates("Who?", ["Ann", "Ben", "Cyn"], seats=2))
 CUMULATIVE = draft_of(asking("board", "cumulative", max=1))
 ONE_YES = draft_of(asking("board", "yes-no-abstain", max_yes=1))
+WRITE_INS = draft_of(asking("chair", write_ins=True))
 OTHERS = [vote(name=f"other-{number}") for number in range(MAX_MEETING_VOTES - 1)]
 PLAN = HandsPlan(meeting(vote()), vote(), PRESENCE, weights={1: 1, 2: 1, 3: 1})
 WEIGHTED_PLAN = replace(
@@ -45,6 +46,7 @@ ADOPTED = Hands(heads=(2, 1, 0, 0))
         (meeting(vote(draft=TWO_SEATS)), "hands-unsuitable"),
         (meeting(vote(draft=CUMULATIVE)), "hands-unsuitable"),
         (meeting(vote(draft=ONE_YES)), "hands-unsuitable"),
+        (meeting(vote(draft=WRITE_INS)), "hands-write-ins"),
         (meeting(vote(VoteState.PUBLISHED)), "hands-vote-over"),
         (meeting(vote(), state=MeetingState.PLANNED), "MEETING_NOT_OPEN"),
         (meeting(vote(), vote(VoteState.OPEN, name="agm-2")), "ANOTHER_VOTE_OPEN"),

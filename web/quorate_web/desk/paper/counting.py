@@ -97,6 +97,8 @@ def _suits_buttons(poll: Poll, summary: Summary) -> bool:
     """Return whether a meeting has so few and simple papers that clicking beats typing."""
     question, *others = poll.definition.questions
     is_simple = not others and question.kind == "choosing" and question.max == 1
+    if question.write_ins:  # there is no button for a written name
+        return False
     return is_simple and bool(poll.election.meeting) and summary.marks <= MAX_CLICKED_PAPERS
 
 
@@ -149,8 +151,11 @@ def parse_totals(form: Form, poll: Poll) -> list[Papers]:
     blank = fields.read("blank", typed.read_count, 0)
     spoilt = fields.read("spoilt", typed.read_count, 0)
     valid = fields.read("valid", typed.read_count, 0)
+    written = fields.read("written", typed.read_written_totals, [])
     fields.raise_errors()
-    return typed.expand_totals(poll, votes, blank=blank, spoilt=spoilt, valid=valid, weight=weight)
+    return typed.expand_totals(
+        poll, votes, blank=blank, spoilt=spoilt, valid=valid, weight=weight, written=written
+    )
 
 
 @desk_page
