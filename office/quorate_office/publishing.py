@@ -6,7 +6,7 @@ ballots for other counting programs, if the definition allows it.
 """
 
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from dataclasses import replace
 from datetime import UTC, tzinfo
 from pathlib import Path
@@ -30,8 +30,10 @@ from quorate_counting.publishing.sentences import outcome as describe_outcome
 from quorate_counting.questions import Question
 from quorate_counting.result import Result
 from quorate_counting.slate import Slate
+from quorate_counting.written_names import split_answer
 from quorate_office.i18n import SOURCE_LANGUAGE, format_time, translations
 from quorate_office.paper_tellers import tellers_of
+from quorate_office.refusal import require_reviewed
 from quorate_office.results import (
     describe_irregularities,
     describe_sealed,
@@ -39,11 +41,12 @@ from quorate_office.results import (
     find_publication,
     read_publication,
 )
-from quorate_proto.signing.encoding import from_json
+from quorate_proto.signing.encoding import FieldReader, from_json, to_base64
 from quorate_record.audit.audit import audit
 from quorate_record.audit.reader import Record
 from quorate_record.formats import archive, ballots
 from quorate_record.formats.tally import is_weighted
+from quorate_record.write_in_review import Accepted, accepted_in, read_review
 
 __all__ = [
     "describe_irregularities",
@@ -97,14 +100,26 @@ def write_ballots(
     """Return the ballots of a question, as ABIF or BLT.
 
     Those of a sealed election come from its public record, which is audited first. Withdrawn
-    candidates are struck from the ballots, as in the count.
-    Raises PermissionDenied where they are not published, and LocalError for scores in BLT.
+    candidates are struck from the ballots, as in the count. Accepted write-ins become candidates,
+    and no spelling is written.
+    Raises PermissionDenied where they are not published, and LocalError for scores in BLT and for
+    write-ins that wait for their review.
     """
     counted = {question.id: (question, result) for question, result in publication.counted}
     question, result = counted[question_id]
+    election_hash = client.get_election_details(publication.name).election.sealed
+    record = _audited_record(client, publication.name, election_hash) if election_hash else None
+    if result.write_ins and result.write_ins.could_change:
+        require_reviewed(publication)
+    accepted: Mapping[str, str] = {}
+    if result.write_ins and result.write_ins.is_reviewed:
+        accepted = _accepted_spellings(client, publication.name, record)[question_id]
     profile = Counter[bytes]()  # the number of votes for each packed answer
-    for answer, votes in _answers(client, publication.name, question_id):
-        profile[pack(question, answer)] += votes
+    for answer, votes in _answers(client, publication.name, question_id, record):
+        reviewed = (
+            _with_accepted_names(question, answer, accepted) if question.write_ins else answer
+        )
+        profile[pack(question, reviewed)] += votes
     slate = Slate(replace(question, none_of_the_above=""), result.withdrawn)
     standing, void_votes = slate.translate(profile)
     answers = dict(standing)
@@ -132,19 +147,47 @@ def _ballots_title(publication: Publication, question: Question, result: Result)
         title += f": {' '.join(question.text.split())}"
     if result.decision == "undecided":
         title += f" ({capitalized(describe_outcome(question, result))})"
+    if result.unreviewed:
+        title += " (without its write-ins, which nobody has reviewed)"
     if definition.weight_unit and definition.is_weighted(question):
         title += f" (each vote is a share of {definition.weight_unit})"
     return title
 
 
-def _answers(client: Client, name: str, question_id: str) -> Iterator[tuple[Answer, int]]:
-    """Yield the counted answers to a question, each with its number of votes."""
-    election_hash = client.get_election_details(name).election.sealed
-    if not election_hash:
+def _accepted_spellings(client: Client, name: str, record: Record | None) -> Accepted:
+    """Return the review of write-ins: from a sealed `record`, or else from the audit log."""
+    if record is not None:
+        election_hash = to_base64(record.definition.e)
+        reviews = [
+            row.payload
+            for row in record.actions
+            if row.what == "write-ins" and row.payload.get("election") == election_hash
+        ]
+    else:
+        rows = client.read_audit_log().actions
+        reviews = [
+            row.object for row in rows if row.what == "write-ins" and row.object.get("name") == name
+        ]
+    if not reviews:
+        raise LocalError(f"{name}: this node does not have the review of write-ins yet; try again")
+    return accepted_in(read_review(FieldReader(dict(reviews[-1]))))
+
+
+def _with_accepted_names(question: Question, answer: Answer, accepted: Mapping[str, str]) -> Answer:
+    """Return an answer with a choice for each accepted spelling, and without the other ones."""
+    listed, spellings = split_answer(answer)
+    names = [accepted[spelling] for spelling in spellings if spelling in accepted]
+    return tuple(sorted({*listed, *map(question.choices.index, names)}))
+
+
+def _answers(
+    client: Client, name: str, question_id: str, record: Record | None
+) -> Iterator[tuple[Answer, int]]:
+    """Yield the counted answers to a question with their votes. A sealed `record` has them."""
+    if record is None:
         for entry in client.list_answers(name, question_id, page_size=_PAGE_SIZE):
             yield cast("Answer", from_json(entry.answer)), entry.count
         return
-    record = _audited_record(client, name, election_hash)
     definition = record.definition
     index = [question.id for question in definition.questions].index(question_id)
     last_layer = len(definition.trustees)  # its lists have the fully opened ballots

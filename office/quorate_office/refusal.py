@@ -1,10 +1,14 @@
 """The error for a step that the cluster's state or rules do not allow, and its wording."""
 
 from datetime import UTC
+from typing import TYPE_CHECKING
 
 from quorate_client import Client, LocalError
 from quorate_common.messages import Message
 from quorate_proto.v1.election_pb2 import Election
+
+if TYPE_CHECKING:
+    from quorate_counting.publishing.publication import Publication
 
 
 class Refused(LocalError):  # noqa: N818 - an outcome, shown as one
@@ -37,3 +41,14 @@ def require_no_paper_awaited(client: Client, name: str) -> None:
     election = client.get_election(name)
     if election.paper.awaited:
         raise Refused("AWAITS_PAPER", describe_awaited_paper(election))
+
+
+def require_reviewed(publication: "Publication") -> None:
+    """Raise Refused while a result is undecided, and its write-ins wait for their review."""
+    if publication.awaits_review:
+        problem = (
+            f"write-ins could change the result of {publication.name}, so review them first; see "
+            "`quorate election write-ins`"
+        )
+        message = Message(problem, code="awaits-write-ins", name=publication.name)
+        raise Refused("AWAITS_WRITE_INS", message)

@@ -23,6 +23,7 @@ from quorate_office.elections.drafting import require_free_name, require_future_
 from quorate_office.elections.refusals import Refused
 from quorate_office.i18n import SOURCE_LANGUAGE
 from quorate_office.publishing import find_publication
+from quorate_office.refusal import require_reviewed
 
 
 class Candidacy(NamedTuple):
@@ -130,6 +131,7 @@ def plan_runoff(  # noqa: PLR0913 - what an officer may choose
     publication = find_publication(client, first)
     if publication is None:
         raise local_error(f"{first}: there is no result yet", code="no-outcome")
+    require_reviewed(publication)
     if not runoff.needs_runoff(publication):
         problem = f"no question of {first} needs a run-off"
         raise Refused("NO_RUNOFF", Message(problem, code="no-runoff", name=first))

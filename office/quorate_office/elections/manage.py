@@ -23,7 +23,11 @@ from quorate_office.elections.closing import objection_to_closing
 from quorate_office.elections.drafting import election_or_empty
 from quorate_office.elections.refusals import Refused
 from quorate_office.publishing import find_publication
-from quorate_office.refusal import describe_awaited_paper, require_no_paper_awaited
+from quorate_office.refusal import (
+    describe_awaited_paper,
+    require_no_paper_awaited,
+    require_reviewed,
+)
 from quorate_office.roll.credentials import codes_in
 from quorate_office.roll.electorates.secret import delete_secrets
 from quorate_office.sealed import actions
@@ -138,7 +142,10 @@ def plan_confirmation(client: Client, name: str) -> list[str]:
     if _published(client, name).stage == SealedStage.FINAL:
         return []
     publication = find_publication(client, name)
-    counted = publication.counted if publication else ()
+    if publication is None:
+        return []
+    require_reviewed(publication)
+    counted = publication.counted
     return [question.id for question, result in counted if awaits_casting_vote(question, result)]
 
 

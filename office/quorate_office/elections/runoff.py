@@ -18,17 +18,24 @@ from quorate_counting.publishing.publication import Publication
 from quorate_counting.questions import Question
 from quorate_office.i18n import SOURCE_LANGUAGE
 from quorate_office.letters.wording import Wording
+from quorate_office.refusal import require_reviewed
 from quorate_office.roll.shares.weighting import with_one_vote_each
 from quorate_record.formats.definition import Definition as SealedDefinition
 
 
 def needs_runoff(publication: Publication) -> bool:
-    """Return whether any question of a result has gone to a run-off."""
+    """Return whether any question of a result has gone to a run-off.
+
+    An election has one run-off for all its questions, so that waits for a review of write-ins.
+    """
+    if publication.awaits_review:
+        return False
     return any(runoff_candidates(question, result) for question, result in publication.counted)
 
 
 def require_runoff(publication: Publication) -> None:
     """Raise LocalError unless a question has gone to a run-off."""
+    require_reviewed(publication)
     if not needs_runoff(publication):
         text = f"no question of {publication.name} needs a run-off"
         raise local_error(text, code="no-runoff", name=publication.name)
@@ -104,10 +111,16 @@ def _with_sealed_settings(definition: Definition, first: SealedDefinition) -> De
 def questions_to_repeat(publication: Publication) -> tuple[Question, ...]:
     """Return the undecided questions, without candidates who withdrew, unless all did."""
     questions = list[Question]()
-    for question, result in publication.counted:
-        if result.decision == "undecided":
-            standing = [choice for choice in question.candidates if choice not in result.withdrawn]
-            questions.append(with_candidates(question, standing or question.candidates))
+    # Not `publication.counted`: a repeat lists the same candidates, and no accepted write-ins.
+    for question, result in zip(publication.definition.questions, publication.results, strict=True):
+        if result.decision != "undecided":
+            continue
+        standing = [choice for choice in question.candidates if choice not in result.withdrawn]
+        repeated = with_candidates(question, standing or question.candidates)
+        if question.write_ins:  # written names can still make up the number of choices
+            most = len(repeated.choices) + question.max_write_ins
+            repeated = replace(repeated, min=min(question.min, most), max=min(question.max, most))
+        questions.append(repeated)
     return tuple(questions)
 
 

@@ -1,7 +1,7 @@
 """Counts the closed secret votes of meetings in the background.
 
 `look` finds them in the cluster. So a count goes on after a restart, and at the desk of an officer
-who takes over.
+who takes over. It also confirms the votes whose write-ins were reviewed after their meeting's end.
 """
 
 import time
@@ -17,6 +17,7 @@ from quorate_client.acting import acting_for, acting_officer
 from quorate_common.messages import message_of
 from quorate_office.jobs.runner import Runner
 from quorate_office.meetings import secret
+from quorate_office.meetings.write_ins import confirm_reviewed
 from quorate_office.sharing import StoreOutcomeUnknownError, StoreUnavailableError
 
 RETRY_S = 2.0
@@ -69,12 +70,14 @@ class SecretCounts:
             for name in states.keys() - self._finished:
                 with suppress(NotFound):
                     if states[name] != MeetingState.PLANNED:
-                        self._look_at(client.get_meeting(name))
+                        self._look_at(client, client.get_meeting(name))
 
-    def _look_at(self, meeting: Meeting) -> None:
+    def _look_at(self, client: Client, meeting: Meeting) -> None:
         self.start(meeting, is_asked=False)
         waiting = [vote for vote in meeting.votes if vote.sealed and vote.state in _UNCOUNTED]
-        if meeting.state == MeetingState.ENDED and not waiting:
+        if meeting.state != MeetingState.ENDED:
+            return
+        if confirm_reviewed(client, meeting) and not waiting:
             self._finished.add(meeting.name)
 
     def start(self, meeting: Meeting, *, is_asked: bool = True) -> dict[str, SecretCount]:

@@ -32,7 +32,7 @@ from quorate_office.letters.recipients import AddressBook, Only
 from quorate_office.mail.meeting_mail import MeetingMail, find_meeting_mail
 from quorate_office.mail.queue import Kind
 from quorate_office.publishing import fetch_publication
-from quorate_office.refusal import require_no_paper_awaited
+from quorate_office.refusal import require_no_paper_awaited, require_reviewed
 from quorate_office.roll.credentials import CodeList, Letter
 from quorate_office.roll.directory import Directory
 from quorate_office.roll.roll_copy import in_pages
@@ -140,6 +140,7 @@ def _meeting_subject(directory: Directory, name: str, kind: Kind) -> Audience:
 
 def _results_subject(client: Client, name: str, election: Election, language: str) -> Audience:
     publication = _publication(client, name, language)
+    require_reviewed(publication)
     sealed = client.get_sealed_election(name, e=election.sealed) if election.sealed else None
     return Audience(
         _describe_announced(client, client.get_election_details(name)),

@@ -29,6 +29,7 @@ from quorate_office.letters.outcomes import read_results
 from quorate_office.mail.mailings import CANCELLED, Mailings, count_earlier, last_editions
 from quorate_office.mail.planning import failed_addresses, stalled_addresses
 from quorate_office.mail.queue import Kind, MailQueue
+from quorate_office.refusal import require_reviewed
 from quorate_office.roll.directory import Directory
 from quorate_office.store.database import Store
 from quorate_proto.v1.election_pb2 import ELECTION_STATE_ANNULLED, ELECTION_STATE_CLOSED, Election
@@ -139,6 +140,8 @@ def _results(client: Client, meeting: Meeting) -> MeetingMail:
     # After the end, a vote can still be counted, annulled or decided by the casting vote.
     states = [(item.vote.name, item.vote.state.name) for item in results]
     publications = [item.publication for item in results if item.publication]
+    for publication in publications:
+        require_reviewed(publication)
     decisions = [result.decision for counted in publications for result in counted.results]
     digest = sha256(json.dumps([states, decisions]).encode()).hexdigest()[:32]
     news = News(Edition.of(meeting), results=results)

@@ -5,7 +5,8 @@ A *mark* records that somebody was given a paper ballot.
 Rule 1: a show of hands has the totals that an officer signed, and no more than were entitled.
 Rule 2: an officer has signed each mark for paper, for somebody who was entitled, and only once.
 Rule 3: there are no more papers than marks, and as many as the officer signed when finishing.
-Rule 4: a roll call names each ballot's member once, and its answers add up to the result.
+Rule 4: a roll call names each ballot's member once, and its answers add up to the result,
+        with the write-ins that an officer has accepted.
 
 Nothing here shows that hands were counted truly, or what the papers say.
 """
@@ -20,11 +21,15 @@ from quorate_counting.counter import count
 from quorate_counting.decision import Context
 from quorate_counting.publishing.publication import Publication
 from quorate_counting.result import Result
+from quorate_counting.write_ins import CountInput, recount
 from quorate_office.publishing import find_publication
 from quorate_proto.signing.encoding import FieldReader, from_json, to_base64
 from quorate_proto.v1.meeting_pb2 import RollCallVote
 from quorate_record.meetings import EntitledSet
 from quorate_record.offline_votes import Hands
+from quorate_record.write_in_review import Accepted, accepted_in, read_review
+
+_AFTER_OPENING = {"paper", "paper-done", "write-ins"}
 
 
 def offline_problems(
@@ -52,14 +57,14 @@ def offline_problems(
 def _since_opening(
     meeting: Meeting, vote: MeetingVote, signed: Sequence[AuditLogEntry]
 ) -> list[AuditLogEntry]:
-    """Return the vote's last opening, and then the rows about its paper."""
+    """Return the vote's last opening, and then the rows about its paper and its write-ins."""
     rows = list[AuditLogEntry]()
     meeting_id = to_base64(meeting.terms.meeting_id)
     for row in signed:
         if row.what in {"meeting-open", "meeting-hands"}:
             if row.object.get("meeting") == meeting_id and row.object.get("vote") == vote.name:
                 rows = [row]
-        elif rows and row.what in {"paper", "paper-done"} and row.object.get("name") == vote.name:
+        elif rows and row.what in _AFTER_OPENING and row.object.get("name") == vote.name:
             rows.append(row)
     return rows
 
@@ -130,18 +135,27 @@ def roll_call_problems(
     for vote in named_votes:
         if vote.on_paper != (vote.member in marked):
             yield f"the roll call and the marks disagree on whether {vote.member} voted on paper"
-    if len(named_votes) != publication.voted or not _adds_up(publication, entitled, named_votes):
+    accepted: Accepted = {}
+    for row in rows:
+        if row.what == "write-ins":
+            accepted = accepted_in(read_review(FieldReader(dict(row.object))))
+    adds_up = _adds_up(publication, entitled, named_votes, accepted)
+    if len(named_votes) != publication.voted or not adds_up:
         yield "the roll call's answers do not add up to the result"
 
 
 def _adds_up(
-    publication: Publication, entitled: EntitledSet, votes: Sequence[RollCallVote]
+    publication: Publication,
+    entitled: EntitledSet,
+    votes: Sequence[RollCallVote],
+    accepted: Accepted,
 ) -> bool:
     """Return whether counting the roll call's answers gives the published results."""
     ballots = [(cast("list[Any]", from_json(vote.vote)), vote.member) for vote in votes]
     if any(len(answers) != len(publication.results) for answers, _ in ballots):
         return False
-    for index, (question, result) in enumerate(publication.counted):
+    for index, question in enumerate(publication.definition.questions):
+        result = publication.results[index]
         heads = Counter[bytes]()
         weights = Counter[bytes]()
         for answers, member in ballots:
@@ -159,12 +173,25 @@ def _adds_up(
             weighted=weighted, withdrawn=result.withdrawn, presence=entitled.presence, heads=heads
         )
         lot = bytes.fromhex(publication.definition_hash)
-        recount = count(question, weights if weighted else heads, lot, context)
-        if _totals(recount) != _totals(result):
+        count_input = CountInput(question, weights if weighted else heads, lot, context)
+        if not _gives(count_input, accepted, result):
             return False
     return True
 
 
+def _gives(count_input: CountInput, accepted: Accepted, result: Result) -> bool:
+    """Return whether a question's answers, after any review, have the figures of this result."""
+    question_id = count_input.question.id
+    if question_id not in accepted:
+        return _totals(count(*count_input)) == _totals(result)
+    try:
+        return _totals(recount(count_input, accepted[question_id])) == _totals(result)
+    except ValueError:  # the review does not fit these answers
+        return False
+
+
 def _totals(result: Result) -> object:
     """Return the figures of a result, for comparing."""
-    return result.counts, result.blank, result.void, result.pairs, result.grades, result.heads
+    written = result.write_ins.as_json() if result.write_ins else None
+    figures = result.counts, result.blank, result.void, result.pairs, result.grades, result.heads
+    return figures, written

@@ -3,7 +3,7 @@
 from collections.abc import Sequence
 from typing import NamedTuple
 
-from quorate_client import Meeting, MeetingVote, SealedElection
+from quorate_client import Meeting, MeetingVote, SealedElection, SealedStage
 from quorate_counting.decision import awaits_casting_vote
 from quorate_counting.publishing.corrections import describe_corrections
 from quorate_counting.publishing.publication import Publication
@@ -39,6 +39,8 @@ class Item(NamedTuple):
         counted_by: by weight or by heads; empty if no member has a weight.
         irregularities: sentences on corrections, and on secret ballots that did not count.
         tied: the motions that wait for the casting vote.
+        awaits_review: it is undecided until an officer has reviewed its write-ins.
+        may_review: it has write-ins that can still be reviewed, even if they change nothing.
         needs_repeat: withheld or uncounted ballots left it undecided, and it has not been repeated.
         has_rare_weights: some were withheld for their weight, so a repeat could count them.
     """
@@ -56,6 +58,8 @@ class Item(NamedTuple):
     needs_runoff: bool = False
     needs_repeat: bool = False
     has_rare_weights: bool = False
+    awaits_review: bool = False
+    may_review: bool = False
 
 
 def describe_remarks(counted: CountedVote, gettext: Translate) -> list[str]:
@@ -92,14 +96,24 @@ def describe_vote(
         result.withheld and result.decision == "undecided" for result in publication.results
     )
     has_weight_classes = sealed is not None and len(sealed.definition.classes) > 1
+    stays_undecided = bool(publication.undecided) and not publication.awaits_review
     return item._replace(
         outcomes=sections(publication, gettext),
         irregularities=describe_remarks(counted, gettext),
         tied=tied,
         needs_runoff=needs_runoff(publication) and votes.runoff_name(vote.name) not in numbers,
         has_rare_weights=is_undecided_by_withholding and has_weight_classes,
-        needs_repeat=bool(publication.undecided) and votes.repeat_name(vote.name) not in numbers,
+        needs_repeat=stays_undecided and votes.repeat_name(vote.name) not in numbers,
+        awaits_review=publication.awaits_review and may_review(vote, counted),
+        may_review=may_review(vote, counted),
     )
+
+
+def may_review(vote: MeetingVote, counted: CountedVote) -> bool:
+    """Return whether a vote has write-ins that an officer can still review."""
+    publication, sealed = counted
+    is_confirmed = sealed is not None and sealed.stage is SealedStage.FINAL
+    return publication.has_unreviewed and not is_confirmed and not vote.deleted
 
 
 def _label(vote: MeetingVote) -> str:

@@ -43,6 +43,7 @@ from quorate_office.meetings.meeting_key import (
     retire,
     unlock,
 )
+from quorate_office.meetings.write_ins import votes_awaiting_review
 from quorate_office.sealed import actions, key_holder
 from quorate_record.formats.charter import Charter, sign_as_chair
 from quorate_record.meetings import MeetingTerms
@@ -248,11 +249,13 @@ def _open_ballots(
 def finish(client: Client, folder: Path, meeting: str) -> list[str]:
     """Confirm the published secret votes of a meeting that has ended, and delete its key.
 
-    Returns the votes that are not counted yet. The key stays until there is none.
+    Returns the votes that are not counted yet. The key stays until there is none. A vote that
+    waits for the review of its write-ins stays provisional, and needs no key: see `write_ins.py`.
     """
     current = client.get_meeting(meeting)
-    for _, election in _elections(client, current):
-        if election.stage is SealedStage.PROVISIONAL:
+    unreviewed = votes_awaiting_review(client, current)
+    for name, election in _elections(client, current):
+        if election.stage is SealedStage.PROVISIONAL and name not in unreviewed:
             client.submit_action_once(*actions.confirmation(election))
     uncounted = uncounted_votes(client, current)
     if current.state is MeetingState.ENDED and not uncounted:

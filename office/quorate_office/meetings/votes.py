@@ -28,6 +28,7 @@ from quorate_counting.display import quoted
 from quorate_counting.publishing.sentences import Translate, untranslated
 from quorate_counting.questions import Question
 from quorate_counting.rules import Majority
+from quorate_counting.write_ins import with_new_names
 from quorate_office.agenda_numbers import vote_numbers
 from quorate_office.elections import manage
 from quorate_office.elections.closing import Doubt, doubt_about_closing
@@ -299,9 +300,9 @@ def open_runoff(  # noqa: PLR0913 - as `open_vote`
         raise local_error(f"{original.name}: nothing is counted yet", code="vote-uncounted")
     require_runoff(publication)
     questions = tuple(
-        runoff_question(question, result)
+        runoff_question(with_new_names(question, result), result)
         for question, result in zip(original.draft.questions, publication.results, strict=True)
-        if runoff_candidates(question, result)
+        if runoff_candidates(with_new_names(question, result), result)
     )
     title = gettext("Run-off: %(title)s") % {"title": title_for(original.draft.title)}
     draft = replace(original.draft, title=title, questions=questions)

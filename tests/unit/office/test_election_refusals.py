@@ -136,7 +136,10 @@ def test_casting_vote_needs_the_rule_and_a_certain_tie(question, fields, code):
 
 def test_runoff_needs_a_result_that_calls_for_one(monkeypatch):
     ends = datetime(2040, 1, 1, tzinfo=UTC)
-    for publication, code in ((None, "no-outcome"), (SimpleNamespace(counted=()), "no-runoff")):
+    decided = SimpleNamespace(counted=(), awaits_review=False)
+    unreviewed = SimpleNamespace(name="agm", awaits_review=True)
+    cases = ((None, "no-outcome"), (decided, "no-runoff"), (unreviewed, "awaits-write-ins"))
+    for publication, code in cases:
         monkeypatch.setattr(decisions, "find_publication", Mock(return_value=publication))
         assert refusal_code(decisions.plan_runoff, client_with(), "agm", ends=ends) == code
 

@@ -25,8 +25,10 @@ from quorate_cli.output.times import format_time
 from quorate_client import Client, LocalError, SealedElection, SealedStage
 from quorate_client.files.io import write_file
 from quorate_counting.definition import ELECTION_CODES
+from quorate_counting.publishing.publication import Publication
 from quorate_office.capacity import setup_warnings
 from quorate_office.organisation.settings import Organisation
+from quorate_office.results import find_publication
 from quorate_office.sealed import announcing, key_holder, setups
 from quorate_office.sealed.announcing import Announcement
 from quorate_office.sealed.election_key import (
@@ -262,15 +264,15 @@ def open_(  # noqa: PLR0913 - one argument per option
             )
             require_done(result)
         election = setups.find_sealed(client, name)
-        undecided = client.get_undecided(name)
-    _print_opening(settings, name, election, undecided, is_new=is_new)
+        publication = find_publication(client, name)
+    _print_opening(settings, name, election, publication, is_new=is_new)
 
 
 def _print_opening(
     settings: Settings,
     name: str,
     election: SealedElection,
-    undecided: Sequence[str],
+    publication: Publication | None,
     *,
     is_new: bool,
 ) -> None:
@@ -281,12 +283,18 @@ def _print_opening(
     if withheld:
         least = election.definition.min_cast
         lines.append(f"Where fewer than {least} ballots have one weight, they are not counted.")
+    undecided = [question.id for question in publication.undecided] if publication else []
+    awaits_review = publication is not None and publication.awaits_review
     if undecided:
-        questions = ", ".join(undecided)
-        lacking = "withheld" if withheld else "uncounted paper"
-        lines.append(f"No decision on {questions}: {lacking} ballots could change the outcome.")
+        lacking = "withheld ballots" if withheld else "uncounted paper ballots"
+        cause = "write-ins" if awaits_review else lacking
+        lines.append(f"No decision on {', '.join(undecided)}: {cause} could change the outcome.")
     lines.append(f"See it: {command_line('quorate', *settings.election_command('result', name))}")
     if election.stage != SealedStage.FINAL:
+        if publication is not None and publication.has_unreviewed:
+            review = command_line("quorate", *settings.election_command("write-ins", name))
+            verb = "First review" if awaits_review else "You may review"
+            lines.append(f"{verb} the write-ins: {review}")
         mail_command = command_line(
             "quorate", "mail", "results", *with_names(settings.flags(), name)
         )

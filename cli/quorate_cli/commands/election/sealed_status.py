@@ -18,12 +18,14 @@ from quorate_cli.output import console
 from quorate_cli.output.console import command_line, with_names
 from quorate_cli.output.times import format_iso, format_time
 from quorate_client import (
+    Client,
     LocalError,
     SealedElection,
     SealedStage,
 )
 from quorate_client.validation import from_microseconds
 from quorate_office.refusal import describe_awaited_paper
+from quorate_office.results import find_publication
 from quorate_office.sealed import setups
 from quorate_office.sealed.setup_folder import SetupFolder, Step, setup_status
 from quorate_office.sealed.setups import find_sealed, join_names
@@ -143,6 +145,7 @@ def _show_announced(settings: Settings, name: str) -> None:
         now = client.cluster_clock()
         # Only an election with an electorate can have paper ballots or added members.
         listed = client.get_election(name) if election.definition.codes else Election()
+        awaits_review = _awaits_review(client, name, election)
     if settings.json:
         console.print_json(_announced_json(name, election, listed))
         return
@@ -150,7 +153,7 @@ def _show_announced(settings: Settings, name: str) -> None:
     if election.is_deleted:
         rows.append(("record", f"deleted {_format_us(election.response.deleted_us)}"))
     else:
-        rows += _next_rows(settings, name, election, listed)
+        rows += _next_rows(settings, name, election, listed, awaits_review=awaits_review)
     console.print_table(("", ""), rows, header=False)
 
 
@@ -205,10 +208,23 @@ def _state_rows(
         yield "until", _format_us(response.overdue_us)
 
 
+def _awaits_review(client: Client, name: str, election: SealedElection) -> bool:
+    takes_write_ins = any(question.write_ins for question in election.definition.questions)
+    if not takes_write_ins or election.stage != SealedStage.PROVISIONAL or election.is_on_hold:
+        return False
+    publication = find_publication(client, name)
+    return publication is not None and publication.awaits_review
+
+
 def _next_rows(
-    settings: Settings, name: str, election: SealedElection, listed: Election
+    settings: Settings,
+    name: str,
+    election: SealedElection,
+    listed: Election,
+    *,
+    awaits_review: bool,
 ) -> Iterator[tuple[str, str]]:
-    command = _next_command(election)
+    command = ("election", "write-ins") if awaits_review else _next_command(election)
     if listed.paper.awaited:
         yield "next", describe_awaited_paper(listed)
     elif election.stage in _NEXT_WITHOUT_COMMAND:

@@ -41,7 +41,7 @@ from quorate_counting.publishing.export import write_json
 from quorate_counting.publishing.sentences import Translate
 from quorate_office.elections.closing import Doubt
 from quorate_office.i18n import translations
-from quorate_office.meetings import chairing, guards, proxy_requests, secret, votes
+from quorate_office.meetings import chairing, guards, proxy_requests, secret, votes, write_ins
 from quorate_office.publishing import fetch_publication
 from quorate_office.roll.credentials import open_codes
 
@@ -257,7 +257,14 @@ def show_result(  # noqa: PLR0913 - a vote, and what its command adds
     require_available(results)
     publication = fetch_publication(client, vote.name, results)
     document = json.loads(write_json(publication)) | dict(facts or {})
-    console.print_result(document, *first, *result_lines(publication), as_json=settings.json)
+    lines = [*first, *result_lines(publication)]
+    if publication.awaits_review:
+        lines.append(f"Review the write-ins: {_review_command(settings, vote.name)}")
+    console.print_result(document, *lines, as_json=settings.json)
+
+
+def _review_command(settings: Settings, vote: str) -> str:
+    return console.command_line("quorate", *settings.election_command("write-ins", vote))
 
 
 @with_settings
@@ -358,6 +365,11 @@ def end(
     """
     with settings.client() as client:
         meeting = client.get_meeting(name)
+        for vote in write_ins.votes_awaiting_review(client, meeting):
+            console.warn(
+                f"{vote} has no decision until you review its write-ins, and a run-off must be "
+                f"held before the end: {_review_command(settings, vote)}"
+            )
         if meeting.state != MeetingState.ENDED:
             guards.require_papers_finished(meeting)
             if objection := guards.objection_to_ending(meeting):

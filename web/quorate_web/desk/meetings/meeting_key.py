@@ -8,7 +8,7 @@ from starlette.responses import Response
 
 from quorate_client import LocalError, MeetingState
 from quorate_office.letters.mailing import parse_root_url
-from quorate_office.meetings import secret
+from quorate_office.meetings import secret, write_ins
 from quorate_office.meetings.meeting_key import (
     forget_backup,
     keep_backup,
@@ -165,3 +165,6 @@ async def delete_key(ctx: DeskContext) -> None:
     uncounted = await ctx.desk.run(lambda client: secret.finish(client, folder, name))
     if uncounted:
         raise DeskError(lazy("A secret vote is not counted yet. Wait for it, or annul it."))
+    meeting = await read_meeting(ctx)
+    if await ctx.desk.run(lambda client: write_ins.votes_awaiting_review(client, meeting)):
+        raise DeskError(lazy("A vote stays without a decision until you review its write-ins."))

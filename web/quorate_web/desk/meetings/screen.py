@@ -7,7 +7,7 @@ result off the screen.
 from quorate_client import GetResultsOutcome, Meeting, MeetingState, MeetingVote, VoteState
 from quorate_counting.decision import awaits_casting_vote
 from quorate_office.meetings import votes
-from quorate_office.meetings.overview import CountedVote, Item, describe_vote
+from quorate_office.meetings.overview import CountedVote, Item, describe_vote, may_review
 from quorate_office.publishing import read_publication
 from quorate_web.desk.request import DeskContext
 
@@ -41,7 +41,7 @@ async def read_item(ctx: DeskContext, meeting: Meeting, vote: MeetingVote) -> It
 async def _read_result(
     ctx: DeskContext, vote: MeetingVote, *, cached: bool = True
 ) -> CountedVote | None:
-    """Return a published result. It is cached, unless a casting vote can still change it."""
+    """Return a published result. It is cached, unless an officer can still change it."""
     cache = ctx.desk.state.of(_Results)
     key = (vote.name, vote.opened_us)
     if cached and key in cache:
@@ -57,7 +57,8 @@ async def _read_result(
     publication = read_publication(vote.name, results, details, sealed=sealed)
     counted = CountedVote(publication, sealed)
 
-    if not any(awaits_casting_vote(question, result) for question, result in publication.counted):
+    is_tied = any(awaits_casting_vote(question, result) for question, result in publication.counted)
+    if not is_tied and not may_review(vote, counted):
         if len(cache) >= MAX_CACHED_RESULTS:
             cache.clear()
         cache[key] = counted
