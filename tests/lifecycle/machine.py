@@ -17,7 +17,7 @@ from hypothesis import strategies as st
 from hypothesis.internal.conjecture.providers import AVAILABLE_PROVIDERS, PrimitiveProvider
 from hypothesis.stateful import RuleBasedStateMachine, initialize, rule, run_state_machine_as_test
 
-from lifecycle.script import ELECTORATES, OFFLINE_VOTES, OLD_ROLL, THREE_NODES, Step
+from lifecycle.script import BYLAWS, ELECTORATES, OFFLINE_VOTES, OLD_ROLL, THREE_NODES, Step
 from lifecycle.steps import FREQUENCIES
 from lifecycle.story import Story
 
@@ -89,6 +89,11 @@ def kind_of_story(number):
     return settings_in_turn[number % len(settings_in_turn)]
 
 
+def has_bylaws(number):
+    """Return whether a seed's story has the questions that bylaws demand. One in five has."""
+    return number % 5 == 2
+
+
 class Lifecycle(RuleBasedStateMachine):
     """Takes the steps that Hypothesis draws, until one fails."""
 
@@ -102,6 +107,8 @@ class Lifecycle(RuleBasedStateMachine):
     @initialize(number=NUMBERS)
     def found(self, number):
         setting = kind_of_story(SeededProvider.seed)
+        if has_bylaws(SeededProvider.seed):
+            setting += BYLAWS
         if self._search.nodes == 3:
             setting += THREE_NODES
         if number:

@@ -110,6 +110,8 @@ class Election:
         late_marks: the number of marks that were made after online voting had ended.
         needs_making_up: the last restore may have lost ballots, and officers have yet to react.
         style: how the club writes shares, as one of `notation.STYLES`.
+        rule: one of `bylaws.RULES`, or None if a voter makes one choice. With a rule, a ballot's
+            choice is one of its answers.
     """
 
     id: str
@@ -145,6 +147,7 @@ class Election:
     is_roll_call: bool = False
     is_by_hands: bool = False
     style: str = "whole"
+    rule: object = None
 
     def __repr__(self):
         return self.id
@@ -161,6 +164,16 @@ class Election:
     @property
     def has_result(self):
         return self.stage in {"published", "final"}
+
+    @property
+    def answers(self):
+        """All that a voter can put on the ballot."""
+        return self.rule.answers(self.choices) if self.rule else self.choices
+
+    @property
+    def takes_totals(self):
+        """Whether tellers may enter totals in place of each paper."""
+        return not self.is_roll_call and (not self.rule or self.rule.takes_totals)
 
     def rights(self, person):
         """Return the weight of each ballot that is this person's to cast, by member."""
@@ -245,6 +258,14 @@ class Election:
         votes, _ = self._tally()
         return votes[None]
 
+    @property
+    def yes_and_no(self):
+        """The yes and the no votes of a motion, or of each candidate."""
+        votes, _ = self._tally()
+        if self.rule:
+            return [(votes[name], votes[name, "no"]) for name in self.choices]
+        return [(votes["Yes"], votes["No"])]
+
     def _tally(self):
         """Return the votes by choice, with the void ones under None, and the withheld votes."""
         ballots = [
@@ -257,6 +278,8 @@ class Election:
         for choice, weight in ballots:
             if withholds_rare_weights and ballots_by_weight[weight] < MIN_BALLOTS:
                 withheld += weight
+            elif self.rule and choice:
+                votes += self.rule.totals(self.choices, choice, weight)
             elif choice in self.withdrawn:
                 votes[None] += weight
             else:
@@ -270,6 +293,11 @@ class Election:
         """
         votes, withheld = self.count()
         unknown = withheld + sum(map(self.counted_weight, self.uncounted.values()))
+        if self.rule:
+            totals, _ = self._tally()
+            if withheld or (unknown and self.rule.could_change(self.choices, totals, unknown)):
+                return {"No decision"}
+            return self.rule.outcomes(self.choices, totals)
         outcomes = _decide(votes)
         for choice in votes:
             if _decide(votes | {choice: votes[choice] + unknown}) != outcomes:
@@ -377,6 +405,7 @@ class Club:
         mailed: the occasion's name, the code and the address of each invitation that was sent.
         has_electorates: whether each occasion has its own electorate.
         has_offline_votes: whether it uses paper, shows of hands, roll calls and guests.
+        has_bylaws: whether most of its questions have one of `bylaws.RULES`.
         replaced: the codes for one occasion that must never be sent again.
     """
 
@@ -387,6 +416,7 @@ class Club:
     mailed: set = field(default_factory=set)
     has_electorates: bool = False
     has_offline_votes: bool = False
+    has_bylaws: bool = False
     replaced: set = field(default_factory=set)
 
     @property

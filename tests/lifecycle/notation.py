@@ -101,6 +101,8 @@ class Notation(NamedTuple):
     def paper_sheet(self, election, question, papers, login_of):
         """Return the ending and the content of a file with a row for each paper."""
         layout = self._pick_form("layout", ("name", "name", "initial", "ticks"))
+        if election.rule and not election.rule.takes_totals:
+            layout = "name"
         number_heading = self._pick_form("numbers", ("", "No", "Ballot no."))
         voter_heading = "member" if election.is_roll_call else "weight"
         answer_headings = election.choices if layout == "ticks" else [question]
@@ -110,7 +112,10 @@ class Notation(NamedTuple):
                 voter = login_of(paper.member)
             else:
                 voter = self.share(paper.weight, is_share=election.weighted)
-            answer = self._answer_cells(layout, election.choices, paper.choice)
+            if election.rule:
+                answer = _rule_cells(layout, election.rule, paper.choice)
+            else:
+                answer = self._answer_cells(layout, election.choices, paper.choice)
             rows.append([str(number), voter, *answer])
 
         width = max(len(row) for row in rows)
@@ -144,6 +149,15 @@ class Notation(NamedTuple):
         text = io.StringIO()
         csv.writer(text, delimiter=delimiter).writerows(rows)
         return ".csv", text.getvalue().encode(encoding)
+
+
+def _rule_cells(layout, rule, answer):
+    """Write one paper's answer under a rule: in one cell, or in a column for each candidate."""
+    if not answer:
+        return ["spoilt"]
+    if layout == "ticks":
+        return [str(votes or "") for votes in answer]
+    return [rule.typed(answer)]
 
 
 def _reordered(row, columns):

@@ -11,13 +11,15 @@ import re
 from collections import Counter, defaultdict
 from difflib import ndiff
 
-from lifecycle.model import MOTION
+from lifecycle.model import CANDIDATES, MOTION
 from lifecycle.notation import as_weights
 from support.services.mail_server import text_of
 
+_SECOND = rf"(?:(?:,| and)? (?:{'|'.join(CANDIDATES)})\b)"
 _OUTCOME = re.compile(
     r"(Adopted|Rejected|No decision)\b|([A-Z]\w+|nobody) is elected"
-    r"|(?:[Cc]hosen:|Chosen|Elected) ([A-Z]\w+)"
+    rf"|([A-Z]\w+{_SECOND}) are elected"
+    rf"|(?:[Cc]hosen:|Chosen|Elected) ([A-Z]\w+{_SECOND}?)"
 )
 """A sentence or headline that announces an outcome. Exactly one group matches."""
 _REMARK = re.compile(r"\((?:[^()]|\([^()]*\))*\)")
@@ -33,11 +35,17 @@ def words_of(page):
     return " ".join(html.unescape(_HIDDEN.sub(" ", page)).split())
 
 
+def _outcome_of(words):
+    """Return an outcome as the model writes it, with two winners in alphabetical order."""
+    winners = sorted(name for name in CANDIDATES if name in words)
+    return " and ".join(winners) or words.capitalize()
+
+
 def check_text(election, text, form, *, has_votes=True):
     """Check the outcome that a text announces, and the number beside each choice."""
     text = as_weights(text, election.style)
     matches = _OUTCOME.findall(re.sub("[Nn]o winner", "nobody is elected", text))
-    announced = {"".join(groups).capitalize() for groups in matches}
+    announced = {_outcome_of("".join(groups)) for groups in matches}
     votes, _ = election.count()
     # Once a text has announced the winner of a lot, all others must announce the same.
     expected = election.announced.get("outcome") or election.outcomes()
@@ -46,13 +54,13 @@ def check_text(election, text, form, *, has_votes=True):
     )
     election.announced["outcome"] = announced
     for yes, no in re.findall(r"(\d+) yes, (\d+) no", text):
-        assert [int(yes), int(no)] == list(votes.values())[:2], (
+        assert (int(yes), int(no)) in election.yes_and_no, (
             f"{form} counts {yes} to {no} in {election}, and not {votes}"
         )
     if not has_votes:
         return
     for choice in votes:
-        numbers = re.findall(rf"\b{choice} (?:elected |chosen )?(\d+)\b", text)
+        numbers = re.findall(rf"\b{choice} (?:elected |chosen )?(\d+)\b(?! of \d seats)", text)
         assert numbers[:1] == [str(votes[choice])], (
             f"{form} counts {numbers} for {choice} in {election}, and not {votes}: {text}"
         )
@@ -62,8 +70,9 @@ def _check_json(election, text, form):
     document = json.loads(text)
     votes, withheld = election.count()
     [question] = document["result"]["questions"]
-    counts = {row["choice"]: row["count"] for row in document["counts"]}
-    assert counts == votes, f"{form} counts {counts} in {election}, and not {votes}"
+    if not election.rule:  # only a question where voters choose has this summary
+        counts = {row["choice"]: row["count"] for row in document["counts"]}
+        assert counts == votes, f"{form} counts {counts} in {election}, and not {votes}"
     assert question["counts"] == list(votes.values()), f"{form} has another signed count"
     assert bool(document.get("undecided")) == ("No decision" in election.outcomes()), (
         f"{form} has `undecided` wrong"
@@ -73,7 +82,7 @@ def _check_json(election, text, form):
     assert document["voted"] == election.voted, f"{form} has {document['voted']} ballots"
 
     void = election.void
-    if election.choices == MOTION:
+    if election.choices == MOTION or (election.rule and election.rule.has_decision):
         void += withheld
     paper = election.paper if election.paper_days else None
     expected = paper, void
@@ -262,9 +271,16 @@ def _names_by_answer(section):
     """Read the lines of a roll call, such as "Yes: Ada Aalto, Bert Brook"."""
     listed = {}
     for line in re.findall(r'<p class="answers">(.*?)</p>', section):
-        answer, _, names = _REMARK.sub("", words_of(line)).partition(":")
-        listed[answer.strip()] = [name.strip() for name in names.split(",")]
+        answer, _, names = words_of(line).partition(":")
+        listed[answer.strip()] = [name.strip() for name in _REMARK.sub("", names).split(",")]
     return listed
+
+
+def _listed_as(vote, choice):
+    """Return an answer as a roll call's line has it."""
+    if not choice or not vote.rule:
+        return choice or "Spoilt"
+    return vote.rule.in_words(vote.choices, choice)
 
 
 def _members_by_answer(vote):
@@ -275,7 +291,7 @@ def _members_by_answer(vote):
     for member in vote.fixed:
         if member in vote.ballots:
             choice, _ = vote.ballots[member]
-            members[choice or "Spoilt"].append(member)
+            members[_listed_as(vote, choice)].append(member)
         else:
             members["Did not vote"].append(member)
     return dict(members)

@@ -17,6 +17,8 @@ ELECTORATES = 100_000
 """From this seed on, elections and meetings have their own electorates, as the desk preselects."""
 OFFLINE_VOTES = 200_000
 """From this seed on, they also have paper ballots, shows of hands, roll calls and guests."""
+BYLAWS = 300_000
+"""Added to any of these, most questions are of the kinds that bylaws demand."""
 THREE_NODES = 1_000_000
 """Added to any of these, the same story runs on three nodes, with outages between its steps."""
 

@@ -12,7 +12,15 @@ from lifecycle.officers.command_line import CommandLine
 from lifecycle.officers.desk import Desk
 from lifecycle.officers.pair import Pair
 from lifecycle.outages import disturb
-from lifecycle.script import ELECTORATES, MISHAPS, OFFLINE_VOTES, THREE_NODES, Step, format_steps
+from lifecycle.script import (
+    BYLAWS,
+    ELECTORATES,
+    MISHAPS,
+    OFFLINE_VOTES,
+    THREE_NODES,
+    Step,
+    format_steps,
+)
 from lifecycle.steps import STEPS
 from lifecycle.world import World
 
@@ -46,6 +54,11 @@ OUTAGES = {
     "back": r"n\d is back",
 }
 """The further kinds of a story on three nodes."""
+BYLAW_EVENTS = {
+    "cumulative": r"(\w+): .*, cumulative with(?s:.*) \1 should be .*': [1-9]",
+    "yes-limit": r"(\w+): .*, at most \d yes(?s:.*) \1 should be .*': [1-9]",
+}
+"""The further kinds of a story in the setting `BYLAWS`."""
 
 
 class Failure(NamedTuple):
@@ -114,7 +127,8 @@ class Story:
     def kinds(self):
         """Those of `KINDS` that have happened. A step that was only refused does not count."""
         text = "\n".join(self.lines)
-        events = {name for name, pattern in (EVENTS | OUTAGES).items() if re.search(pattern, text)}
+        patterns = EVENTS | OUTAGES | BYLAW_EVENTS
+        events = {name for name, pattern in patterns.items() if re.search(pattern, text)}
         return self._effective_steps | self.world.mishaps | events
 
     def close(self):
@@ -163,6 +177,8 @@ class Story:
         world = self.world
         world.start(lambda line: self.lines.append(f"    {line}"), 3 if has_three_nodes else 1)
         world.is_shared = choose.chance("shared store", 1 / 3)
+        world.club.has_bylaws = seed >= BYLAWS
+        seed %= BYLAWS
         world.club.has_electorates = seed >= ELECTORATES
         world.club.has_offline_votes = seed >= OFFLINE_VOTES
 

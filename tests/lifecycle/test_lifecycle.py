@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from lifecycle import model
+from lifecycle import bylaws, model
 from lifecycle.machine import explore
 from lifecycle.mutations import MUTATIONS, mutated
 from lifecycle.script import ELECTORATES, OFFLINE_VOTES, Step, found
@@ -317,9 +317,10 @@ def test_kinds_leave_out_skipped_steps_refused_steps_and_missed_mishaps():
     assert story.kinds - {"shared-office"} == happened | {"languages"}, story.lines
 
 
-def test_the_model_imports_only_the_standard_library():
+@pytest.mark.parametrize("oracle", [model, bylaws])
+def test_the_model_imports_only_the_standard_library(oracle):
     imported = set()
-    for node in ast.walk(ast.parse(Path(model.__file__).read_text())):
+    for node in ast.walk(ast.parse(Path(oracle.__file__).read_text())):
         if isinstance(node, ast.ImportFrom):
             imported.add(node.module)
         elif isinstance(node, ast.Import):

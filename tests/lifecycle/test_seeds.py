@@ -11,7 +11,7 @@ from lifecycle import test_absence, test_restores, test_sign_in, test_wrong_cloc
 from lifecycle.machine import ABSENCE, explore, kind_of_story
 from lifecycle.script import ELECTORATES, OFFLINE_VOTES, OLD_ROLL, Step, found, parse_steps
 from lifecycle.steps import SCRIPTED
-from lifecycle.story import KINDS, OUTAGES, Failure
+from lifecycle.story import BYLAW_EVENTS, KINDS, OUTAGES, Failure
 
 GATE = {
     11: "missed-deadline",
@@ -25,6 +25,7 @@ GATE = {
 }
 """The gate's seeds, and the kinds that each must really take."""
 FURTHER = [seed for seed in range(1, 16) if seed not in GATE]
+FURTHER_KINDS = dict.fromkeys((2, 7), " ".join(BYLAW_EVENTS))
 GATE_ON_THREE_NODES = {391: f"secret-count {' '.join(OUTAGES)}"}
 FURTHER_ON_THREE_NODES = [339, 456]
 
@@ -35,7 +36,7 @@ FURTHER_ON_THREE_NODES = [339, 456]
     "seed", [*GATE, *(pytest.param(seed, marks=pytest.mark.extended) for seed in FURTHER)]
 )
 def test_story_of_a_seed_keeps_the_invariants(seed):
-    _play(seed, 1, GATE)
+    _play(seed, 1, GATE | FURTHER_KINDS)
 
 
 @pytest.mark.long

@@ -24,6 +24,13 @@ from support.pages.scriptless_voter import CAST, CHECK
 _COUNTED = re.compile("Your ballot is counted(?! without)")
 
 
+def answer_fields(name, answer):
+    """Return a form's fields for the index of a choice, or for a number for each candidate."""
+    if isinstance(answer, tuple):
+        return {f"{name}.{index}": str(number) for index, number in enumerate(answer)}
+    return {name: str(answer)}
+
+
 class Voter:
     """A browser with one code.
 
@@ -134,27 +141,37 @@ class Voter:
     def fill_in(self, election, choice):
         """Return a function for each ballot at hand, which casts it and says if it was counted."""
         self._log_in()
-        index = election.choices.index(choice)
-        fields = {"q0": str(index)}
+        if election.rule:
+            fields = answer_fields("q0", choice)
+            answer = list(choice)
+        else:
+            answer = [election.choices.index(choice)]
+            fields = answer_fields("q0", *answer)
         if election.meeting:
             forms = self.meeting_ballots(election.meeting)
             if election.is_sealed:
                 cards = [int(form.fields["card"][0]) for form in forms]
-                return [self._seal(election, index, card) for card in cards]
+                return [self._seal(election, answer, card) for card in cards]
             return [partial(self._cast_in_meeting, form.filled(fields)) for form in forms]
         if election.is_sealed:
-            return [self._seal(election, index)]
+            return [self._seal(election, answer)]
         _, page = self._request(f"/ballot?name={election.name}")
         if CHECK not in page:
             return []
         _, review_page = self._press(page, CHECK, fields)
         return [partial(self._cast_reviewed, review_page)]
 
+    def can_cast(self, election, choice):
+        """Try to cast a ballot that the site may refuse, and return whether it is counted."""
+        return any(cast() for cast in self.fill_in(election, choice))
+
     def _cast_reviewed(self, review_page):
+        if CAST not in review_page:
+            return False
         _, page = self._press(review_page, CAST, {})
         return bool(_COUNTED.search(page))
 
-    def _seal(self, election, choice_index, card=0):
+    def _seal(self, election, answer, card=0):
         """Do what the booth's script does, but without asking whether one may vote.
 
         Return the function that casts the sealed ballot.
@@ -175,7 +192,7 @@ class Voter:
         keys = VoterKey.from_code(login, code, definition.cluster)
         key = keys.public_pair[1]
         seed = secrets.token_bytes(32)
-        ballot = seal_ballot(definition, weight, key, [[choice_index]], seed).cast
+        ballot = seal_ballot(definition, weight, key, [answer], seed).cast
         signature = keys.ballot_key.sign(signed_messages.ballot(definition.e, key, ballot))
         form = {
             "election": to_base64(definition.e),

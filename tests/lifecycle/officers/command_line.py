@@ -6,6 +6,7 @@ import shutil
 from collections import Counter
 from functools import partial
 
+from lifecycle.bylaws import SEATS
 from lifecycle.installation import RefusedError, quorate
 from lifecycle.model import GUESTS, LATECOMERS, MAX_PROXIES, MIN_BALLOTS, MOTION
 from lifecycle.notation import UNITS
@@ -35,6 +36,25 @@ def _confirmation(election, papers):
     return [*tellers, f"--missing={missing}", *_flag("--compared", election.is_restored), "--yes"]
 
 
+def rule_settings(election):
+    """Return the fields of a question that its rule sets."""
+    if not election.rule:
+        return {}
+    return {"method": election.rule.method, "seats": SEATS, **election.rule.settings}
+
+
+def totals_of(election, papers):
+    """Return what tellers add up for papers of one weight: by choice, "spoilt" and "valid"."""
+    totals = Counter()
+    for paper in papers:
+        if election.rule and paper.choice:
+            totals += election.rule.totals(election.choices, paper.choice, 1)
+            totals["valid"] += 1
+        else:
+            totals[paper.choice or "spoilt"] += 1
+    return totals
+
+
 def _election_file(election):
     """Return the TOML text that defines an election."""
     terms = {"name": election.name, "groups": election.groups, "weighted": election.weighted}
@@ -57,7 +77,7 @@ def _election_file(election):
     if election.choices == MOTION:
         question = _toml(text=QUESTION, method="motion")
     else:
-        question = _toml(text=QUESTION, choices=election.choices)
+        question = _toml(text=QUESTION, choices=election.choices, **rule_settings(election))
     return f"{_toml(**terms)}ends = {election.ends.isoformat()}\n[[questions]]\n{question}"
 
 
@@ -297,7 +317,7 @@ class CommandLine:
 
     def count_papers(self, election, papers, *, as_totals):
         """Enter the papers, and finish. After a kill, only the second half may be left."""
-        if as_totals and not election.is_roll_call:
+        if as_totals and election.takes_totals:
             source = self._total_options(election, papers)
         else:
             source = [self._write_sheet(election, papers)]
@@ -313,7 +333,8 @@ class CommandLine:
     def _total_options(self, election, papers):
         totals = Counter()
         for paper in papers:
-            totals[paper.choice or "spoilt", self._share(election, paper.weight)] += 1
+            for choice, total in totals_of(election, [paper]).items():
+                totals[choice, self._share(election, paper.weight)] += total
         return [f"--total={choice}={total}@{share}" for (choice, share), total in totals.items()]
 
     def _write_sheet(self, election, papers):
@@ -370,6 +391,8 @@ class CommandLine:
         options = []
         if vote.choices != MOTION:
             options += [f"--candidate={candidate}" for candidate in vote.choices]
+        for name, value in rule_settings(vote).items():
+            options.append(f"--{name.replace('_', '-')}={value}")
         options += _flag("--secret", vote.is_sealed)
         options += _flag("--count-every-ballot", vote.counts_every_ballot)
         if vote.weighted != vote.meeting.weighted:

@@ -5,12 +5,12 @@ Trustees' files, sending one mail again and fresh codes for everybody are left t
 
 import html
 import re
-from collections import Counter
 from functools import partial
 
+from lifecycle.bylaws import SEATS
 from lifecycle.installation import RefusedError, wait_until
 from lifecycle.model import LATECOMERS, MAX_PROXIES, MOTION
-from lifecycle.officers.command_line import QUESTION, TELLERS, CommandLine
+from lifecycle.officers.command_line import QUESTION, TELLERS, CommandLine, rule_settings, totals_of
 from support.pages.scriptless_officer import DeskPage
 
 _REFUSALS = ("That was not done", "The import was interrupted", 'class="notice answer bad"')
@@ -39,7 +39,15 @@ def _question(election, text):
     fields = {"q0.text": text}
     if election.choices != MOTION:
         fields["q0.choices"] = "\n".join(election.choices)
+    for name, value in rule_settings(election).items():
+        if (name, value) != ("max_yes", SEATS):  # the form proposes that
+            fields[f"q0.{name}"] = str(value)
     return fields
+
+
+def _options(election):
+    """Return the query of a form's page. Only "Show all options" offers a rule."""
+    return {"options": "all"} if election.rule else {}
 
 
 def _has_values(form, values):
@@ -232,7 +240,8 @@ class Desk(CommandLine):
         if election.kind == "trustees":
             super().announce(election)
             return
-        self._open("/draft/new", template="motion" if election.choices == MOTION else "person")
+        template = "motion" if election.choices == MOTION else "person"
+        self._open("/draft/new", template=template, **_options(election))
         given = _question(election, QUESTION) | {
             "title": election.name,
             "name": election.name,
@@ -370,7 +379,7 @@ class Desk(CommandLine):
         self.finish_paper(election, papers)
 
     def type_papers(self, election, papers, *, as_totals):
-        if as_totals and not election.is_roll_call:
+        if as_totals and election.takes_totals:
             self._type_totals(election, papers)
         else:
             for paper in papers:
@@ -379,16 +388,20 @@ class Desk(CommandLine):
     def _type_totals(self, election, papers):
         """Send one form of totals for each weight."""
         fields = {choice: f"total{index}" for index, choice in enumerate(election.choices)}
-        fields[None] = "spoilt"
         for weight in sorted({paper.weight for paper in papers}):
-            totals = Counter(fields[paper.choice] for paper in papers if paper.weight == weight)
+            totals = totals_of(election, [paper for paper in papers if paper.weight == weight])
             self._open("/paper/count", name=election.name, totals="yes")
-            given = {name: str(total) for name, total in totals.items()}
+            given = {fields.get(name, name): str(total) for name, total in totals.items()}
             self._send("/paper/totals", given, if_asked={"share": self._share(election, weight)})
 
     def _type_paper(self, election, paper):
         """Enter one paper: a choice is its number from 1, and "/" is a spoilt paper."""
-        key = "/" if paper.choice is None else str(election.choices.index(paper.choice) + 1)
+        if paper.choice is None:
+            key = "/"
+        elif election.rule:
+            key = election.rule.typed(paper.choice)
+        else:
+            key = str(election.choices.index(paper.choice) + 1)
         answer = {"answer0": key}
         self._open("/paper/count", name=election.name)
         asked = {
@@ -462,7 +475,7 @@ class Desk(CommandLine):
 
     def add_vote(self, vote, excluded):
         kind = "motion" if vote.choices == MOTION else "election"
-        self._open("/meeting/vote", name=vote.meeting.name, kind=kind)
+        self._open("/meeting/vote", name=vote.meeting.name, kind=kind, **_options(vote))
         given = _question(vote, vote.id) | {
             "secret": _tick(vote.is_sealed),
             "roll_call": _tick(vote.is_roll_call),

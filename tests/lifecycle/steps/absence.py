@@ -12,6 +12,7 @@ from lifecycle.steps.changes import tell_of_changes
 from lifecycle.steps.elections import bring_to_result, draft
 from lifecycle.steps.mail import catch_up, invite
 from lifecycle.steps.sign_in import PORTAL, portal_of
+from lifecycle.voters import answer_fields
 from quorate_office.letters.wording import Wording
 from quorate_office.meetings.proxy_requests import read_requests
 from support.pages.parsing import Reader
@@ -59,12 +60,14 @@ class Absentee:
     def send(self, holder, *choices):
         """Name a holder, or "" for the chair, and give instructions for the first items.
 
-        Each of the `choices` is the index of a choice, or "none".
+        Each of the `choices` is the index of a choice, an answer under a rule, or "none".
         """
         form = self.page.forms[0]
         fields = {}
         for item, choice in zip(form.fields["item"], choices, strict=False):
-            fields[f"{item}q0"] = str(choice)
+            # Under a rule, empty fields are no instruction.
+            if choice != "none" or f"{item}q0" in form.offered:
+                fields |= answer_fields(f"{item}q0", choice)
         fields["holder"] = holder
         fields["chair"] = [] if holder else "yes"
         return self.post(**form.filled(fields))
@@ -91,10 +94,17 @@ def send_apologies(world, choose):
     catch_up(world, choose)
 
 
+def _instructions_for(vote):
+    return vote.answers if vote.rule else range(len(vote.choices))
+
+
 def _request_proxy(world, choose, portal, member, holder):
     """A member names a holder and gives instructions. The officer tries to accept that."""
     meeting = world.club.meeting
-    choices = {vote.name: choose.pick(vote.id, [0, 1, 2, "none"]) for vote in meeting.agenda}
+    choices = {
+        vote.name: choose.pick(vote.id, [*_instructions_for(vote), "none"])
+        for vote in meeting.agenda
+    }
     world.log(f"{member} names {holder}: {list(choices.values())}")
     answer = Absentee(world, portal, member).send(holder.name, *choices.values())
     assert "We have your" in answer
@@ -167,12 +177,12 @@ def _instruct_again(world, choose, vote):
     """One represented member answers the new wording. Their other instructions stay."""
     meeting = vote.meeting
     member = choose.pick("instructs again", meeting.proxies)
-    choice = choose.pick("anew", [0, 1, 2])
+    choice = choose.pick("anew", _instructions_for(vote))
     with portal_of(world.installation) as portal:
         absentee = Absentee(world, portal, member)
         form = absentee.page.forms[0]
         item = form.fields["item"][meeting.agenda.index(vote)]
-        assert "is accepted" in absentee.post(**form.filled({f"{item}q0": str(choice)}))
+        assert "is accepted" in absentee.post(**form.filled(answer_fields(f"{item}q0", choice)))
     meeting.instructions[member][vote.name] = choice
 
 
@@ -200,7 +210,7 @@ def _hold(world, choose, vote, excluded=None, *, is_amended=False):
             vote.ballots |= instructed
     followed = len(vote.ballots)
     for holder in holders:
-        choice = choose.about(holder.id).pick(vote.id, vote.choices)
+        choice = choose.about(holder.id).pick(vote.id, vote.answers)
         ballots = world.post.voter(holder, meeting).fill_in(vote, choice)
         assert all(cast_ballot() for cast_ballot in ballots)
         for member, weight in vote.uncast(holder).items():
@@ -217,5 +227,6 @@ def _instructed_ballots(vote, holder):
             continue
         instructions = vote.meeting.instructions[member]
         if vote.name in instructions:
-            ballots[member] = vote.choices[instructions[vote.name]], weight
+            choice = instructions[vote.name]
+            ballots[member] = choice if vote.rule else vote.choices[choice], weight
     return ballots

@@ -55,7 +55,7 @@ def post_notice(world, choose):
     notice = f"Read <b>{choose.key}</b> & no more."
     world.log(f"a notice on {election}")
     voter = _first_who_can_vote(world, election)
-    ballots = voter.fill_in(election, election.choices[0]) if voter else ()
+    ballots = voter.fill_in(election, election.answers[0]) if voter else ()
     world.officer.post_notice(election, notice)
     election.notices.append(notice)
     if ballots:

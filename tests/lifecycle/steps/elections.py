@@ -3,6 +3,7 @@
 from collections import Counter
 from datetime import timedelta
 
+from lifecycle.bylaws import RULES
 from lifecycle.choices import NothingToDoError
 from lifecycle.installation import wait_until
 from lifecycle.model import (
@@ -44,6 +45,9 @@ def draft(world, choose, kind, **terms):
     )
     name = f"vote{choose.key:0>5}"
     choices = choose.pick("question", [MOTION, CANDIDATES])
+    if world.club.has_bylaws and choose.chance("bylaws", 0.9):
+        choices = CANDIDATES
+        terms["rule"] = choose.pick("rule", RULES)
     meeting = terms.get("meeting")
     if world.club.has_electorates:
         terms["has_electorate"] = True
@@ -79,6 +83,8 @@ def describe(election):
         terms.append("with paper")
     if election.is_roll_call:
         terms.append("a roll call")
+    if election.rule:
+        terms.append(str(election.rule))
     return f"{election}: {', '.join(terms)}"
 
 
@@ -145,8 +151,10 @@ def turn_out(world, choose, election, share):
 
 def _cast_ballots(choose, election, person, voter):
     """Let a person cast all that they are offered. Return a description of each counted ballot."""
-    choice, other_choice, _ = choose.shuffled("choice", election.choices)
+    choice, other_choice, *_ = choose.shuffled("choice", election.answers)
     uncast = election.uncast(person)
+    if election.rule and uncast and not election.is_sealed and choose.chance("too much", 0.3):
+        assert not voter.can_cast(election, election.rule.excess), f"{person} exceeds the limit"
     ballots = voter.fill_in(election, choice)
     second_tab = voter.fill_in(election, other_choice) if choose.chance("twice", 0.15) else []
     counted = sum(cast() for cast in ballots)
@@ -174,7 +182,7 @@ def _try_another_code(world, election, person):
         return
     voter = other_browsers[-1]
     if voter.offered() is not None:
-        ballots = voter.fill_in(election, election.choices[0])
+        ballots = voter.fill_in(election, election.answers[0])
         assert not any(cast() for cast in ballots), f"another code of {person} votes in {election}"
 
 
@@ -209,7 +217,7 @@ def _close(world, choose, election):
     ballots = []
     if late_members:
         voter = world.post.voter_in(late_members[0], election)
-        ballots = voter.fill_in(election, election.choices[0])
+        ballots = voter.fill_in(election, election.answers[0])
     if not election.meeting:
         world.officer.close(election)
     elif len(election.ballots) < MIN_BALLOTS:  # the desk may object, and a script is only warned

@@ -143,6 +143,11 @@ def put_to_vote(world, choose):
     world.officer.add_vote(vote, excluded)
     look_up_name(world, vote)
     allowed = vote.can_open and (meeting.has_key or not vote.is_sealed)
+    if vote.rule and way.startswith("hands"):
+        world.log("the chair tries a show of hands")
+        hands = dict.fromkeys(vote.choices, 1)
+        world.attempt(world.officer.enter_hands, vote, hands, allowed=False)
+        way = "phones"
     if way == "hands" and allowed:
         _show_hands(world, choose, vote)
     elif world.attempt(world.officer.open_vote, vote, allowed=allowed):

@@ -29,7 +29,7 @@ def try_mark(world, election, member):
     if allowed and election.stage == "open":
         voter = world.post.voter_in(caster, election)
         if voter:
-            on_screen = voter.fill_in(election, election.choices[0])
+            on_screen = voter.fill_in(election, election.answers[0])
     event = f"{member} asks for paper in {election}"
     if member in election.ballots:
         event += ", and has voted"
@@ -66,7 +66,7 @@ def count_papers(world, choose, election):
     if not election.meeting:
         mark_some(world, choose.about("late"), election, 0.15)
     papers = _returned_papers(choose, election)
-    if papers and not election.is_roll_call and choose.chance("too many", 0.4):
+    if papers and election.takes_totals and choose.chance("too many", 0.4):
         _enter_too_many(world, election, papers[0])
     if election.is_restored and election.marks:
         world.log("the tellers have not compared the marks with the slips")
@@ -86,7 +86,7 @@ def _returned_papers(choose, election):
     for member, weight in election.marks.items():
         personal = choose.about(f"paper/{election.id}/{member.id}")
         is_spoilt = personal.chance("spoilt", 0.2)
-        choice = None if is_spoilt else personal.pick("choice", election.choices)
+        choice = None if is_spoilt else personal.pick("choice", election.answers)
         if personal.chance("returned", 0.8):
             papers.append(Paper(member, choice, election.counted_weight(weight)))
     return choose.shuffled("ballot box", papers)

@@ -166,6 +166,7 @@ def _hold_again(world, choose, first):
         name=name,
         kind=first.kind,
         choices=first.choices,
+        rule=first.rule,
         groups=first.groups,
         weighted=first.weighted,
         counts_every_ballot=first.counts_every_ballot,
