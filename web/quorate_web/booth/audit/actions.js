@@ -13,6 +13,7 @@ import { hereFields, lostFields, threshold } from "../formats/trustees.js";
 import { checking } from "./checks.js";
 import { isPreamble } from "./meeting.js";
 import { markFields } from "./paper.js";
+import { reviewFields } from "./write_ins.js";
 
 export const SECOND_US = 1_000_000;
 const UNSIGNED_CALLS = ["annul", "creators", "register", "roll", "unregister"];
@@ -54,6 +55,7 @@ export class History {
   /** The numbers whose members disown their ballots. @type {Set<number>} */ disputed = new Set();
   /** The choices that withdrew, by question id. @type {Map<string, number[]>} */ withdrawn = new Map();
   /** By question id. @type {Map<string, Row>} */ castingVotes = new Map();
+  /** The review of write-ins, or nothing. @type {import("./write_ins.js").QuestionReview[]} */ review = [];
   /** The numbers that are marked for paper. @type {Set<number>} */ marks = new Set();
   /** @type {Set<string>} */ markKeys = new Set();
   lateMarks = 0;
@@ -281,6 +283,14 @@ const RULES = {
       require(definition.questions.find(({ id }) => id === question)?.casting_vote);
       require(history.outcome && !history.final && !history.castingVotes.has(question));
       history.castingVotes.set(question, row);
+    },
+  ],
+  "write-ins": [
+    reviewFields,
+    ({ questions }, { definition, history, require }) => {
+      require(definition.questions.some((question) => question.write_ins));
+      require(history.outcome && !history.final && !history.review.length);
+      history.review = questions;
     },
   ],
   confirm: [

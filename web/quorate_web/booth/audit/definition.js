@@ -6,12 +6,13 @@
 
 import { isAscending, utf8 } from "../formats/bytes.js";
 import { toJson } from "../formats/canonical_json.js";
-import { candidatesOf, hasLists, isCumulative, isMotion, isYesOrNo, kindOf, maxScoreOf, votesToSpread } from "../formats/questions.js";
+import { candidatesOf, hasLists, isCumulative, isMotion, isYesOrNo, kindOf, maxScoreOf, maxWriteIns, votesToSpread } from "../formats/questions.js";
+import { MAX_WRITTEN_BYTES } from "../formats/written_names.js";
 
 /** @typedef {import("../formats/questions.js").Question} Question */
 
 /** @type {Record<string, unknown>} */
-const DEFAULTS = { blank: true, casting_vote: false, no_opinion: false, runoff: 2, seats: 1, shuffle: false, ties: "lot", top: 5 };
+const DEFAULTS = { blank: true, casting_vote: false, no_opinion: false, runoff: 2, seats: 1, shuffle: false, ties: "lot", top: 5, write_ins: false };
 const [YES, NO, ABSTAIN] = ["yes|aye|for|in favou?r|ja|dafür", "no|nay|against|nein|dagegen", "abstain|abstention|enthaltung"].map(
   (words) => new RegExp(`^[ .!]*(${words})[ .!]*$`, "i"),
 );
@@ -56,6 +57,7 @@ const OPTIONS = {
   ties: (question) => !isMotion(question),
   top: ({ method }) => method === "score",
   votes: (question) => isCumulative(question) && question.votes !== (question.seats ?? 1),
+  write_ins: addsUpVotes,
 };
 
 /** Return whether a definition's fields agree with each other. @param {import("../formats/definition.js").Definition} definition */
@@ -79,6 +81,7 @@ function isCanonical(question) {
     (isMotion(question) ? [2, 3].includes(choices.length) && areInOrder(choices, [YES, NO, ABSTAIN]) : candidatesOf(question).length) &&
     (max === 1 || !(isMotion(question) || hasLists(question))) &&
     (!isCumulative(question) || question.min <= votesToSpread(question)) &&
+    question.min <= choices.length + maxWriteIns(question) &&
     (grades || method !== "majority-judgment") &&
     Object.entries(question).every(([field, value]) => value !== DEFAULTS[field] && (!OPTIONS[field] || OPTIONS[field](question)))
   );
@@ -96,8 +99,11 @@ function isReachable({ at_least, more_than }) {
 /** Return an answer with the longest encoding. @param {Question} question */
 function longestAnswer(question) {
   const { choices, max, min } = question;
-  const last = [...choices.keys()].slice(-max);
-  if (kindOf(question) !== "scoring") return kindOf(question) === "ranking" ? last.map((choice) => [choice]) : last;
+  const names = Array(maxWriteIns(question)).fill("x".repeat(MAX_WRITTEN_BYTES));
+  const listedCount = Math.min(choices.length, max - names.length);
+  const last = [...choices.keys()].slice(choices.length - listedCount);
+  if (kindOf(question) === "choosing") return [...last, ...names];
+  if (kindOf(question) === "ranking") return last.map((choice) => [choice]);
   const best = maxScoreOf(question);
   if (isCumulative(question)) return choices.map(() => best);
   return choices.map((_, at) => (at < (best < 10 ? min : max) ? best : -1));

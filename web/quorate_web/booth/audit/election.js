@@ -10,6 +10,7 @@
  */
 
 import { assess } from "../counting/doubts.js";
+import { withNewNames } from "../counting/write_ins.js";
 import { layerName, writeArchive } from "../formats/archive.js";
 import { equal, toBase64 } from "../formats/bytes.js";
 import { fromJson, toJson } from "../formats/canonical_json.js";
@@ -109,7 +110,7 @@ export async function verifyElection(record, progress) {
     corrections: audited?.corrections ?? null,
     paper: audited?.paper ?? null,
     doubts,
-    assessments: await Promise.all((report.results ?? []).map((result, at) => assess(definition.questions[at], result, doubts))),
+    assessments: await Promise.all((report.results ?? []).map((result, at) => assess(withNewNames(definition.questions[at], result), result, doubts))),
     castingVotes: [...(audited?.history.castingVotes.keys() ?? [])],
     closedEarly: audited?.history.isClosedEarly ? new Date(audited.history.ends / 1000) : null,
     meeting: definition.meeting ? formatFingerprint(await charterHash(charterOf(definition))) : "",

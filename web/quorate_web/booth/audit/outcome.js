@@ -10,7 +10,7 @@ import * as messages from "../formats/signed_messages.js";
 import { head } from "./reader.js";
 
 /** Reads a row of the audit log. */
-const action = object(
+export const action = object(
   { at: integer(), by: data(), id: data(), object: anything, signature: data(), what: text(64) },
   { officer: text(256, 1) },
 );

@@ -23,6 +23,7 @@ import { readLayers } from "./layers.js";
 import { readFinalAttestation, readOutcome } from "./outcome.js";
 import { RecordReader } from "./reader.js";
 import { checkCount } from "./recount.js";
+import { decisionsFor } from "./write_ins.js";
 
 /** @typedef {import("../voter/ballot_file.js").Ballot} Ballot */
 
@@ -30,11 +31,13 @@ import { checkCount } from "./recount.js";
  * `e`: the hash of the record's election. `reached`: the last step that counts: `defined`,
  * `announced`, `board`, `layer-1` and so on, `outcome` (provisional), `final` or `annulled`.
  * `tracker` and `vote`: the voter's entry in the last list; "" and null until then. `evidence`: the
- * file that `quorate complain` writes. See also `listedKeyOf`, `paperOf` and `unacceptedOf`.
+ * file that `quorate complain` writes. `decisions`: what the review of write-ins has made of the
+ * voter's written names; null without a review. See also `listedKeyOf`, `paperOf` and `unacceptedOf`.
  *
  * @typedef {{e: Uint8Array, reached: string, checks: import("./individual.js").Check[],
  *   findings: import("./reader.js").Finding[], tracker: string, vote: unknown[] | null,
- *   evidence: Uint8Array | null, listedKey: string, paper: string, unaccepted: string}} Verdict
+ *   evidence: Uint8Array | null, listedKey: string, paper: string, unaccepted: string,
+ *   decisions: import("./write_ins.js").Decision[] | null}} Verdict
  */
 
 /**
@@ -55,7 +58,8 @@ export async function checkRecord(record, ballot, number, progress = () => {}, s
   if (ballot && !equal(ballot.definition.e, e)) throw new CodedError("record-other");
 
   const found = await readSteps(reader);
-  if (ballot && found.outcome?.act && !reader.findings.length) await checkCount(reader, found, shown);
+  const hasCount = ballot && found.outcome?.act && !reader.findings.length;
+  const review = hasCount ? await checkCount(reader, found, shown) : [];
   const { checks, evidence } = ballot
     ? findBallot(reader, found, ballot, number)
     : { checks: [checkAbstention(reader, found.board, number)], evidence: null };
@@ -68,6 +72,7 @@ export async function checkRecord(record, ballot, number, progress = () => {}, s
     findings: reader.findings,
     tracker: ballot && isCounted ? ballot.tracker : "",
     vote: ballot && isCounted ? ballot.vote : null,
+    decisions: ballot && isCounted && review.length ? decisionsFor(review, ballot) : null,
     evidence,
     listedKey: ballot ? "" : await listedKeyOf(definition, found.board, number),
     paper: paperOf(reader, found.board, number),

@@ -8,6 +8,7 @@ import { CodedError } from "../errors.js";
 import { equal, toBase64 } from "../formats/bytes.js";
 import { fromJson, toJson } from "../formats/canonical_json.js";
 import { isAnswer } from "../formats/questions.js";
+import { applyReview, findReview } from "./write_ins.js";
 
 const SPACE = 0x20;
 
@@ -17,7 +18,7 @@ const SPACE = 0x20;
  * @param {import("./reader.js").RecordReader} reader
  * @param {import("./election.js").Audited} audited with an outcome
  * @param {import("../counting/count.js").Headcount} electorate
- * @returns {Promise<Record<string, any>[]>} each question's result
+ * @returns {Promise<Record<string, any>[]>} each question's result, after any review of write-ins
  */
 export async function recount(reader, { board, history, lists }, electorate) {
   const { e, meeting, questions, version } = reader.definition;
@@ -33,7 +34,7 @@ export async function recount(reader, { board, history, lists }, electorate) {
   }
   if (published.questions.length !== questions.length) reader.report("outcome-wrong", { part: "questions" });
 
-  const results = [];
+  const counts = [];
   for (const [at, question] of questions.entries()) {
     const isWeighted = question.weighted !== false;
     const profile = profileOf(votes, at, isWeighted);
@@ -44,32 +45,41 @@ export async function recount(reader, { board, history, lists }, electorate) {
     const result = await count(question, profile, e, { ...context, ...byHeads });
     if (!isSame(result, published.questions[at])) reader.report("count-wrong", { question: question.text });
     if (history.castingVotes.has(question.id) && result.decision !== "tied") reader.report("casting-vote-wrong", { question: question.text });
-    results.push(result);
+    counts.push({ profile, context, result });
   }
-  return results;
+  return history.review.length ? applyReview(reader, history.review, counts) : counts.map(({ result }) => result);
 }
 
 /**
  * Check that the published lists give the signed outcome, and that a page shows that outcome.
+ * Return the review of write-ins, which is counted again too, or [] if there is none.
  * The electorate and the withdrawals are taken as the nodes signed them: the audit checks those.
  *
  * @param {import("./reader.js").RecordReader} reader
  * @param {import("./election.js").Steps} steps with an outcome
- * @param {string} [shown] the result's JSON, as in `GetResultsResponse`
+ * @param {string} [shown] the result's JSON, as in `GetResultsResponse`, with any reviewed results in `write_ins`
  */
-export async function checkCount(reader, { board, lists, outcome }, shown) {
+export async function checkCount(reader, { board, lists, outcome, reached }, shown) {
   const { e, questions } = reader.definition;
   const { electorate = { voters: 0, weight: 0 }, voted } = outcome;
   const withdrawn = new Map(questions.map(({ id }, at) => [id, outcome.questions[at]?.withdrawn]));
   const entitled = { voters: BigInt(electorate.voters), weight: BigInt(electorate.weight) };
-  await recount(reader, { board, lists, history: { withdrawn, castingVotes: new Map() } }, entitled);
-  if (shown === undefined) return;
+  const review = await findReview(reader);
+  await recount(reader, { board, lists, history: { withdrawn, castingVotes: new Map(), review } }, entitled);
+  if (shown === undefined) return review;
   const page = JSON.parse(shown);
   // A result that uses no weights states heads in their place.
   const turnouts = ["weight", "voters"].map((unit) => [electorate.voters, electorate[unit], voted?.[unit]].join());
   const isTurnout = !page.electorate || !voted || turnouts.includes([page.electorate.voters, page.electorate.weight, page.voted_weight].join());
   const isCount = equal(toJson([page.definition, page.questions, page.voted]), toJson([toBase64(e), outcome.questions, board.rows.length]));
   if (!isCount || !isTurnout) reader.report("result-other");
+  if (page.write_ins && !reader.findings.length) {
+    // The record may come from a server that is behind the page's. That is no alarm, and no success.
+    if (!review.length && reached === "outcome") throw new CodedError("record-unreadable");
+    const reviewed = Object.fromEntries(review.map(({ question, result }) => [question, result]));
+    if (!equal(toJson(page.write_ins), toJson(reviewed))) reader.report("result-other");
+  }
+  return review;
 }
 
 /** @param {import("../formats/meeting.js").Meeting} meeting @returns {import("../counting/count.js").Presence} */

@@ -5,6 +5,7 @@
  */
 
 import { hasLists } from "../formats/questions.js";
+import { splitAnswer } from "../formats/written_names.js";
 import { decide } from "./decision.js";
 import { countHighestAverages } from "./highest_averages.js";
 import { SPOILT, drawLot } from "./lot.js";
@@ -36,7 +37,8 @@ import { STV_UNIT, countInstantRunoff, countScottishStv } from "./transfers.js";
  *   Record<"elected" | "runoff" | "dropped" | "withdrawn", number[]> &
  *   Record<"counts" | "needed_by_choice", bigint[]> & Record<"pairs" | "grades", bigint[][]> &
  *   {order: number[][], rounds: import("./transfers.js").Round[], ties: import("./seats.js").Tie[],
- *   decision: string, quorum?: {met: boolean}, heads?: {counts: bigint[], needed: bigint}}} Result
+ *   decision: string, quorum?: {met: boolean}, heads?: {counts: bigint[], needed: bigint},
+ *   write_ins?: {answers: bigint, votes: bigint}}} Result
  */
 
 /** @type {Map<string, Counter>} */
@@ -69,7 +71,18 @@ const UNITS = { meek: MEEK_UNIT, "scottish-stv": STV_UNIT };
  * @param {Context} context
  */
 export async function count(question, profile, seed, context) {
-  const places = await drawLot(question, profile, seed);
+  return countWithLot(question, profile, await drawLot(question, profile, seed), context);
+}
+
+/**
+ * Count like `count`, with a lot that may have been drawn from other answers.
+ *
+ * @param {Question} question
+ * @param {Profile} profile
+ * @param {number[]} places each choice's place in the lot
+ * @param {Context} context
+ */
+export function countWithLot(question, profile, places, context) {
   const lotFor = (/** @type {number[]} */ originals) => ({
     name: question.ties ?? "lot",
     order: (/** @type {number[]} */ choices) => [...choices].sort((a, b) => places[originals[a]] - places[originals[b]] || a - b),
@@ -77,17 +90,36 @@ export async function count(question, profile, seed, context) {
   const total = (/** @type {Profile} */ answers) => sum(answers.map(({ weight }) => weight));
   const slate = new Slate(question, context.withdrawn);
   const given = profile.filter(({ answer }) => answer === SPOILT || answer.length);
-  const standing = given
-    .map(({ answer, weight }) => ({ answer: answer === SPOILT ? [] : slate.translate(answer), weight }))
-    .filter(({ answer }) => answer.length);
+  /** @type {Profile} */
+  const standing = [];
+  let valid = 0n;
+  for (const { answer, weight } of given) {
+    if (answer === SPOILT) continue;
+    const { chosen, names } = splitAnswer(answer);
+    const translated = slate.translate(chosen);
+    if (translated.length) standing.push({ answer: translated, weight });
+    if (translated.length || names.length) valid += weight; // a written name counts for nobody yet
+  }
   const counted = slate.restore({
     ...emptyResult(slate.originals.length),
     blank: total(profile) - total(given),
-    valid: total(standing),
-    void: total(given) - total(standing),
+    valid,
+    void: total(given) - valid,
+    write_ins: question.write_ins ? totalWriteIns(profile) : undefined,
     ...(standing.length && COUNTERS.get(question.method)(slate.question, standing, lotFor(slate.originals))),
   });
   return canonicalResult(question, decide(question, counted, lotFor([...places.keys()]), context));
+}
+
+/** Return the votes for written names, if there are any. @param {Profile} profile */
+export function totalWriteIns(profile) {
+  const totals = { answers: 0n, votes: 0n };
+  for (const { answer, weight } of profile) {
+    const nameCount = answer === SPOILT ? 0 : splitAnswer(answer).names.length;
+    if (nameCount) totals.answers += weight;
+    totals.votes += weight * BigInt(nameCount);
+  }
+  return totals.answers ? totals : undefined;
 }
 
 /** @param {number} choices @returns {Result} */

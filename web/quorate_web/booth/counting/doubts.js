@@ -1,6 +1,6 @@
 // @ts-check
 /**
- * Whether withheld, uncounted, missing or disputed ballots could change a question's outcome, as in
+ * Whether write-ins, or withheld, uncounted, missing or disputed ballots could change a question's outcome, as in
  * `quorate_counting.doubts`. A test compares the two.
  */
 
@@ -18,11 +18,14 @@ import { couldAddUp, couldTurn } from "./margins.js";
  * `undecided`: the ballots that leave the question without a decision. `papers` and `disputed`: whether
  * those could have changed the outcome, or null if the totals do not tell.
  *
- * @typedef {{undecided: "" | "withheld" | "uncounted", papers: boolean | null, disputed: boolean | null}} Assessment
+ * @typedef {{undecided: "" | "withheld" | "write-ins" | "uncounted", papers: boolean | null, disputed: boolean | null}} Assessment
  */
 
 /** @param {bigint} a @param {bigint} b */
 const smaller = (a, b) => (a < b ? a : b);
+
+/** Return the votes of the answers whose written names count for nobody yet. @param {Result} result */
+export const unreviewedVotes = ({ write_ins }) => (write_ins && !write_ins.moved ? BigInt(write_ins.answers) : 0n);
 
 /**
  * Return what an election's doubts mean for one question.
@@ -36,8 +39,9 @@ export async function assess(question, result, { disputed, disputedMarks, isPape
   const votesOf = (/** @type {Headcount} */ { voters, weight }) => (question.weighted === false ? voters : weight);
   const heads = smaller(BigInt(result.heads?.void ?? 0), withheld.voters);
   const nobody = { voters: 0n, weight: 0n };
+  const written = unreviewedVotes(result);
   const couldChange = (/** @type {Headcount} */ absent) =>
-    couldAddUp(question, result, { void: votesOf(withheld), absent: votesOf(absent) }, { void: heads, absent: absent.voters });
+    couldAddUp(question, result, { void: votesOf(withheld), absent: votesOf(absent), written }, { void: heads, absent: absent.voters });
   const hasQuorumWith = (/** @type {Headcount} */ { voters, weight }) =>
     [[result.quorum.heads, voters], [result.quorum.weight, weight]].every(([check, more]) => !check || BigInt(check.voted) + more >= BigInt(check.needed));
   const [lacksQuorum, countsBallots] = [result.decision === "no-quorum", Boolean(question.quorum && !question.quorum.counts)];
@@ -46,6 +50,8 @@ export async function assess(question, result, { disputed, disputedMarks, isPape
   const found = { undecided: "", papers: false, disputed: false };
   if (withheld.voters && !lacksQuorum && (!["motion", "plurality"].includes(question.method) || (await couldChange(nobody)))) {
     [found.undecided, found.papers] = ["withheld", null];
+  } else if (written && !lacksQuorum && (await couldChange(nobody))) {
+    [found.undecided, found.papers] = ["write-ins", null];
   } else if (papers.voters) {
     found.papers = lacksQuorum ? countsBallots && hasQuorumWith(papers) : await couldChange(papers);
     if (!isPaperDone && found.papers !== false) [found.undecided, found.papers] = ["uncounted", true];
@@ -59,6 +65,6 @@ export async function assess(question, result, { disputed, disputedMarks, isPape
   if (countsBallots && !lacksQuorum && !hasQuorumWith({ voters: -disputed.voters, weight: -disputed.weight })) return { ...found, disputed: true };
   if (found.undecided) return { ...found, disputed: null };
   const uncounted = isPaperDone ? nobody : papers;
-  const votes = votesOf(disputed) + votesOf(withheld) + votesOf(uncounted);
+  const votes = votesOf(disputed) + votesOf(withheld) + votesOf(uncounted) + written;
   return { ...found, disputed: couldTurn(question, result, votes, disputed.voters + heads + uncounted.voters) };
 }

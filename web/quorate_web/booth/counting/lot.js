@@ -2,10 +2,12 @@
 /** The last tie-break, as `quorate_counting.tie_break` specifies it. */
 
 import { digest, tag, text, u32, u64 } from "../crypto/encoding.js";
-import { compare, concat } from "../formats/bytes.js";
+import { compare, concat, utf8 } from "../formats/bytes.js";
 import { kindOf } from "../formats/questions.js";
+import { splitAnswer } from "../formats/written_names.js";
 
 const EQUAL_RANK = 255;
+const WRITTEN_NAME = 255;
 /** Stands for the answer to a question that a paper ballot has spoilt. */
 export const SPOILT = 0;
 
@@ -15,9 +17,10 @@ export const SPOILT = 0;
  * @param {import("../formats/questions.js").Question} question
  * @param {import("./count.js").Profile} profile
  * @param {Uint8Array} seed
+ * @param {number[]} [numbers] ascending: the number under which each choice takes part
  */
-export async function drawLot(question, profile, seed) {
-  const choices = [...question.choices.keys()];
+export async function drawLot(question, profile, seed, numbers = [...question.choices.keys()]) {
+  const choices = [...numbers.keys()];
   if (question.ties === "ballot-order") return choices;
   if (question.ties === "reverse-ballot-order") return choices.reverse();
   const rows = profile.map(({ answer, weight }) => ({ packed: pack(question, answer), weight }));
@@ -25,7 +28,7 @@ export async function drawLot(question, profile, seed) {
   const parts = rows.map(({ packed, weight }) => concat(u32(packed.length), packed, u64(weight >> 64n), u64(weight)));
   const profileHash = await digest(new Uint8Array(await new Blob(parts).arrayBuffer())); // too many for arguments
   const prefix = concat(tag("lot"), u32(seed.length), seed, profileHash, text(question.id));
-  const tickets = await Promise.all(choices.map((choice) => digest(concat(prefix, u32(choice)))));
+  const tickets = await Promise.all(numbers.map((number) => digest(concat(prefix, u32(number)))));
   const drawn = [...choices].sort((a, b) => compare(tickets[a], tickets[b]));
   return choices.map((choice) => drawn.indexOf(choice));
 }
@@ -36,7 +39,10 @@ export async function drawLot(question, profile, seed) {
  */
 function pack(question, answer) {
   if (answer === SPOILT) return Uint8Array.of(255, 255);
-  if (kindOf(question) === "choosing") return Uint8Array.from(answer);
+  if (kindOf(question) === "choosing") {
+    const { chosen, names } = splitAnswer(answer);
+    return Uint8Array.from([...chosen, ...names.flatMap((name) => [WRITTEN_NAME, ...utf8(name)])]);
+  }
   if (kindOf(question) === "scoring") return Uint8Array.from(answer, (score) => score + 1);
   return Uint8Array.from(answer.flatMap(([first, ...equal]) => [first, ...equal.flatMap((each) => [EQUAL_RANK, each])]));
 }

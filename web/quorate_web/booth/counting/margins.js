@@ -9,7 +9,7 @@ import { sortByAmount, sum } from "./seats.js";
 
 /** @typedef {import("../formats/questions.js").Question} Question */
 /** A result in its canonical form. @typedef {Record<string, any>} Result */
-/** Votes that a count lacks: of ballots that it has as void, and of those that it never got. @typedef {{void: bigint, absent: bigint}} Further */
+/** Votes that a count lacks: of ballots that it has as void, of those that it never got, and of valid ones with unreviewed names. @typedef {{void: bigint, absent: bigint, written?: bigint}} Further */
 /** Whether the outcome certainly stays the same with that many more votes. @typedef {(question: Question, result: Result, more: bigint) => boolean} Lead */
 
 /** @type {(string | undefined)[]} */
@@ -57,6 +57,14 @@ export async function couldAddUp(question, result, votes, heads) {
   if (holds) return validOf(result) ? (holds(question, result, votes.void + votes.absent) ? false : null) : true;
   if (question.method === "yes-no-abstain") return !yesVotesHold(question, result, votes);
   if (spreadCouldChange(question, result, votes)) return true;
+  if (!question.write_ins) return recountCouldChange(question, result, votes, heads);
+  // One unlisted candidate is enough: if several could take a seat, one with all the votes can.
+  const withUnlisted = { ...question, choices: [...question.choices, ""] };
+  return recountCouldChange(withUnlisted, { ...result, counts: [...result.counts, 0] }, votes, heads);
+}
+
+/** Return whether the outcome changes if all further votes go to any one choice. @param {Question} question @param {Result} result @param {Further} votes @param {Further} heads */
+async function recountCouldChange(question, result, votes, heads) {
   const blank = !isMotion(question) && BASES_WITH_VOID.includes(question.majority?.of) ? [-1] : [];
   for (const choice of [...standing(question, result), ...blank]) {
     const trial = await recount(question, result, choice, votes, heads);
@@ -68,11 +76,11 @@ export async function couldAddUp(question, result, votes, heads) {
 }
 
 /** Return whether a run-off could arise or change by votes that go to several choices. @param {Question} question @param {Result} result @param {Further} votes */
-function spreadCouldChange({ choices, majority, none_of_the_above: none, runoff = 2, seats = 1 }, { base, counts, decision, ties = [], withdrawn = [] }, votes) {
+function spreadCouldChange({ choices, majority, none_of_the_above: none, runoff = 2, seats = 1, write_ins }, { base, counts, decision, ties = [], withdrawn = [] }, votes) {
   if (ties.some((/** @type {{by: string}} */ tie) => tie.by === "all")) return true;
   if (decision !== "vacant" || !majority || !runoff) return false;
   const candidates = choices.length - withdrawn.length - (none ? 1 : 0);
-  return candidates > seats && amount(none ? counts[choices.indexOf(none)] : 0) < neededFor(majority, baseWith(majority, amount(base), votes));
+  return (write_ins || candidates > seats) && amount(none ? counts[choices.indexOf(none)] : 0) < neededFor(majority, baseWith(majority, amount(base), votes));
 }
 
 /**
@@ -102,7 +110,7 @@ function recount(question, result, choice, votes, byHeads) {
     entitled.voters = baseWith(question.heads_majority, amount(result.heads.base), byHeads);
     rules.heads_majority = { ...question.heads_majority, of: "entitled" };
   }
-  const more = (votes.void + votes.absent) * BigInt(isScore ? maxScoreOf(question) : 1);
+  const more = (votes.void + votes.absent + (votes.written ?? 0n)) * BigInt(isScore ? maxScoreOf(question) : 1);
   return count(rules, profileOf(result, more), new Uint8Array(), { entitled, voted: entitled, invalid: 0n, withdrawn: [], heads });
 }
 
@@ -229,6 +237,7 @@ export function couldTurn(question, result, votes, ballots) {
   if (winners.length !== seats || hasLists(question)) return null;
   if (["approval", "plurality"].includes(method)) {
     const last = least(winners.map((each) => counts[each]));
+    if (question.write_ins) counts.push(0n); // an unlisted candidate
     return last - votes < (amount(result.needed) || 1n) || counts.some((got, each) => !winners.includes(each) && last - got <= 2n * votes);
   }
   if (seats > 1 || default_option) return null;

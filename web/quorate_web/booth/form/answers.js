@@ -89,7 +89,7 @@ function errorOf(question, answer) {
       code: "answer-shared",
       details: { names: shared.map((/** @type {number} */ at) => question.choices[at]).join(", ") },
     };
-  const named = namedChoices(question, answer).length;
+  const named = kind === "choosing" ? answer.length : namedChoices(question, answer).length;
   const { min, max } = question;
   return { code: min === max ? "answer-exactly" : "answer-between", details: { min, max, named } };
 }

@@ -6,7 +6,8 @@
 
 import { digest } from "../crypto/encoding.js";
 import { toHex, utf8 } from "../formats/bytes.js";
-import { candidatesOf, isCumulative, kindOf, lowestNamingScore, maxScoreOf, votesToSpread } from "../formats/questions.js";
+import { candidatesOf, isCumulative, kindOf, lowestNamingScore, maxScoreOf, maxWriteIns, votesToSpread } from "../formats/questions.js";
+import { splitAnswer, withWritten } from "../formats/written_names.js";
 
 /** @typedef {import("../formats/questions.js").Question} Question */
 
@@ -57,20 +58,20 @@ export function offered(question, withdrawn) {
     ...question,
     ...(isCumulative(question) && { votes, max_per_candidate: Math.min(maxScoreOf(question), votes) }),
     min,
-    max: Math.max(1, Math.min(question.max, remaining)),
+    max: Math.max(1, Math.min(question.max, remaining + maxWriteIns(question))),
     blank: question.blank !== false || !remaining,
   };
 }
 
 /**
- * Return the choices that an answer chooses, ranks or scores.
+ * Return the listed choices that an answer chooses, ranks or scores.
  *
  * @param {Question} question
  * @param {any[]} answer
  * @returns {number[]}
  */
 export const namedChoices = (question, answer) =>
-  kindOf(question) === "scoring" ? [...answer.keys()].filter((at) => answer[at] >= lowestNamingScore(question)) : answer.flat();
+  kindOf(question) === "scoring" ? [...answer.keys()].filter((at) => answer[at] >= lowestNamingScore(question)) : splitAnswer(answer).chosen.flat();
 
 /**
  * Return an answer to the `offered` question as one that the definition accepts: filled up with
@@ -82,11 +83,12 @@ export const namedChoices = (question, answer) =>
  */
 export function complete(question, answer, withdrawn) {
   const named = namedChoices(question, answer);
-  const absent = Math.max(0, question.min - named.length);
+  const { names } = splitAnswer(answer);
+  const absent = Math.max(0, question.min - named.length - names.length);
   const added = withdrawn.filter((each) => !named.includes(each)).slice(0, absent);
   if (!added.length || (!answer.length && question.blank !== false)) return answer;
   if (kindOf(question) === "ranking") return [...answer, ...added.map((choice) => [choice])];
-  if (kindOf(question) === "choosing") return [...named, ...added].sort((a, b) => a - b);
+  if (kindOf(question) === "choosing") return withWritten([...named, ...added], names);
   const lowest = lowestNamingScore(question);
   return question.choices.map((_, at) => (added.includes(at) ? lowest : (answer[at] ?? lowest - 1)));
 }

@@ -89,7 +89,7 @@ function* instructions(question, withdrawn) {
     yield _("The lists share %(seats)s seats in proportion to their votes.", { seats });
   } else if (seats > 1) {
     if (!isUpTo || max !== seats) yield _("There are %(seats)s seats.", { seats });
-    if (candidatesOf(question).length - withdrawn < seats) {
+    if (!question.write_ins && candidatesOf(question).length - withdrawn < seats) {
       yield _("There are fewer candidates, so not every seat will be filled.");
     }
   }

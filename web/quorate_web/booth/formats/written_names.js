@@ -6,10 +6,16 @@ import { compare, isAscending, utf8 } from "./bytes.js";
 export const MAX_WRITTEN_BYTES = 100;
 /** Control characters, line breaks, changes of direction, and lone surrogates. */
 const FORBIDDEN = /[\p{Cc}\u2028-\u202e\u2066-\u2069\p{Surrogate}]/u;
+/** Joiners are not among these: Persian and Indic names need them. */
+const INVISIBLE = /[\u00ad\u200b\u200e\u200f\u2060\ufeff]/g;
+// oxlint-disable-next-line no-control-regex -- Python takes these four separators for spaces too
+const SPACES = /[\p{White_Space}\x1c-\x1f]+/gu;
 
-/** Return a typed name as it is cast. @param {string} text */
+/** Return typed text in NFC, with single spaces and without invisible characters. @param {string} text */
 export function tidyName(text) {
-  return text.replace(/\s+/g, " ").replace(new RegExp(FORBIDDEN, "gu"), "").normalize("NFC").trim();
+  const onOneLine = text.replace(SPACES, " ");
+  const visible = onOneLine.replace(new RegExp(FORBIDDEN, "gu"), "").replace(INVISIBLE, "");
+  return visible.replace(SPACES, " ").trim().normalize("NFC");
 }
 
 /** Return whether a name may stand in an answer. @param {string} name */
@@ -28,10 +34,12 @@ export const areWrittenNames = (names) =>
  * @param {number[]} chosen
  * @param {string[]} names
  */
-export function withWritten(chosen, names) {
-  // UTF-8 sorts by code point, which JavaScript's own order of strings does not.
-  const sortedNames = [...new Set(names)].sort((a, b) => compare(utf8(a), utf8(b)));
-  return [...[...chosen].sort((a, b) => a - b), ...sortedNames];
+export const withWritten = (chosen, names) => [...[...chosen].sort((a, b) => a - b), ...sortNames(names)];
+
+/** Return the distinct names by code point, which is not JavaScript's own order. @param {string[]} names */
+export function sortNames(names) {
+  const encoded = [...new Set(names)].map((name) => ({ name, bytes: utf8(name) }));
+  return encoded.sort((a, b) => compare(a.bytes, b.bytes)).map(({ name }) => name);
 }
 
 /**

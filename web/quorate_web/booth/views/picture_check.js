@@ -7,6 +7,7 @@
  */
 
 import { winnersOf } from "../counting/margins.js";
+import { withNewNames } from "../counting/write_ins.js";
 import { choiceName, gradeName } from "../form/rules.js";
 import { isMotion } from "../formats/questions.js";
 import { _, decimalMark } from "../ui/i18n.js";
@@ -28,8 +29,9 @@ const MOTION_SEGMENTS = ["rect.yes", "rect.no", "rect.abstain"];
  */
 export function showsResults(page, { questions, classes, weight_unit: unit = "" }, results) {
   const hasDecimalShares = unit.startsWith("0.") && classes.some(({ weight }) => weight > 1);
-  return questions.every((question, index) => {
+  return questions.every((defined, index) => {
     const result = results[index];
+    const question = withNewNames(defined, result);
     const find = (/** @type {string} */ selector) => [...page.querySelectorAll(`[data-question="${index}"] ${selector}`)];
     const headlines = find(".headline");
     const charts = find(".chart");

@@ -40,7 +40,7 @@ export const isInCount = (verdict) => summaryOf(verdict) === "found.all" && ["ou
 export function renderVerdict(subject, verdict, record) {
   const { ballot, definition, isVoteHidden } = subject;
   if (!ballot) return renderWithoutSeed(subject, verdict, record);
-  const { checks, vote, tracker, paper, unaccepted } = verdict;
+  const { checks, decisions, vote, tracker, paper, unaccepted } = verdict;
   const heading = summaryOf(verdict);
   if (heading === "unaccepted.title") return neverAccepted(unaccepted, paper);
   const isAlarm = heading === "found.missing" || heading === "found.doubt";
@@ -65,10 +65,15 @@ export function renderVerdict(subject, verdict, record) {
         paragraph("found.vote"),
         make("p", { class: "code", translate: "no" }, tracker),
         voteSummary(definition.questions, vote),
+        decisions && decisionLines(decisions),
       ),
     isAlarm && renderFindings(subject, verdict, record),
   );
 }
+
+/** Say whom a voter's written names count for. @param {import("../audit/write_ins.js").Decision[]} decisions */
+export const decisionLines = (decisions) =>
+  decisions.map(({ spelling, name }) => paragraph(name ? "written.accepted" : "written.invalid", { spelling, name }));
 
 /**
  * Say whether the public list has a ballot that the voter's key has signed.

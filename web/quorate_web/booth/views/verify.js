@@ -4,7 +4,10 @@
 import { fetchDefinition, fetchMisplaced } from "../api/election.js";
 import { Unavailable, download } from "../api/http.js";
 import { runInWorker } from "../audit/worker_client.js";
+import { unreviewedVotes } from "../counting/doubts.js";
 import { winnersOf } from "../counting/margins.js";
+import { sum } from "../counting/seats.js";
+import { withNewNames } from "../counting/write_ins.js";
 import { CodedError } from "../errors.js";
 import { choiceName } from "../form/rules.js";
 import { toBase64 } from "../formats/bytes.js";
@@ -170,7 +173,7 @@ function findingsBox(definition, findings) {
  * @param {string[]} misplaced
  */
 function resultSection({ assessments, castingVotes, definition, doubts }, result, at, misplaced) {
-  const [question, assessment] = [definition.questions[at], assessments[at]];
+  const [question, assessment] = [withNewNames(definition.questions[at], result), assessments[at]];
   const [{ counts = [], heads, seats, withdrawn = [] }, { undecided }] = [result, assessment];
   const unit = question.weighted === false ? {} : definition;
   const votes = question.weighted === false ? doubts.withheld.voters : doubts.withheld.weight;
@@ -198,17 +201,38 @@ function resultSection({ assessments, castingVotes, definition, doubts }, result
     verbatim("h2", question.text),
     undecided === "withheld" && headline(() => _("No decision: withheld ballots could change the outcome.")),
     undecided === "uncounted" && headline(() => _("No decision: uncounted paper ballots could change the outcome.")),
+    undecided === "write-ins" && headline(() => _("No decision")),
+    undecided && unreviewedVotes(result) > 0n && headline(() => _("Write-in votes could change the outcome.")),
     undecided ? castingVotes.includes(question.id) && paragraph("verify.casting-vote-void") : decisionLines(result),
     misplaced.includes(question.id) && headline(() => _("Warning: the answers were in the wrong order, so this result may be wrong.")),
     withdrawn.map((/** @type {number} */ choice) =>
       make("p", {}, withName(({ name }) => _("{} withdrew, and is left out of the count.", name), () => question.choices[choice])),
     ),
+    result.write_ins && writeInLines(question, result.write_ins, unit),
     votes > 0n && make("p", {}, live(() => _("Votes withheld: {}. Too few ballots have their weight to keep them secret, so they stay unopened.", share(unit, votes)))),
     doubts.papers.voters > 0n && make("p", {}, live(() => paperSentences(doubts, assessment).join(" "))),
     doubts.disputed.voters > 0n && make("p", {}, live(() => disputeSentence(assessment))),
     counts.length > 0 && ["irv", "meek", "scottish-stv"].includes(question.method) && hint("verify.first"),
     make("table", {}, Boolean(heads) && make("tr", {}, make("td"), measures.map((key) => make("th", { class: "figure", scope: "col" }, localized(key)))), rows),
   );
+}
+
+/**
+ * Return the write-in votes, and where a review has moved them. No spelling is shown.
+ *
+ * @param {import("../formats/questions.js").Question} question with the new names
+ * @param {{votes: number | string, moved?: (number | string)[]}} writeIns
+ * @param {{weight_unit?: string}} unit
+ */
+function writeInLines(question, { votes, moved }, unit) {
+  if (!moved) return make("p", {}, live(() => _("Write-in votes that are not reviewed: {}.", share(unit, BigInt(votes)))));
+  const gains = moved.map(BigInt);
+  const gainers = [...gains.keys()].filter((choice) => gains[choice]);
+  const listGains = () => gainers.map((choice) => `${choiceName(question, choice)} ${share(unit, gains[choice])}`).join(", ");
+  return [
+    gainers.length > 0 && make("p", {}, withName(({ name }) => _("Write-in votes counted after the review: {}.", name), listGains)),
+    make("p", {}, live(() => _("Void write-in votes: {}.", share(unit, BigInt(votes) - sum(gains))))),
+  ];
 }
 
 /** @param {Report["doubts"]} doubts @param {Report["assessments"][number]} assessment */

@@ -62,6 +62,7 @@ export const EN = {
   "summary": "The election",
   "summary.method": "Counting method: {method}. Seats: {seats}.",
   "summary.votes": "Votes for each voter: {votes}. For one candidate: at most {best}.",
+  "summary.write-ins": "Voters may write in other names. The record will show what they write.",
   "summary.max-yes": "Yes votes for each voter: at most {most}.",
   "summary.period": "Voting",
   "summary.from-to": "From {from} to {to}.",

@@ -55,6 +55,7 @@ function questionCard(question) {
     make("ul", {}, choices.map((choice) => verbatim("li", choice))),
     hint("summary.method", { method: method.replace(/\/1$/, ""), seats }),
     isCumulative(question) && hint("summary.votes", { votes: votesToSpread(question), best: maxScoreOf(question) }),
+    question.write_ins && hint("summary.write-ins"),
     max_yes && hint("summary.max-yes", { most: max_yes }),
   );
 }
